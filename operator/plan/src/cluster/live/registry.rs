@@ -112,6 +112,9 @@ pub(in crate::cluster) fn uses_certificate(facts: &Facts) -> bool {
         || active_pods(facts).any(|(_, pod)| Security::of(pod).tls)
 }
 
+/// The replication factor of `_schemas` in a cluster with enough brokers.
+const TOPIC_REPLICAS_MAX: u32 = 3;
+
 /// What the Deployment waits for before it gets the settings of the spec, apart from held changes.
 pub(in crate::cluster) fn awaited(facts: &Facts) -> Option<String> {
     if super::restore::unfinished(facts).is_some() {
@@ -125,6 +128,14 @@ pub(in crate::cluster) fn awaited(facts: &Facts) -> Option<String> {
     {
         return Some("its certificates".to_owned());
     }
+
+    // The registry creates its topic with as many replicas as there are brokers at that moment.
+    let is_new = deployment(facts).is_none() && facts.status.schema_registry.is_none();
+    let replica_count = facts.cluster.broker_count().min(TOPIC_REPLICAS_MAX);
+    if is_new && replica_count > 1 && pods::ready_brokers(facts).len() < replica_count as usize {
+        return Some(format!("{replica_count} ready brokers, for the replicas of its topic"));
+    }
+
     // The registry is not opened before the brokers are.
     let (id, _) = pods::all(facts).find(|(_, pod)| {
         let running = pod.annotation(NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());

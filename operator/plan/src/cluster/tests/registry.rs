@@ -224,13 +224,15 @@ fn network_policies_admit_it_to_the_brokers_and_only_their_clients_to_it() {
     spec.network_policy = serde_json::from_value(json!({"metricsPeers": []})).unwrap();
     world.settle();
     let shop = json!({"podSelector": {"matchLabels": {"app": "shop"}}});
+    let own_namespace = json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns"]}]);
+    let connect = json!({"namespaceSelector": {"matchExpressions": own_namespace}, "podSelector": {"matchLabels": {"app.kubernetes.io/name": "ottla-connect"}}});
     let operator = json!({
         "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "ottla"}},
         "podSelector": {"matchLabels": {"app.kubernetes.io/name": "ottla-operator"}},
     });
     assert_eq!(
         rules(&world),
-        json!([{"from": [shop, operator], "ports": [{"port": 8081, "protocol": "TCP"}]}])
+        json!([{"from": [shop, operator, connect], "ports": [{"port": 8081, "protocol": "TCP"}]}])
     );
 }
 
@@ -256,4 +258,15 @@ fn a_service_of_another_owner_is_not_published_to_users() {
         (world.health().as_str(), &world.facts.status.schema_registry),
         ("False NameTaken Stalled", &None)
     );
+}
+
+#[test]
+fn a_new_registry_waits_for_the_brokers_of_its_topic() {
+    let mut world = World::serving(cluster("", ""));
+    world.facts.cluster.spec = cluster("", ENABLED).spec;
+    world.facts.cluster.spec.pools[0].replicas = 3;
+    world.settle();
+
+    assert_eq!(world.count_of(Kind::Deployment), 0);
+    assert!(world.registry_condition().1.contains("3 ready brokers"), "{:?}", world.registry_condition());
 }
