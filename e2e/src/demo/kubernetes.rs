@@ -171,7 +171,7 @@ impl Cluster {
 
     /// Removes what the demo created. Resources with finalizers go before the operator.
     fn remove(&self) -> Result<()> {
-        self.run("kubectl", &["delete", "kafkatopic,kafkacluster", "--all"])?;
+        self.run("kubectl", &["delete", "kafkatopics.ottla.dev,kafkaclusters.ottla.dev", "--all"])?;
         self.run("helm", &["uninstall", "ottla", "--wait"])?;
         self.run("kubectl", &["delete", "namespace", NAMESPACE])?;
         self.run("kubectl", &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS, SCHEMAS, CONNECTS, CONNECTORS])

@@ -1,7 +1,8 @@
 //! The stage `docs`: every link in a Markdown file, and every page that code or a chart names, exists with its anchor.
 //!
-//! Only inline links are read, and URLs are not followed.
+//! Only inline links are read, and URLs are not followed. The submodules check manifests and commands.
 
+mod kinds;
 mod manifests;
 mod regions;
 
@@ -16,7 +17,7 @@ use crate::harness::tally::{Checks, Tally};
 const DOCS: &str = "docs/";
 /// The folders that are searched, besides the files at the top level.
 const FOLDERS: [&str; 7] = ["broker", "charts", "crds", "docs", "e2e", "examples", "operator"];
-const EXTENSIONS: [&str; 7] = ["json", "md", "rs", "toml", "tpl", "txt", "yaml"];
+const EXTENSIONS: [&str; 9] = ["js", "json", "md", "rs", "sh", "toml", "tpl", "txt", "yaml"];
 
 /// Checks each reference, and that another file links to each page of the manual.
 pub fn run(context: &Context) -> Result<Tally> {
@@ -24,6 +25,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let files = text_files(&root, &|folder| FOLDERS.iter().any(|name| folder.ends_with(name)))?;
     let mut checks = Checks::new();
     let mut linked = BTreeSet::new();
+    let own_kinds = own_kinds(&root)?;
     for file in &files {
         let bytes = std::fs::read(file).with_context(|| file.display().to_string())?;
         let (text, name) = (String::from_utf8_lossy(&bytes), file.strip_prefix(&root)?.display());
@@ -32,6 +34,16 @@ pub fn run(context: &Context) -> Result<Tally> {
                 format_args!("{name} names {target}"),
                 resolve(&root.join("README.md"), target).map(drop),
             );
+        }
+        // The tests run kubectl only against their own clusters.
+        if !file.starts_with(root.join("e2e")) {
+            let mut ambiguous = kinds::ambiguous_commands(&text, &own_kinds);
+            if file.starts_with(root.join("operator/cli/src")) {
+                ambiguous.extend(kinds::ambiguous_arguments(&text, &own_kinds));
+            }
+            for command in ambiguous {
+                checks.that(format_args!("{name}: {command}"), false, "add .ottla.dev to the kind");
+            }
         }
         if is_markdown(file) || file.starts_with(root.join("examples")) {
             for line in regions::lines_without_region(&text) {
@@ -57,14 +69,28 @@ pub fn run(context: &Context) -> Result<Tally> {
     Ok(checks.tally())
 }
 
+/// Ottla's kinds, in lowercase.
+fn own_kinds(root: &Path) -> Result<Vec<String>> {
+    let mut kinds = Vec::new();
+    for file in text_files(&root.join("crds"), &|_| false)? {
+        let text = std::fs::read_to_string(file)?;
+        kinds.extend(text.lines().find_map(|line| line.trim().strip_prefix("singular: ")).map(str::to_owned));
+    }
+
+    ensure!(!kinds.is_empty(), "the folder crds has no CRD");
+    Ok(kinds)
+}
+
 /// The text files in `dir`, and below those of its folders that `is_searched` selects.
-fn text_files(dir: &Path, is_searched: &dyn Fn(&Path) -> bool) -> Result<BTreeSet<PathBuf>> {
+pub(super) fn text_files(dir: &Path, is_searched: &dyn Fn(&Path) -> bool) -> Result<BTreeSet<PathBuf>> {
     let mut files = BTreeSet::new();
     for entry in std::fs::read_dir(dir).with_context(|| dir.display().to_string())? {
         let entry = entry?;
         let (path, kind) = (entry.path(), entry.file_type()?);
         if kind.is_dir() && is_searched(&path) {
-            files.extend(text_files(&path, &|folder| !folder.ends_with("target"))?);
+            files.extend(text_files(&path, &|folder| {
+                !folder.ends_with("target") && !folder.ends_with("node_modules")
+            })?);
         } else if kind.is_file() && EXTENSIONS.iter().any(|one| path.extension() == Some(one.as_ref())) {
             files.insert(path);
         }

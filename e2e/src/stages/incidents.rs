@@ -3,7 +3,7 @@
 //! Each scenario causes an incident, checks what the status says, and recovers with the commands of a page in
 //! `docs/runbooks`.
 
-mod cluster;
+pub(super) mod cluster;
 mod copies;
 mod disks;
 mod limits;

@@ -51,12 +51,15 @@ const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
             "reconciler/src/cluster/scale.rs",
             // A StatefulSet whose volume template is corrected; its pods and PVCs stay.
             "reconciler/src/cluster/write.rs",
+            // A Connect worker without a PVC that Kubernetes has already evicted from a lost node.
+            "reconciler/src/connects/workers.rs",
             "reconciler/src/links/objects.rs",
             // A subject is soft-deleted, so its records stay readable.
             "registrar/src/lib.rs",
         ],
     ),
-    (".delete_opt(", &["reconciler/src/cluster/write.rs"]),
+    // The PVC of a lost volume needs `MayStartEmpty`, and its pod was never scheduled.
+    (".delete_opt(", &["reconciler/src/cluster/lost_volumes.rs", "reconciler/src/cluster/write.rs"]),
     // Scaling down; the call in `write.rs` refuses an object that would terminate a pod.
     ("applied.apply(", &["reconciler/src/cluster/scale.rs", "reconciler/src/cluster/write.rs"]),
     (".unregister_broker(", &["gate/src/decommission.rs"]),

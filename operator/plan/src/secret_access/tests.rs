@@ -35,7 +35,7 @@ fn rules(bucket_login: Value) -> SecretRules {
             "authentication": {"type": "plain", "username": "a", "password": {"name": secret, "key": "key"}},
         })
     };
-    let spec = json!({"source": side("old-kafka"), "target": side("workers")});
+    let spec = json!({"mode": "OffsetPreserving", "source": side("old-kafka"), "target": side("workers")});
     let link = json!({"apiVersion": "", "kind": "", "metadata": {"name": "dr"}, "spec": spec});
 
     let cluster = ClusterFacts::new("c", &serde_json::from_value(cluster).unwrap(), &[], None);

@@ -250,10 +250,12 @@ fn peers_close_a_port_to_others_and_the_switch_deletes_the_policy() {
     assert_eq!(json!(open), json!([9092, 9404, 9405]));
     let namespaces =
         json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns", "dr"]}]);
+    let own_namespace = json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns"]}]);
     let from = json!([
         {"namespaceSelector": {}, "podSelector": {"matchLabels": {"app": "shop"}}},
         {"podSelector": {"matchLabels": {"ottla.dev/cluster": "demo"}}},
         {"namespaceSelector": {"matchExpressions": namespaces}, "podSelector": {"matchLabels": {"app.kubernetes.io/name": "ottla-mirror"}}},
+        {"namespaceSelector": {"matchExpressions": own_namespace}, "podSelector": {"matchLabels": {"app.kubernetes.io/name": "ottla-connect"}}},
     ]);
     assert_eq!(rules[2], json!({"from": from, "ports": [{"port": 9094, "protocol": "TCP"}]}));
     world.facts.cluster = cluster("type: internal", "networkPolicy: {enabled: false}");

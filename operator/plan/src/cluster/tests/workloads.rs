@@ -36,7 +36,7 @@ impl Namespace {
         let mut namespace = Self {
             cluster: World::with_registry(SCRAM),
             link: resource(
-                json!({"source": {"bootstrapServers": "old:9092"}, "target": {"cluster": "demo"}}),
+                json!({"mode": "OffsetPreserving", "source": {"bootstrapServers": "old:9092"}, "target": {"cluster": "demo"}}),
             ),
             link_objects: WorkerObjects::default(),
             connect: resource(json!({"cluster": "demo"})),
