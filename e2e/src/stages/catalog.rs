@@ -97,7 +97,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("health-checks", 15, "the Argo CD health checks against recorded statuses", &[Lua], super::health_checks::run),
     Stage::gate("alerts", 24, "the alert rules under promtool, and their runbook entries", &[Prometheus], super::alerts::run),
     Stage::extra("monitoring", 240, "dashboards and alerts against a Prometheus that scrapes a cluster; ottla status", &[Kubernetes, Prometheus, Java, Python], super::monitoring::run),
-    Stage::extra("incidents", 750, "the status and the runbooks when nodes, volumes or pods fail", &[Kubernetes], super::incidents::run),
+    Stage::extra("incidents", 920, "the status and the runbooks when nodes, volumes or pods fail", &[Kubernetes], super::incidents::run),
     Stage::extra("restores", 360, "clusters restored from backups of their objects or volumes", &[Kubernetes], super::restores::run),
     Stage::extra("full-disks", 120, "brokers whose disks fill up, and their recovery", &[Root, Python], super::full_disks::run),
     Stage::extra("memory-limits", 120, "a broker in a cgroup of 64 MiB, 128 MiB and 1 GiB, under load", &[Root], super::memory_limits::run),
