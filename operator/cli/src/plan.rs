@@ -1,6 +1,8 @@
 //! `ottla plan`: previews what applying a manifest would change on Kubernetes. The operator computes the preview, because
 //! it has the state of the cluster.
 
+mod connect;
+
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -48,6 +50,9 @@ pub async fn run(args: Plan) -> Outcome {
                 "kafkatopic/{} is restored from the backup unless its topic exists; 'ottla backups restore' previews that",
                 topic.metadata.name
             ));
+        }
+        if let AnyResource::KafkaConnect(workers) = &document.resource {
+            note(&connect::preview(&args.kubectl, workers).await);
         }
         let AnyResource::KafkaCluster(cluster) = document.resource else { continue };
         found = true;

@@ -100,6 +100,7 @@ pub(crate) fn wants_proxy(uri: &Uri, is_set: impl Fn(&str) -> bool) -> bool {
 }
 
 fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> Result<Vec<Context>, Failure> {
+    let field = source.field;
     let unwritable =
         |error: io::Error| Failure::Permanent(format!("cannot store it: {error}; free some disk space"));
     let too_large = || {
@@ -112,14 +113,16 @@ fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> R
     let request = agent.get(&source.uri);
     let request =
         source.authorization.iter().fold(request, |request, value| request.header("authorization", value));
-    let response = request.call().map_err(explain)?;
+    let response = request.call().map_err(|error| explain(error, field))?;
     let status = |remedy: &str| format!("the server responded with {}; {remedy}", response.status());
     match response.status().as_u16() {
         200..300 => {}
-        401 | 403 => return Err(Failure::Permanent(status("check url and the credentials in it"))),
+        401 | 403 => {
+            return Err(Failure::Permanent(status(&format!("check {field} and the credentials in it"))));
+        }
         404 => return Err(Failure::NotFound),
         408 | 429 | 500.. => return Err(Failure::Transient(status("check the server, or use a mirror"))),
-        _ => return Err(Failure::Permanent(status("correct url"))),
+        _ => return Err(Failure::Permanent(status(&format!("correct {field}")))),
     }
     if response.body().content_length().is_some_and(|length| length > bytes_max) {
         return Err(too_large());
@@ -128,7 +131,7 @@ fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> R
         source.checksums.iter().map(|checksum| Context::new(checksum.algorithm)).collect();
     let (mut body, mut buffer, mut left) = (response.into_body().into_reader(), vec![0; 64 << 10], bytes_max);
     loop {
-        let count = body.read(&mut buffer).map_err(|error| explain(error.into()))?;
+        let count = body.read(&mut buffer).map_err(|error| explain(error.into(), field))?;
         if count == 0 {
             return Ok(digests);
         }
@@ -138,18 +141,18 @@ fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> R
     }
 }
 
-fn explain(error: ureq::Error) -> Failure {
+fn explain(error: ureq::Error, field: &str) -> Failure {
     use ureq::Error::{
         ConnectProxyFailed, ConnectionFailed, HostNotFound, Io, Rustls, Timeout, TooManyRedirects,
     };
     let network = |cause: String| {
         Failure::Transient(format!(
-            "{cause}; check url, and that the network or HTTPS_PROXY lets the worker reach it"
+            "{cause}; check {field}, and that the network or HTTPS_PROXY lets the worker reach it"
         ))
     };
     let tls = |cause: String| {
         Failure::Permanent(format!(
-            "TLS failed: {cause}; check url, or name the server's CA in SSL_CERT_FILE"
+            "TLS failed: {cause}; check {field}, or name the server's CA in SSL_CERT_FILE"
         ))
     };
     match error {
@@ -167,8 +170,8 @@ fn explain(error: ureq::Error) -> Failure {
             Failure::Permanent(format!("it redirects more than {REDIRECTS_MAX} times; use the final URL"))
         }
         // The other errors can quote a URL with its query.
-        _ => Failure::Transient(
-            "the response or its redirect is not valid HTTP; check url's scheme and port".to_owned(),
-        ),
+        _ => Failure::Transient(format!(
+            "the response or its redirect is not valid HTTP; check the scheme and port in {field}"
+        )),
     }
 }

@@ -11,6 +11,8 @@ const ENCODED: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>').add
 const SHOWN_CHARACTERS_MAX: usize = 300;
 
 pub(crate) struct Source {
+    /// The field of the spec that has the URL.
+    pub field: &'static str,
     /// Without the credentials.
     pub uri: Uri,
     pub authorization: Option<String>,
@@ -53,10 +55,10 @@ impl Source {
         if checksums.is_empty() {
             return Err("its url has no checksum; set sha256 to what sha256sum prints".to_owned());
         }
-        Self::new(url, checksums)
+        Self::new("url", url, checksums)
     }
 
-    pub(crate) fn new(url: &str, checksums: Vec<Checksum>) -> Result<Self, String> {
+    pub(crate) fn new(field: &'static str, url: &str, checksums: Vec<Checksum>) -> Result<Self, String> {
         let digest = checksums.first().map_or("", |checksum| &checksum.expected);
         let (uri, authorization, shown) = parse(url.trim()).ok_or(
             "its url is not valid; write https://HOST/PATH, and percent-encode special characters of a password",
@@ -65,6 +67,7 @@ impl Source {
         let is_telling = last.len() < 200 && (last.ends_with(".jar") || last.ends_with(".zip"));
         let file_name = if is_telling { last.to_owned() } else { digest.chars().take(16).collect() };
         Ok(Self {
+            field,
             uri,
             authorization,
             shown: shown.chars().take(SHOWN_CHARACTERS_MAX).collect(),

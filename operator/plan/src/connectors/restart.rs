@@ -34,7 +34,7 @@ impl fmt::Display for RestartScope {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::All => f.write_str("the connector and its tasks"),
-            Self::Failed => f.write_str("what had failed"),
+            Self::Failed => f.write_str("any failed connector or task"),
             Self::Task(id) => write!(f, "task {id}"),
         }
     }

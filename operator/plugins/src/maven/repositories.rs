@@ -11,6 +11,7 @@ use super::{Artifact, Documents};
 use crate::download;
 use crate::source::{Checksum, Source};
 
+const FIELD: &str = "repositories";
 const DOCUMENT_BYTES_MAX: u64 = 4 << 20;
 
 pub(super) struct Repositories {
@@ -30,7 +31,8 @@ impl Repositories {
         let mut list = Vec::new();
         for url in plugin.repositories.clone().unwrap_or_else(|| vec![MAVEN_CENTRAL.to_owned()]) {
             let url = url.trim().trim_end_matches('/').to_owned();
-            let source = Source::new(&url, Vec::new()).map_err(|cause| format!("a repository: {cause}"))?;
+            let source =
+                Source::new(FIELD, &url, Vec::new()).map_err(|cause| format!("a repository: {cause}"))?;
             list.push(Repository { url, agent: download::agent(&source), shown: source.shown });
         }
         Ok(Self { list, scratch })
@@ -51,7 +53,7 @@ impl Repositories {
                 checksums.extend(repository.checksum(&path, &mut self.scratch)?);
             }
 
-            let source = Source::new(&format!("{}/{path}", repository.url), checksums)?;
+            let source = Source::new(FIELD, &format!("{}/{path}", repository.url), checksums)?;
             if !download::fetch_if_present(&repository.agent, &source, &mut self.scratch, bytes_max)? {
                 continue;
             }
@@ -67,7 +69,8 @@ impl Repositories {
 
         let searched: Vec<_> = self.list.iter().map(|repository| repository.shown.as_str()).collect();
         Err(format!(
-            "{artifact} has no {} in {}; correct maven, or add its repository to repositories",
+            "{artifact} has no {} in {}; check the coordinates, as GROUP:ARTIFACT:VERSION[:TYPE[:CLASSIFIER]], or \
+             add its repository to repositories",
             artifact.file_name(),
             searched.join(" or ")
         ))
@@ -114,7 +117,7 @@ impl Repository {
     }
 
     fn read(&self, path: &str, scratch: &mut File) -> Result<Option<Vec<u8>>, String> {
-        let source = Source::new(&format!("{}/{path}", self.url), Vec::new())?;
+        let source = Source::new(FIELD, &format!("{}/{path}", self.url), Vec::new())?;
         if !download::fetch_if_present(&self.agent, &source, scratch, DOCUMENT_BYTES_MAX)? {
             return Ok(None);
         }
