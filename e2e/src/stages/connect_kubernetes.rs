@@ -1,6 +1,6 @@
 //! The stage `connect-kubernetes`: `examples/debezium.yaml` with a real PostgreSQL, through faults and changes.
 //!
-//! `OTTLA_STEPS=a,b` runs only the steps whose names contain `a` or `b`.
+//! `OTTLA_STEPS=a,b` runs only the steps whose names contain `a` or `b`. The last two steps need earlier ones.
 
 mod faults;
 pub(super) mod images;

@@ -14,9 +14,7 @@ use super::pod::{AGENT, CONTAINER, PLUGIN_PREFIX, PLUGINS, SHARED_VOLUME};
 use super::{CONNECT, KafkaConnect, Live};
 use crate::cluster::{PodState, pod_state};
 use crate::managed::Verdict;
-use crate::object::{
-    Object, ObjectExt, PodExt, StatefulSetExt, TypedObject, match_labels, string_map, strings,
-};
+use crate::object::{Object, ObjectExt, StatefulSetExt, TypedObject, match_labels, string_map, strings};
 use crate::pod_spec::policy::Defaults;
 use crate::pod_spec::quantities;
 use crate::{Kind, NamespacePolicy, ObjectId, Reason};
@@ -86,7 +84,8 @@ impl KafkaConnect {
         Some((verdict, Some(self.check_deployment(live, desired))))
     }
 
-    /// Unchanged plugins are checked too, because their URLs may have died since the last restart.
+    /// Unchanged plugins are checked too, because their URLs may have died since the last restart. The pods' states do
+    /// not matter: a worker that is down for a moment must not return with an unchecked template.
     fn needs_check(&self, live: &Live, template: &PodTemplateSpec) -> bool {
         let Some(before) = live.stateful_set().and_then(|set| set.template()) else { return false };
         if before == template || self.spec.check_plugins == Some(false) || self.spec.replicas == 0 {
@@ -100,17 +99,14 @@ impl KafkaConnect {
 
         let image = |pod: &PodTemplateSpec| pod.spec.as_ref()?.containers.first()?.image.clone();
         let installs = !self.spec.plugins.is_empty() || self.spec.exporter().is_some();
-        let runs =
-            |pod: &Pod| pod.phase() == Some("Running") && !matches!(pod_state(pod), PodState::Failing { .. });
-        (installs || image(before) != image(template)) && live.workers().any(runs)
+        let has_workers = live.stateful_set().and_then(|set| set.replicas()) != Some(0);
+        has_workers && (installs || image(before) != image(template))
     }
 
     fn check_failure(&self, pod: &Pod) -> Option<Verdict> {
         if let Some(cause) = self.installation_error(pod) {
-            let message = format!(
-                "the workers keep running unchanged, because pod {} cannot install {cause}",
-                pod.name()
-            );
+            let message =
+                format!("the workers stay unchanged, because pod {} cannot install {cause}", pod.name());
             return Some(Verdict::stalled(Reason::PluginFailed, message));
         }
         let PodState::Failing { reason, details } = pod_state(pod) else { return None };
@@ -155,7 +151,7 @@ impl KafkaConnect {
 
 fn cannot_check(cause: &str) -> Verdict {
     let message = format!(
-        "the workers keep running unchanged, because the check of their plugins and images failed: {cause}; correct \
+        "the workers stay unchanged, because the check of their plugins and images failed: {cause}; correct \
          that, or set spec.checkPlugins to false"
     );
     Verdict::stalled(Reason::PluginFailed, message)

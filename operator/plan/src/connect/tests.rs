@@ -297,10 +297,15 @@ fn a_running_worker_changes_only_after_another_pod_has_installed_its_plugins() {
 }
 
 #[test]
-fn workers_that_do_not_run_are_corrected_without_a_check() {
-    let (mut connect, mut live) = running(&[("new", &crashing("plugins", ""))]);
-    connect.spec.plugins[0].image = Some("corrected".to_owned());
-    assert!(apply(&connect, &mut live, &inputs("hunter2"), &RUNTIME).to_string().contains("corrected"));
+fn the_check_also_protects_a_worker_that_is_down_for_a_moment() {
+    let pending = json!({"phase": "Pending"});
+    for pods in [&[][..], &[("new", &pending)], &[("new", &crashing("connect", ""))]] {
+        let (mut connect, live) = running(pods);
+        connect.spec.plugins[0].image = Some("unchecked".to_owned());
+
+        let (_, problem) = connect.desired(&live, Ok(&inputs("hunter2")), &RUNTIME);
+        assert!(problem.unwrap().message.contains("checking the plugins"), "{pods:?}");
+    }
 }
 
 #[test]
