@@ -549,6 +549,21 @@
   args: __consumer_offsets
   shows: ["warning: topic __consumer_offsets is internal", topic __consumer_offsets deleted]
 
+- name: "topics: a compacted topic with a name like Connect's"
+  tool: topics create
+  args: debezium-offsets -p 1 -c cleanup.policy=compact
+  shows: [debezium-offsets]
+
+- name: "topics: more partitions and the end of compaction get a warning there"
+  tool: topics alter
+  args: debezium-offsets -p 2 -c cleanup.policy=delete --validate-only
+  shows: [more partitions break the order, retention deletes that state]
+
+- name: "topics: and so does its deletion"
+  tool: topics delete
+  args: debezium-offsets
+  shows: [the source offsets of Kafka Connect, topic debezium-offsets deleted]
+
 - name: "usage: completion"
   tool: completion
   args: bash

@@ -130,6 +130,9 @@ pub struct Alter {
     /// Validate the change without applying it
     #[arg(long)]
     validate_only: bool,
+    /// Do not ask before adding partitions to an internal topic.
+    #[arg(long)]
+    yes: bool,
 }
 
 /// Delete topics with all their records.
@@ -450,6 +453,13 @@ fn partitions_view(topic: &DescribedTopic) -> View {
 }
 
 async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
+    if args.partitions.is_some() {
+        let question = (!args.yes && !args.validate_only).then_some("Add partitions?");
+        if internal::is_growth_declined(&client, [args.name.as_str()], question).await {
+            return Err(Failure::new("the topic was not altered", ""));
+        }
+    }
+
     let set = |(name, value): &(String, String)| AlterConfig {
         name: name.clone(),
         op: AlterConfigOp::Set,

@@ -172,7 +172,7 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
         Some(properties) => format!("--command-config {}", quote(&properties.to_string_lossy())),
         None => format!("--bootstrap-server {}", ready.bootstrap),
     };
-    text += &match ready.topics.first() {
+    text += &match ready.topics.iter().find(|topic| admin::state_topics::contents(&topic.name).is_none()) {
         Some(topic) => format!("Try: ottla consume {} {connection}; Ctrl-C stops it\n", topic.name),
         None if ready.restored_from.is_some() => format!("Try: ottla topics list {connection}\n"),
         None => format!("Try: ottla topics create TOPIC {connection}\n"),

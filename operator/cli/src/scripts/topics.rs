@@ -13,7 +13,7 @@ use super::connection::Bootstrap;
 use super::topic_filter::TopicFilter;
 use super::{Error, joined, print_line, warn_of_no_effect};
 use crate::configs::values::warn_of_ignored;
-use crate::topics::internal::is_deletion_declined;
+use crate::topics::internal::{is_deletion_declined, is_growth_declined};
 use crate::topics::risks::warn_of_new;
 
 /// Create, list, describe, grow or delete topics.
@@ -234,6 +234,8 @@ async fn create(client: &Client<Machine>, options: &Options) -> Result<(), Error
 }
 
 async fn add_partitions(client: &Client<Machine>, options: &Options, topics: &[String]) -> Result<(), Error> {
+    is_growth_declined(client, topics.iter().map(String::as_str), None).await;
+
     let (assignments, metadata) = (options.assignments()?, client.metadata());
     let grown = topics.iter().map(|topic| {
         // The flag lists the existing partitions too.

@@ -15,15 +15,34 @@ pub async fn is_deletion_declined<'a>(
     topics: impl IntoIterator<Item = &'a str>,
     question: Option<&str>,
 ) -> bool {
+    warn(client, topics, "a deletion cannot be undone").await && question.is_some_and(is_declined)
+}
+
+/// Like [`is_deletion_declined`], before partitions are added.
+pub async fn is_growth_declined<'a>(
+    client: &Client<Machine>,
+    topics: impl IntoIterator<Item = &'a str>,
+    question: Option<&str>,
+) -> bool {
+    let consequence = "more partitions break the order of its records, and cannot be removed";
+    warn(client, topics, consequence).await && question.is_some_and(is_declined)
+}
+
+/// Returns whether any of `topics` holds state.
+async fn warn<'a>(
+    client: &Client<Machine>,
+    topics: impl IntoIterator<Item = &'a str>,
+    consequence: &str,
+) -> bool {
     let mut has_warned = false;
     for topic in topics {
         if let Some(state) = describe_state(client, topic).await {
-            note(&format!("warning: {state}; a deletion cannot be undone"));
+            note(&format!("warning: {state}; {consequence}"));
             has_warned = true;
         }
     }
 
-    has_warned && question.is_some_and(is_declined)
+    has_warned
 }
 
 /// Warns if `changes` would let retention delete the state in a topic.
