@@ -121,6 +121,9 @@ pub struct KafkaClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pvc"]))]
     pub lost_volumes: Vec<LostVolume>,
+    /// The `spec.inheritedMetadata` that users and workers have. It stays while that is invalid or the cluster is paused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited_metadata: Option<crate::ExtraMetadata>,
 }
 
 /// What clients need to connect to the schema registry, and the number of its pods.
@@ -417,7 +420,8 @@ pub struct KafkaTopicStatus {
     /// The restore that creates or has created the topic. The condition `Ready` names its problem.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Box<TopicRestoreStatus>>,
-    /// The config keys that keep their restored values, until `spec.config` sets them.
+    /// The config keys that keep their restored values, or those that a topic with state needs, until
+    /// `spec.config` sets them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub inherited_config: Vec<String>,

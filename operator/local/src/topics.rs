@@ -13,7 +13,7 @@ use model::{ErrorCode, NodeId, TopicPartition};
 use plan::balance::{self, Moves, PlacedPartition};
 use plan::links::KafkaMirrorLink;
 use plan::managed::Grants;
-use plan::state_topics::StateTopics;
+use plan::state_topics::{StateTopics, kept_configs};
 use plan::topics::{self, Change, CopyOf, refused_by_kafka};
 
 use crate::UpError;
@@ -85,15 +85,17 @@ fn protected(
     grants: &Grants,
 ) -> Result<BTreeMap<String, Topic>, FileError> {
     let mut state_topics = StateTopics::for_cluster(grants);
-    for connect in &resources.connects {
-        state_topics.add_connect(&connect.resource, grants);
-    }
     for link in links {
         state_topics.add_link(link, Side::Target, grants);
     }
+    state_topics.add_connects(resources.connects.iter().map(|connect| &connect.resource), grants);
 
     let mut topics = resources.topics.clone();
     for (name, topic) in &mut topics {
+        if let Some(live) = existing.get(name) {
+            topic.desired.configs.extend(kept_configs(name, &topic.desired, live));
+        }
+
         let Some(state_topic) = state_topics.get(name) else { continue };
         topic.desired = state_topic
             .protect(&topic.desired, existing.get(name))

@@ -21,7 +21,7 @@ use crate::connect::KafkaConnect;
 use crate::links::KafkaMirrorLink;
 use crate::managed::{Grants, ResourceEvent, Verdict, has_prefix};
 use crate::topics::{KafkaTopic, Topic};
-pub use names::{contents, likely_contents};
+pub use names::{contents, likely_contents, reserved_contents};
 
 /// The config that makes a topic keep the last record of each key.
 pub const CLEANUP_POLICY: &str = "cleanup.policy";
@@ -68,11 +68,26 @@ impl StateTopics {
         topics
     }
 
-    /// Adds the topics of one of the cluster's `KafkaConnect`s, as far as its namespace may have them.
-    pub fn add_connect(&mut self, connect: &KafkaConnect, grants: &Grants) {
+    /// Adds the topics of all the cluster's `KafkaConnect`s. Of two that name one topic, it belongs to the one that gets
+    /// workers.
+    pub fn add_connects<'a>(
+        &mut self,
+        connects: impl IntoIterator<Item = &'a KafkaConnect>,
+        grants: &Grants,
+    ) {
+        let mut connects = Vec::from_iter(connects);
+        connects.sort_by_key(|connect| connect.precedence());
+
+        for connect in connects {
+            self.add_connect(connect, grants);
+        }
+    }
+
+    fn add_connect(&mut self, connect: &KafkaConnect, grants: &Grants) {
         // Workers that exist keep running without a grant.
         let has_workers = connect.status.group_id.is_some();
-        if !has_workers && connect.check_grant(grants).is_err() {
+        let has_taken_topic = connect.storage_topics().iter().any(|name| self.get(name).is_some());
+        if !has_workers && (has_taken_topic || connect.check_grant(grants).is_err()) {
             return;
         }
 
@@ -108,6 +123,45 @@ impl StateTopics {
                 has_one_partition: false,
             });
         }
+    }
+
+    /// A resource as it is applied to its topic, which is `live` if it exists.
+    ///
+    /// Its `status.inheritedConfig` lists the configs that were added. Once that is stored, they outlast the owner.
+    ///
+    /// # Errors
+    /// It may not declare the topic, or would harm it.
+    pub fn protect_resource(
+        &self,
+        resource: &KafkaTopic,
+        live: Option<&Topic>,
+    ) -> Result<KafkaTopic, Verdict> {
+        let name = resource.topic_name();
+        let mut desired = Topic::from(&resource.spec);
+
+        if let Some(topic) = self.get(name) {
+            if let Some(denial) = topic.denial(resource) {
+                return Err(denial);
+            }
+            desired = topic
+                .protect(&desired, live)
+                .map_err(|violation| Verdict::refused(Reason::TopicProtected, &violation))?;
+        } else if let Some(live) = live {
+            desired.configs.extend(kept_configs(name, &desired, live));
+        }
+
+        let mut protected = resource.clone();
+        protected.spec.partitions = desired.partition_count;
+        for (key, value) in desired.configs {
+            if resource.spec.config.contains_key(&key) {
+                continue;
+            }
+            if !resource.status.inherited_config.contains(&key) {
+                protected.status.inherited_config.push(key.clone());
+            }
+            protected.spec.config.insert(key, ConfigValue::Text(value));
+        }
+        Ok(protected)
     }
 
     /// The topic with this name, if it has an owner.
@@ -181,31 +235,6 @@ impl StateTopic {
         Ok(protected)
     }
 
-    /// The resource as it is applied to this topic.
-    ///
-    /// # Errors
-    /// It may not declare the topic, or would harm it.
-    pub fn protect_resource(
-        &self,
-        resource: &KafkaTopic,
-        live: Option<&Topic>,
-    ) -> Result<KafkaTopic, Verdict> {
-        if let Some(denial) = self.denial(resource) {
-            return Err(denial);
-        }
-
-        let desired = self
-            .protect(&Topic::from(&resource.spec), live)
-            .map_err(|violation| Verdict::refused(Reason::TopicProtected, &violation))?;
-
-        let mut protected = resource.clone();
-        protected.spec.partitions = desired.partition_count;
-        for (key, value) in desired.configs {
-            protected.spec.config.entry(key).or_insert(ConfigValue::Text(value));
-        }
-        Ok(protected)
-    }
-
     /// The event of a deleted resource, whose topic stays.
     pub fn kept_event(&self, topic: &str) -> ResourceEvent {
         let note = format!(
@@ -219,6 +248,20 @@ impl StateTopic {
         let message = format!("the topic belongs to {}, and holds {}; {advice}", self.owner, self.contents);
         Violation { path: path.to_owned(), message }
     }
+}
+
+/// The configs of `live` that `desired` omits and must not reset, because the topic's name says that it holds state. This
+/// protects it while it has no owner, as when the schema registry is disabled.
+pub fn kept_configs(name: &str, desired: &Topic, live: &Topic) -> BTreeMap<String, String> {
+    if contents(name).is_none() || !is_compacted(live) {
+        return BTreeMap::new();
+    }
+
+    let mut kept = live.configs.clone();
+    kept.retain(|key, _| {
+        [CLEANUP_POLICY, MESSAGE_BYTES_MAX].contains(&key.as_str()) && !desired.configs.contains_key(key)
+    });
+    kept
 }
 
 fn is_compacted(topic: &Topic) -> bool {

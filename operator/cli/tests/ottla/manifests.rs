@@ -131,7 +131,7 @@ fn an_import_that_ottla_would_refuse_exits_with_3() {
         (beside("KafkaUser", "authentication: {type: tls}"), "accepts no client certificates"),
         (link("", "topicsPattern: '(?!a).*'", ""), "spec.topics.include[0]"),
         (link("", "", "template: {connectContainer: {env: [{name: PATH, value: a}]}}"), "env[0]"),
-        (strimzi_cluster("") + &link(cluster_ca, "", ""), "so no link may use it"),
+        (strimzi_cluster("") + &link(cluster_ca, "", ""), "so this resource may not read it"),
     ] {
         let (exit, _, stderr) = import_text(&input);
         assert!(exit == Some(3) && stderr.contains(expected), "{expected}: {stderr}");

@@ -122,6 +122,7 @@ impl Declared {
             );
             return Err(place.error_at(&format!("spec.plugins[{index}].image"), message));
         }
+        resource.check_storage_topics().map_err(|verdict| at_field(&place, &verdict))?;
         for other in cluster.connects.iter().map(|other| &other.resource) {
             if let Some(shared) = resource.shared_with(other) {
                 return Err(place.error_at(

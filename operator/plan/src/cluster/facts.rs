@@ -85,6 +85,19 @@ pub struct Inputs {
 }
 
 impl Facts {
+    /// The `spec.inheritedMetadata` that is in effect. A mistake in it must not restart the workers of other resources.
+    pub(in crate::cluster) fn inherited_metadata(&self) -> Option<&api::ExtraMetadata> {
+        let desired = self.cluster.spec.inherited_metadata.as_ref();
+        let is_valid = desired.is_none_or(|metadata| metadata.violations("").is_empty());
+
+        if is_valid && !self.cluster.spec.paused { desired } else { self.status.inherited_metadata.as_ref() }
+    }
+
+    /// The settings of what is written even while the spec is invalid or paused.
+    pub(in crate::cluster) fn workload_settings(&self) -> crate::workload::Settings {
+        crate::workload::Settings::switches_of(&self.cluster.spec).with_metadata(self.inherited_metadata())
+    }
+
     /// The facts that follow from a resource and its live objects, with nothing known from the brokers. Nodes that still
     /// run although the spec no longer has them become [`leaving`](Self::leaving), and add names to [`super::object_ids`].
     pub fn new(inputs: Inputs, objects: Objects) -> Self {

@@ -99,6 +99,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         schema_registry: registry::status(facts),
         failed_volumes: failed_volumes::statuses(facts),
         lost_volumes: lost_volumes::statuses(facts),
+        inherited_metadata: facts.inherited_metadata().cloned(),
         nodes: Some(format!("{ready}/{all}")),
         pools,
         image: image::last_ready_image(facts),

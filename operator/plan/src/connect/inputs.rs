@@ -42,11 +42,12 @@ impl KafkaConnect {
         if !violations.is_empty() {
             return Err(Verdict::stalled(Reason::InvalidSpec, violations.join("; ")));
         }
-        let rank =
-            |it: &Self| (it.status.group_id.is_none(), it.created_at, it.namespace.clone(), it.name.clone());
+        self.check_storage_topics()?;
+
         // One without workers in another namespace may never get any, and must not block this one.
         let counts = |other: &&Self| other.status.group_id.is_some() || other.namespace == self.namespace;
-        let mut earlier = others.into_iter().filter(counts).filter(|other| rank(other) < rank(self));
+        let mut earlier =
+            others.into_iter().filter(counts).filter(|other| other.precedence() < self.precedence());
         let Some((shared, other)) = earlier.find_map(|other| Some((self.shared_with(other)?, other))) else {
             return Ok(());
         };
@@ -55,6 +56,26 @@ impl KafkaConnect {
             self.name_of(other)
         );
         Err(Verdict::stalled(Reason::GroupTaken, message))
+    }
+
+    /// Of several resources with the same group or topic, the smallest gets workers.
+    pub(crate) fn precedence(&self) -> (bool, i64, &str, &str) {
+        (self.status.group_id.is_none(), self.created_at, &self.namespace, &self.name)
+    }
+
+    /// Checks that the workers would not write into the state of the brokers, a schema registry or a link.
+    ///
+    /// # Errors
+    /// They would.
+    pub fn check_storage_topics(&self) -> Result<(), Verdict> {
+        let fields = ["configStorageTopic", "offsetStorageTopic", "statusStorageTopic"];
+        for (field, topic) in fields.into_iter().zip(self.storage_topics()) {
+            if let Some(contents) = crate::state_topics::reserved_contents(&topic) {
+                let message = format!("spec.{field}: the topic '{topic}' holds {contents}: use another one");
+                return Err(Verdict::stalled(Reason::TopicProtected, message));
+            }
+        }
+        Ok(())
     }
 
     /// Each Secret that the spec names: what it is read for, the field, and its name.

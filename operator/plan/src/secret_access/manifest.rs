@@ -1,4 +1,4 @@
-//! The part of the rule that a manifest alone decides, for `ottla up`, `ottla plan` and `ottla import`.
+//! The part of the rule that a manifest alone decides, for `ottla up` and `ottla import`.
 
 use api::AnyResource;
 

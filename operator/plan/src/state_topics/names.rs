@@ -2,7 +2,7 @@
 
 use api::mirror_worker::{ORIGINS_PREFIX, SCHEMAS_TOPIC, STATE_PREFIX};
 
-pub(super) const SCHEMAS: &str = "the schemas of a schema registry, without which records cannot be decoded";
+pub(super) const SCHEMAS: &str = "the registered schemas, without which records cannot be decoded";
 pub(super) const MIRROR_MAKER: &str =
     "the progress or the offset translations of MirrorMaker 2 or a mirror link";
 pub(super) const CONNECTORS: &str = "the connectors of Kafka Connect";
@@ -17,12 +17,17 @@ const SEPARATORS: [char; 3] = ['.', '-', '_'];
 
 /// What the records of a topic are, if its name says that they are state.
 pub fn contents(topic: &str) -> Option<&'static str> {
-    if let Some((_, contents)) = link_and_contents(topic) {
-        return Some(contents);
-    }
-
     if topic.ends_with(".checkpoints.internal") || topic.starts_with("mm2-") && topic.ends_with(".internal") {
         return Some(MIRROR_MAKER);
+    }
+
+    reserved_contents(topic).or_else(|| connect_contents(topic))
+}
+
+/// The same for the names that brokers, schema registries and links have chosen, and which no spec may reuse.
+pub fn reserved_contents(topic: &str) -> Option<&'static str> {
+    if let Some((_, contents)) = link_and_contents(topic) {
+        return Some(contents);
     }
 
     match topic {
@@ -34,7 +39,7 @@ pub fn contents(topic: &str) -> Option<&'static str> {
         ),
         "__share_group_state" => Some("the positions of all share groups"),
         SCHEMAS_TOPIC => Some(SCHEMAS),
-        _ => connect_contents(topic),
+        _ => None,
     }
 }
 

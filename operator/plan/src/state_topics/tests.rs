@@ -41,7 +41,7 @@ fn state_topics(grants: &Grants) -> StateTopics {
     });
 
     let mut topics = StateTopics::for_cluster(grants);
-    topics.add_connect(&resource("team", "cdc", connect), grants);
+    topics.add_connects([&resource("team", "cdc", connect)], grants);
     topics.add_link(&resource("kafka", "in", link), Side::Target, grants);
     topics
 }
@@ -61,8 +61,7 @@ fn live(policy: &str) -> Topic {
 }
 
 fn protected(resource: &KafkaTopic, live: Option<&Topic>) -> Result<KafkaTopic, Verdict> {
-    let name = resource.topic_name();
-    state_topics(&grants()).get(name).expect(name).protect_resource(resource, live)
+    state_topics(&grants()).protect_resource(resource, live)
 }
 
 #[test]
@@ -148,5 +147,45 @@ fn default_names_are_recognized_without_the_resources() {
 
     for topic in ["orders", "__mine", "orders.internal", "order-status", "connect.a.b.events"] {
         assert_eq!(contents(topic), None, "{topic}");
+    }
+}
+
+#[test]
+fn a_topic_stays_compacted_while_its_owner_is_away() {
+    let live = LiveTopic { id: "id".to_owned(), topic: live(COMPACT), copy_of: None };
+    let without_owner = |resource: &KafkaTopic| {
+        StateTopics::default().protect_resource(resource, Some(&live.topic)).unwrap().next(Some(&live))
+    };
+
+    for (topic, namespace) in OWNED {
+        let mut resource = KafkaTopic { has_finalizer: true, ..adoption(namespace, topic, json!({})) };
+        if contents(topic).is_some() {
+            assert_eq!(without_owner(&resource), TopicAction::Keep(None), "{topic}");
+        }
+
+        resource.status = protected(&resource, Some(&live.topic)).unwrap().status;
+        assert_eq!(without_owner(&resource), TopicAction::Keep(None), "{topic}");
+    }
+}
+
+#[test]
+fn a_connect_that_is_refused_for_a_taken_topic_owns_nothing() {
+    let connect = |namespace, topic| -> KafkaConnect {
+        resource(
+            namespace,
+            "w",
+            json!({"cluster": "c", "clusterNamespace": "kafka", "offsetStorageTopic": topic}),
+        )
+    };
+    let mut running = connect("team", "positions");
+    running.status.group_id = Some(running.group_id());
+
+    let mut topics = StateTopics::default();
+    topics.add_connects([&connect("other", "positions"), &running], &grants());
+    assert_eq!(topics.get("positions").unwrap().namespace.unwrap(), "team");
+    assert_eq!(topics.get("connect.other.w.configs"), None);
+
+    for reserved in ["_schemas", "__consumer_offsets", "__ottla-mirror.team.dr"] {
+        assert_eq!(connect("other", reserved).check([]).unwrap_err().reason, Reason::TopicProtected);
     }
 }

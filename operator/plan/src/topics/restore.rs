@@ -263,10 +263,13 @@ impl KafkaTopic {
 
         let inherited: Vec<&str> = self.inherited_keys().collect();
         if !inherited.is_empty() {
-            verdict.message += &format!(
-                "; it keeps these restored configs until spec.config sets them: {}",
-                inherited.join(", ")
-            );
+            let origin = if self.status.restore.is_some() {
+                "restored configs"
+            } else {
+                "configs for the state that it holds"
+            };
+            verdict.message +=
+                &format!("; it keeps these {origin} until spec.config sets them: {}", inherited.join(", "));
         }
     }
 

@@ -18,15 +18,19 @@ pub struct Settings {
 impl Settings {
     /// The settings of a cluster's nodes and schema registry.
     pub fn for_cluster(spec: &KafkaClusterSpec) -> Self {
-        let settings = Self {
+        Self::switches_of(spec).with_metadata(spec.inherited_metadata.as_ref())
+    }
+
+    /// The same without the labels and annotations.
+    pub(crate) fn switches_of(spec: &KafkaClusterSpec) -> Self {
+        Self {
             metadata: ExtraMetadata::default(),
             omits_budgets: !spec.has_budgets(),
             omits_network_policies: spec
                 .network_policy
                 .as_ref()
                 .is_some_and(|policy| policy.enabled == Some(false)),
-        };
-        settings.with_metadata(spec.inherited_metadata.as_ref())
+        }
     }
 
     /// What a resource in `namespace` inherits from these settings of a cluster. Labels often name a team, so they stay in

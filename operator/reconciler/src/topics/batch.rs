@@ -102,10 +102,11 @@ pub(super) async fn reconcile<E: Env>(
     let mut tasks = Vec::new();
     for resource in resources {
         let found = found.remove(resource.object.topic_name());
-        let applied = match protection::as_applied(&state_topics, &resource, found.as_ref()) {
-            Ok(applied) => applied,
-            Err(verdict) => {
-                reports.push(Report::with_verdict(resource, verdict, Requeue::Settled));
+        let protected = protection::as_applied(batch, &state_topics, resource, found.as_ref()).await;
+        let (resource, applied) = match protected {
+            Ok(both) => both,
+            Err(report) => {
+                reports.push(*report);
                 continue;
             }
         };

@@ -15,7 +15,7 @@ use super::kafka::Found;
 use crate::catalog::Key;
 use crate::connects::Connects;
 use crate::links::Links;
-use crate::managed::{self, Batch, Requeue};
+use crate::managed::{self, Batch, Requeue, set_status};
 
 type Resource = managed::Resource<Topics>;
 type Report = managed::Report<Topics>;
@@ -69,8 +69,8 @@ pub(super) async fn retain_harmless<E: Env>(
     }
 
     resources.retain(|resource| {
-        let found = found.get(resource.object.topic_name());
-        let Err(verdict) = as_applied(&state_topics, resource, found) else { return true };
+        let topic = live(resource).map(|live| &live.topic);
+        let Err(verdict) = state_topics.protect_resource(&resource.object, topic) else { return true };
 
         reports.push(Report::with_verdict(Arc::clone(resource), verdict, Requeue::Settled));
         false
@@ -78,16 +78,21 @@ pub(super) async fn retain_harmless<E: Env>(
     state_topics
 }
 
-/// A resource with what the owner of its topic needs, or why it may not be applied.
-pub(super) fn as_applied(
+/// Stores which configs a resource keeps for the owner of its topic. Returns its newest version, and how it is applied.
+pub(super) async fn as_applied<E: Env>(
+    batch: &Batch<'_, E>,
     state_topics: &StateTopics,
-    resource: &Resource,
+    resource: Arc<Resource>,
     found: Option<&Found>,
-) -> Result<KafkaTopic, Verdict> {
-    match state_topics.get(resource.object.topic_name()) {
-        Some(topic) => topic.protect_resource(&resource.object, found.map(|found| &found.live.topic)),
-        None => Ok(resource.object.clone()),
-    }
+) -> Result<(Arc<Resource>, KafkaTopic), Box<Report>> {
+    let applied = match state_topics.protect_resource(&resource.object, found.map(|found| &found.live.topic))
+    {
+        Ok(applied) => applied,
+        Err(verdict) => return Err(Box::new(Report::with_verdict(resource, verdict, Requeue::Settled))),
+    };
+
+    let resource = set_status(batch.context, resource, &applied.status).await?;
+    Ok((resource, applied))
 }
 
 async fn read<E: Env>(batch: &Batch<'_, E>, cluster: &Key) -> kube::Result<StateTopics> {
@@ -102,6 +107,7 @@ async fn read<E: Env>(batch: &Batch<'_, E>, cluster: &Key) -> kube::Result<State
 
     let cluster = (cluster.namespace.as_str(), cluster.name.as_str());
     let mut state_topics = StateTopics::for_cluster(grants);
+    let mut own_connects = Vec::new();
     for namespace in namespaces {
         let (connects, links) = futures::try_join!(
             managed::list::<E, Connects>(batch.context, namespace),
@@ -110,7 +116,7 @@ async fn read<E: Env>(batch: &Batch<'_, E>, cluster: &Key) -> kube::Result<State
 
         for connect in connects {
             if (connect.cluster_namespace(), connect.spec.cluster.as_str()) == cluster {
-                state_topics.add_connect(&connect, grants);
+                own_connects.push(connect);
             }
         }
         for link in links {
@@ -119,6 +125,8 @@ async fn read<E: Env>(batch: &Batch<'_, E>, cluster: &Key) -> kube::Result<State
             }
         }
     }
+
+    state_topics.add_connects(&own_connects, grants);
     Ok(state_topics)
 }
 

@@ -9,7 +9,6 @@ use super::listeners::ROUTE_VERSIONS;
 use crate::cluster::names::CLUSTER;
 use crate::cluster::{Concern, Facts, Problem};
 use crate::object::{Object, ObjectExt, TypedObject, controller_reference};
-use crate::workload::Settings;
 use crate::{Kind, ObjectId, Reason};
 
 /// The owner of an object.
@@ -154,7 +153,7 @@ pub(in crate::cluster) fn owned(facts: &Facts, object: impl Into<Object>) -> Obj
     let metadata = object.meta_mut();
     metadata.namespace.clone_from(&facts.cluster.metadata.namespace);
     metadata.owner_references = Some(vec![owner_reference(facts)]);
-    Settings::for_cluster(&facts.cluster.spec).add_metadata(metadata);
+    facts.workload_settings().add_metadata(metadata);
     object
 }
 

@@ -120,6 +120,7 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
 /// The grants of the spec. The name of a removed super user stays reserved until no pod has it.
 pub fn grants(facts: &Facts) -> Grants {
     let mut grants = Grants::from(&facts.cluster.spec);
+    grants.workloads = facts.workload_settings();
     grants.tiering = crate::topics::Tiering::of(&facts.cluster.spec, remote::level(facts));
     let restore = restore::status(facts);
     let allows_workers = facts.cluster.metadata.annotations.get(ALLOW_WORKERS).is_some_and(|it| it == "true");

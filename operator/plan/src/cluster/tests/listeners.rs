@@ -58,7 +58,7 @@ impl World {
         self.edit(Kind::Service, service)["status"] = json!({"loadBalancer": {"ingress": [ingress]}});
     }
 
-    fn count_of(&self, kind: Kind) -> usize {
+    pub(super) fn count_of(&self, kind: Kind) -> usize {
         self.facts.objects.keys().filter(|id| id.kind == kind).count()
     }
 }

@@ -9,8 +9,8 @@ use super::*;
 use crate::connect::{self, KafkaConnect};
 use crate::links::{Connection, KafkaMirrorLink, Runtime, WorkerObjects};
 use crate::managed::{Grants, Managed};
+use crate::workload::lost_node;
 use crate::workload::peers::Guard;
-use crate::workload::{Settings, lost_node};
 use crate::{Object, ObjectExt, Reason};
 
 const RUNTIME: Runtime<'_> = Runtime { image: "ottla:1", upgrades: false, image_pull_secrets: &[] };
@@ -53,7 +53,7 @@ impl Namespace {
     /// Gives the cluster these fields, and reconciles all three resources.
     fn apply(&mut self, fields: &str) -> Plan {
         let plan = self.cluster.set_spec(SCRAM, &format!("{ENABLED}\n  {fields}"));
-        let settings = Settings::for_cluster(&self.cluster.facts.cluster.spec);
+        let settings = crate::cluster::grants(&self.cluster.facts).workloads;
 
         let live = &mut self.link_objects;
         live.settings = self.link.workload_settings(|_| Some(settings.clone()));
@@ -119,13 +119,19 @@ fn one_field_labels_every_object_and_pod_until_it_is_removed() {
 }
 
 #[test]
-fn an_invalid_label_reaches_no_object() {
+fn a_pause_or_an_invalid_label_restarts_no_workload() {
     let mut namespace = Namespace::new();
-    namespace.cluster.facts.cluster.spec.inherited_metadata =
-        serde_json::from_value(json!({"labels": {"team": "a b", "ottla.dev/pool": "x"}})).unwrap();
+    namespace.apply("inheritedMetadata: {labels: {team: data}}");
+    let templates = namespace.pod_templates();
+    let settings = crate::cluster::grants(&namespace.cluster.facts).workloads;
 
+    namespace.cluster.facts.cluster.spec.inherited_metadata =
+        serde_json::from_value(json!({"labels": {"team": "a b"}})).unwrap();
     assert_eq!(namespace.cluster.settle().problems[0].reason, Reason::InvalidSpec);
-    assert_eq!(Settings::for_cluster(&namespace.cluster.facts.cluster.spec), Settings::default());
+    assert_eq!(crate::cluster::grants(&namespace.cluster.facts).workloads, settings);
+
+    namespace.apply("paused: true");
+    assert_eq!(namespace.pod_templates(), templates);
 }
 
 #[test]
@@ -155,7 +161,8 @@ fn a_listeners_peers_include_every_workload() {
     let mut namespace = Namespace::new();
     let listeners = &mut namespace.cluster.facts.cluster.spec.listeners;
     let listener = listeners.iter_mut().find(|listener| listener.name == "apps").unwrap();
-    listener.network_policy_peers = Some(Vec::new());
+    listener.network_policy_peers =
+        serde_json::from_value(json!([{"podSelector": {"matchLabels": {"app": "shop"}}}])).unwrap();
     let port = listener.port;
     namespace.cluster.settle();
 
