@@ -2969,6 +2969,22 @@ spec:
               image:
                 description: The image with which all nodes were last ready.
                 type: string
+              inheritedMetadata:
+                description: The `spec.inheritedMetadata` that users and workers have. It stays while that is invalid or the cluster is paused.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Additional annotations.
+                    maxProperties: 64
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Additional labels.
+                    maxProperties: 64
+                    type: object
+                type: object
               listeners:
                 description: Bootstrap addresses of the listeners.
                 items:

@@ -316,7 +316,9 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               inheritedConfig:
-                description: The config keys that keep their restored values, until `spec.config` sets them.
+                description: |-
+                  The config keys that keep their restored values, or those that a topic with state needs, until
+                  `spec.config` sets them.
                 items:
                   type: string
                 type: array
