@@ -132,8 +132,8 @@ test("what a resource owns, and internal topics, are not changed", async () => {
     ["set-topic-config", "shop", "orders", setting, /KafkaTopic orders owns/],
     ["delete-topic", "shop", "orders", { confirmation: "orders" }, /KafkaTopic orders owns/],
     ["delete-topic", "standby", "orders", { confirmation: "orders" }, /KafkaMirrorLink dr owns/],
-    ["set-topic-config", "shop", "_schemas", setting, /holds the schemas/],
-    ["produce", "shop", "_schemas", { key: { format: "null" }, value: { format: "null" } }, /holds the schemas/],
+    ["set-topic-config", "shop", "_schemas", setting, /holds the registered schemas/],
+    ["produce", "shop", "_schemas", { key: { format: "null" }, value: { format: "null" } }, /holds the registered schemas/],
   ]) {
     assert.match((await call(url, name, { cluster, topic }, body)).body.message, message);
   }
