@@ -48,6 +48,9 @@ pub(crate) struct State {
     /// The topics that a manifest has declared.
     #[serde(default)]
     pub(crate) topics: BTreeSet<String>,
+    /// The storage topics of every `KafkaConnect` that a manifest has declared.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) connect_topics: BTreeSet<String>,
     /// Where the objects of tiered topics are, once the cluster has owned a bucket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) remote_location: Option<String>,
@@ -144,6 +147,7 @@ impl DataDir {
                 directory_ids: BTreeMap::new(),
                 formatted_nodes: BTreeSet::new(),
                 topics: BTreeSet::new(),
+                connect_topics: BTreeSet::new(),
                 remote_location: None,
                 restore: None,
                 inherited_configs: InheritedConfigs::new(),
@@ -248,6 +252,15 @@ impl DataDir {
             return Ok(());
         }
         self.state.topics = topics;
+        self.save()
+    }
+
+    /// Adds to the recorded storage topics of `KafkaConnect`s.
+    pub(crate) fn record_connect_topics(&mut self, topics: BTreeSet<String>) -> Result<(), UpError> {
+        if topics.is_subset(&self.state.connect_topics) {
+            return Ok(());
+        }
+        self.state.connect_topics.extend(topics);
         self.save()
     }
 

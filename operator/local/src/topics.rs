@@ -13,7 +13,7 @@ use model::{ErrorCode, NodeId, TopicPartition};
 use plan::balance::{self, Moves, PlacedPartition};
 use plan::links::KafkaMirrorLink;
 use plan::managed::Grants;
-use plan::state_topics::{StateTopics, kept_configs};
+use plan::state_topics::{StateTopics, configs_of_former_owner, kept_configs};
 use plan::topics::{self, Change, CopyOf, refused_by_kafka};
 
 use crate::UpError;
@@ -47,7 +47,7 @@ pub(crate) async fn reconcile(
     let desired = &resources.topics;
     let recorded = &state.topics;
     let mut existing = observe(client, desired).await?;
-    let desired = &protected(resources, &existing, links, grants)?;
+    let desired = &protected(resources, &existing, &state.connect_topics, links, grants)?;
 
     // The plan does not see inherited configs, and so does not reset them.
     for (name, inherited) in &state.inherited_configs {
@@ -77,10 +77,16 @@ pub(crate) async fn reconcile(
     Ok(desired.keys().cloned().chain(orphaned).collect())
 }
 
-/// The topics of the manifest, with what the owners of state topics need.
+/// The storage topics of the manifest's `KafkaConnect`s.
+pub(crate) fn connect_topics(resources: &Resources) -> BTreeSet<String> {
+    resources.connects.iter().flat_map(|connect| connect.resource.storage_topics()).collect()
+}
+
+/// The topics of the manifest, with what the present and former owners of state topics need.
 fn protected(
     resources: &Resources,
     existing: &BTreeMap<String, topics::Topic>,
+    earlier_connect_topics: &BTreeSet<String>,
     links: &[&KafkaMirrorLink],
     grants: &Grants,
 ) -> Result<BTreeMap<String, Topic>, FileError> {
@@ -93,7 +99,12 @@ fn protected(
     let mut topics = resources.topics.clone();
     for (name, topic) in &mut topics {
         if let Some(live) = existing.get(name) {
-            topic.desired.configs.extend(kept_configs(name, &topic.desired, live));
+            let kept = if earlier_connect_topics.contains(name) {
+                configs_of_former_owner(&topic.desired, live)
+            } else {
+                kept_configs(name, &topic.desired, live)
+            };
+            topic.desired.configs.extend(kept);
         }
 
         let Some(state_topic) = state_topics.get(name) else { continue };

@@ -253,7 +253,15 @@ impl StateTopic {
 /// The configs of `live` that `desired` omits and must not reset, because the topic's name says that it holds state. This
 /// protects it while it has no owner, as when the schema registry is disabled.
 pub fn kept_configs(name: &str, desired: &Topic, live: &Topic) -> BTreeMap<String, String> {
-    if contents(name).is_none() || !is_compacted(live) {
+    if contents(name).is_none() {
+        return BTreeMap::new();
+    }
+    configs_of_former_owner(desired, live)
+}
+
+/// The configs of `live` that `desired` omits, and that the topic's former owner needs when it returns.
+pub fn configs_of_former_owner(desired: &Topic, live: &Topic) -> BTreeMap<String, String> {
+    if !is_compacted(live) {
         return BTreeMap::new();
     }
 

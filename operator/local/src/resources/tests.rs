@@ -169,3 +169,21 @@ fn users_are_checked_against_their_cluster_and_each_other() {
     assert_eq!(resources.users["b"].password_secret.as_ref().unwrap().data["a"], b"secret");
     assert_eq!(declared.skipped, []);
 }
+
+#[test]
+fn no_resource_names_a_secret_of_the_cluster() {
+    let password = "{valueFrom: {secretKeyRef: {name: demo-clients-ca, key: ca.key}}}";
+    let readers = [
+        ("KafkaUser", format!("authentication: {{type: scram-sha-512, password: {password}}}")),
+        ("KafkaConnect", "secrets: [demo-clients-ca]".to_owned()),
+    ];
+
+    for (kind, field) in readers {
+        let reader = format!(
+            "apiVersion: ottla.dev/v1alpha1\nkind: {kind}\nmetadata: {{name: app, namespace: here}}\n\
+             spec: {{cluster: demo, {field}}}\n"
+        );
+        let error = error_of(&format!("{}---\n{reader}", file()));
+        assert!(error.contains("the Secret 'demo-clients-ca' belongs to a KafkaCluster"), "{error}");
+    }
+}

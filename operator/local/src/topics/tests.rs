@@ -118,3 +118,17 @@ fn the_copy_of_a_link_keeps_its_configs() {
     let plan = plan(&desired(), &existing, &[(name.clone(), copy)].into(), &[name].into(), 1).unwrap();
     assert!(plan.alterations.is_empty() && plan.notes[0].contains("link 'default.dr'"), "{plan:?}");
 }
+
+#[test]
+fn the_topic_of_a_removed_connect_stays_compacted() {
+    let resources = Resources::parse("f.yaml", &file()).unwrap();
+    let existing = existing(3, 1, &[("cleanup.policy", "compact")]);
+    let policy = |earlier: &str| {
+        let earlier = [earlier.to_owned()].into();
+        let topics = protected(&resources, &existing, &earlier, &[], &Grants::default()).unwrap();
+        topics["orders"].desired.configs.get("cleanup.policy").cloned()
+    };
+
+    assert_eq!(policy("orders").as_deref(), Some("compact"));
+    assert_eq!(policy("another"), None);
+}
