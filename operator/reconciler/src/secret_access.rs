@@ -1,6 +1,9 @@
 //! Reads the Secrets that users name in their resources. The values of a Secret that may not be used are not requested.
 
+use std::collections::BTreeMap;
+
 use env::Env;
+use futures::lock::Mutex;
 use k8s_openapi::api::core::v1;
 use kube::Api;
 use plan::secret_access::{Reader, SecretRules};
@@ -9,6 +12,29 @@ use plan::users::Secret;
 use crate::context::Context;
 use crate::links::Links;
 use crate::managed;
+
+/// The [`rules`] of each namespace, read once for a batch of resources.
+#[derive(Default)]
+pub(crate) struct BatchRules {
+    by_namespace: Mutex<BTreeMap<String, SecretRules>>,
+}
+
+impl BatchRules {
+    pub(crate) async fn get<E: Env>(
+        &self,
+        context: &Context<E>,
+        namespace: &str,
+    ) -> kube::Result<SecretRules> {
+        let mut by_namespace = self.by_namespace.lock().await;
+        if let Some(rules) = by_namespace.get(namespace) {
+            return Ok(rules.clone());
+        }
+
+        let rules = rules(context, namespace).await?;
+        by_namespace.insert(namespace.to_owned(), rules.clone());
+        Ok(rules)
+    }
+}
 
 /// The rules of a namespace, whose clusters must be known.
 pub(crate) async fn rules<E: Env>(context: &Context<E>, namespace: &str) -> kube::Result<SecretRules> {

@@ -12,7 +12,7 @@ use plan::users::Secret;
 use super::Resource;
 use crate::apply::FIELD_MANAGER;
 use crate::context::Context;
-use crate::secret_access::{self, get_if};
+use crate::secret_access::{self, BatchRules, get_if};
 
 pub(super) fn api<E: Env>(context: &Context<E>, namespace: &str) -> Api<v1::Secret> {
     Api::namespaced(context.kube.clone(), namespace)
@@ -46,6 +46,7 @@ pub(super) async fn own<E: Env>(context: &Context<E>, resource: &Resource) -> ku
 /// The rules of the user's namespace, and the Secret that the spec takes the password from.
 pub(super) async fn password<E: Env>(
     context: &Context<E>,
+    batch_rules: &BatchRules,
     resource: &Resource,
 ) -> kube::Result<(SecretRules, Option<Secret>)> {
     let namespace = &resource.key.namespace;
@@ -53,7 +54,7 @@ pub(super) async fn password<E: Env>(
         return Ok((secret_access::cluster_rules(context, namespace), None));
     };
 
-    let rules = secret_access::rules(context, namespace).await?;
+    let rules = batch_rules.get(context, namespace).await?;
     let reader = Reader::Password { key: &source.key };
     let secret = secret_access::get_named(context, &rules, reader, namespace, &source.name).await?;
     Ok((rules, secret))

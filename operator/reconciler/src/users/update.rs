@@ -15,6 +15,7 @@ use plan::users::{Facts, Plan, Secret};
 use super::seal::Sealer;
 use super::{Report, Resource, catalog_failed, kafka_failed, refused, secrets};
 use crate::managed::{Batch, Requeue, add_finalizer, concurrently, set_status};
+use crate::secret_access::BatchRules;
 
 /// What is read once for a batch.
 struct Shared<'a, E: Env> {
@@ -22,6 +23,7 @@ struct Shared<'a, E: Env> {
     catalog: Catalog,
     refused: RefusedList,
     sealer: Sealer,
+    secret_rules: BatchRules,
 }
 
 /// Makes Kafka and the Secrets match the resources.
@@ -50,7 +52,7 @@ pub(super) async fn reconcile<E: Env>(
         }
     }
     let (sealer, mut reports) = Sealer::new(batch.context, &mut resources).await;
-    let shared = Shared { batch, catalog, refused, sealer };
+    let shared = Shared { batch, catalog, refused, sealer, secret_rules: BatchRules::default() };
 
     resources.sort_by(|one, other| one.object.precedence().cmp(&other.object.precedence()));
     let mut by_principal: BTreeMap<String, Vec<Arc<Resource>>> = BTreeMap::new();
@@ -97,8 +99,10 @@ impl<E: Env> Shared<'_, E> {
             Err(_) if user.is_ready() => return Ok(Report::unchanged(resource, Requeue::Failed)),
             Err(error) => return Ok(kafka_failed(self.batch, resource, &error)),
         };
-        let read =
-            futures::try_join!(secrets::own(context, &resource), secrets::password(context, &resource));
+        let read = futures::try_join!(
+            secrets::own(context, &resource),
+            secrets::password(context, &self.secret_rules, &resource)
+        );
         let (live, (secret_rules, password_secret)) = match read {
             Ok(secrets) => secrets,
             Err(error) => {
