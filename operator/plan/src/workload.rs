@@ -90,6 +90,19 @@ impl Workload {
         StatefulSet { metadata: self.metadata.clone(), spec: Some(spec), status: None }
     }
 
+    /// A Deployment that never has two pods.
+    pub(crate) fn single_pod(&self, template: PodTemplateSpec) -> Deployment {
+        let spec = DeploymentSpec {
+            replicas: Some(1),
+            selector: self.selector.clone(),
+            strategy: Some(DeploymentStrategy { type_: Some("Recreate".into()), rolling_update: None }),
+            revision_history_limit: Some(0),
+            template,
+            ..Default::default()
+        };
+        Deployment { metadata: self.metadata.clone(), spec: Some(spec), status: None }
+    }
+
     pub(crate) fn deployment(
         &self,
         replicas: u16,

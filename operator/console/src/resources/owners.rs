@@ -42,11 +42,7 @@ impl Resources {
     /// The `KafkaConnect` that keeps its state in a topic.
     pub async fn state_owner(&self, cluster: &Value, topic: &str) -> Result<Option<Owner>, String> {
         let list = self.list(ObjectKind::Connect, cluster).await;
-        let mut owners = owners("KafkaConnect", list.as_deref()?, cluster, |connect| {
-            let topics = connect["status"]["storageTopics"].as_array()?;
-            topics.iter().map(text).find(|name| *name == topic)
-        });
-        Ok(owners.remove(topic))
+        Ok(connect_with_topic(list.as_deref()?, cluster, topic))
     }
 
     /// The `KafkaSchema`s of a cluster, by their subjects.
@@ -60,6 +56,14 @@ impl Resources {
         let list = self.list(ObjectKind::User, cluster).await;
         Ok(owners("KafkaUser", list.as_deref()?, cluster, |user| user["status"]["username"].as_str()))
     }
+}
+
+fn connect_with_topic(connects: &[Value], cluster: &Value, topic: &str) -> Option<Owner> {
+    let mut owners = owners("KafkaConnect", connects, cluster, |connect| {
+        let topics = connect["status"]["storageTopics"].as_array()?;
+        topics.iter().map(text).find(|name| *name == topic)
+    });
+    owners.remove(topic)
 }
 
 fn owners(
@@ -77,4 +81,28 @@ fn owners(
         Some((name_in_kafka(object)?.to_owned(), Owner { kind, namespace, name }))
     };
     members.into_iter().filter_map(owner).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_connect_owns_its_storage_topics_whatever_their_names() {
+        let status =
+            api::KafkaConnectStatus { storage_topics: vec!["positions".to_owned()], ..Default::default() };
+        let connects = [
+            json!({"metadata": {"namespace": "shop", "name": "cdc"}, "spec": {"cluster": "main"}, "status": status}),
+        ];
+        let owner = |cluster: &str, topic: &str| {
+            let cluster = json!({"metadata": {"namespace": "shop", "name": cluster}});
+            connect_with_topic(&connects, &cluster, topic).map(|owner| owner.name)
+        };
+
+        assert_eq!(owner("main", "positions").as_deref(), Some("cdc"));
+        assert_eq!(owner("main", "orders"), None);
+        assert_eq!(owner("standby", "positions"), None);
+    }
 }

@@ -4,7 +4,7 @@
 //! StatefulSet and Secrets stay as they are, so even a worker that is evicted meanwhile returns unchanged. The pod runs no
 //! JVM, and lacks the label by which Services, the PDB and autoscalers select workers.
 
-use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy};
+use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Container, Pod, PodSpec, PodTemplateSpec};
 use serde_json::json;
 
@@ -16,7 +16,8 @@ use crate::cluster::{PodState, pod_state};
 use crate::managed::Verdict;
 use crate::object::{Object, ObjectExt, StatefulSetExt, TypedObject, match_labels, string_map, strings};
 use crate::pod_spec::policy::Defaults;
-use crate::pod_spec::quantities;
+use crate::pod_spec::{deployment, quantities};
+use crate::workload::Workload;
 use crate::{Kind, NamespacePolicy, ObjectId, Reason};
 
 /// The label of the check's pod, with the name of the `KafkaConnect`.
@@ -70,7 +71,7 @@ impl KafkaConnect {
 
         let failure = match pods.first() {
             Some(pod) => self.check_failure(pod),
-            None => existing.and_then(creation_error).map(cannot_check),
+            None => existing.and_then(Deployment::of).and_then(deployment::refusal).map(cannot_check),
         };
         let verdict = failure.unwrap_or_else(|| {
             let message = format!(
@@ -114,16 +115,9 @@ impl KafkaConnect {
     }
 
     fn check_deployment(&self, live: &Live, template: PodTemplateSpec) -> Object {
-        let spec = DeploymentSpec {
-            replicas: Some(1),
-            selector: match_labels(string_map([(CHECK, self.name.as_str())])),
-            strategy: Some(DeploymentStrategy { type_: Some("Recreate".into()), rolling_update: None }),
-            revision_history_limit: Some(0),
-            template,
-            ..Default::default()
-        };
-        Deployment { metadata: self.metadata(self.check_id().name, live), spec: Some(spec), status: None }
-            .into()
+        let metadata = self.metadata(self.check_id().name, live);
+        let selector = match_labels(string_map([(CHECK, self.name.as_str())]));
+        Workload::new(&live.settings, metadata, selector).single_pod(template).into()
     }
 
     fn check_pod(&self, template: &PodTemplateSpec, policy: &NamespacePolicy) -> PodTemplateSpec {
@@ -155,13 +149,6 @@ fn cannot_check(cause: &str) -> Verdict {
          that, or set spec.checkPlugins to false"
     );
     Verdict::stalled(Reason::PluginFailed, message)
-}
-
-/// Why the API server refuses the Deployment's pod.
-fn creation_error(deployment: &Object) -> Option<&str> {
-    let conditions = Deployment::of(deployment)?.status.as_ref()?.conditions.as_ref()?;
-    let failure = conditions.iter().find(|it| it.type_ == "ReplicaFailure" && it.status == "True")?;
-    failure.message.as_deref()
 }
 
 /// The worker's container only waits. The user's containers are dropped, and so are volumes that no installer mounts.

@@ -8,6 +8,7 @@ use super::KafkaConnect;
 use crate::Reason;
 use crate::managed::Verdict;
 use crate::users::{CLIENT_PROPERTIES, ClusterFacts, Secret};
+use crate::workload::peers::anonymous_rank;
 
 /// Keys and values of a properties file. They include credentials.
 pub type Settings = BTreeMap<String, String>;
@@ -66,13 +67,12 @@ impl KafkaConnect {
     pub fn anonymous_connection(&self, cluster: &ClusterFacts) -> Result<Settings, Verdict> {
         let name = &self.spec.cluster;
         let open = cluster.listeners.iter().filter(|listener| listener.spec.authentication.is_none());
-        let listener =
-            open.min_by_key(|it| (it.is_pending, it.spec.distance(), !it.spec.tls)).ok_or_else(|| {
-                let message = format!(
-                    "every listener of KafkaCluster '{name}' needs a login: name a KafkaUser in spec.user"
-                );
-                Verdict::stalled(Reason::NoListener, message)
-            })?;
+        let listener = open.min_by_key(|it| (it.is_pending, anonymous_rank(&it.spec))).ok_or_else(|| {
+            let message = format!(
+                "every listener of KafkaCluster '{name}' needs a login: name a KafkaUser in spec.user"
+            );
+            Verdict::stalled(Reason::NoListener, message)
+        })?;
         let bootstrap = listener.bootstrap.as_deref().ok_or_else(|| {
             Verdict::reconciling(
                 Reason::ClusterNotReady,

@@ -346,3 +346,24 @@ fn log_levels_change_the_secret_but_not_the_pods() {
         );
     }
 }
+
+#[test]
+fn an_open_listener_beside_logins_is_closed_to_the_workers_of_other_namespaces() {
+    let open = json!({"name": "open", "port": 9092, "type": "internal", "networkPolicyPeers": []});
+    let login = json!({"name": "login", "port": 9093, "type": "internal", "authentication": {"type": "scram-sha-512"}});
+    let closed_listener = |workers: Value, listeners: Value| {
+        let spec = json!({"pools": [], "listeners": listeners, "topicNamespaces": ["shop"]});
+        let spec: api::KafkaClusterSpec = serde_json::from_value(spec).unwrap();
+        let cluster = crate::users::ClusterFacts::new("main", &spec, &[], None);
+        connect(workers).closed_listener(&cluster, &(&spec).into())
+    };
+
+    let foreign = json!({"clusterNamespace": "kafka"});
+    assert_eq!(closed_listener(foreign.clone(), json!([open, login])).as_deref(), Some("open"));
+    assert_eq!(closed_listener(foreign, json!([open])), None);
+    assert_eq!(closed_listener(json!({}), json!([open, login])), None);
+    assert_eq!(
+        closed_listener(json!({"clusterNamespace": "kafka", "user": "cdc"}), json!([open, login])),
+        None
+    );
+}

@@ -61,7 +61,12 @@ impl Guard {
 /// The listener of Connect workers that have no user.
 pub(crate) fn anonymous_listener(all: &[Listener]) -> Option<&Listener> {
     let open = all.iter().filter(|listener| listener.authentication.is_none());
-    open.min_by_key(|listener| (listener.distance(), !listener.tls))
+    open.min_by_key(|listener| anonymous_rank(listener))
+}
+
+/// Orders the listeners for workers that have no user: the nearest first, and of those one with TLS.
+pub(crate) fn anonymous_rank(listener: &Listener) -> impl Ord + use<> {
+    (listener.distance(), !listener.tls)
 }
 
 /// The Connect workers that a port admits.
