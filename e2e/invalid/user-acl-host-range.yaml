@@ -7,4 +7,4 @@ spec:
   authorization:
     type: simple
     acls:
-    - {resource: {type: topic, name: a}, operations: [Read], host: 10.0.0.0/8}
+    - {resource: {type: topic, name: a}, operations: [Read], host: 10.0.0.0/33}

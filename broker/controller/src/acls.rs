@@ -90,9 +90,7 @@ pub fn decide_create_acls(
             operation: creation.operation,
             permission_type: creation.permission_type,
         };
-        let outcome = acl_of(&entry)
-            .validate()
-            .map_err(|error| ApiError::new(ErrorCode::InvalidRequest, error.to_string()));
+        let outcome = validate(context, &acl_of(&entry));
         if outcome.is_ok() && missing.remove(&fields!(creation, resource_pattern_type)) {
             let AccessControlEntry {
                 resource_type,
@@ -121,6 +119,12 @@ pub fn decide_create_acls(
     });
     let response = CreateAclsResponse { results: results.collect(), ..Default::default() };
     Decision { records, response }
+}
+
+fn validate(context: &Context<'_>, acl: &Acl) -> Result<(), ApiError> {
+    acl.check_supported(Some(context.metadata_version().0))
+        .map_err(|error| ApiError::new(ErrorCode::UnsupportedVersion, error.to_string()))?;
+    acl.validate().map_err(|error| ApiError::new(ErrorCode::InvalidRequest, error.to_string()))
 }
 
 /// The response in which every creation fails with `error`.

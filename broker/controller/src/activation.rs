@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use image::{METADATA_VERSION_FEATURE, MetadataVersion};
+use image::{ConfigResource, METADATA_VERSION_FEATURE, MetadataVersion};
 use wire::{
     AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, FeatureLevelRecord, MetadataRecord,
     NoOpRecord,
 };
 
-use crate::eligible_leaders::{ELR_FEATURE, isr_min_default};
+use crate::eligible_leaders::{ELR_FEATURE, ISR_MIN, isr_min_default};
 use crate::{Context, Decision, VersionedRecord};
 
 /// The records that formatting writes to `bootstrap.checkpoint`: `metadata.version`, then every other feature above level
@@ -43,7 +43,8 @@ pub fn decide_activation(context: &Context<'_>, bootstrap: &[VersionedRecord]) -
             MetadataRecord::FeatureLevel(record) => record.name == ELR_FEATURE && record.feature_level > 0,
             _ => false,
         };
-        if bootstrap.iter().any(has_elr) {
+        let has_isr_min = context.image.config(&ConfigResource::cluster_default()).contains_key(ISR_MIN);
+        if bootstrap.iter().any(has_elr) && !has_isr_min {
             records.push(isr_min_default(context));
         }
         records.push((EndTransactionRecord::default().into(), 0));

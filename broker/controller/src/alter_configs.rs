@@ -1,8 +1,8 @@
 //! AlterConfigs and IncrementalAlterConfigs.
 //!
 //! A resource's changes are validated together: the configuration that results from them must be valid. Each resource
-//! succeeds or fails independently. Per-broker configs are validated against that broker's `server.properties`, so such a
-//! request must be sent to the broker that it names.
+//! succeeds or fails independently. The rules that depend on a node's own settings are checked earlier, by the
+//! [`ReceivingNode`](crate::ReceivingNode).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,6 +21,7 @@ use crate::config::{
 };
 use crate::decision::outcome_fields;
 use crate::eligible_leaders::{ISR_MIN, isr_min_changed};
+use crate::receiving_node::CORDONED_LOG_DIRS;
 use crate::{ApiError, Context, Decision, VersionedRecord, tiering};
 
 /// Shortest and longest push interval of a client metrics subscription, in milliseconds.
@@ -152,30 +153,11 @@ pub fn decide_alter_configs(
     Decision { records, response: AlterConfigsResponse { responses, ..Default::default() } }
 }
 
-/// The error code and message with which broker `node` rejects a change of another node's configs or loggers, instead of
-/// forwarding it.
-pub fn local_alter_config_result(
-    node: NodeId,
-    resource_type: i8,
-    name: &str,
-) -> Option<(i16, Option<String>)> {
-    let outcome = match (ConfigResourceType::from_id(resource_type), name.parse::<i32>()) {
-        (ConfigResourceType::BrokerLogger, id) if id != Ok(node.0) => Err(invalid_request(format!(
-            "the loggers of node '{name}' must be changed through that node; this is node {node}"
-        ))),
-        (ConfigResourceType::Broker, Ok(id)) if id != node.0 => Err(invalid_request(format!(
-            "the configs of broker {id} must be changed through that broker; this is broker {node}"
-        ))),
-        _ => return None,
-    };
-    Some(outcome_fields(outcome))
-}
-
-fn invalid_request(message: impl Into<String>) -> ApiError {
+pub(crate) fn invalid_request(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidRequest, message)
 }
 
-fn invalid_config(message: impl Into<String>) -> ApiError {
+pub(crate) fn invalid_config(message: impl Into<String>) -> ApiError {
     ApiError::new(ErrorCode::InvalidConfig, message)
 }
 
@@ -326,10 +308,11 @@ fn validate_broker(
 ) -> Result<(), ApiError> {
     if !name.is_empty() {
         let id: i32 = name.parse().map_err(|_| invalid_request(format!("'{name}' is not a broker id")))?;
-        if !context.image.cluster.brokers.contains_key(&NodeId(id)) {
+        let cluster = &context.image.cluster;
+        if !cluster.brokers.contains_key(&NodeId(id)) && !cluster.controllers.contains_key(&NodeId(id)) {
             return Err(ApiError::new(
                 ErrorCode::BrokerIdNotRegistered,
-                format!("broker {id} is not registered"),
+                format!("node {id} is not registered"),
             ));
         }
     }
@@ -357,7 +340,12 @@ fn validate_broker(
         validate_topic_default(config, value).map_err(invalid_request)?;
         // Unchanged values are not validated again: another node may have accepted them.
         if before.get(config) != Some(value) {
-            validate_broker_change(config, value, &context.configs()).map_err(invalid_request)?;
+            validate_broker_change(config, value).map_err(invalid_request)?;
+            if config == CORDONED_LOG_DIRS && !context.metadata_version().has_cordoned_log_dirs() {
+                return Err(invalid_config(format!(
+                    "{config} needs metadata.version 30 (4.3-IV0); raise that level first"
+                )));
+            }
         }
     }
     Ok(())

@@ -5,11 +5,9 @@ use std::collections::BTreeSet;
 use image::{BrokerRegistration, FeatureRange};
 use model::{BrokerEpoch, ErrorCode, NodeId, Offset, Uuid};
 use wire::register_broker_record::{BrokerEndpoint, BrokerFeature};
-use wire::register_controller_record::{ControllerEndpoint, ControllerFeature};
 use wire::{
     BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationChangeRecord,
-    BrokerRegistrationRequest, BrokerRegistrationResponse, ControllerRegistrationRequest,
-    ControllerRegistrationResponse, RegisterBrokerRecord, RegisterControllerRecord, UnregisterBrokerRecord,
+    BrokerRegistrationRequest, BrokerRegistrationResponse, RegisterBrokerRecord, UnregisterBrokerRecord,
     UnregisterBrokerRequest, UnregisterBrokerResponse,
 };
 
@@ -354,48 +352,4 @@ pub fn decide_unregister_broker(
     let record = UnregisterBrokerRecord { broker_id: broker.id.0, broker_epoch: broker.epoch.0 };
     records.push((record.into(), 0));
     Decision { records, response: UnregisterBrokerResponse { error_message: None, ..Default::default() } }
-}
-
-/// Registers a controller's listeners and supported features. Each controller sends this at startup.
-pub fn decide_register_controller(
-    context: &Context<'_>,
-    request: &ControllerRegistrationRequest,
-) -> Decision<ControllerRegistrationResponse> {
-    let features = request.features.iter().map(|f| {
-        (f.name.clone(), FeatureRange { min: f.min_supported_version, max: f.max_supported_version })
-    });
-    if let Err(error) = check_supports_finalized(context.image, &features.collect()) {
-        let (error_code, error_message) = error.fields();
-        return Decision::unchanged(ControllerRegistrationResponse {
-            error_code,
-            error_message,
-            ..Default::default()
-        });
-    }
-    let record = RegisterControllerRecord {
-        controller_id: request.controller_id,
-        incarnation_id: request.incarnation_id,
-        zk_migration_ready: request.zk_migration_ready,
-        end_points: request
-            .listeners
-            .iter()
-            .map(|listener| ControllerEndpoint {
-                name: listener.name.clone(),
-                host: listener.host.clone(),
-                port: listener.port,
-                security_protocol: listener.security_protocol,
-            })
-            .collect(),
-        features: request
-            .features
-            .iter()
-            .map(|feature| ControllerFeature {
-                name: feature.name.clone(),
-                min_supported_version: feature.min_supported_version,
-                max_supported_version: feature.max_supported_version,
-            })
-            .collect(),
-    };
-    let response = ControllerRegistrationResponse { error_message: None, ..Default::default() };
-    Decision { records: vec![(record.into(), 0)], response }
 }

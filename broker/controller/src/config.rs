@@ -1,4 +1,4 @@
-//! Every configuration key of Kafka 4.3.1: its type, default, bounds, how it can be changed, and what it does.
+//! Every configuration key of Kafka 4.4.0: its type, default, bounds, how it can be changed, and what it does.
 //!
 //! One table is shared by the server that reads `server.properties`, the controller that validates changes, the node that
 //! handles DescribeConfigs, and the reference page. A key without a description is one that Kafka defines and that has no
@@ -18,8 +18,8 @@ mod support;
 mod tables;
 mod topic_rules;
 
-pub(crate) use broker_rules::validate_broker_change;
 pub use broker_rules::{connection_overrides, is_security_key};
+pub(crate) use broker_rules::{list_items, validate_broker_change, validate_change_for_node};
 pub use durability::{DURABILITY_KEY, FlushedTopics, is_fsync_durability};
 pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Synonym};
 pub use group_limits::validate_group_configs;

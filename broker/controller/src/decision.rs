@@ -55,7 +55,7 @@ impl<'a> Context<'a> {
     }
 
     pub(crate) fn metadata_version(&self) -> MetadataVersion {
-        self.image.features.metadata_version().unwrap_or(MetadataVersion::MAX)
+        self.image.features.metadata_version().unwrap_or(MetadataVersion::DEFAULT)
     }
 
     /// Whether eligible leader replicas (KIP-966) are enabled.

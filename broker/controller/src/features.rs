@@ -1,7 +1,7 @@
 //! Feature levels: the supported ranges, the finalized levels, and UpdateFeatures.
 //!
-//! The supported levels are `metadata.version` 17 (3.7-IV2) to 30 (4.3-IV0), `transaction.version` 0 to 2, and 0 and 1 of
-//! the other features.
+//! The supported levels are `metadata.version` 17 (3.7-IV2) to 33 (4.4-IV2), 0 to 2 of `transaction.version` and
+//! `share.version`, and 0 and 1 of the other features.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +29,7 @@ const SAFE_DOWNGRADE: i8 = 2;
 const UNSAFE_DOWNGRADE: i8 = 3;
 
 /// The levels of `metadata.version` that changed the record format. No downgrade may cross one.
-const METADATA_FORMAT_CHANGES: [i16; 3] = [17, 23, 30];
+const METADATA_FORMAT_CHANGES: [i16; 5] = [17, 23, 30, 32, 33];
 
 /// The supported range of every feature, as advertised in registrations and ApiVersions.
 pub fn supported_features(has_bucket: bool) -> BTreeMap<&'static str, FeatureRange> {
@@ -39,7 +39,7 @@ pub fn supported_features(has_bucket: bool) -> BTreeMap<&'static str, FeatureRan
         ("group.version", up_to(1)),
         (KRAFT_VERSION_FEATURE, up_to(1)),
         (METADATA_VERSION_FEATURE, FeatureRange { min: MetadataVersion::MIN.0, max: MetadataVersion::MAX.0 }),
-        ("share.version", up_to(1)),
+        ("share.version", up_to(2)),
         ("streams.version", up_to(1)),
         (TRANSACTION_FEATURE, up_to(2)),
     ]);

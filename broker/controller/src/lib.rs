@@ -16,6 +16,7 @@ mod backup;
 mod brokers;
 mod client_quotas;
 pub mod config;
+mod controllers;
 mod decision;
 mod delegation_tokens;
 mod directories;
@@ -31,6 +32,7 @@ mod periodic_elections;
 mod placement;
 mod producer_ids;
 mod reassignments;
+mod receiving_node;
 mod resource_owners;
 mod restore;
 mod scram;
@@ -43,16 +45,16 @@ pub use acls::{
     failed_acl_description,
 };
 pub use activation::{bootstrap_records, decide_activation, no_op_record};
-pub use alter_configs::{decide_alter_configs, decide_incremental_alter_configs, local_alter_config_result};
+pub use alter_configs::{decide_alter_configs, decide_incremental_alter_configs};
 pub use alter_partition::decide_alter_partition;
 pub use backup::{BACKUP_KEY, restored_record, saved_records};
 pub use brokers::{
-    decide_broker_heartbeat, decide_fence_stale_brokers, decide_register_broker, decide_register_controller,
-    decide_unregister_broker,
+    decide_broker_heartbeat, decide_fence_stale_brokers, decide_register_broker, decide_unregister_broker,
 };
 pub use client_quotas::{
     decide_alter_client_quotas, describe_client_quotas, failed_quota_alteration, failed_quota_description,
 };
+pub use controllers::{decide_register_controller, decide_unregister_controller, without_former_controllers};
 pub use decision::{ApiError, Context, Decision, VersionedRecord};
 pub use delegation_tokens::{
     TokenChange, decide_change_token, decide_create_token, decide_remove_expired_tokens, describe_tokens,
@@ -71,6 +73,7 @@ pub use partitions::decide_create_partitions;
 pub use periodic_elections::PeriodicElections;
 pub use producer_ids::{PRODUCER_ID_BLOCK_LEN, decide_allocate_producer_ids};
 pub use reassignments::{decide_alter_partition_reassignments, list_partition_reassignments};
+pub use receiving_node::{ConfigChange, ReceivingNode, local_alter_config_result};
 pub use resource_owners::{decide_alter_resource_owners, describe_resource_owners};
 pub use restore::{RESTORING, decide_alter_backup_state, restore_bootstrap_records};
 pub use scram::{

@@ -68,7 +68,7 @@ impl World {
             last: Vec::new(),
         };
         let bootstrap = bootstrap_records(
-            MetadataVersion::MAX,
+            MetadataVersion::DEFAULT,
             &levels.iter().map(|(name, level)| ((*name).to_owned(), *level)).collect(),
         );
         let decision = decide_activation(&world.context(), &bootstrap);

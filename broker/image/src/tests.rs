@@ -408,7 +408,7 @@ fn records_are_written_in_the_versions_of_the_level() {
         let expected = RecordVersions { register_broker, partition, partition_change: partition };
         assert_eq!(versions, expected, "level {level}");
     }
-    assert_eq!(MetadataVersion::MAX.name(), Some("4.3-IV0"));
+    assert_eq!(MetadataVersion::MAX.name(), Some("4.4-IV2"));
     assert_eq!(MetadataVersion(21).name(), Some("3.9-IV0"));
     assert_eq!((MetadataVersion(16).name(), MetadataVersion(31).name()), (None, None));
     // The log's own level determines the versions, and its record comes first.
@@ -458,7 +458,7 @@ fn kafkas_log_replays_to_kafkas_image() {
     assert_eq!(broker.cordoned_log_dirs, Some(vec![]));
     assert_eq!(
         (image.next_producer_id, image.features.metadata_version()),
-        (1000, Some(MetadataVersion::MAX))
+        (1000, Some(MetadataVersion(30)))
     );
     assert_eq!(image.client_quotas.len(), 1);
     let a = image.topic("a").unwrap();

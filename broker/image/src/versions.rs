@@ -10,8 +10,10 @@ pub struct MetadataVersion(pub i16);
 impl MetadataVersion {
     /// 3.7-IV2, the first level that assigns partitions to directories: the lowest that is supported.
     pub const MIN: MetadataVersion = MetadataVersion(17);
-    /// 4.3-IV0: the highest that is supported.
-    pub const MAX: MetadataVersion = MetadataVersion(30);
+    /// 4.4-IV2: the highest that is supported.
+    pub const MAX: MetadataVersion = MetadataVersion(33);
+    /// 4.3-IV0: the level of a new cluster, which can thus go back to Ottla 0.3.0 and Kafka 4.3.
+    pub const DEFAULT: MetadataVersion = MetadataVersion(30);
 
     /// Kafka's name of the level, such as `4.3-IV0`; `None` outside of [`Self::MIN`] to [`Self::MAX`].
     pub fn name(self) -> Option<&'static str> {
@@ -38,6 +40,11 @@ impl MetadataVersion {
     /// Whether brokers may report which of their log directories are cordoned (KIP-1066).
     pub fn has_cordoned_log_dirs(self) -> bool {
         self >= MetadataVersion(30)
+    }
+
+    /// Whether a controller can be unregistered (KIP-1312).
+    pub fn has_controller_unregistration(self) -> bool {
+        self >= MetadataVersion(33)
     }
 }
 

@@ -11,6 +11,7 @@ mod metadata_version;
 mod names;
 pub mod node_properties;
 pub mod properties;
+mod subnet;
 mod time;
 mod uuid;
 
@@ -26,5 +27,6 @@ pub use names::{
     InvalidTopicName, group_partition, is_internal_topic, java_string_hash, topic_names_collide,
     validate_topic_name,
 };
+pub use subnet::{InvalidSubnet, Subnet};
 pub use time::{Instant, TimestampMs};
 pub use uuid::{InvalidUuid, Uuid};

@@ -2,9 +2,9 @@
 
 /// The level of the first name.
 const LEVEL_MIN: i16 = 17;
-const NAMES: [&str; 14] = [
+const NAMES: [&str; 17] = [
     "3.7-IV2", "3.7-IV3", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV0", "4.0-IV1", "4.0-IV2", "4.0-IV3",
-    "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0",
+    "4.1-IV0", "4.1-IV1", "4.2-IV0", "4.2-IV1", "4.3-IV0", "4.4-IV0", "4.4-IV1", "4.4-IV2",
 ];
 
 /// The supported levels and their names, lowest first.
@@ -26,6 +26,7 @@ mod tests {
     #[test]
     fn releases_have_kafkas_levels() {
         for (release, level) in [
+            ("4.4", 33),
             ("4.3", 30),
             ("4.3-IV0", 30),
             ("4.3.1", 30),
@@ -36,7 +37,7 @@ mod tests {
         ] {
             assert_eq!(metadata_version_of_release(release), Some(level), "{release}");
         }
-        for release in ["4.4", "4", "4.3-iv0", "3.6", ""] {
+        for release in ["4.5", "4", "4.3-iv0", "3.6", ""] {
             assert_eq!(metadata_version_of_release(release), None, "{release}");
         }
     }

@@ -174,6 +174,8 @@ pub struct NodeConfig {
     pub controller_listener: String,
     /// `log.dirs`: at least one. The first also holds the metadata log.
     pub log_dirs: Vec<PathBuf>,
+    /// The directory in which relative paths begin.
+    pub working_dir: PathBuf,
     /// `ottla.log.dir.reserved.bytes`: the free space of each log directory that records may not use; `None` derives it
     /// from the size of the volume.
     pub log_dir_reserve_bytes: Option<u64>,
@@ -183,10 +185,10 @@ pub struct NodeConfig {
     pub auto_create_topics: bool,
     /// `delete.topic.enable`.
     pub delete_topics: bool,
-    /// `num.partitions`.
-    pub partition_count_default: i32,
-    /// `default.replication.factor`.
-    pub replication_factor_default: i16,
+    /// `num.partitions`, if this node sets it. Otherwise the controller's applies to auto-created topics.
+    pub partition_count_default: Option<i32>,
+    /// `default.replication.factor`, likewise.
+    pub replication_factor_default: Option<i16>,
     /// `offsets.topic.num.partitions`.
     pub offsets_topic_partition_count: i32,
     /// `offsets.topic.replication.factor`.
@@ -286,6 +288,11 @@ pub const LOG_FILE_COUNT_MAX_DEFAULT: usize = storage::OPEN_FILE_COUNT_MAX_DEFAU
 const OTHER_HANDLE_COUNT: usize = 128;
 
 impl NodeConfig {
+    /// The name by which clients know a log directory: its absolute path, without a trailing slash.
+    pub(crate) fn log_dir_name(&self, path: &std::path::Path) -> String {
+        self.working_dir.join(path).components().collect::<PathBuf>().display().to_string()
+    }
+
     /// Kafka's defaults for a node that keeps its data in `log_dir`; without listeners.
     pub fn new(node_id: NodeId, log_dir: PathBuf) -> Self {
         let (second, minute) = (Duration::from_secs(1), Duration::from_secs(60));
@@ -300,12 +307,13 @@ impl NodeConfig {
             peer_domain: PeerDomain::default(),
             controller_listener: "CONTROLLER".to_owned(),
             log_dirs: vec![log_dir],
+            working_dir: PathBuf::from("/"),
             log_dir_reserve_bytes: None,
             static_config: BTreeMap::new(),
             auto_create_topics: true,
             delete_topics: true,
-            partition_count_default: 1,
-            replication_factor_default: 1,
+            partition_count_default: None,
+            replication_factor_default: None,
             offsets_topic_partition_count: 50,
             offsets_topic_replication_factor: 3,
             offsets_topic_segment_bytes: 100 << 20,

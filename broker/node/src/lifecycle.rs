@@ -137,7 +137,7 @@ impl<E: Env> Node<E> {
         let log_dirs = lock_directories(&env, &config.log_dirs, config.node_id).await?;
         prepare_space(&env, &log_dirs, &mut config).await;
         let log_dir = &log_dirs[0];
-        let bootstrap = bootstrap::Bootstrap::read(&env, &config, log_dir).await?;
+        let mut bootstrap = bootstrap::Bootstrap::read(&env, &config, log_dir).await?;
         let files =
             FileCache::with_large_batches(&env, config.log_file_count_max, config.memory.large_batch_count);
         let raft = OpenMetadataLog {
@@ -157,7 +157,11 @@ impl<E: Env> Node<E> {
             snapshot: config.metadata_snapshot,
             retention: config.metadata_retention,
         };
-        let raft = raft.open::<StartError>(|image| bootstrap.check(image)).await?;
+        let opening = raft.open::<StartError>(|image, earlier_changes| {
+            bootstrap.keep(earlier_changes);
+            bootstrap.check(image)
+        });
+        let raft = opening.await?;
         raft.with(|log| log.set_space(Arc::clone(log_dir.space()), ReserveAccess::All));
         let shutdown_state = ShutdownState::read_and_clear(&log_dirs).await?;
         let context = Arc::new(NodeContext::new(env, config, log_dir.cluster_id().to_owned()));

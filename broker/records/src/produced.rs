@@ -61,6 +61,16 @@ pub enum InvalidProduce {
         /// The newest accepted.
         newest: TimestampMs,
     },
+    /// A record of a compressed batch is too large.
+    #[error(
+        "a record has {size_bytes} bytes after decompression, but max.decompressed.message.bytes is {limit_bytes}"
+    )]
+    DecompressedSize {
+        /// The record's size.
+        size_bytes: u64,
+        /// The topic's limit.
+        limit_bytes: u64,
+    },
     /// Individual records are invalid; the response lists them.
     #[error("{} records of the batch are invalid: {}", .0.len(), .0[0].problem)]
     Records(Vec<InvalidRecord>),
@@ -88,6 +98,7 @@ impl InvalidProduce {
             | InvalidProduce::OffsetRange { .. }
             | InvalidProduce::Control
             | InvalidProduce::Sequence { .. }
+            | InvalidProduce::DecompressedSize { .. }
             | InvalidProduce::Records(_) => ErrorCode::InvalidRecord,
         }
     }
@@ -183,6 +194,8 @@ pub struct RecordRules {
     pub key_required: bool,
     /// The bounds for timestamps, if any apply.
     pub timestamps: Option<TimestampBounds>,
+    /// The largest record of a compressed batch, if there is a limit.
+    pub decompressed_record_bytes_max: Option<u64>,
 }
 
 /// The maximum number of invalid records in a response; validation stops there.
@@ -225,6 +238,12 @@ pub async fn check_compressed_records(
     let mut check = RecordCheck::new(batch, rules);
     let mut walk = RecordWalk::new(*batch, decompressed_bytes_max, window_bytes_max)?;
     while let Some(record) = walk.next().await? {
+        let size_bytes = walk.record_bytes();
+        if let Some(limit_bytes) = rules.decompressed_record_bytes_max
+            && size_bytes > limit_bytes
+        {
+            return Err(InvalidProduce::DecompressedSize { size_bytes, limit_bytes });
+        }
         check.record(record)?;
     }
     check.end()

@@ -364,12 +364,12 @@ fn produced_records_are_validated() {
     let check = |rules: RecordRules| check_produced_records(&batch, batch.body(), &rules);
     let summary = RecordSummary { max_timestamp: TimestampMs(3000), has_consecutive_offsets: true };
     assert_eq!(check(RecordRules::default()), Ok(summary));
-    match check(RecordRules { key_required: true, timestamps: None }) {
+    match check(RecordRules { key_required: true, ..RecordRules::default() }) {
         Err(InvalidProduce::Records(invalid)) => assert_eq!(invalid[0].batch_index, 1),
         other => panic!("{other:?}"),
     }
     let bounds = TimestampBounds::new(TimestampMs(2500), i64::MAX, 400);
-    let late = check(RecordRules { key_required: false, timestamps: Some(bounds) }).unwrap_err();
+    let late = check(RecordRules { timestamps: Some(bounds), ..RecordRules::default() }).unwrap_err();
     assert_eq!(late.error_code(), ErrorCode::InvalidTimestamp);
     assert_eq!(bounds.check_header(&batch.header), Err(late));
     assert_eq!(bounds.check(TimestampMs::NONE), Ok(()));

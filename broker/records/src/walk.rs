@@ -37,6 +37,7 @@ pub struct RecordWalk<'a> {
     codec: Compression,
     input: Input<'a>,
     index: u32,
+    record_bytes: u64,
 }
 
 impl<'a> RecordWalk<'a> {
@@ -61,7 +62,7 @@ impl<'a> RecordWalk<'a> {
             read_bytes: 0,
             unpaused_bytes: 0,
         };
-        Ok(Self { batch, codec, input, index: 0 })
+        Ok(Self { batch, codec, input, index: 0, record_bytes: 0 })
     }
 
     /// The next record; `None` after the last one.
@@ -79,6 +80,11 @@ impl<'a> RecordWalk<'a> {
         Ok(Some(passed))
     }
 
+    /// The size of the last record, without its length field.
+    pub(crate) fn record_bytes(&self) -> u64 {
+        self.record_bytes
+    }
+
     async fn read_record(&mut self) -> Result<RecordMetadata, Problem> {
         /// Five varints and a byte.
         const FIXED_BYTES_MAX: usize = 31;
@@ -86,6 +92,7 @@ impl<'a> RecordWalk<'a> {
         input.fill_to(FIXED_BYTES_MAX).await?;
         let length = input.take(&mut { u64::MAX }, varint::take_i32)?;
         let mut left = u64::try_from(length).map_err(|_| Problem::Record("negative length"))?;
+        self.record_bytes = left;
         input.take(&mut left, |bytes| bytes.split_off_first().copied())?;
         let timestamp_delta = input.take(&mut left, varint::take_i64)?;
         let offset_delta = input.take(&mut left, varint::take_i32)?;

@@ -172,11 +172,15 @@ fn node_config(
         peer_domain: node::PeerDomain::new(entries.own_text(keys::PEER_DOMAIN)),
         controller_listener: listeners.controller,
         log_dirs: log_dirs(entries.properties)?,
+        // Without one, a relative log directory cannot be opened either, which is reported later.
+        working_dir: std::env::current_dir().unwrap_or_default(),
         static_config: static_config(entries),
         auto_create_topics: entries.boolean("auto.create.topics.enable"),
         delete_topics: entries.boolean("delete.topic.enable"),
-        partition_count_default: entries.int("num.partitions"),
-        replication_factor_default: replication_factor(entries, "default.replication.factor")?,
+        partition_count_default: entries.is_given("num.partitions").then(|| entries.int("num.partitions")),
+        replication_factor_default: entries
+            .is_given("default.replication.factor")
+            .then_some(replication_factor(entries, "default.replication.factor")?),
         offsets_topic_partition_count: entries.int("offsets.topic.num.partitions"),
         offsets_topic_replication_factor: replication_factor(entries, "offsets.topic.replication.factor")?,
         offsets_topic_segment_bytes: entries.int("offsets.topic.segment.bytes"),

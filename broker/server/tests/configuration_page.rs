@@ -19,7 +19,7 @@ The broker reads its configuration from one file in Kafka's `server.properties` 
 ottla-broker [--override KEY=VALUE]... server.properties
 ```
 
-Key names, defaults and validation rules are those of Apache Kafka 4.3, but a `KafkaCluster` \
+Key names, defaults and validation rules are those of Apache Kafka 4.4, but a `KafkaCluster` \
 [changes some defaults](#defaults-of-a-kafkacluster). The broker checks the file at startup:
 
 - Unknown keys and invalid values are fatal errors, and one message lists all of them with their lines. It says \

@@ -320,6 +320,12 @@ impl Plan {
         if self.has_unclean_elections {
             static_config.insert("unclean.leader.election.enable".to_owned(), "true".to_owned());
         }
+        if self.brokers().all(|id| id != node_id) {
+            // These would lose or refuse records if they ever applied to a broker.
+            let unfit =
+                [("log.retention.bytes", "1"), ("message.max.bytes", "1"), ("cordoned.log.dirs", "*")];
+            static_config.extend(unfit.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        }
         let mut listeners = Vec::new();
         if self.brokers().any(|id| id == node_id) {
             listeners.push(listener("PLAINTEXT", ListenerRole::Broker, PORT));
@@ -346,7 +352,7 @@ impl Plan {
             log_dir_reserve_bytes: Some(RESERVE_BYTES),
             auto_create_topics: false,
             has_rack_aware_replica_selector: world.random(|rng| rng.one_in(8)),
-            replication_factor_default: self.replicas_count,
+            replication_factor_default: Some(self.replicas_count),
             offsets_topic_partition_count: OFFSETS_PARTITIONS_COUNT,
             offsets_topic_replication_factor: self.replicas_count,
             groups: coordinator::GroupCoordinatorConfig {

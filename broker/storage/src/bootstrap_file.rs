@@ -1,5 +1,8 @@
 //! `bootstrap.checkpoint`: the metadata records with which the first controller of a new cluster starts, in the format
 //! of a snapshot. Formatting writes it; it has no meaning once the cluster has metadata.
+//!
+//! Kafka 4.4 writes these records into the metadata log's snapshot at offset 0 instead (KIP-1170). Both layouts are read.
+//! The older one is written, because every release reads it.
 
 use std::path::Path;
 
@@ -7,6 +10,7 @@ use env::Env;
 use model::TimestampMs;
 use wire::MetadataRecord;
 
+use crate::metadata_partition_dir;
 use crate::small_file::FileError;
 use crate::snapshot_file::{SnapshotHead, SnapshotId, SnapshotReader, SnapshotWriter};
 
@@ -29,10 +33,18 @@ pub async fn write_bootstrap<E: Env>(
     Ok(())
 }
 
-/// The records in the file of the log directory `dir`; `None` without the file.
+/// The bootstrap records of the log directory `dir`; `None` if neither file has them.
 pub async fn read_bootstrap<E: Env>(env: &E, dir: &Path) -> Result<Option<Vec<MetadataRecord>>, FileError> {
-    let path = dir.join(FILE_NAME);
-    let mut reader = match SnapshotReader::open(env, &path).await {
+    let first_snapshot = SnapshotId::BOOTSTRAP.path(&metadata_partition_dir(dir));
+    match read_records(env, &first_snapshot).await? {
+        Some(records) if !records.is_empty() => Ok(Some(records)),
+        _ => read_records(env, &dir.join(FILE_NAME)).await,
+    }
+}
+
+/// `None` if the file does not exist.
+async fn read_records<E: Env>(env: &E, path: &Path) -> Result<Option<Vec<MetadataRecord>>, FileError> {
+    let mut reader = match SnapshotReader::open(env, path).await {
         Err(FileError::Storage(error)) if error.source.kind() == std::io::ErrorKind::NotFound => {
             return Ok(None);
         }
@@ -41,7 +53,7 @@ pub async fn read_bootstrap<E: Env>(env: &E, dir: &Path) -> Result<Option<Vec<Me
     let mut records = Vec::new();
     while let Some(values) = reader.next().await? {
         for value in values {
-            records.push(MetadataRecord::decode(value).map_err(|error| FileError::damaged(&path, error))?);
+            records.push(MetadataRecord::decode(value).map_err(|error| FileError::damaged(path, error))?);
         }
     }
     Ok(Some(records))

@@ -46,6 +46,17 @@ pub struct Tiering {
     pub upload_interval: std::time::Duration,
     /// `remote.log.copy.disable`.
     pub is_copy_disabled: bool,
+    /// `None` if uploads are not delayed.
+    pub copy_delay: Option<CopyDelay>,
+}
+
+/// Delays the uploads of a tiered topic until either limit is reached, or local retention needs them (KIP-1241).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CopyDelay {
+    /// `remote.copy.lag.ms`; `None` for no limit.
+    pub time: Option<std::time::Duration>,
+    /// `remote.copy.lag.bytes`; `None` for no limit.
+    pub bytes: Option<u64>,
 }
 
 /// Selects the batches that must be flushed before they are committed, because flushed records of other logs depend on them.
@@ -104,6 +115,8 @@ pub struct LogConfig {
     pub file_delete_delay_ms: i64,
     /// `max.message.bytes`: the largest batch, as stored.
     pub max_message_bytes: u32,
+    /// `max.decompressed.message.bytes`, if it is below the limit for a whole batch.
+    pub max_decompressed_message_bytes: Option<u64>,
     /// `message.timestamp.type`.
     pub message_timestamp_type: TimestampType,
     /// `message.timestamp.before.max.ms`: how much older than the clock a record may be; `i64::MAX` for any age.
@@ -176,6 +189,7 @@ impl Default for LogConfig {
             delete_retention_ms: DAY_MS,
             file_delete_delay_ms: 60_000,
             max_message_bytes: 1024 * 1024 + 12,
+            max_decompressed_message_bytes: None,
             message_timestamp_type: TimestampType::CreateTime,
             message_timestamp_before_max_ms: i64::MAX,
             message_timestamp_after_max_ms: 60 * 60 * 1000,

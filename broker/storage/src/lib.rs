@@ -59,7 +59,9 @@ pub use bootstrap_file::{read_bootstrap, write_bootstrap};
 pub use checkpoint::OffsetCheckpoint;
 pub use clean_shutdown::CleanShutdown;
 pub use cleaner::{CleanerConfig, CleanerPace, clean, clean_at_pace};
-pub use config::{BrokerCompression, CleanupPolicy, FlushRule, LogConfig, ProduceValidation, Tiering};
+pub use config::{
+    BrokerCompression, CleanupPolicy, CopyDelay, FlushRule, LogConfig, ProduceValidation, Tiering,
+};
 pub use disk_space::{DiskSpace, ReserveAccess, SpaceMeasurement, default_reserve_bytes};
 pub use error::{AppendError, LogError, OpenError, ReadError, StorageError, TimestampedOffset};
 pub use file_cache::{FileCache, OPEN_FILE_COUNT_MAX_DEFAULT};

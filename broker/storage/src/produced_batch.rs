@@ -179,15 +179,17 @@ fn record_rules(
     // The header bounds timestamps from above only.
     let is_age_limited = timestamps.is_some() && config.message_timestamp_before_max_ms != i64::MAX;
     let key_required = config.cleanup_policy.compact;
+    let decompressed_record_bytes_max = config.max_decompressed_message_bytes;
     let reads_records = config.produce_validation == ProduceValidation::Records
         || batch.header.max_timestamp < batch.header.base_timestamp
         || key_required
         || is_age_limited
+        || decompressed_record_bytes_max.is_some()
         || wanted.is_some();
     if let Some(bounds) = timestamps.filter(|_| !reads_records) {
         bounds.check_header(&batch.header)?;
     }
-    Ok(reads_records.then_some(RecordRules { key_required, timestamps }))
+    Ok(reads_records.then_some(RecordRules { key_required, timestamps, decompressed_record_bytes_max }))
 }
 
 /// The same records with consecutive offsets, compressed with `wanted`.

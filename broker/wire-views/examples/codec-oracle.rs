@@ -16,19 +16,6 @@ use ottla_wire_views::{MESSAGES, MessageType, Random};
 use serde_json::Value;
 use wire::{ApiKey, Decoder, Encoder, Limits};
 
-/// Fields that Kafka 4.3.1 has under another name: message, our name, its name.
-const RENAMED: &[(&str, &str, &str)] = &[
-    ("TxnOffsetCommitRequest", "generationIdOrMemberEpoch", "generationId"),
-    ("StreamsGroupHeartbeatResponse", "acceptableRecoveryLagLegacy", "acceptableRecoveryLag"),
-];
-
-/// Fields that Kafka 4.3.1 lacks in a version that it has: message, our name. They are tagged, so an instance without
-/// them is the same in both.
-const LATER: &[(&str, &str)] = &[
-    ("StreamsGroupMetadataValue", "storedDescriptionTopologyEpoch"),
-    ("StreamsGroupMetadataValue", "failedDescriptionTopologyEpoch"),
-];
-
 fn main() -> Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
@@ -53,9 +40,6 @@ fn messages(out: &str) -> Result<()> {
     for message in kafka_messages() {
         writeln!(out, "{} {} {}", message.name, message.versions.start(), message.versions.end())?;
     }
-    for (message, field) in LATER {
-        println!("unproven\t{message}.{field}");
-    }
     Ok(out.flush()?)
 }
 
@@ -66,14 +50,11 @@ fn make(out: &str, seed: u64, each: u64) -> Result<()> {
             for instance in 0..each {
                 let mut random =
                     Random::new(seed << 40 ^ instance << 24 ^ (index as u64) << 8 ^ version as u64);
-                let mut value = (message.sample)(&mut random, version);
-                while has_later_field(message.name, &value.json(version)) {
-                    value = (message.sample)(&mut random, version);
-                }
+                let value = (message.sample)(&mut random, version);
                 let mut encoder = Encoder::new();
                 value.encode(&mut encoder, version)?;
                 let bytes = hex(&encoder.into_bytes()?);
-                let json = renamed(message.name, value.json(version));
+                let json = value.json(version);
                 writeln!(out, "{}\t{version}\t{bytes}\t{json}", message.name)?;
             }
         }
@@ -101,7 +82,7 @@ fn check_instance(line: &str) -> Result<()> {
     let mut decoder = Decoder::new(unhex(bytes)?.into(), Limits::RECORD);
     let value = (message.decode)(&mut decoder, version)?;
     decoder.finish()?;
-    let ours = renamed(name, value.json(version));
+    let ours = value.json(version);
     let theirs: Value = serde_json::from_str(json)?;
     ensure!(is_same(&ours, &theirs), "we read {ours}");
     let mut encoder = Encoder::new();
@@ -109,19 +90,6 @@ fn check_instance(line: &str) -> Result<()> {
     let again = hex(&encoder.into_bytes()?);
     ensure!(again == bytes, "we write {again}");
     Ok(())
-}
-
-fn has_later_field(message: &str, json: &Value) -> bool {
-    LATER.iter().any(|(name, field)| *name == message && json.get(field).is_some())
-}
-
-fn renamed(message: &str, mut json: Value) -> Value {
-    for (_, ours, theirs) in RENAMED.iter().filter(|(name, ..)| *name == message) {
-        if let Some(value) = json.as_object_mut().and_then(|object| object.remove(*ours)) {
-            json[*theirs] = value;
-        }
-    }
-    json
 }
 
 /// Equality, except for the last digits of floating-point numbers; comparing the encodings covers those.

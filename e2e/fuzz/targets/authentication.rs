@@ -1,5 +1,5 @@
 //! All untrusted input and configuration that authentication parses: SASL tokens, JSON Web Tokens and their keys, JAAS
-//! entries and files, mapping rules, certificates and key stores.
+//! entries and files, mapping rules, subnets, certificates and key stores.
 
 #![no_main]
 
@@ -34,7 +34,7 @@ fuzz_target!(init: seeds::authentication(), |input: &[u8]| {
             }
         }
         6 => drop(MappingRules::parse(first).map(|rules| rules.apply(second))),
-        7 => drop((CertificateIdentity::parse(input), Serial::parse_list(&text))),
+        7 => drop((CertificateIdentity::parse(input), Serial::parse_list(&text), text.parse::<model::Subnet>())),
         _ => {
             // An empty store password skips the checksum of JKS, so that mutated keys reach the decryption.
             let _ = security::keystore::keystore_to_pem(input, &["".into(), "clé-secrète".into()]);

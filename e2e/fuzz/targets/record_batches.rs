@@ -59,7 +59,7 @@ fn check_batch(batch: &Batch<'_>) {
         let body = Bytes::copy_from_slice(produced.body());
         let codec = produced.header.attributes.compression().expect("checked");
         if let Ok(body) = codec.decompress(&body, DECOMPRESSED_BYTES_MAX) {
-            let rules = RecordRules { key_required: true, timestamps: None };
+            let rules = RecordRules { key_required: true, ..RecordRules::default() };
             let _ = check_produced_records(&produced, &body, &rules);
         }
     }

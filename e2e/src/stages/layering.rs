@@ -38,7 +38,7 @@ const MACHINE_USERS: [&str; 14] = [
 ];
 /// The calls that remove something from a cluster, and the only files of the operator that make them, once each. There they
 /// need a proof from `gate`, except for the operator's own Services.
-const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
+const DESTRUCTIVE_CALLS: [(&str, &[&str]); 6] = [
     // A Connect worker stores nothing, so its PDB is enough.
     (".evict(", &["reconciler/src/cluster/roll.rs", "reconciler/src/connects/workers.rs"]),
     (
@@ -63,6 +63,7 @@ const DESTRUCTIVE_CALLS: [(&str, &[&str]); 5] = [
     // Scaling down; the call in `write.rs` refuses an object that would terminate a pod.
     ("applied.apply(", &["reconciler/src/cluster/scale.rs", "reconciler/src/cluster/write.rs"]),
     (".unregister_broker(", &["gate/src/decommission.rs"]),
+    (".unregister_controller(", &["gate/src/decommission.rs"]),
 ];
 
 /// One row of the table.

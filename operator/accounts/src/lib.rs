@@ -14,7 +14,7 @@ use client::{Client, ClientError, QuotaEntity, ScramChange, ScramCredentials};
 use env::Env;
 use model::ErrorCode;
 use plan::users::{Account, Changes, ITERATIONS};
-use security::acl::AclFilter;
+use security::acl::{AclFilter, Permission};
 use security::quota::QuotaKind;
 use security::scram::ScramMechanism;
 
@@ -58,7 +58,7 @@ pub fn lacks_authorizer(error: &ClientError) -> bool {
 }
 
 /// Applies changes. A failure does not stop the later ones, so that rights are withdrawn in any case; only the old
-/// credential stays until the new one is set.
+/// credential and the old DENYs stay until the new ones are set.
 ///
 /// # Errors
 /// The first failure.
@@ -69,7 +69,9 @@ pub async fn apply<E: Env>(
     password: Option<&str>,
 ) -> Result<(), ClientError> {
     let created = first_error(client.create_acls(&changes.create_acls).await);
-    let filters: Vec<AclFilter> = changes.delete_acls.iter().cloned().map(AclFilter::from).collect();
+    let removable =
+        changes.delete_acls.iter().filter(|acl| created.is_ok() || acl.permission == Permission::Allow);
+    let filters: Vec<AclFilter> = removable.cloned().map(AclFilter::from).collect();
     let deleted = client.delete_acls(&filters).await.map(drop);
     let quotas = alter_quotas(client, name, &changes.quotas).await;
     let credentials = async {

@@ -83,9 +83,20 @@ pub struct Change {
     /// Treat the resource names as prefixes
     #[arg(long)]
     prefix: bool,
-    /// Only for clients from this IP address
-    #[arg(long, value_name = "ADDRESS")]
-    host: Option<IpAddr>,
+    /// Only for clients from this IP address or subnet, such as 10.0.0.0/8
+    #[arg(long, value_name = "ADDRESS", value_parser = host)]
+    host: Option<String>,
+}
+
+/// Parses the value of `--host` to the text of an ACL.
+fn host(text: &str) -> Result<String, String> {
+    if text.contains('/') {
+        text.parse::<model::Subnet>().map_err(|error| error.to_string())?;
+        return Ok(text.to_owned());
+    }
+
+    let address = text.parse::<IpAddr>().map_err(|error| error.to_string())?;
+    Ok(Requester::new(Principal::anonymous(), address).host().to_owned())
 }
 
 /// List ACLs. With a resource, list those that apply to it, including prefixes and wildcards.
@@ -170,9 +181,7 @@ impl Change {
     }
 
     fn acls(&self) -> Result<Vec<Acl>, String> {
-        let host = self.host.map_or(WILDCARD.to_owned(), |address| {
-            Requester::new(Principal::anonymous(), address).host().to_owned()
-        });
+        let host = self.host.clone().unwrap_or_else(|| WILDCARD.to_owned());
         let allowed = self.allow.iter().map(|principal| (Permission::Allow, principal));
         let principals: Vec<_> =
             allowed.chain(self.deny.iter().map(|principal| (Permission::Deny, principal))).collect();

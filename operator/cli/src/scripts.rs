@@ -38,7 +38,7 @@ use crate::failure::note;
 use error::{Error, Report};
 
 /// The release of Apache Kafka whose scripts these are.
-const KAFKA_VERSION: &str = "4.3.1";
+const KAFKA_VERSION: &str = "4.4.0";
 
 /// Runs a script with its name and arguments.
 type Main = fn(&'static str, Vec<OsString>) -> u8;

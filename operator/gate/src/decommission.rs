@@ -5,12 +5,15 @@ use std::time::Duration;
 
 use client::{Client, ClientError};
 use env::Env;
-use model::NodeId;
+use model::{ErrorCode, NodeId};
 
 use crate::view::is_caught_up;
 
 /// How long a metadata change may take to reach all brokers.
 const PROPAGATION_DELAY: Duration = Duration::from_secs(2);
+
+/// The lowest `metadata.version` at which controllers can be unregistered.
+const UNREGISTERS_CONTROLLERS_FROM: i16 = 33;
 
 /// The proof that a node can be removed: it has no replica, is not the target of a reassignment, and is not a voter.
 #[derive(Debug)]
@@ -91,8 +94,22 @@ pub async fn unregister<E: Env>(
         NodeState::Fenced => client.unregister_broker(node).await?,
         NodeState::Unregistered => {}
     }
+    unregister_controller(client, node).await?;
+
     // An unregistered broker is assigned no replicas. After this delay, every broker knows of any earlier assignment.
     client.env().sleep(PROPAGATION_DELAY).await;
     let (free, _) = may_remove(client, &[node].into()).await?;
     Ok((!free.is_empty()).then_some(Unregistered { node }))
+}
+
+/// Removes the node's registration as a controller, if it has one and the cluster's level allows that.
+async fn unregister_controller<E: Env>(client: &Client<E>, node: NodeId) -> Result<(), ClientError> {
+    if client.metadata_version().await? < Some(UNREGISTERS_CONTROLLERS_FROM) {
+        return Ok(());
+    }
+
+    match client.unregister_controller(node).await {
+        Err(error) if error.code() == Some(ErrorCode::ControllerIdNotRegistered) => Ok(()),
+        outcome => outcome,
+    }
 }

@@ -20,6 +20,8 @@ pub const THROTTLE_RATES: [&str; 2] =
 const LEADER_THROTTLED_REPLICAS: &str = "leader.replication.throttled.replicas";
 const FOLLOWER_THROTTLED_REPLICAS: &str = "follower.replication.throttled.replicas";
 const CORDONED: &str = "cordoned.log.dirs";
+/// The lowest `metadata.version` with cordons.
+const CORDONS_FROM: i16 = 30;
 
 /// The placement and sizes of all partitions.
 #[derive(Clone, Debug, Default)]
@@ -269,12 +271,16 @@ pub async fn remove_throttles<E: Env>(
 }
 
 /// Cordons these brokers, so that the controller places no new partitions on them (KIP-1066). Uncordons them if
-/// `cordoned` is false.
+/// `cordoned` is false. A cluster whose level has no cordons is left alone.
 pub async fn cordon<E: Env>(
     client: &Client<E>,
     brokers: &[NodeId],
     cordoned: bool,
 ) -> Result<(), ClientError> {
+    if cordoned && client.metadata_version().await? < Some(CORDONS_FROM) {
+        return Ok(());
+    }
+
     let resources: Vec<ConfigResource> = brokers.iter().map(|id| ConfigResource::broker(Some(*id))).collect();
     for (resource, entries) in client.describe_configs(&resources, Some(&[CORDONED.to_owned()]), false).await
     {

@@ -1,15 +1,16 @@
 //! Creating, describing and deleting ACLs.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use env::Env;
+use model::ErrorCode;
 use security::acl::{Acl, AclFilter, Operation, PatternType, Permission, ResourceType};
 use wire::create_acls_request::AclCreation;
 use wire::delete_acls_request::DeleteAclsFilter;
 use wire::{CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest};
 
 use crate::client::{Outcomes, Route};
-use crate::{Client, ClientError};
+use crate::{BrokerError, Client, ClientError};
 
 /// The most ACLs or filters in one request.
 const ENTRIES_PER_REQUEST_MAX: usize = 2_000;
@@ -57,7 +58,27 @@ fn creation(acl: &Acl) -> AclCreation {
 
 impl<E: Env> Client<E> {
     /// Creates ACLs. Creating one that exists succeeds.
+    ///
+    /// An ACL with a subnet fails unless the cluster enforces it: older brokers would store it without an effect. If it
+    /// is a DENY, the ALLOWs of its principal fail with it, because they would grant too much alone.
     pub async fn create_acls(&self, acls: &[Acl]) -> Outcomes<Acl, ()> {
+        if !acls.iter().any(Acl::has_subnet) {
+            return self.request_acls(acls).await;
+        }
+
+        let level = match self.metadata_version().await {
+            Ok(level) => level,
+            Err(error) => return acls.iter().map(|acl| (acl.clone(), Err(error.clone()))).collect(),
+        };
+        let refusals = subnet_refusals(acls, level);
+
+        let accepted: Vec<Acl> = acls.iter().filter(|acl| !refusals.contains_key(acl)).cloned().collect();
+        let mut outcomes = self.request_acls(&accepted).await;
+        outcomes.extend(refusals.into_iter().map(|(acl, error)| (acl.clone(), Err(error))));
+        outcomes
+    }
+
+    async fn request_acls(&self, acls: &[Acl]) -> Outcomes<Acl, ()> {
         let mut outcomes = Vec::new();
         for acls in acls.chunks(ENTRIES_PER_REQUEST_MAX) {
             let created =
@@ -120,5 +141,64 @@ impl<E: Env> Client<E> {
             );
         }
         Ok(deleted)
+    }
+}
+
+/// The ACLs that must not be sent to a cluster with this `metadata.version`.
+fn subnet_refusals(acls: &[Acl], level: Option<i16>) -> BTreeMap<&Acl, ClientError> {
+    let mut refusals = BTreeMap::new();
+    for acl in acls.iter().filter(|acl| acl.has_subnet()) {
+        let (code, reason) = match (acl.check_supported(level), acl.validate()) {
+            (Err(reason), _) => (ErrorCode::UnsupportedVersion, reason),
+            (_, Err(reason)) => (ErrorCode::InvalidRequest, reason),
+            _ => continue,
+        };
+        let error = ClientError::Broker(BrokerError {
+            subject: format!("ACL {acl}"),
+            code,
+            message: Some(reason.to_string()),
+        });
+
+        if acl.permission == Permission::Deny {
+            let is_limited =
+                |other: &&Acl| other.permission == Permission::Allow && other.shares_principal_with(acl);
+            refusals.extend(acls.iter().filter(is_limited).map(|allow| (allow, error.clone())));
+        }
+        refusals.insert(acl, error);
+    }
+    refusals
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refused_deny_holds_back_the_allows_of_its_principal() {
+        let acl = |permission, principal: &str, host: &str| Acl {
+            resource_type: ResourceType::Topic,
+            resource_name: "orders".to_owned(),
+            pattern_type: PatternType::Literal,
+            principal: principal.to_owned(),
+            host: host.to_owned(),
+            operation: Operation::Read,
+            permission,
+        };
+        let acls = [
+            acl(Permission::Deny, "User:shop", "10.0.0.0/8"),
+            acl(Permission::Allow, "User:shop", "*"),
+            acl(Permission::Allow, "User:*", "*"),
+            acl(Permission::Deny, "User:shop", "11.0.0.1"),
+            acl(Permission::Allow, "User:billing", "*"),
+        ];
+
+        for level in [None, Some(31)] {
+            let refusals = subnet_refusals(&acls, level);
+            assert_eq!(
+                acls.each_ref().map(|acl| refusals.contains_key(acl)),
+                [true, true, true, false, false]
+            );
+        }
+        assert!(subnet_refusals(&acls, Some(32)).is_empty());
     }
 }

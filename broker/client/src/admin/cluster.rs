@@ -126,6 +126,16 @@ impl<E: Env> Client<E> {
         self.call(Route::Controller, i16::MAX, build, check).await.map(drop)
     }
 
+    /// Removes a controller's registration, from `metadata.version` 33. It registers again when it starts.
+    pub async fn unregister_controller(&self, id: NodeId) -> Result<(), ClientError> {
+        let build = |_| wire::UnregisterControllerRequest { controller_id: id.0 };
+        let check = |response: &wire::UnregisterControllerResponse| {
+            let subject = || format!("controller {id}");
+            ClientError::check(subject, response.error_code, response.error_message.as_deref())
+        };
+        self.call(Route::Controller, i16::MAX, build, check).await.map(drop)
+    }
+
     /// Describes the log directories of brokers, with a separate result for each broker.
     pub async fn describe_log_dirs(
         &self,

@@ -57,6 +57,11 @@ impl<E: Env> Client<E> {
         Ok(features.collect())
     }
 
+    /// The cluster's `metadata.version`; `None` if it has no such feature.
+    pub async fn metadata_version(&self) -> Result<Option<i16>, ClientError> {
+        Ok(self.describe_features().await?.get("metadata.version").map(|feature| feature.finalized))
+    }
+
     /// Finalizes feature levels atomically. The controller rejects a level that some node does not support, or that does
     /// not match its [`UpgradeType`].
     pub async fn update_features(

@@ -17,8 +17,7 @@ const THREAD_POOLS: [&str; 10] = [
     "remote.log.reader.threads",
 ];
 /// Connection limits, for which 0 would block every client.
-const CONNECTION_LIMITS: [&str; 3] =
-    ["max.connection.creation.rate", "max.connections", "max.connections.per.ip"];
+const CONNECTION_LIMITS: [&str; 2] = ["max.connection.creation.rate", "max.connections"];
 /// Keys that are dynamic in Kafka, but not in this broker.
 const STATIC_ONLY: [&str; 4] =
     ["listener.security.protocol.map", "listeners", "principal.builder.class", "ssl.engine.factory.class"];
@@ -42,31 +41,15 @@ pub fn connection_overrides(value: &str) -> Option<Vec<(String, usize)>> {
         let count = usize::try_from(count.trim().parse::<i32>().ok()?).ok()?;
         Some((host.trim().trim_matches(['[', ']']).to_owned(), count))
     };
-    value.split(',').map(str::trim).filter(|part| !part.is_empty()).map(limit).collect()
+    list_items(value).map(limit).collect()
 }
 
-/// Validates a new value of a broker key, whose type and bounds are already checked.
+/// Validates a new value of a broker key by the rules that are the same on every node. Its type and bounds are already
+/// checked.
 ///
 /// # Errors
 /// A message for the client.
-pub(crate) fn validate_broker_change(
-    name: &str,
-    value: &str,
-    configs: &NodeConfigs<'_>,
-) -> Result<(), String> {
-    let reject = |reason: &str| Err(format!("invalid value '{value}' for {name}: {reason}"));
-    let number = value.trim().parse::<i64>().ok();
-    let set = |name: &str| match configs.effective_broker(name) {
-        Some(ConfigValue::Int(number)) => Some(i64::from(number)),
-        Some(ConfigValue::Long(number)) => Some(number),
-        _ => None,
-    };
-    let current = |name: &str| set(name).unwrap_or(0);
-    let parts = || value.split(',').map(str::trim).filter(|part| !part.is_empty());
-    let has_overrides = || {
-        let overrides = configs.effective_broker("max.connections.per.ip.overrides");
-        matches!(overrides, Some(ConfigValue::String(text)) if !text.is_empty())
-    };
+pub(crate) fn validate_broker_change(name: &str, value: &str) -> Result<(), String> {
     if is_security_key(name) {
         // Without the value, which may be a password.
         return Err(format!(
@@ -74,48 +57,69 @@ pub(crate) fn validate_broker_change(
              content of a store's file, which is reloaded automatically"
         ));
     }
-    match (name, number) {
-        (_, Some(size)) if THREAD_POOLS.contains(&name) => {
+
+    let reason = if STATIC_ONLY.contains(&name) {
+        "cannot be changed dynamically; change it in server.properties and restart the broker"
+    } else if CONNECTION_LIMITS.contains(&name) && value.trim().parse() == Ok(0) {
+        "no client could connect"
+    } else if name == "max.connections.per.ip.overrides" && connection_overrides(value).is_none() {
+        "must be a list of address:count pairs"
+    } else if name == "metric.reporters" && list_items(value).any(|reporter| reporter != METRIC_REPORTER) {
+        "custom reporters are not supported; metrics are served over HTTP"
+    } else {
+        return Ok(());
+    };
+    Err(format!("invalid value '{value}' for {name}: {reason}"))
+}
+
+/// Validates a new value of a broker key against the other settings of the node that it applies to.
+///
+/// # Errors
+/// A message for the client.
+pub(crate) fn validate_change_for_node(
+    name: &str,
+    value: &str,
+    configs: &NodeConfigs<'_>,
+) -> Result<(), String> {
+    let Ok(number) = value.trim().parse::<i64>() else { return Ok(()) };
+    let reject = |reason: &str| Err(format!("invalid value '{value}' for {name}: {reason}"));
+    let set = |name: &str| configs.effective_broker(name)?.as_i64();
+    let current = |name: &str| set(name).unwrap_or(0);
+    let has_overrides = || {
+        let overrides = configs.effective_broker("max.connections.per.ip.overrides");
+        matches!(overrides, Some(ConfigValue::String(text)) if !text.is_empty())
+    };
+
+    match name {
+        _ if THREAD_POOLS.contains(&name) => {
             let current = current(name);
-            if size != current && (size < 1 || size < current / 2 || size > current * 2) {
+            if number != current && (number < 1 || number < current / 2 || number > current * 2) {
                 return reject(&format!("must be between half and twice the current value, {current}"));
             }
         }
-        ("max.connections.per.ip", Some(0)) if has_overrides() => {}
-        (_, Some(0)) if CONNECTION_LIMITS.contains(&name) => return reject("no client could connect"),
-        _ if STATIC_ONLY.contains(&name) => {
-            return reject(
-                "cannot be changed dynamically; change it in server.properties and restart the broker",
-            );
+        "max.connections.per.ip" if number == 0 && !has_overrides() => {
+            return reject("no client could connect");
         }
-        ("log.cleaner.dedupe.buffer.size", Some(bytes))
-            if bytes / current("log.cleaner.threads").max(1) <= DEDUPE_BUFFER_BYTES_MIN =>
+        "log.cleaner.dedupe.buffer.size"
+            if number / current("log.cleaner.threads").max(1) <= DEDUPE_BUFFER_BYTES_MIN =>
         {
             return reject("each cleaner thread needs more than 1 MiB");
         }
-        ("log.local.retention.ms", Some(local)) => {
+        "log.local.retention.ms" => {
             let minutes = || set("log.retention.minutes").map(|minutes| minutes.saturating_mul(60_000));
             let hours = || current("log.retention.hours").saturating_mul(3_600_000);
             let total = set("log.retention.ms").or_else(minutes).unwrap_or_else(hours);
             // -2 means the same as the total retention.
-            if total > -1 && local != -2 && (local == -1 || local > total) {
+            if total > -1 && number != -2 && (number == -1 || number > total) {
                 return reject(&format!("must not exceed the total retention of {total} ms"));
-            }
-        }
-        ("max.connections.per.ip.overrides", _) if connection_overrides(value).is_none() => {
-            return reject("must be a list of address:count pairs");
-        }
-        ("metric.reporters", _) if parts().any(|part| part != METRIC_REPORTER) => {
-            return reject("custom reporters are not supported; metrics are served over HTTP");
-        }
-        ("cordoned.log.dirs", _) if value.trim() != "*" => {
-            let file = configs.file;
-            let dirs = file.get("log.dirs").or_else(|| file.get("log.dir")).map_or("", String::as_str);
-            if !parts().all(|part| dirs.split(',').any(|dir| dir.trim() == part)) {
-                return reject("every directory must be listed in log.dirs");
             }
         }
         _ => {}
     }
     Ok(())
+}
+
+/// The items of a comma-separated list.
+pub(crate) fn list_items(value: &str) -> impl Iterator<Item = &str> {
+    value.split(',').map(str::trim).filter(|item| !item.is_empty())
 }

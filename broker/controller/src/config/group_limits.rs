@@ -58,12 +58,16 @@ const LIMITS: &[(&str, &str, &str)] = &[
         "group.streams.max.heartbeat.interval.ms",
     ),
     ("streams.num.standby.replicas", "", "group.streams.max.standby.replicas"),
+    ("streams.num.warmup.replicas", "", "group.streams.max.warmup.replicas"),
     (
         "streams.session.timeout.ms",
         "group.streams.min.session.timeout.ms",
         "group.streams.max.session.timeout.ms",
     ),
+    ("streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms", ""),
 ];
+
+const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 /// The nearest value of a group key that the broker's bounds allow.
 pub(super) fn clamp(name: &str, value: i32, node: &NodeConfigs<'_>) -> i32 {
@@ -83,6 +87,10 @@ pub fn validate_group_configs(
     configs: &BTreeMap<String, String>,
     node: &NodeConfigs<'_>,
 ) -> Result<(), String> {
+    if let Some(topic) = configs.get(DEAD_LETTER_TOPIC) {
+        validate_dead_letter_topic(topic.trim())?;
+    }
+
     let mut numbers = BTreeMap::new();
     for (name, text) in configs {
         let key = group_key(name).ok_or_else(|| format!("unknown group config name: {name}"))?;
@@ -117,4 +125,15 @@ pub fn validate_group_configs(
         }
     }
     Ok(())
+}
+
+fn validate_dead_letter_topic(topic: &str) -> Result<(), String> {
+    if topic.is_empty() {
+        return Ok(());
+    }
+    if topic.starts_with("__") {
+        return Err(format!("{DEAD_LETTER_TOPIC} must not begin with '__', which marks internal topics"));
+    }
+    model::validate_topic_name(topic)
+        .map_err(|error| format!("invalid value for {DEAD_LETTER_TOPIC}: {error}"))
 }

@@ -35,6 +35,8 @@ pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
 
 const APPLIED_LIVE: &[&str] = &[
     "cordoned.log.dirs",
+    "errors.deadletterqueue.auto.create.topics.enable",
+    "errors.deadletterqueue.topic.name.prefix",
     "follower.replication.throttled.rate",
     "group.consumer.assignment.interval.ms",
     "group.share.assignment.interval.ms",

@@ -1,4 +1,4 @@
-//! Checks the tables against responses recorded from Apache Kafka 4.3.1, and the validation of values.
+//! Checks the tables against responses recorded from Apache Kafka 4.4.0, and the validation of values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use wire::{ConfigRecord, MetadataRecord};
 use super::*;
 
 /// Kafka's DescribeConfigs responses; the first line says how they were recorded.
-const RECORDED: &str = include_str!("../../testdata/describe-configs-4.3.1.txt");
+const RECORDED: &str = include_str!("../../testdata/describe-configs-4.4.0.txt");
 
 /// The `server.properties` of the recorded node, as far as it shows, and the one key that was set at run time.
 fn recorded_node() -> (BTreeMap<String, String>, MetadataImage) {
@@ -101,7 +101,12 @@ fn the_tables_are_consistent() {
         for (synonym, factor) in key.synonyms {
             let broker = broker_key(synonym).unwrap_or_else(|| panic!("{} stands for {synonym}", key.name));
             assert!(*factor >= 1);
-            assert!(broker.kind == key.kind || *factor > 1, "{synonym} has the type of {}", key.name);
+            let is_item = (broker.kind, key.kind) == (ConfigType::List, ConfigType::String);
+            assert!(
+                broker.kind == key.kind || *factor > 1 || is_item,
+                "{synonym} has the type of {}",
+                key.name
+            );
         }
         assert!(key.internal || key.has_effect(), "{} has no description", key.name);
     }

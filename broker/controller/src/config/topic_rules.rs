@@ -44,9 +44,10 @@ pub(crate) fn validate_tiered_topic(topic: &EffectiveConfig) -> Result<(), Strin
             "remote.storage.enable cannot be true for a compacted topic; set cleanup.policy=delete".into()
         );
     }
-    for (local_key, total_key) in
-        [("local.retention.bytes", "retention.bytes"), ("local.retention.ms", "retention.ms")]
-    {
+    for (local_key, total_key, lag_key) in [
+        ("local.retention.bytes", "retention.bytes", "remote.copy.lag.bytes"),
+        ("local.retention.ms", "retention.ms", "remote.copy.lag.ms"),
+    ] {
         let (local, total) = (topic.long(local_key), topic.long(total_key));
         if total >= 0 && (local == -1 || local > total) {
             let local = if local == -1 { "-1, no limit".to_owned() } else { local.to_string() };
@@ -57,6 +58,12 @@ pub(crate) fn validate_tiered_topic(topic: &EffectiveConfig) -> Result<(), Strin
                 "with remote.log.copy.disable=true new records stay on the disks, so {local_key} ({local}) must be -2 or \
                  equal to {total_key} ({total})"
             ));
+        }
+
+        let on_disks = if local == AS_TOTAL { total } else { local };
+        let lag = topic.long(lag_key);
+        if on_disks >= 0 && lag > on_disks {
+            return Err(format!("{lag_key} ({lag}) must not be more than the local retention ({on_disks})"));
         }
     }
     Ok(())

@@ -29,6 +29,21 @@ impl World {
         self.alter(vec![resource(kind, name, config, SET, Some(value))], false)[0]
     }
 
+    fn alter_through_broker(&mut self, change: &AlterConfigsResource) -> ErrorCode {
+        let configs = self.context().configs();
+        let broker =
+            ReceivingNode { configs, log_dirs: &[], working_dir: "/".as_ref(), is_controller: false };
+
+        match broker.refusal(
+            change.resource_type,
+            &change.resource_name,
+            change.configs.iter().map(Into::into),
+        ) {
+            Some((error, _)) => code(error),
+            None => self.alter(vec![change.clone()], false)[0],
+        }
+    }
+
     fn alter(&mut self, resources: Vec<AlterConfigsResource>, validate_only: bool) -> Vec<ErrorCode> {
         let request = IncrementalAlterConfigsRequest { resources, validate_only };
         let decision = decide_incremental_alter_configs(&self.context(), &request);
@@ -127,7 +142,7 @@ fn every_operation_is_accepted_or_rejected_as_in_kafka() {
         (77, "x", "y", SET, Some("z"), request),
     ] {
         let change = resource(kind, name, key, operation, value);
-        assert_eq!(world.alter(vec![change.clone()], false), [expected], "{change:?}");
+        assert_eq!(world.alter_through_broker(&change), expected, "{change:?}");
     }
     // The values in Kafka's log after the same requests.
     let value = |resource: &ConfigResource, key: &str| world.image.config(resource).get(key).cloned();

@@ -21,7 +21,7 @@ fn an_empty_log_gets_the_bootstrap_records_as_one_transaction() {
         ],
         "eligible leader replicas need one min.insync.replicas for all"
     );
-    assert_eq!(world.image.features.metadata_version(), Some(MetadataVersion::MAX));
+    assert_eq!(world.image.features.metadata_version(), Some(MetadataVersion::DEFAULT));
     // The next controller has nothing to bootstrap.
     assert!(decide_activation(&world.context(), &[]).records.is_empty());
     let features = BTreeMap::from([("group.version".to_owned(), 0), ("x.version".to_owned(), 2)]);
@@ -415,7 +415,7 @@ fn feature_levels_change_only_within_the_supported_ranges() {
         ("nofeature", 1, 1, rejected),
         ("transaction.version", 3, 1, rejected),
         ("group.version", 2, 1, rejected),
-        ("share.version", 2, 1, rejected),
+        ("share.version", 3, 1, rejected),
         ("streams.version", 2, 1, rejected),
         ("metadata.version", 31, 1, rejected),
         ("metadata.version", 7, 2, rejected),

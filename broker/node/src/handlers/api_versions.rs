@@ -2,11 +2,13 @@
 
 use controller::{KRAFT_VERSION_FEATURE, supported_features};
 use env::Env;
-use model::ErrorCode;
+use model::{ErrorCode, NodeId};
+use security::Principal;
 use wire::api_versions_response::{ApiVersion, FinalizedFeatureKey, SupportedFeatureKey};
 use wire::{ApiKey, ApiVersionsRequest, ApiVersionsResponse, frame};
 
 use super::Call;
+use crate::config::ListenerRole;
 use crate::network::dispatch::is_served;
 
 /// The first version that carries the client's software.
@@ -15,15 +17,10 @@ const SOFTWARE_VERSION: i16 = 3;
 const ZERO_MINIMUM_VERSION: i16 = 4;
 
 pub(crate) async fn handle<E: Env>(call: Call<E>, request: ApiVersionsRequest) -> ApiVersionsResponse {
-    if call.version() >= SOFTWARE_VERSION
-        && !(is_software_text(&request.client_software_name)
-            && is_software_text(&request.client_software_version))
-    {
-        return ApiVersionsResponse {
-            error_code: ErrorCode::InvalidRequest.code(),
-            ..ApiVersionsResponse::default()
-        };
+    if let Err(error) = validate(&call, &request) {
+        return ApiVersionsResponse { error_code: error.code(), ..ApiVersionsResponse::default() };
     }
+
     let role = call.peer.listener.role;
     let served = ApiKey::ALL.iter().filter(|key| is_served(role, **key));
     let api_keys = served.filter_map(|key| {
@@ -56,6 +53,34 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: ApiVersionsRequest) -
             .collect(),
         ..ApiVersionsResponse::default()
     }
+}
+
+fn validate<E: Env>(call: &Call<E>, request: &ApiVersionsRequest) -> Result<(), ErrorCode> {
+    let has_valid_software =
+        is_software_text(&request.client_software_name) && is_software_text(&request.client_software_version);
+    if call.version() >= SOFTWARE_VERSION && !has_valid_software {
+        return Err(ErrorCode::InvalidRequest);
+    }
+
+    // A client may name the broker that it expects, because another one may have its address by now (KIP-1242).
+    let expected = match (request.cluster_id.as_deref(), NodeId(request.node_id)) {
+        (None, NodeId::NONE) => return Ok(()),
+        (None, _) | (_, NodeId::NONE) => return Err(ErrorCode::InvalidRequest),
+        (Some(cluster_id), node_id) => (cluster_id, node_id),
+    };
+
+    // As in Kafka, only brokers compare the ids, and not before a login.
+    let listener = &call.peer.listener;
+    let awaits_login =
+        listener.security_protocol.has_sasl() && *call.requester.principal() == Principal::anonymous();
+    if listener.role == ListenerRole::Controller || awaits_login {
+        return Ok(());
+    }
+
+    if expected != (call.node().cluster_id(), call.node().config.node_id) {
+        return Err(ErrorCode::RebootstrapRequired);
+    }
+    Ok(())
 }
 
 /// Letters, digits, dots and dashes, starting and ending with a letter or digit, as Kafka demands.

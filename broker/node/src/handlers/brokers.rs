@@ -1,9 +1,10 @@
 //! Requests to the active controller from nodes (BrokerRegistration, BrokerHeartbeat, ControllerRegistration,
-//! AlterPartition, AssignReplicasToDirs, AllocateProducerIds) and from admin clients (UnregisterBroker).
+//! AlterPartition, AssignReplicasToDirs, AllocateProducerIds) and from admin clients (UnregisterBroker, UnregisterController).
 
 use controller::{
     decide_allocate_producer_ids, decide_alter_partition, decide_assign_replicas_to_dirs,
     decide_broker_heartbeat, decide_register_broker, decide_register_controller, decide_unregister_broker,
+    decide_unregister_controller,
 };
 use env::Env;
 use model::{BrokerEpoch, NodeId};
@@ -12,7 +13,7 @@ use wire::{
     AssignReplicasToDirsRequest, AssignReplicasToDirsResponse, BrokerHeartbeatRequest,
     BrokerHeartbeatResponse, BrokerRegistrationRequest, BrokerRegistrationResponse,
     ControllerRegistrationRequest, ControllerRegistrationResponse, UnregisterBrokerRequest,
-    UnregisterBrokerResponse,
+    UnregisterBrokerResponse, UnregisterControllerRequest, UnregisterControllerResponse,
 };
 
 use super::Call;
@@ -103,6 +104,18 @@ pub(crate) async fn unregister<E: Env>(
 ) -> UnregisterBrokerResponse {
     let decided = call.decide(&request, |context| decide_unregister_broker(context, &request)).await;
     decided.unwrap_or_else(|error| UnregisterBrokerResponse {
+        error_code: error.code().code(),
+        error_message: Some(error.to_string()),
+        ..Default::default()
+    })
+}
+
+pub(crate) async fn unregister_controller<E: Env>(
+    call: Call<E>,
+    request: UnregisterControllerRequest,
+) -> UnregisterControllerResponse {
+    let decided = call.decide(&request, |context| decide_unregister_controller(context, &request)).await;
+    decided.unwrap_or_else(|error| UnregisterControllerResponse {
         error_code: error.code().code(),
         error_message: Some(error.to_string()),
         ..Default::default()

@@ -186,8 +186,18 @@ pub(crate) async fn update_features<E: Env>(
     request: UpdateFeaturesRequest,
 ) -> UpdateFeaturesResponse {
     let version = call.version();
-    let decided =
-        call.decide(&request, |context| controller::decide_update_features(context, &request, version)).await;
+    let quorum = call.raft().describe();
+    let decide = |context: &controller::Context<'_>| {
+        let Some(quorum) = quorum else {
+            return controller::decide_update_features(context, &request, version);
+        };
+
+        let replicas = quorum.voters.iter().chain(&quorum.observers).map(|replica| replica.key.id);
+        let image = &controller::without_former_controllers(context.image, &replicas.collect());
+        controller::decide_update_features(&controller::Context { image, ..*context }, &request, version)
+    };
+
+    let decided = call.decide(&request, decide).await;
     decided.unwrap_or_else(|error| UpdateFeaturesResponse {
         error_code: error.code().code(),
         error_message: Some(error.to_string()),

@@ -1,6 +1,9 @@
 //! DescribeConfigs, AlterConfigs, IncrementalAlterConfigs, ListConfigResources.
 
+use std::time::Duration;
+
 use controller::config::{ConfigEntry, ConfigSource, NodeConfigs, documentation};
+use controller::{ConfigChange, ReceivingNode};
 use env::Env;
 use image::{ConfigResourceType, MetadataImage};
 use model::{ErrorCode, validate_topic_name};
@@ -23,6 +26,8 @@ use crate::context::NodeContext;
 
 /// The first ListConfigResources that asks for other kinds than client metrics.
 const LIST_BY_TYPE_VERSION: i16 = 1;
+/// How long a committed change may take to reach a healthy node.
+const METADATA_DELAY: Duration = Duration::from_millis(600);
 const TOO_MANY_RESOURCES: &str =
     "the response would exceed the node's memory limit; describe fewer resources in one request";
 /// The kinds of resources that have a configuration.
@@ -221,9 +226,20 @@ pub(crate) async fn alter<E: Env>(call: Call<E>, request: AlterConfigsRequest) -
         }
     };
     let local_result = |resource: &Resource| {
-        Some(result(resource, call.broker_result(resource.resource_type, &resource.resource_name)?))
+        Some(result(
+            resource,
+            call.local_refusal(resource.resource_type, &resource.resource_name, &resource.configs)?,
+        ))
     };
     let validate_only = request.validate_only;
+
+    let is_refused = |resource: &Resource| {
+        call.local_refusal(resource.resource_type, &resource.resource_name, &resource.configs).is_some()
+    };
+    if request.resources.iter().any(is_refused) {
+        call.await_earlier_changes().await;
+    }
+
     let responses = collect_results(request.resources, local_result, async |resources| {
         let request = AlterConfigsRequest { resources, validate_only };
         let decided = call.decide(&request, |context| controller::decide_alter_configs(context, &request));
@@ -260,10 +276,20 @@ pub(crate) async fn alter_incrementally<E: Env>(
     let local_result = |resource: &Resource| {
         let own = match is_logger(resource) {
             true => loggers::alter(&call, resource, is_repeated, validate_only),
-            false => call.broker_result(resource.resource_type, &resource.resource_name)?,
+            false => {
+                call.local_refusal(resource.resource_type, &resource.resource_name, &resource.configs)?
+            }
         };
         Some(result(resource, own))
     };
+
+    let is_refused = |resource: &Resource| {
+        call.local_refusal(resource.resource_type, &resource.resource_name, &resource.configs).is_some()
+    };
+    if request.resources.iter().any(is_refused) {
+        call.await_earlier_changes().await;
+    }
+
     let responses = collect_results(request.resources, local_result, async |resources| {
         let request = IncrementalAlterConfigsRequest { resources, validate_only };
         let decided =
@@ -283,14 +309,36 @@ pub(crate) async fn alter_incrementally<E: Env>(
 }
 
 impl<E: Env> Call<E> {
-    /// The result of a config change that a broker determines without the controller.
-    fn broker_result(&self, resource_type: i8, name: &str) -> Option<(i16, Option<String>)> {
-        match self.peer.listener.role {
-            ListenerRole::Broker => {
-                controller::local_alter_config_result(self.node().config.node_id, resource_type, name)
-            }
-            ListenerRole::Controller => None,
+    /// Lets the client's previous change reach this node, because the next one may be valid only after it.
+    async fn await_earlier_changes(&self) {
+        if !self.raft().is_active() {
+            self.node().env.sleep(METADATA_DELAY).await;
         }
+    }
+
+    /// The error with which this node refuses a config change, without the controller.
+    fn local_refusal<'a, C>(
+        &self,
+        resource_type: i8,
+        name: &str,
+        changes: &'a [C],
+    ) -> Option<(i16, Option<String>)>
+    where
+        ConfigChange<'a>: From<&'a C>,
+    {
+        // The broker that forwarded it has checked it.
+        if self.is_forwarded {
+            return None;
+        }
+
+        let image = self.image();
+        let node = ReceivingNode {
+            configs: self.node().configs(&image),
+            log_dirs: &self.node().config.log_dirs,
+            working_dir: &self.node().config.working_dir,
+            is_controller: self.peer.listener.role == ListenerRole::Controller,
+        };
+        node.refusal(resource_type, name, changes.iter().map(ConfigChange::from))
     }
 }
 

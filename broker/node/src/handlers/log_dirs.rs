@@ -103,7 +103,7 @@ async fn result<E: Env>(
     };
     DescribeLogDirsResult {
         error_code: error.code(),
-        log_dir: dir.log_dir.path().display().to_string(),
+        log_dir: logs.dir_name(dir),
         topics: topics
             .into_iter()
             .map(|(name, described)| DescribeLogDirsTopic {
@@ -124,8 +124,12 @@ pub(crate) async fn alter_replicas<E: Env>(
 ) -> AlterReplicaLogDirsResponse {
     let mut topics: BTreeMap<String, BTreeMap<i32, ErrorCode>> = BTreeMap::new();
     for dir in &request.dirs {
-        // Paths are compared as text, as in Kafka, so a trailing slash does not match.
-        let own = logs.dirs.all.iter().find(|own| own.log_dir.path().as_os_str() == &*dir.path);
+        // Paths are compared as text, as in Kafka, so a trailing slash does not match. The text of `log.dirs` does.
+        let own = logs
+            .dirs
+            .all
+            .iter()
+            .find(|own| logs.dir_name(own) == dir.path || own.log_dir.path().as_os_str() == &*dir.path);
         for topic in &dir.topics {
             let results = topics.entry(topic.name.clone()).or_default();
             for index in &topic.partitions {

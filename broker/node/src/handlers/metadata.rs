@@ -150,8 +150,8 @@ pub(super) fn implicit_topic<E: Env>(
     }
     wire::create_topics_request::CreatableTopic {
         name: name.to_owned(),
-        num_partitions: node_config.partition_count_default,
-        replication_factor: node_config.replication_factor_default,
+        num_partitions: node_config.partition_count_default.unwrap_or(-1),
+        replication_factor: node_config.replication_factor_default.unwrap_or(-1),
         ..Default::default()
     }
 }

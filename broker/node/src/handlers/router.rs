@@ -90,6 +90,7 @@ impl<E: Env> Router<E> {
             ApiKey::AlterPartition => respond(call, body, h::brokers::alter_partition),
             ApiKey::AssignReplicasToDirs => respond(call, body, h::brokers::assign_replicas),
             ApiKey::UnregisterBroker => respond(call, body, h::brokers::unregister),
+            ApiKey::UnregisterController => respond(call, body, h::brokers::unregister_controller),
             ApiKey::AllocateProducerIds => respond(call, body, h::brokers::allocate_producer_ids),
             ApiKey::ControllerRegistration => respond(call, body, h::brokers::register_controller),
             ApiKey::DescribeCluster => respond(call, body, h::cluster::describe),
@@ -219,7 +220,10 @@ impl<E: Env> BrokerParts<E> {
                 respond_with(coordinators, call, body, h::streams_groups::heartbeat)
             }
             ApiKey::StreamsGroupDescribe => {
-                respond_with(coordinators, call, body, h::streams_groups::describe)
+                respond_with(coordinators, call, body, h::streams_groups::describe_with_topology)
+            }
+            ApiKey::StreamsGroupTopologyDescriptionUpdate => {
+                respond_with(coordinators, call, body, h::streams_groups::update_topology_description)
             }
             ApiKey::InitializeShareGroupState => respond_with(
                 coordinators,

@@ -1,7 +1,7 @@
-//! The first records of a new cluster, from `bootstrap.checkpoint`.
+//! The first records of a new cluster.
 //!
-//! Formatting writes that file on every node, but only the first leader of an empty metadata log uses it. On a node
-//! that joins a cluster, the cluster's feature levels count and those of the file do not.
+//! Formatting writes them on every node, but only the first leader of an empty metadata log uses them. On a node
+//! that joins a cluster, the cluster's feature levels count and its own do not.
 
 use controller::{bootstrap_records, check_finalized_features};
 use env::Env;
@@ -33,7 +33,7 @@ impl Bootstrap {
         }
         let mut records: Records = match read_bootstrap(env, log_dir.path()).await? {
             Some(records) => records.into_iter().map(|record| (record, 0)).collect(),
-            None => bootstrap_records(MetadataVersion::MAX, &Default::default()),
+            None => bootstrap_records(MetadataVersion::DEFAULT, &Default::default()),
         };
         if config.remote.as_ref().is_some_and(|remote| remote.restore.is_some()) {
             records.extend(controller::restore_bootstrap_records());
@@ -42,6 +42,11 @@ impl Bootstrap {
         let may_start_cluster = config.static_voters.contains_key(&config.node_id)
             || !list_snapshots(env, &metadata_partition_dir(log_dir.path())).await?.is_empty();
         Ok(Self { records, may_start_cluster, has_bucket })
+    }
+
+    /// Repeats changes that the log has already, so that the bootstrap records do not revert them.
+    pub(super) fn keep(&mut self, changes: &[wire::MetadataRecord]) {
+        self.records.extend(changes.iter().map(|record| (record.clone(), 0)));
     }
 
     /// Refuses unsupported levels, whether they are in the log or this node may write them into an empty one.

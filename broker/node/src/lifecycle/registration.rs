@@ -240,7 +240,8 @@ impl<E: Env> Membership<E> {
     }
 
     /// Sends heartbeats, and logs when they start or stop failing. Also sends one immediately when another broker begins
-    /// a controlled shutdown, because that waits until all brokers have seen its leaderships move.
+    /// a controlled shutdown, because that waits until all brokers have seen its leaderships move, and when a
+    /// directory is cordoned or uncordoned.
     pub(super) async fn heartbeat_loop(self: Arc<Self>) {
         let interval = self.node.config.cluster.broker_heartbeat_interval;
         let mut commits = self.raft.publications();
@@ -249,17 +250,19 @@ impl<E: Env> Membership<E> {
             image.cluster.brokers.values().filter(|other| other.in_controlled_shutdown).count()
         };
         let mut known_count = leaving_count();
+        let mut known_cordons = self.cordoned_dirs();
         let mut is_connected = true;
         let mut is_fenced = false;
         let mut streak = FailureStreak::default();
         let mut pause = interval;
         let mut limit = interval;
         loop {
-            let another_leaves = commits.wait_for(|_| {
+            let has_news = commits.wait_for(|_| {
                 let before = std::mem::replace(&mut known_count, leaving_count());
-                known_count > before
+                let cordons_before = std::mem::replace(&mut known_cordons, self.cordoned_dirs());
+                known_count > before || known_cordons != cordons_before
             });
-            env::timeout(&self.node.env, pause, another_leaves).await;
+            env::timeout(&self.node.env, pause, has_news).await;
 
             let result = self.heartbeat_within(&mut limit).await;
             // A heartbeat that timed out has used up the interval, and the session must not expire over it.
@@ -367,11 +370,15 @@ impl<E: Env> Membership<E> {
 
     /// The cordoned directories, if they differ from the registration.
     fn unreported_cordoned_dirs(&self) -> Option<Vec<Uuid>> {
-        let cordoned = self.logs.dirs.all.iter().filter(|dir| self.logs.is_cordoned(dir));
-        let cordoned: Vec<Uuid> = cordoned.map(|dir| dir.log_dir.directory_id()).collect();
+        let cordoned = self.cordoned_dirs();
         let image = self.metadata.image();
         let reported = image.cluster.brokers.get(&self.node.config.node_id)?.cordoned_log_dirs.as_deref();
         (reported.unwrap_or_default() != cordoned).then_some(cordoned)
+    }
+
+    fn cordoned_dirs(&self) -> Vec<Uuid> {
+        let cordoned = self.logs.dirs.all.iter().filter(|dir| self.logs.is_cordoned(dir));
+        cordoned.map(|dir| dir.log_dir.directory_id()).collect()
     }
 
     fn check_registered(&self, error_code: i16) -> Result<(), StartError> {

@@ -163,13 +163,19 @@ impl LogPlacement {
 }
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
+    /// The name by which clients know a directory.
+    pub(crate) fn dir_name(&self, dir: &Directory<E>) -> String {
+        self.node.config.log_dir_name(dir.log_dir.path())
+    }
+
     /// Whether `cordoned.log.dirs` lists a directory and the metadata version supports it. A cordoned directory gets no
     /// new partitions (KIP-1066).
     pub(crate) fn is_cordoned(&self, dir: &Directory<E>) -> bool {
         let image = self.metadata.image();
         let cordoned = self.node.configs(&image).effective_broker("cordoned.log.dirs");
         let Some(ConfigValue::List(cordoned)) = cordoned else { return false };
-        cordoned.iter().any(|cordoned| cordoned == "*" || Path::new(cordoned) == dir.log_dir.path())
+        let names_dir = |path: &str| self.node.config.log_dir_name(Path::new(path)) == self.dir_name(dir);
+        cordoned.iter().any(|path| path == "*" || names_dir(path))
             && image.features.metadata_version().is_some_and(|version| version.has_cordoned_log_dirs())
     }
 }

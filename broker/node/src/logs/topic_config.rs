@@ -8,7 +8,9 @@ use controller::config::{ConfigValue, EffectiveConfig};
 use env::Env;
 use image::MetadataImage;
 use records::{Compression, TimestampType};
-use storage::{BrokerCompression, CleanupPolicy, LogConfig, LogMemory, ProduceValidation, Tiering};
+use storage::{
+    BrokerCompression, CleanupPolicy, CopyDelay, LogConfig, LogMemory, ProduceValidation, Tiering,
+};
 
 use super::flush_rules::flush_rule;
 use super::{LogManager, LogOwner};
@@ -85,6 +87,7 @@ fn log_config(
         delete_retention_ms: topic.long("delete.retention.ms"),
         file_delete_delay_ms: topic.long("file.delete.delay.ms"),
         max_message_bytes: topic.int("max.message.bytes").max(0) as u32,
+        max_decompressed_message_bytes: decompressed_record_limit(topic),
         message_timestamp_type: match topic.text("message.timestamp.type") {
             "LogAppendTime" => TimestampType::LogAppendTime,
             _ => TimestampType::CreateTime,
@@ -105,6 +108,9 @@ fn log_config(
     }
 }
 
+/// Keeps the sums of times in range.
+const UPLOAD_WAIT_MAX: Duration = Duration::from_hours(24 * 365);
+
 fn tiering(topic: &EffectiveConfig) -> Tiering {
     // -2 means the total retention, which also limits any other value.
     let local = |unit: &str| {
@@ -115,9 +121,26 @@ fn tiering(topic: &EffectiveConfig) -> Tiering {
     Tiering {
         local_retention_ms: local("ms"),
         local_retention_bytes: local("bytes").map(i64::unsigned_abs),
-        upload_interval: interval.min(Duration::from_hours(24 * 365)),
+        upload_interval: interval.min(UPLOAD_WAIT_MAX),
         is_copy_disabled: topic.boolean("remote.log.copy.disable"),
+        copy_delay: copy_delay(topic),
     }
+}
+
+fn copy_delay(topic: &EffectiveConfig) -> Option<CopyDelay> {
+    // -1 stands for the local retention, which ends any delay.
+    let time_ms = u64::try_from(topic.long("remote.copy.lag.ms")).ok();
+    let bytes = u64::try_from(topic.long("remote.copy.lag.bytes")).ok();
+    if time_ms == Some(0) || bytes == Some(0) {
+        return None;
+    }
+
+    Some(CopyDelay { time: time_ms.map(|ms| Duration::from_millis(ms).min(UPLOAD_WAIT_MAX)), bytes })
+}
+
+fn decompressed_record_limit(topic: &EffectiveConfig) -> Option<u64> {
+    let limit = topic.long("max.decompressed.message.bytes").unsigned_abs();
+    (limit < records::DECOMPRESSED_BYTES_MAX as u64).then_some(limit)
 }
 
 fn compression(topic: &EffectiveConfig) -> Option<BrokerCompression> {

@@ -170,6 +170,10 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     }
 
     fn upload_due_at(&self, log: &Log<E>, progress: &Progress, now: Instant) -> Option<Instant> {
+        if let Some(delayed_since) = progress.lag.delayed_since {
+            return Some(delayed_since + log.config().copy_delay()?.time?);
+        }
+
         let since = progress.lag.since?;
         if log.last_stable_offset() <= log.uploaded()?.end {
             None

@@ -161,6 +161,8 @@ pub(super) struct Lag {
     /// Once the records before this offset are uploaded, `since` becomes `mark_time`.
     mark: Offset,
     mark_time: Instant,
+    /// Since when the [copy delay](storage::CopyDelay) holds records back. They do not count as waiting meanwhile.
+    pub(super) delayed_since: Option<Instant>,
 }
 
 impl Lag {
@@ -170,11 +172,22 @@ impl Lag {
 
         if uploaded_end >= mark || log.config().upload_interval().is_none() {
             self.since = None;
-        } else if self.since.is_none() {
-            *self = Self { since: Some(now), mark, mark_time: now };
-        } else if uploaded_end >= self.mark {
-            *self = Self { since: Some(self.mark_time), mark, mark_time: now };
+            self.delayed_since = None;
+            return;
         }
+        if self.since.is_some() && uploaded_end < self.mark {
+            return;
+        }
+
+        let delayed_since = self.delayed_since.unwrap_or(now);
+        if is_delayed(log, now.saturating_since(delayed_since)) {
+            self.since = None;
+            self.delayed_since = Some(delayed_since);
+            return;
+        }
+
+        let since = if self.since.is_some() { self.mark_time } else { now };
+        *self = Self { since: Some(since), mark, mark_time: now, delayed_since: None };
     }
 
     /// An upload begins that will take all stable records.
@@ -182,6 +195,15 @@ impl Lag {
         self.mark = self.mark.max(log.last_stable_offset());
         self.mark_time = now;
     }
+}
+
+/// Whether the copy delay still holds a log's records back after this time.
+fn is_delayed<E: Env>(log: &Log<E>, waited: Duration) -> bool {
+    let Some(delay) = log.config().copy_delay() else { return false };
+
+    let is_old = delay.time.is_some_and(|limit| waited >= limit);
+    let is_large = delay.bytes.is_some_and(|limit| log.pending_bytes() >= limit);
+    !is_old && !is_large && !log.awaits_upload()
 }
 
 /// The failures of some work since its last success.

@@ -52,6 +52,8 @@ struct UploadPlan {
     cleaned_end: Offset,
     /// Whether it takes all stable records, and not only full objects.
     flushes: bool,
+    /// Whether `remote.copy.lag.ms` holds the records back.
+    is_delayed: bool,
 }
 
 impl UploadPlan {
@@ -83,7 +85,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         kind: UploadKind,
     ) -> Result<UploadOutcome, RemoteError> {
         let plan = self.plan_upload(kind)?;
-        if plan.config.upload_interval().is_none() || plan.end <= self.head.end() {
+        if plan.config.upload_interval().is_none() || plan.is_delayed || plan.end <= self.head.end() {
             return Ok(UploadOutcome::Done);
         }
         if plan.needs_originals() && self.head.end() < plan.cleaned_end {
@@ -118,6 +120,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
                 end,
                 cleaned_end: log.cleaned_end(),
                 flushes: is_due || kind == UploadKind::Recopy,
+                is_delayed: kind == UploadKind::Append && progress.lag.delayed_since.is_some(),
             }
         })
     }

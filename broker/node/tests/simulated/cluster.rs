@@ -1,6 +1,7 @@
 //! A cluster of three combined broker and controller nodes on simulated hosts.
 
 mod addresses;
+mod bootstrap;
 mod clock_steps;
 mod compaction;
 mod controller;
@@ -20,6 +21,7 @@ mod mirror;
 mod nearest_replica;
 mod network_faults;
 mod offsets;
+mod own_settings;
 mod power_loss;
 mod producer_ids;
 mod quorum;

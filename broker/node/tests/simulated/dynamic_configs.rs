@@ -77,3 +77,35 @@ fn the_documentation_of_a_key_says_whether_it_has_no_effect() {
         assert!(entries.iter().all(|it| it.documentation.as_ref().is_some_and(|text| !text.is_empty())));
     });
 }
+
+#[test]
+fn the_decompressed_size_limits_each_record_of_a_compressed_batch() {
+    use records::Compression;
+
+    let world = World::new(1);
+    let (host, client) = (world.host(HOST), client_of(&world));
+    world.block_on(async {
+        format(&host).await;
+        start(&host);
+        create_flushed_topic(&client).await;
+        set(&client, ConfigResource::broker(None), "max.decompressed.message.bytes", "1000").await;
+
+        for (codec, value_bytes, expected) in [
+            (Compression::Gzip, 900, None),
+            (Compression::Gzip, 1001, Some(model::ErrorCode::InvalidRecord)),
+            (Compression::None, 1001, None),
+        ] {
+            let mut batch = records::BatchBuilder::new().compression(codec, None);
+            batch.push(TimestampMs(0), None, Some(&[0; 900]), &[]);
+            batch.push(TimestampMs(0), None, Some(&vec![0; value_bytes]), &[]);
+
+            let partition = model::TopicPartition::new(TOPIC, model::PartitionIndex(0));
+            let (_, written) = client.produce_batches(&[(partition, batch.build())].into()).await.remove(0);
+            assert_eq!(
+                written.err().map(|error| error.code().unwrap()),
+                expected,
+                "{codec:?}, {value_bytes} bytes"
+            );
+        }
+    });
+}

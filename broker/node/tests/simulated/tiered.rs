@@ -1,6 +1,7 @@
 //! Tiered storage and backups, on a cluster with a dedicated controller and a simulated bucket. Record `n` has offset `n`.
 
 mod backup;
+mod copy_delay;
 mod costs;
 mod losses;
 mod lost_segments;

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::Subnet;
+
 use super::patterns::{Map, Patterns};
 use super::{Acl, Operation, PatternType, Permission, ResourceType, WILDCARD, WILDCARD_PRINCIPAL};
 use crate::{Principal, Requester};
@@ -38,20 +40,35 @@ pub enum Decision {
 /// The part of an ACL that is not its principal or pattern.
 #[derive(Debug, PartialEq)]
 struct Rule {
-    /// `None` for every host.
-    host: Option<Box<str>>,
+    host: Host,
     operation: Operation,
     permission: Permission,
 }
 
+/// The clients that a rule applies to.
+#[derive(Debug, PartialEq)]
+enum Host {
+    Any,
+    Subnet(Subnet),
+    /// Compared as text, so anything but an address in Java's form matches no client.
+    Exact(Box<str>),
+}
+
 impl Rule {
     fn of(acl: &Acl) -> Self {
-        let host = (acl.host != WILDCARD).then(|| acl.host.as_str().into());
+        let host = match acl.host.as_str() {
+            WILDCARD => Host::Any,
+            text => text.parse().map_or_else(|_| Host::Exact(text.into()), Host::Subnet),
+        };
         Self { host, operation: acl.operation, permission: acl.permission }
     }
 
     fn is_for(&self, requester: &Requester) -> bool {
-        self.host.as_deref().is_none_or(|host| host == requester.host())
+        match &self.host {
+            Host::Any => true,
+            Host::Subnet(subnet) => subnet.contains(requester.address()),
+            Host::Exact(host) => **host == *requester.host(),
+        }
     }
 
     fn names(&self, permission: Permission, operation: Operation) -> bool {

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use model::Subnet;
+
 use super::{Operation, PatternType, Permission, ResourceType};
 
 /// As a literal resource name, every resource of the type; as a host, every host.
@@ -22,7 +24,7 @@ pub struct Acl {
     pub pattern_type: PatternType,
     /// `type:name`, or [`WILDCARD_PRINCIPAL`].
     pub principal: String,
-    /// An IP address in Java's form, or [`WILDCARD`].
+    /// An IP address in Java's form, a [`Subnet`], or [`WILDCARD`].
     pub host: String,
     /// The operation.
     pub operation: Operation,
@@ -55,10 +57,42 @@ impl Acl {
             format!("the name of the cluster resource must be {CLUSTER_NAME}")
         } else if !self.principal.contains(':') {
             format!("the principal '{0}' has no type; write User:{0}", self.principal)
+        } else if self.host.is_empty() {
+            "an ACL's host must not be empty; use * for all hosts".to_owned()
+        } else if self.has_subnet()
+            && let Err(error) = self.host.parse::<Subnet>()
+        {
+            error.to_string()
         } else {
             return Ok(());
         };
         Err(InvalidAcl(problem))
+    }
+
+    /// Whether the host is meant to be a subnet.
+    pub fn has_subnet(&self) -> bool {
+        self.host.contains('/')
+    }
+
+    /// Checks that all nodes of a cluster with this `metadata.version` would enforce the ACL.
+    ///
+    /// # Errors
+    /// It has a subnet, which some may compare as text.
+    pub fn check_supported(&self, metadata_version: Option<i16>) -> Result<(), InvalidAcl> {
+        if self.has_subnet() && metadata_version < Some(Subnet::METADATA_VERSION_MIN) {
+            return Err(InvalidAcl(format!(
+                "a subnet as an ACL's host needs metadata.version {} (4.4-IV1); raise that feature level, or list single addresses",
+                Subnet::METADATA_VERSION_MIN
+            )));
+        }
+        Ok(())
+    }
+
+    /// Whether both ACLs can apply to one principal.
+    pub fn shares_principal_with(&self, other: &Acl) -> bool {
+        self.principal == other.principal
+            || self.principal == WILDCARD_PRINCIPAL
+            || other.principal == WILDCARD_PRINCIPAL
     }
 }
 

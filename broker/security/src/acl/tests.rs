@@ -52,6 +52,24 @@ fn only_an_allow_implies_other_operations() {
 }
 
 #[test]
+fn a_subnet_applies_to_its_addresses() {
+    let from = |host: &str, permission| Acl { host: host.to_owned(), ..acl(permission, Write, Literal, "t") };
+
+    for (acls, expected) in [
+        (vec![from("10.0.0.0/8", Allow)], true),
+        (vec![from("11.0.0.0/8", Allow)], false),
+        (vec![from("10.0.0.0/99", Allow)], false),
+        (vec![from("*", Allow), from("10.0.0.0/31", Deny)], false),
+        (vec![from("*", Allow), from("10.0.0.2/31", Deny)], true),
+    ] {
+        assert_eq!(is_allowed(&acls, Write, "t"), expected, "{acls:?}");
+
+        let authorizer = authorizer(AuthorizerConfig::default(), &acls);
+        assert_eq!(authorizer.authorize_any(&requester("alice"), Write, Topic), expected, "{acls:?}");
+    }
+}
+
+#[test]
 fn a_prefix_of_an_asterisk_is_not_a_wildcard() {
     assert!(!is_allowed(&[acl(Allow, Read, Prefixed, "*")], Read, "t"));
     assert!(is_allowed(&[acl(Allow, Read, Literal, "*")], Read, "t"));

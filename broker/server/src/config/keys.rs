@@ -37,10 +37,8 @@ pub(super) const REFUSED_SERIALS: &str = "ottla.ssl.refused.serials.location";
 pub(super) const PLAIN_USES_SCRAM: &str = "ottla.sasl.plain.scram.credentials";
 pub(super) const SCRAM_TOKENS_ONLY: &str = "ottla.sasl.scram.tokens.only";
 pub(super) const JWKS_TRUSTSTORE: &str = "ottla.sasl.oauthbearer.jwks.truststore.location";
-pub(super) const UNVERIFIED_ISSUER: &str = "sasl.oauthbearer.allow.unverified.issuer";
-pub(super) const UNVERIFIED_AUDIENCE: &str = "sasl.oauthbearer.allow.unverified.audience";
 
-/// A key that is not in Kafka 4.3's table.
+/// A key that is not in Kafka's table.
 #[derive(Clone, Copy, Debug)]
 pub struct OwnKey {
     /// Its name.
@@ -338,18 +336,6 @@ pub const OWN_KEYS: &[OwnKey] = &[
         doc: "PEM file with the CAs of the JWKS endpoint. By default, the system's or else Mozilla's root \
               certificates.",
     },
-    OwnKey {
-        name: UNVERIFIED_ISSUER,
-        is_per_listener: true,
-        default: "false",
-        doc: "Allows a JWKS endpoint without `sasl.oauthbearer.expected.issuer`.",
-    },
-    OwnKey {
-        name: UNVERIFIED_AUDIENCE,
-        is_per_listener: true,
-        default: "false",
-        doc: "Allows a JWKS endpoint without `sasl.oauthbearer.expected.audience`.",
-    },
 ];
 
 /// The own key that `name` sets, with or without a listener's and a mechanism's prefix.
@@ -370,6 +356,7 @@ pub const UNSUPPORTED: &[(&str, &str)] = &[
     ("client.quota.callback.class", "quota callbacks are"),
     ("config.providers", "config providers are"),
     ("create.topic.policy.class.name", "policies are"),
+    ("group.streams.topology.description.plugin.class", "plugins for topology descriptions are"),
 ];
 
 /// The prefixes of keys that are safe to ignore: they tune Kafka's implementation.

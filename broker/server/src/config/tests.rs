@@ -355,7 +355,7 @@ fn overrides() {
     let mut entries = properties::parse(format!("{MINIMAL}num.partitions=2").as_bytes()).unwrap();
     properties::insert(&mut entries, "num.partitions", " 5", Place::CommandLine);
     let settings = Settings::from_properties(&entries).unwrap();
-    assert_eq!(settings.node.partition_count_default, 5);
+    assert_eq!(settings.node.partition_count_default, Some(5));
     assert_eq!(settings.remarks, []);
     properties::insert(&mut entries, "num.partitions", "x", Place::CommandLine);
     let error = Settings::from_properties(&entries).unwrap_err();

@@ -1,4 +1,4 @@
-//! The error for keys that Kafka 4.3 does not have: all of them in one message, each with where it probably comes from.
+//! The error for keys that Kafka 4.4 does not have: all of them in one message, each with where it probably comes from.
 
 use controller::config::{broker_keys, topic_key};
 

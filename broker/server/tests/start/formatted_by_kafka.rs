@@ -2,12 +2,12 @@
 
 use super::*;
 
-/// The defaults of Apache Kafka 4.3.1.
+/// The defaults of Apache Kafka 4.4.0.
 const KAFKA_LEVELS: [(&str, i16); 6] = [
     ("eligible.leader.replicas.version", 1),
     ("group.version", 1),
-    ("metadata.version", 30),
-    ("share.version", 1),
+    ("metadata.version", 33),
+    ("share.version", 2),
     ("streams.version", 1),
     ("transaction.version", 2),
 ];
@@ -40,7 +40,7 @@ fn a_new_cluster_starts_with_kafkas_features_and_a_broker_joins_at_its_levels() 
         controller.ports["CONTROLLER"]
     );
     let second =
-        node(2, TYPED_ID, &[("metadata.version", 31), ("group.version", 1), ("future.version", 1)], &lines);
+        node(2, TYPED_ID, &[("metadata.version", 99), ("group.version", 1), ("future.version", 1)], &lines);
     let broker = second.start(&[]);
     let cluster = broker.with_client(Duration::from_secs(60), |client| async move {
         client.describe_cluster().await.unwrap()

@@ -38,6 +38,14 @@ impl LogConfig {
         self.tiering.is_some() || self.backup_interval.is_some()
     }
 
+    /// What precedes the upload interval. A backup is never delayed.
+    pub fn copy_delay(&self) -> Option<crate::CopyDelay> {
+        if self.backup_interval.is_some() {
+            return None;
+        }
+        self.tiering?.copy_delay
+    }
+
     /// How long records wait for their upload; `None` if there is none.
     pub fn upload_interval(&self) -> Option<Duration> {
         self.backup_interval.or(self.tiering.filter(|it| !it.is_copy_disabled).map(|it| it.upload_interval))

@@ -1,4 +1,4 @@
-//! Which versions of which APIs Apache Kafka 4.3.1 advertises with default settings, on each kind of listener,
+//! Which versions of which APIs Apache Kafka 4.4.0 advertises with default settings, on each kind of listener,
 //! followed by Ottla's extensions.
 //!
 //! A node advertises the subset that it implements.
@@ -51,7 +51,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::DescribeGroups, Some((0, 6)), None),
     (ApiKey::ListGroups, Some((0, 5)), None),
     (ApiKey::SaslHandshake, Some((0, 1)), Some((0, 1))),
-    (ApiKey::ApiVersions, Some((0, 4)), Some((0, 4))),
+    (ApiKey::ApiVersions, Some((0, 5)), Some((0, 5))),
     (ApiKey::CreateTopics, Some((2, 7)), Some((2, 7))),
     (ApiKey::DeleteTopics, Some((1, 6)), Some((1, 6))),
     (ApiKey::DeleteRecords, Some((0, 2)), None),
@@ -61,7 +61,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::AddOffsetsToTxn, Some((0, 4)), None),
     (ApiKey::EndTxn, Some((0, 5)), None),
     (ApiKey::WriteTxnMarkers, Some((1, 2)), None),
-    (ApiKey::TxnOffsetCommit, Some((0, 5)), None),
+    (ApiKey::TxnOffsetCommit, Some((0, 6)), None),
     (ApiKey::DescribeAcls, Some((1, 3)), Some((1, 3))),
     (ApiKey::CreateAcls, Some((1, 3)), Some((1, 3))),
     (ApiKey::DeleteAcls, Some((1, 3)), Some((1, 3))),
@@ -75,7 +75,7 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::RenewDelegationToken, Some((1, 2)), Some((1, 2))),
     (ApiKey::ExpireDelegationToken, Some((1, 2)), Some((1, 2))),
     (ApiKey::DescribeDelegationToken, Some((1, 3)), Some((1, 3))),
-    (ApiKey::DeleteGroups, Some((0, 2)), None),
+    (ApiKey::DeleteGroups, Some((0, 3)), None),
     (ApiKey::ElectLeaders, Some((0, 2)), Some((0, 2))),
     (ApiKey::IncrementalAlterConfigs, Some((0, 1)), Some((0, 1))),
     (ApiKey::AlterPartitionReassignments, Some((0, 1)), Some((0, 1))),
@@ -119,11 +119,13 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::WriteShareGroupState, Some((0, 1)), None),
     (ApiKey::DeleteShareGroupState, Some((0, 0)), None),
     (ApiKey::ReadShareGroupStateSummary, Some((0, 1)), None),
-    (ApiKey::StreamsGroupHeartbeat, Some((0, 0)), None),
-    (ApiKey::StreamsGroupDescribe, Some((0, 0)), None),
+    (ApiKey::StreamsGroupHeartbeat, Some((0, 1)), None),
+    (ApiKey::StreamsGroupDescribe, Some((0, 1)), None),
     (ApiKey::DescribeShareGroupOffsets, Some((0, 1)), None),
     (ApiKey::AlterShareGroupOffsets, Some((0, 0)), None),
     (ApiKey::DeleteShareGroupOffsets, Some((0, 0)), None),
+    (ApiKey::StreamsGroupTopologyDescriptionUpdate, Some((0, 0)), None),
+    (ApiKey::UnregisterController, Some((0, 0)), Some((0, 0))),
     (ApiKey::DescribeMirrorTopics, Some((0, 0)), None),
     (ApiKey::AlterMirrorTopics, Some((0, 1)), Some((0, 1))),
     (ApiKey::MirrorAppend, Some((0, 0)), None),
@@ -161,7 +163,7 @@ mod tests {
         assert_eq!(advertised(Listener::Broker, ApiKey::Vote), None);
     }
 
-    /// Compares with the responses of Apache Kafka 4.3.1 on both listeners.
+    /// Compares with the responses of Apache Kafka 4.4.0 on both listeners.
     #[test]
     fn the_table_is_that_of_kafka() {
         let as_kafka = |range: Range| match range {
@@ -175,7 +177,7 @@ mod tests {
                 format!("{} {key} {} {}", key.key(), as_kafka(*broker), as_kafka(*controller))
             })
             .collect();
-        let kafkas = include_str!("../../testdata/advertised-4.3.1.txt");
+        let kafkas = include_str!("../../testdata/advertised-4.4.0.txt");
         let kafkas: Vec<&str> = kafkas.lines().filter(|line| !line.starts_with('#')).collect();
         assert_eq!(ours, kafkas);
     }

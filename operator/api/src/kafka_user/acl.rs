@@ -37,9 +37,10 @@ pub struct AclRule {
     pub kind: AclRuleType,
     /// The resources that the rule applies to.
     pub resource: AclResource,
-    /// The IP address of the client, as the broker sees it. Defaults to `*`, every address.
+    /// The IP address of the client, as the broker sees it. Defaults to `*`, every address. A subnet such as
+    /// `10.0.0.0/8` needs `metadata.version` 32.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 45))]
+    #[schemars(length(min = 1, max = 49))]
     pub host: Option<String>,
     /// The operations.
     #[schemars(length(min = 1, max = 16), extend("x-kubernetes-list-type" = "atomic"))]

@@ -169,14 +169,22 @@ fn avoids(entries: &BTreeMap<String, String>, reserved: &str) -> bool {
 
 pub(super) const ACL: &[Rule<AclRule>] = &[Rule {
     field: "host",
-    message: "use one IP address or '*': Kafka matches neither host names nor ranges",
-    cel: "!has(self.host) || self.host == '*' || isIP(self.host)",
-    holds: |rule| {
-        // Like CEL's `isIP`, which refuses IPv4-mapped addresses.
-        let is_address = |host: &str| host.parse::<IpAddr>().is_ok_and(|ip| ip.to_canonical() == ip);
-        rule.host.as_deref().is_none_or(|host| host == "*" || is_address(host))
-    },
+    message: "use one IP address, a subnet such as 10.0.0.0/8, or '*': Kafka does not match host names",
+    cel: "!has(self.host) || self.host == '*' || isIP(self.host) || isCIDR(self.host)",
+    holds: |rule| rule.host.as_deref().is_none_or(|host| host == "*" || is_ip(host) || is_cidr(host)),
 }];
+
+/// Like CEL's `isIP`, which refuses IPv4-mapped addresses.
+fn is_ip(text: &str) -> bool {
+    text.parse::<IpAddr>().is_ok_and(|ip| ip.to_canonical() == ip)
+}
+
+/// Like CEL's `isCIDR`, which refuses leading zeros.
+fn is_cidr(text: &str) -> bool {
+    let Some((address, prefix)) = text.split_once('/') else { return false };
+    let has_leading_zero = prefix.len() > 1 && prefix.starts_with('0');
+    is_ip(address) && !has_leading_zero && text.parse::<model::Subnet>().is_ok()
+}
 
 pub(super) const ACL_RESOURCE: &[Rule<AclResource>] = &[
     Rule {

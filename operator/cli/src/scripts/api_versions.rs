@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use clap::Parser;
-use client::{Broker, Lane};
+use client::{Broker, ClientError, Connection, Lane};
 use env::machine::Machine;
 use wire::ApiKey;
 
@@ -12,7 +12,7 @@ use super::java::Exception;
 use super::{Error, joined, print_line};
 
 /// The last API that Kafka's script has a name for.
-const LAST_KNOWN: ApiKey = ApiKey::DeleteShareGroupOffsets;
+const LAST_KNOWN: ApiKey = ApiKey::UnregisterController;
 /// Only controllers serve these, so they are not listed as unsupported.
 const OF_CONTROLLERS: [ApiKey; 12] = [
     ApiKey::Vote,
@@ -45,17 +45,21 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         return Err(Error::failed("the cluster has no broker that is ready; try again later"));
     }
     for broker in metadata.brokers.values() {
-        let versions = match client.broker(broker.id, Lane::Shared).await {
-            Ok(connection) => {
-                let lines =
-                    ApiKey::ALL.iter().filter_map(|api| line(*api, connection.versions().range(*api)));
-                format!("(\n\t{}\n)", joined(lines, ",\n\t"))
-            }
-            Err(error) => format!("ERROR: {}", Exception::from(&error)),
-        };
-        print_line(&format!("{} -> {versions}", node(broker)));
+        print_versions(broker, client.broker(broker.id, Lane::Shared).await);
     }
     Ok(())
+}
+
+/// Prints the APIs of one node, or why it cannot be reached.
+pub fn print_versions(broker: &Broker, connection: Result<Connection<Machine>, ClientError>) {
+    let versions = match connection {
+        Ok(connection) => {
+            let lines = ApiKey::ALL.iter().filter_map(|api| line(*api, connection.versions().range(*api)));
+            format!("(\n\t{}\n)", joined(lines, ",\n\t"))
+        }
+        Err(error) => format!("ERROR: {}", Exception::from(&error)),
+    };
+    print_line(&format!("{} -> {versions}", node(broker)));
 }
 
 fn node(Broker { id, host, port, rack }: &Broker) -> String {

@@ -3,18 +3,19 @@
 use std::path::PathBuf;
 
 use clap::{Args, Parser};
-use client::{Client, DescribedCluster};
+use client::{Client, ClientConfig, DescribedCluster};
 use env::machine::Machine;
 use model::NodeId;
 
-use super::connection::Bootstrap;
+use super::api_versions::print_versions;
+use super::connection::{Bootstrap, address};
 use super::java::{DEFAULT_CAPACITY, hash_order};
 use super::{Error, print_line};
 
 /// The width of the column RACK when no node has one.
 const NO_RACK_WIDTH: usize = 10;
 
-/// Show the cluster's id and nodes, or unregister a broker.
+/// Show the cluster's id and nodes, or unregister a node.
 #[derive(Debug, Parser)]
 pub enum Options {
     /// Print the cluster's id
@@ -27,6 +28,16 @@ pub enum Options {
         #[arg(long, short)]
         id: i32,
     },
+    /// Remove the registration of a controller that has left the quorum
+    UnregisterController {
+        #[command(flatten)]
+        target: Target,
+        /// The controller's id
+        #[arg(long, short)]
+        id: i32,
+    },
+    /// List the API versions of the brokers, or with --bootstrap-controller of the controllers
+    ApiVersions(Target),
     /// List the brokers, or with --bootstrap-controller the controllers
     ListEndpoints {
         #[command(flatten)]
@@ -69,6 +80,11 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
             target.client(env).await?.unregister_broker(NodeId(id)).await?;
             print_line(&format!("Broker {id} is no longer registered."));
         }
+        Options::UnregisterController { target, id } => {
+            target.client(env).await?.unregister_controller(NodeId(id)).await?;
+            print_line(&format!("Controller {id} is no longer registered."));
+        }
+        Options::ApiVersions(target) => print_api_versions(&target.client(env).await?).await?,
         Options::ListEndpoints { target, include_fenced_brokers } => {
             let are_controllers = target.bootstrap_controller.is_some();
             let mut cluster = describe(&target.client(env).await?).await?;
@@ -85,6 +101,20 @@ pub async fn describe(client: &Client<Machine>) -> Result<DescribedCluster, Erro
         true => client.describe_controllers().await?,
         false => client.describe_cluster().await?,
     })
+}
+
+async fn print_api_versions(client: &Client<Machine>) -> Result<(), Error> {
+    let mut nodes = describe(client).await?.brokers;
+    nodes.retain(|(_, is_fenced)| !is_fenced);
+    nodes.sort_by_key(|(node, _)| node.id);
+
+    for (node, _) in nodes {
+        let bootstrap = vec![address(&node.host, node.port)];
+        let config = ClientConfig { bootstrap, is_pinned: true, ..client.config().clone() };
+        let pinned = Client::new(client.env().clone(), config)?;
+        print_versions(&node, pinned.any_broker().await);
+    }
+    Ok(())
 }
 
 fn print_endpoints(cluster: DescribedCluster, are_controllers: bool) {

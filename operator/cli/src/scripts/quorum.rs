@@ -60,6 +60,9 @@ enum Action {
         /// Only print the change
         #[arg(long)]
         dry_run: bool,
+        /// Remove its registration too
+        #[arg(long)]
+        unregister: bool,
     },
 }
 
@@ -99,20 +102,44 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
                 "{verb} controller {id} with directory id {directory_id} and endpoints: {endpoints}"
             ));
         }
-        Action::RemoveController { controller_id: id, controller_directory_id: directory_id, dry_run } => {
-            if !dry_run {
-                let client = connect.await?;
-                let quorum = client.describe_quorum().await?;
-                if !quorum.voters.iter().any(|voter| (voter.id.0, voter.directory_id) == (id, directory_id)) {
-                    return Err(Error::failed(format!(
-                        "controller {id} with directory id {directory_id} is not a voter; see describe --status"
-                    )));
-                }
-                client.remove_voter(NodeId(id), directory_id).await?;
+        Action::RemoveController {
+            controller_id: id,
+            controller_directory_id: directory_id,
+            dry_run: true,
+            unregister,
+        } => {
+            print_line(&format!(
+                "DRY RUN of removing KRaft controller {id} with directory id {directory_id}"
+            ));
+            if unregister {
+                print_line(&format!("DRY RUN of unregistering KRaft controller {id}"));
             }
-            let verb = if dry_run { "DRY RUN of removing" } else { "Removed" };
-            // Kafka prints the two spaces.
-            print_line(&format!("{verb}  KRaft controller {id} with directory id {directory_id}"));
+        }
+        Action::RemoveController {
+            controller_id: id,
+            controller_directory_id: directory_id,
+            unregister,
+            ..
+        } => {
+            let client = connect.await?;
+            let quorum = client.describe_quorum().await?;
+            if !quorum.voters.iter().any(|voter| (voter.id.0, voter.directory_id) == (id, directory_id)) {
+                return Err(Error::failed(format!(
+                    "controller {id} with directory id {directory_id} is not a voter; see describe --status"
+                )));
+            }
+
+            client.remove_voter(NodeId(id), directory_id).await?;
+            print_line(&format!("Removed KRaft controller {id} with directory id {directory_id}"));
+
+            if unregister {
+                client.unregister_controller(NodeId(id)).await.map_err(|error| {
+                    Error::failed(format!(
+                        "{error}; to try again, run kafka-cluster unregister-controller --id {id}"
+                    ))
+                })?;
+                print_line(&format!("Unregistered KRaft controller {id}"));
+            }
         }
     }
     Ok(())

@@ -196,7 +196,7 @@ fn remove_unknown(
     }
     if !ignored.is_empty() {
         configuration.warnings.push(format!(
-            "ignoring settings that a broker of Apache Kafka 4.3 does not have: {}",
+            "ignoring settings that a broker of Apache Kafka 4.4 does not have: {}",
             ignored.join(", ")
         ));
     }

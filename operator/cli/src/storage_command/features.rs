@@ -10,9 +10,14 @@ const GROUP_VERSION: &str = "group.version";
 const TRANSACTION_VERSION: &str = "transaction.version";
 const SHARE_VERSION: &str = "share.version";
 const STREAMS_VERSION: &str = "streams.version";
-/// A feature, its default level, and the lowest `metadata.version` with that default (4.0-IV0, 4.0-IV2, 4.2-IV0, 4.2-IV1).
-const DEFAULTS: [(&str, i16, i16); 4] =
-    [(GROUP_VERSION, 1, 22), (TRANSACTION_VERSION, 2, 24), (SHARE_VERSION, 1, 28), (STREAMS_VERSION, 1, 29)];
+/// A feature, its default level, and the lowest `metadata.version` with that default. The first match applies.
+const DEFAULTS: [(&str, i16, i16); 5] = [
+    (GROUP_VERSION, 1, 22),
+    (TRANSACTION_VERSION, 2, 24),
+    (SHARE_VERSION, 2, 31),
+    (SHARE_VERSION, 1, 28),
+    (STREAMS_VERSION, 1, 29),
+];
 /// The lowest `metadata.version` that allows eligible leader replicas (4.0-IV1).
 pub const ELR_ALLOWED_FROM: i16 = 23;
 /// The lowest `metadata.version` at which they are enabled by default (4.1-IV0).
@@ -23,12 +28,13 @@ const FEATURES: [(&str, RangeInclusive<i16>); 8] = [
     (ELR, 0..=1),
     (GROUP_VERSION, 0..=1),
     (KRAFT_VERSION, 0..=1),
-    (METADATA_VERSION, 17..=METADATA_VERSION_DEFAULT),
+    (METADATA_VERSION, 17..=33),
     (controller::REMOTE_FEATURE, 0..=controller::IMMUTABLE_POINTS_LEVEL),
-    (SHARE_VERSION, 0..=1),
+    (SHARE_VERSION, 0..=2),
     (STREAMS_VERSION, 0..=1),
     (TRANSACTION_VERSION, 0..=2),
 ];
+/// Below the highest level, so that a new cluster can go back to Ottla 0.3.0 and Kafka 4.3.
 const METADATA_VERSION_DEFAULT: i16 = 30;
 
 /// Parses the value of `--feature`.
@@ -99,9 +105,17 @@ mod tests {
     #[test]
     fn unsupported_levels_are_rejected() {
         assert_eq!(feature(" group.version = 0 "), Ok(("group.version".to_owned(), 0)));
-        for bad in ["share.version=2", "metadata.version=31", "unknown=1", "group.version", "group.version=x"]
+        for bad in ["share.version=3", "metadata.version=34", "unknown=1", "group.version", "group.version=x"]
         {
             assert!(feature(bad).is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn only_the_release_4_4_has_dead_letter_queues() {
+        for (release, expected) in [(None, [30, 1]), (Some(33), [33, 2])] {
+            let levels = levels(release, &[], false).unwrap();
+            assert_eq!([levels[METADATA_VERSION], levels[SHARE_VERSION]], expected);
         }
     }
 

@@ -116,7 +116,7 @@ const INVALID_COMMANDS: [&str; 56] = [
     "configs describe broker mars",
     "storage format",
     "storage format --log-dir d --node-id 1",
-    "storage format --log-dir d --node-id 1 --standalone --feature share.version=2",
+    "storage format --log-dir d --node-id 1 --standalone --feature share.version=3",
     "groups list --state Nonsense",
     "groups reset-offsets g --topic t --to-offset -5",
     "dump-log /dev/null",

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use api::mirror_worker::{Problem, Reason};
 use client::{Client, ClientError};
 use env::Env;
-use security::acl::{Acl, AclFilter, PatternType, ResourceType, WILDCARD};
+use security::acl::{Acl, AclFilter, PatternType, Permission, ResourceType, WILDCARD};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -109,8 +109,11 @@ pub(super) async fn copy<E: Env>(
     store(session, CREATED, &created).await?;
     store(session, INHERITED, &(&inherited | &derived.on_target)).await?;
     store(session, SHARED, &shared).await?;
-    if !missing.is_empty() {
-        link.target.create_acls(&missing).await.into_iter().try_for_each(|(_, outcome)| outcome)?;
+
+    // If the target refuses an ACL, permissions are still withdrawn. Only the DENYs stay, since it may replace one.
+    let creation = link.target.create_acls(&missing).await.into_iter().try_for_each(|(_, outcome)| outcome);
+    let is_removable = |acl: &&Acl| creation.is_ok() || acl.permission == Permission::Allow;
+    if creation.is_ok() && !missing.is_empty() {
         tracing::info!(count = missing.len(), "created ACLs on the target");
     }
 
@@ -122,14 +125,18 @@ pub(super) async fn copy<E: Env>(
         }
         _ => !source.contains(acl),
     };
-    let (stale, mut kept): (Vec<&Acl>, Vec<&Acl>) =
-        present.difference(&wanted).filter(is_stale).partition(|acl| created.remove(&id(acl)));
+    let (stale, mut kept): (Vec<&Acl>, Vec<&Acl>) = present
+        .difference(&wanted)
+        .filter(is_stale)
+        .filter(is_removable)
+        .partition(|acl| created.remove(&id(acl)));
     if !stale.is_empty() {
         let filters: Vec<AclFilter> = stale.into_iter().cloned().map(AclFilter::from).collect();
         link.target.delete_acls(&filters).await?;
         store(session, CREATED, &created).await?;
         tracing::info!(count = filters.len(), "deleted ACLs that the source no longer has");
     }
+    creation?;
 
     kept.retain(|acl| shared.contains(&id(acl)) && !has_effect(source, acl));
     let orphans = Vec::from_iter(returning.difference(&wanted).filter(|acl| !has_effect(present, acl)));

@@ -137,7 +137,7 @@ impl Cluster {
                 listener("CONTROLLER", ListenerRole::Controller, 9093),
             ],
             auto_create_topics: false,
-            replication_factor_default: size,
+            replication_factor_default: Some(size),
             offsets_topic_partition_count: 2,
             offsets_topic_replication_factor: size,
             ..NodeConfig::new(NodeId(index as i32 + 1), LOG_DIR.into())

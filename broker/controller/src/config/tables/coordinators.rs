@@ -1,6 +1,6 @@
 //! Broker keys of groups, offsets, share groups and transactions.
 
-use super::{key, value};
+use super::{NULL, key, value};
 use crate::config::ConfigType::*;
 use crate::config::{ConfigKey, Valid};
 
@@ -8,7 +8,10 @@ use crate::config::{ConfigKey, Valid};
 pub(super) const KEYS: &[ConfigKey] = &[
     key("add.partitions.to.txn.retry.backoff.max.ms", Int, value("100")).min(0).doc("How long a request waits for the markers of its producer's previous transaction."),
     key("add.partitions.to.txn.retry.backoff.ms", Int, value("20")).min(1).doc("Wait before a partition leader tries again to add its partition to a transaction."),
+    key("errors.deadletterqueue.auto.create.topics.enable", Boolean, value("false")).cluster_wide().doc("Whether the dead-letter topic of a share group is created if it does not exist."),
+    key("errors.deadletterqueue.topic.name.prefix", String, value("dlq.")).cluster_wide().doc("The name of a dead-letter topic must begin with this; if empty, any name will do."),
     key("group.consumer.assignment.interval.ms", Int, value("1000")).min(0).cluster_wide().doc("Minimum interval between assignment updates of a consumer group."),
+    key("group.consumer.assignor.offload.enable", Boolean, value("true")).cluster_wide().internal(),
     key("group.consumer.assignors", List, value("uniform,range")).doc("Server-side assignors that members of consumer groups may choose: `uniform`, `range`. The first is the default."),
     key("group.consumer.heartbeat.interval.ms", Int, value("5000")).min(1).doc("Heartbeat interval for members of consumer groups."),
     key("group.consumer.max.assignment.interval.ms", Int, value("15000")).min(0).doc("Maximum `consumer.assignment.interval.ms` of a group."),
@@ -31,8 +34,10 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("group.max.size", Int, value("2147483647")).min(1).doc("Maximum number of members in a group."),
     key("group.min.session.timeout.ms", Int, value("6000")).doc("Minimum session timeout that a member of a classic group can request."),
     key("group.share.assignment.interval.ms", Int, value("1000")).min(0).cluster_wide().doc("Default of the group config `share.assignment.interval.ms`."),
+    key("group.share.assignor.offload.enable", Boolean, value("true")).cluster_wide().internal(),
     key("group.share.assignors", List, value("simple")),
     key("group.share.delivery.count.limit", Int, value("5")).valid(Valid::Between(2, 10)).doc("Default of the group config `share.delivery.count.limit`."),
+    key("group.share.dlq.manager.class.name", String, value("org.apache.kafka.server.share.dlq.DefaultShareGroupDLQManager")).internal(),
     key("group.share.heartbeat.interval.ms", Int, value("5000")).min(1).doc("Default of the group config `share.heartbeat.interval.ms`."),
     key("group.share.initialize.retry.interval.ms", Int, value("30000")).min(1).internal(),
     key("group.share.max.assignment.interval.ms", Int, value("15000")).min(0).doc("Highest `share.assignment.interval.ms` of a group."),
@@ -53,7 +58,10 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("group.share.persister.class.name", String, value("org.apache.kafka.server.share.persister.DefaultStatePersister")).internal(),
     key("group.share.record.lock.duration.ms", Int, value("30000")).valid(Valid::Between(1000, 3600000)).doc("Default of the group config `share.record.lock.duration.ms`."),
     key("group.share.session.timeout.ms", Int, value("45000")).min(1).doc("Default of the group config `share.session.timeout.ms`."),
+    key("group.streams.acceptable.recovery.lag", Long, value("10000")).min(0).internal(),
     key("group.streams.assignment.interval.ms", Int, value("1000")).min(0).cluster_wide().doc("Default of the group config `streams.assignment.interval.ms`."),
+    key("group.streams.assignor.offload.enable", Boolean, value("true")).cluster_wide().internal(),
+    key("group.streams.assignors", List, value("sticky")).valid(Valid::OneOf(&["sticky"])).doc("The task assignors of streams groups."),
     key("group.streams.heartbeat.interval.ms", Int, value("5000")).min(1).doc("Default of the group config `streams.heartbeat.interval.ms`."),
     key("group.streams.initial.rebalance.delay.ms", Int, value("3000")).min(0).doc("Default of the group config `streams.initial.rebalance.delay.ms`."),
     key("group.streams.max.assignment.interval.ms", Int, value("15000")).min(0).doc("Highest `streams.assignment.interval.ms` of a group."),
@@ -61,11 +69,17 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("group.streams.max.session.timeout.ms", Int, value("60000")).min(1).doc("Highest `streams.session.timeout.ms` of a group."),
     key("group.streams.max.size", Int, value("2147483647")).min(1).doc("Maximum number of members of a streams group."),
     key("group.streams.max.standby.replicas", Int, value("2")).min(0).doc("Highest `streams.num.standby.replicas` of a group."),
+    key("group.streams.max.warmup.replicas", Int, value("20")).min(0).internal(),
     key("group.streams.min.assignment.interval.ms", Int, value("0")).min(0).doc("Lowest `streams.assignment.interval.ms` of a group."),
     key("group.streams.min.heartbeat.interval.ms", Int, value("5000")).min(1).doc("Lowest `streams.heartbeat.interval.ms` of a group."),
     key("group.streams.min.session.timeout.ms", Int, value("45000")).min(1).doc("Lowest `streams.session.timeout.ms` of a group."),
+    key("group.streams.min.task.offset.interval.ms", Int, value("15000")).min(1).internal(),
     key("group.streams.num.standby.replicas", Int, value("0")).min(0).doc("Default of the group config `streams.num.standby.replicas`."),
+    key("group.streams.num.warmup.replicas", Int, value("2")).min(0).internal(),
+    key("group.streams.rack.aware.assignment.tags", List, value("")).doc("Default of the group config `streams.rack.aware.assignment.tags`."),
     key("group.streams.session.timeout.ms", Int, value("45000")).min(1).doc("Default of the group config `streams.session.timeout.ms`."),
+    key("group.streams.task.offset.interval.ms", Int, value("60000")).min(1).internal(),
+    key("group.streams.topology.description.plugin.class", Class, NULL),
     key("offset.metadata.max.bytes", Int, value("4096")).doc("Maximum size of the metadata string in an offset commit."),
     key("offsets.commit.timeout.ms", Int, value("5000")).min(1).doc("Maximum time an offset commit waits to be replicated."),
     key("offsets.load.buffer.size", Int, value("5242880")).min(1),

@@ -34,6 +34,8 @@ pub(super) const KEYS: &[ConfigKey] = &[
     key("sasl.login.retry.backoff.ms", Long, value("100")),
     key("sasl.mechanism.controller.protocol", String, value("GSSAPI")).doc("SASL mechanism with which this node logs in to controllers."),
     key("sasl.mechanism.inter.broker.protocol", String, value("GSSAPI")).per_broker().doc("SASL mechanism with which this node logs in to other brokers."),
+    key("sasl.oauthbearer.allow.unverified.audience", Boolean, value("false")).doc("Allows a JWKS endpoint without `sasl.oauthbearer.expected.audience`."),
+    key("sasl.oauthbearer.allow.unverified.issuer", Boolean, value("false")).doc("Allows a JWKS endpoint without `sasl.oauthbearer.expected.issuer`."),
     key("sasl.oauthbearer.assertion.algorithm", String, value("RS256")).valid(Valid::OneOfIgnoreCase(&["ES256", "RS256"])),
     key("sasl.oauthbearer.assertion.claim.aud", String, NULL),
     key("sasl.oauthbearer.assertion.claim.exp.seconds", Int, value("300")).valid(Valid::Between(0, 86400)),

@@ -72,6 +72,7 @@ on_cluster!(ListRecoveryPointsRequest: Describe, error_message);
 on_cluster!(AddRaftVoterRequest: Alter, error_message);
 on_cluster!(RemoveRaftVoterRequest: Alter, error_message);
 on_cluster!(UnregisterBrokerRequest: Alter, error_message);
+on_cluster!(UnregisterControllerRequest: Alter, error_message);
 on_cluster!(UpdateFeaturesRequest: Alter, error_message);
 on_cluster!(ListConfigResourcesRequest: DescribeConfigs);
 

@@ -112,13 +112,13 @@ pub(crate) struct OpenMetadataLog<E: Env> {
 
 impl<E: Env> OpenMetadataLog<E> {
     /// Opens the log; [`MetadataLog::run`] then takes part in the quorum. `check` sees the image before anything is
-    /// written, and may refuse it.
+    /// written, and may refuse it. It also gets the [changes that precede the bootstrap](Replayed::changes_before_bootstrap).
     pub(crate) async fn open<X: From<MetadataLogError>>(
         self,
-        check: impl FnOnce(&MetadataImage) -> Result<(), X>,
+        check: impl FnOnce(&MetadataImage, &[wire::MetadataRecord]) -> Result<(), X>,
     ) -> Result<Arc<MetadataLog<E>>, X> {
         let (log, base, replayed) = self.replay().await?;
-        check(&replayed.image)?;
+        check(&replayed.image, &replayed.changes_before_bootstrap)?;
         self.join(log, base, replayed).await.map_err(X::from)
     }
 

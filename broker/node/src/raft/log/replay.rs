@@ -26,6 +26,9 @@ pub(super) struct Replayed {
     pub(super) voters_are_recorded: bool,
     /// The end of the last record that [needs a snapshot](needs_snapshot).
     pub(super) snapshot_due_at: Option<Offset>,
+    /// The changes of feature levels and users in a log that lacks its bootstrap records. Ottla 0.3.0 wrote such a log
+    /// in a directory that Kafka 4.4 had formatted.
+    pub(super) changes_before_bootstrap: Vec<MetadataRecord>,
     pub(super) last_append_time: TimestampMs,
 }
 
@@ -45,6 +48,7 @@ impl Replayed {
             voters: None,
             voters_are_recorded: false,
             snapshot_due_at: None,
+            changes_before_bootstrap: Vec::new(),
             last_append_time: TimestampMs::NONE,
         }
     }
@@ -58,6 +62,10 @@ impl Replayed {
         let mut replayed = Self::empty();
         let mut reader = SnapshotReader::open(env, &id.path(dir)).await?;
         while let Some(values) = reader.next().await? {
+            // These are only a proposal, which counts once the first leader has appended it to the log.
+            if id == SnapshotId::BOOTSTRAP {
+                continue;
+            }
             for value in values {
                 replayed.image.apply(&decode(value, id.end_offset)?);
             }
@@ -103,7 +111,16 @@ impl Replayed {
     }
 
     fn add(&mut self, content: BatchContent) {
-        content.records.iter().for_each(|record| self.image.apply(record));
+        for record in content.records {
+            self.image.apply(&record);
+
+            let lacks_bootstrap =
+                self.image.features.metadata_version().is_none() && !self.image.in_transaction();
+            if lacks_bootstrap && overrides_bootstrap(&record) {
+                self.changes_before_bootstrap.push(record);
+            }
+        }
+
         self.last_append_time = content.last_append_time;
         for (offset, set) in content.voters {
             // Start from an empty set, so that a truncation can also revert the first voter set.
@@ -112,6 +129,16 @@ impl Replayed {
             self.voters_are_recorded = true;
         }
     }
+}
+
+/// Whether a record can change what formatting has proposed.
+fn overrides_bootstrap(record: &MetadataRecord) -> bool {
+    matches!(
+        record,
+        MetadataRecord::FeatureLevel(_)
+            | MetadataRecord::UserScramCredential(_)
+            | MetadataRecord::RemoveUserScramCredential(_)
+    )
 }
 
 /// Whether it switches tiered storage off. Apache Kafka cannot replay the record that switched it on.

@@ -247,8 +247,8 @@ fn a_cordoned_broker_gets_no_new_partitions() {
             let change = vec![AlterConfig { name, op: AlterConfigOp::Set, value }];
             let changes = [(ConfigResource::broker(Some(NodeId(3))), change)].into();
             client.incremental_alter_configs(&changes, false).await.remove(0).1.unwrap();
-            // The next heartbeat reports it to the controller.
-            world.sleep(Duration::from_secs(5)).await;
+            // The broker reports it to the controller long before its next regular heartbeat.
+            world.sleep(Duration::from_millis(100)).await;
             create(&client, topic, 2).await;
             let topic = client.topic(topic).await.unwrap();
             let is_spared = topic.partitions.iter().all(|partition| !partition.replicas.contains(&NodeId(3)));

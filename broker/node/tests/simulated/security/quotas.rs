@@ -136,7 +136,7 @@ fn the_topics_that_a_broker_creates_count_towards_no_mutation_quota() {
     for entity_type in ["user", "client-id"] {
         let large_topics = |config: &mut NodeConfig| {
             without_authorizer(config);
-            config.partition_count_default = 50;
+            config.partition_count_default = Some(50);
         };
         with_cluster(large_topics, async |cluster| {
             set_default_quota(cluster, entity_type, "controller_mutation_rate", 1.0).await;

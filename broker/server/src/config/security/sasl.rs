@@ -170,9 +170,10 @@ fn validator(keys: &ListenerKeys<'_>) -> Result<Validator, ConfigError> {
         value => Ok(value),
     }
     };
-    let issuer = expected("sasl.oauthbearer.expected.issuer", own::UNVERIFIED_ISSUER)?;
+    let issuer = expected("sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.allow.unverified.issuer")?;
     let audiences =
-        expected("sasl.oauthbearer.expected.audience", own::UNVERIFIED_AUDIENCE)?.unwrap_or_default();
+        expected("sasl.oauthbearer.expected.audience", "sasl.oauthbearer.allow.unverified.audience")?
+            .unwrap_or_default();
     Ok(Validator {
         is_unsecured: false,
         issuer,
