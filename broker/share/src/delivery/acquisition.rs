@@ -109,10 +109,13 @@ impl Delivery {
                 break;
             }
         }
+
+        let acquired_count: i64 = acquired.iter().map(|it| it.offsets.end - it.offsets.start).sum();
         for Acquired { offsets, delivery_count } in &acquired {
             self.change(offsets.clone(), |span| {
                 span.status = Status::Acquired(Arc::clone(&demand.member_id), now + limits.lock_duration);
-                (span.delivery_count, span.delivered_with) = (*delivery_count, demand.record_count - left);
+                span.delivery_count = *delivery_count;
+                span.delivered_with = acquired_count;
             });
         }
         acquired
