@@ -240,13 +240,21 @@ pub(crate) async fn fetch<E: Env>(
     mut reply: Reply<ShareFetchRequest, E>,
 ) -> Option<EncodedResponse<E>> {
     let (named, mut response) = (acknowledgements!(request), ShareFetchResponse::default());
-    let mut fetch = match begin(&shares, &call, &request, &named) {
+    let mut begun = begin(&shares, &call, &request, &named);
+    if matches!(begun, Err((ErrorCode::ShareSessionLimitReached, _))) {
+        // The client would retry at once.
+        env::timeout(&call.node().env, wait_max(&request), call.memory.wanted()).await;
+
+        // Another session may have closed meanwhile.
+        if request.share_session_epoch == INITIAL_EPOCH {
+            request.max_wait_ms = 0;
+            begun = begin(&shares, &call, &request, &named);
+        }
+    }
+
+    let mut fetch = match begun {
         Ok(fetch) => fetch,
         Err((code, message)) => {
-            // The client would retry at once.
-            if code == ErrorCode::ShareSessionLimitReached {
-                env::timeout(&call.node().env, wait_max(&request), call.memory.wanted()).await;
-            }
             return reply.encode(
                 ShareFetchResponse { error_code: code.code(), error_message: Some(message), ..response },
                 &[],
