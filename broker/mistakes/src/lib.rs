@@ -209,6 +209,8 @@ mistakes! {
         LocksAreIgnored
         /// A new leader takes the holes in a share group's state for finished records.
         HolesAreArchived
+        /// A new leader takes records that wait for the dead-letter queue for finished.
+        ArchivingIsNotResumed
         /// The state log of share groups is pruned up to its newest snapshot.
         NeededSnapshotsArePruned
         /// A task is assigned before its previous owner has revoked it.

@@ -38,8 +38,8 @@ pub use config::{
 pub use coordinators::GroupPositions;
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{
-    ApiMetrics, Counter, Durations, Gauge, Metrics, Phase, RemoteMetrics, RemoteRequests, RequestTimes,
-    Traffic, TrafficCounters, TrafficCounts,
+    ApiMetrics, Counter, DeadLetterMetrics, Durations, Gauge, Metrics, Phase, RemoteMetrics, RemoteRequests,
+    RequestTimes, Traffic, TrafficCounters, TrafficCounts,
 };
 pub use network::MemoryPoolView;
 pub use raft::{MetadataLogError, QuorumRole, QuorumState};

@@ -50,6 +50,19 @@ impl Gauge {
     }
 }
 
+/// The dead letters of the share partitions that a broker leads.
+#[derive(Debug, Default)]
+pub struct DeadLetterMetrics {
+    /// Records that were written to a queue.
+    pub written: Counter,
+    /// Written records whose key and value could not be copied.
+    pub uncopied: Counter,
+    /// Records that waited for a queue when it was switched off.
+    pub discarded: Counter,
+    /// Share partitions whose writes keep failing.
+    pub blocked_partitions: Gauge,
+}
+
 /// The kinds of traffic that are counted, per topic and in total.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Traffic {
@@ -169,6 +182,8 @@ pub struct Metrics {
     pub authorization_denials: Counter,
     /// Times that a client exceeded a quota.
     pub throttled_requests: Counter,
+    /// The dead-letter queues of share groups.
+    pub dead_letters: DeadLetterMetrics,
     /// Log directories that failed.
     pub offline_log_dirs: Gauge,
     /// Corrupt or unreadable segments that wait for a repair.
@@ -204,6 +219,7 @@ impl Default for Metrics {
             failed_authentications: Counter::default(),
             authorization_denials: Counter::default(),
             throttled_requests: Counter::default(),
+            dead_letters: DeadLetterMetrics::default(),
             offline_log_dirs: Gauge::default(),
             corrupt_segments: Gauge::default(),
             compaction_overdue_seconds: Gauge::default(),

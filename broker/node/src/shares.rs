@@ -1,6 +1,7 @@
 //! Delivers the records of the partitions that this broker leads to share groups (KIP-932).
 
 mod batches;
+mod dead_letters;
 mod fetch;
 mod partition;
 mod sessions;
@@ -18,6 +19,8 @@ use share::{Acknowledgements, Delivery, Limits, Refusal, ShareKey};
 
 use crate::coordinators::{Coordinators, ShareStore, number};
 use crate::replicas::{Partition, ReplicaManager};
+use dead_letters::DeadLetterWriter;
+pub(crate) use dead_letters::dead_letter_topic;
 pub(crate) use fetch::{Fetched, ShareFetch};
 use partition::SharePartition;
 pub(crate) use sessions::{FINAL_EPOCH, INITIAL_EPOCH, Member, SessionOwner};
@@ -30,6 +33,7 @@ const NOT_LEADER: Refusal = (ErrorCode::NotLeaderOrFollower, "This broker does n
 pub(crate) struct Shares<E: Env> {
     pub(crate) replicas: Arc<ReplicaManager<E>>,
     store: Arc<ShareStore<E>>,
+    dead_letters: DeadLetterWriter<E>,
     sessions: Mutex<sessions::Sessions>,
     partitions: Mutex<BTreeMap<ShareKey, Arc<SharePartition<E>>>>,
     /// The memory of both.
@@ -57,6 +61,7 @@ impl<E: Env> Shares<E> {
         Arc::new(Self {
             replicas: Arc::clone(replicas),
             store: Arc::clone(&coordinators.groups.store),
+            dead_letters: DeadLetterWriter::new(replicas, &coordinators.groups.store),
             sessions,
             partitions,
             used_bytes,
@@ -96,6 +101,7 @@ impl<E: Env> Shares<E> {
             },
             allows_renewal: self.config(group_id, "share.renew.acknowledge.enable")
                 != Some(ConfigValue::Boolean(false)),
+            has_dead_letter_queue: self.dead_letter_queue(group_id).is_some(),
         }
     }
 

@@ -94,6 +94,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     requests(&mut text, metrics, recent);
     network(&mut text, view, metrics, workers);
     groups(&mut text, view);
+    share_groups::dead_letters(&mut text, &metrics.dead_letters);
     transactions(&mut text, view);
     exporter(&mut text, view);
     consumer_lag(&mut text, view, positions);

@@ -10,8 +10,9 @@ use crate::Refusal;
 pub(crate) enum Verdict {
     Accept,
     Release,
-    /// Also for offsets without a record.
     Reject,
+    /// The offset has no record.
+    Gap,
     Renew,
 }
 
@@ -32,9 +33,10 @@ impl Acknowledgements {
         let mut from = first;
         for run in types.chunk_by(i8::eq) {
             let verdict = match run[0] {
+                0 => Verdict::Gap,
                 1 => Verdict::Accept,
                 2 => Verdict::Release,
-                0 | 3 => Verdict::Reject,
+                3 => Verdict::Reject,
                 4 if is_renew_ack => Verdict::Renew,
                 _ => return invalid("An acknowledgement type must be 0 to 3, or 4 with IsRenewAck."),
             };

@@ -4,6 +4,7 @@
 //! whole delivery. Only then may it confirm an acknowledgement, and only then can a released record be acquired again.
 
 mod acquisition;
+mod archiving;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -13,8 +14,9 @@ use std::time::Duration;
 use model::{ErrorCode, Instant};
 
 use crate::acknowledgement::{Acknowledgements, Verdict};
-use crate::state::{ACKNOWLEDGED, ARCHIVED, AVAILABLE, ShareState, StateBatch, combine};
+use crate::state::{ACKNOWLEDGED, ARCHIVED, ARCHIVING, AVAILABLE, ShareState, StateBatch, combine};
 pub use acquisition::{Acquired, Batch, Demand};
+pub use archiving::{DeadLetter, DeadLetterCause};
 
 /// An error for a client, with its message.
 pub type Refusal = (ErrorCode, &'static str);
@@ -30,6 +32,8 @@ pub struct Limits {
     pub lock_count_max: i64,
     /// `share.renew.acknowledge.enable`.
     pub allows_renewal: bool,
+    /// Whether rejected and exhausted records go to a dead-letter queue.
+    pub has_dead_letter_queue: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,8 +42,33 @@ enum Status {
     Available,
     /// By this member, until then.
     Acquired(Arc<str>, Instant),
+    /// On its way to the dead-letter queue. The cause is not stored, so a new leader lacks it.
+    Archiving(Option<DeadLetterCause>),
     /// With its stored state.
     Finished(i8),
+}
+
+impl Status {
+    fn from_stored(state: i8) -> Self {
+        match state {
+            ARCHIVING => Self::Archiving(None),
+            ACKNOWLEDGED.. => Self::Finished(state),
+            _ => Self::Available,
+        }
+    }
+
+    fn to_stored(&self) -> i8 {
+        match self {
+            Self::Available | Self::Acquired(..) => AVAILABLE,
+            Self::Archiving(_) => ARCHIVING,
+            Self::Finished(state) => *state,
+        }
+    }
+
+    /// The status of a record that no member has accepted, and that is not delivered again.
+    fn failed(cause: DeadLetterCause, limits: &Limits) -> Self {
+        if limits.has_dead_letter_queue { Self::Archiving(Some(cause)) } else { Self::Finished(ARCHIVED) }
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -72,12 +101,12 @@ impl Delivery {
         let start = state.start_offset.max(0);
         let mut this = Self { state_epoch: state.state_epoch, offsets: start..start, ..Self::default() };
         for batch in combine(&state.batches, start) {
-            let (range, is_finished) =
-                (batch.first_offset..batch.last_offset + 1, batch.delivery_state >= ACKNOWLEDGED);
+            let range = batch.first_offset..batch.last_offset + 1;
             mistakes::inject!(HolesAreArchived => this.archive(this.offsets.end..range.start));
             this.change(range.clone(), |span| {
                 span.status =
-                    if is_finished { Status::Finished(batch.delivery_state) } else { Status::Available };
+                    Status::from_stored(batch.delivery_state);
+                mistakes::inject!(ArchivingIsNotResumed if batch.delivery_state == ARCHIVING => span.status = Status::Finished(ARCHIVED));
                 (span.delivery_count, span.delivered_with) = (batch.delivery_count, range.end - range.start);
             });
         }
@@ -118,7 +147,8 @@ impl Delivery {
         for (range, verdict) in all.0.iter().cloned() {
             match verdict {
                 Verdict::Accept => self.store(range, |_| Status::Finished(ACKNOWLEDGED)),
-                Verdict::Reject => self.store(range, |_| Status::Finished(ARCHIVED)),
+                Verdict::Reject => self.store(range, |_| Status::failed(DeadLetterCause::Rejected, limits)),
+                Verdict::Gap => self.store(range, |_| Status::Finished(ARCHIVED)),
                 Verdict::Release => self.release(range, limits),
                 Verdict::Renew => self.change(range, |span| {
                     if let Status::Acquired(_, until) = &mut span.status {
@@ -153,9 +183,21 @@ impl Delivery {
         self.spans.values().filter_map(until).min()
     }
 
-    /// Gives up the records before the log start offset.
+    /// Gives up the records before the log start offset, except those that the dead-letter queue still needs.
     pub fn start_at(&mut self, offset: i64) {
-        self.store(self.offsets.start..offset, |_| Status::Finished(ARCHIVED));
+        let deleted = self
+            .overlapping(self.offsets.start..offset)
+            .filter(|(_, span)| matches!(span.status, Status::Available | Status::Acquired(..)));
+        for range in Vec::from_iter(deleted.map(|(range, _)| range)) {
+            self.store(range, |_| Status::Finished(ARCHIVED));
+        }
+
+        self.store(self.offsets.end..offset, |_| Status::Finished(ARCHIVED));
+    }
+
+    /// Needs a write even without a change. That write fails if the group's offsets were reset or deleted.
+    pub fn request_write(&mut self) {
+        self.needed = self.begun + 1;
     }
 
     /// The number of the write that stores all changes so far.
@@ -176,8 +218,10 @@ impl Delivery {
         self.begun = self.needed;
         let (mut batches, mut complete_count) = (Vec::new(), 0);
         for (&first_offset, &Span { end, ref status, delivery_count, write, .. }) in &self.spans {
-            let delivery_state = if let Status::Finished(state) = status { *state } else { AVAILABLE };
-            complete_count += if delivery_state == AVAILABLE { 0 } else { end - first_offset };
+            let delivery_state = status.to_stored();
+            if matches!(status, Status::Finished(_)) {
+                complete_count += end - first_offset;
+            }
             batches.extend((write > self.stored).then_some(StateBatch {
                 first_offset,
                 last_offset: end - 1,
@@ -204,7 +248,7 @@ impl Delivery {
     fn release(&mut self, range: Range<i64>, limits: &Limits) {
         self.store(range, |span| match span.delivery_count < limits.delivery_count_max {
             true => Status::Available,
-            false => Status::Finished(ARCHIVED),
+            false => Status::failed(DeadLetterCause::Exhausted, limits),
         });
     }
 

@@ -16,5 +16,5 @@ mod tests;
 pub use acknowledgement::Acknowledgements;
 pub use api::StateApi;
 pub use coordinator::{Operation, Outcome, ShareCoordinator, StateRecord};
-pub use delivery::{Acquired, Batch, Delivery, Demand, Limits, Refusal};
+pub use delivery::{Acquired, Batch, DeadLetter, DeadLetterCause, Delivery, Demand, Limits, Refusal};
 pub use state::{ShareKey, ShareState, StateBatch, UNSET_OFFSET};

@@ -10,6 +10,8 @@ pub const UNSET_OFFSET: i64 = -1;
 
 pub(crate) const AVAILABLE: i8 = 0;
 pub(crate) const ACKNOWLEDGED: i8 = 2;
+/// On its way to the dead-letter queue, and so not finished.
+pub(crate) const ARCHIVING: i8 = 3;
 pub(crate) const ARCHIVED: i8 = 4;
 
 /// A group and a partition. Its text selects the share coordinator.

@@ -1,3 +1,5 @@
+mod archiving;
+
 use std::time::Duration;
 
 use model::{ErrorCode, Instant, Offset, TimestampMs, Uuid};
@@ -9,6 +11,7 @@ const LIMITS: Limits = Limits {
     delivery_count_max: 5,
     lock_count_max: 100,
     allows_renewal: true,
+    has_dead_letter_queue: false,
 };
 
 fn at(seconds: u64) -> Instant {
@@ -94,6 +97,23 @@ fn redeliveries_shrink_until_one_record_is_archived() {
         write(delivery);
     }
     assert_eq!(fetch(delivery, 40, false), [(1, 2, 5)]);
+}
+
+#[test]
+fn every_late_redelivery_is_half_as_large_as_the_one_before() {
+    let limits = Limits { delivery_count_max: 10, ..LIMITS };
+    let log = [Batch { offsets: 0..64, is_skipped: false }];
+
+    for demand in [demand(64, true), demand(500, false), demand(40, false)] {
+        let delivery = &mut Delivery::new(&state(0, &[]));
+        for (size, delivery_count) in [64, 64, 64, 64, 64, 32, 16, 8, 4, 1].into_iter().zip(1..) {
+            let acquired = delivery.acquire(&demand, 0, &log, &limits, at(0));
+            assert_eq!(acquired, [Acquired { offsets: 0..size, delivery_count }]);
+
+            delivery.release_locks(&limits, |_, _| true);
+            write(delivery);
+        }
+    }
 }
 
 #[test]

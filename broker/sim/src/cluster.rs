@@ -293,10 +293,10 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
         ]
         .into_iter()
         .chain(
-            ["share.version", "streams.version"]
+            [("share.version", 2), ("streams.version", 1)]
                 .into_iter()
                 .filter(|_| plan.workload == crate::Workload::Queue)
-                .map(|name| (name.to_owned(), 1)),
+                .map(|(name, level)| (name.to_owned(), level)),
         )
         .chain(plan.is_tiered.then(|| ("ottla.remote.version".to_owned(), plan.remote_level)))
         .collect(),

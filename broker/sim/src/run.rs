@@ -155,6 +155,9 @@ pub fn run_in(
             let configs = [COMPACTED, ("delete.retention.ms", &retention_ms), ("segment.ms", "300")];
             create(&context, std::slice::from_ref(&transactions.ledger), &configs).await;
         }
+        if plan.workload == Workload::Queue {
+            create(&context, &[Queue::dead_letter_topic()], &[("errors.deadletterqueue.group.enable", "true")]).await;
+        }
         if let Some(planted) = planted {
             cluster.members().iter().for_each(|member| planted.plant(&member.host));
         }
@@ -251,6 +254,7 @@ pub fn run_in(
         cluster.rolling_restart().await;
         if let Some(queue) = &queue {
             queue.drain().await;
+            queue.check_dead_letters().await;
         }
         if checks_reads {
             read_everything(&context, &shared, &expected).await;

@@ -268,7 +268,7 @@ impl<E: Env> Log<E> {
     }
 
     /// The broker-wide permits for processing large batches.
-    pub(crate) fn large_batches(&self) -> Arc<tokio::sync::Semaphore> {
+    pub fn large_batches(&self) -> Arc<tokio::sync::Semaphore> {
         Arc::clone(&self.location.files.large_batches)
     }
 

@@ -12,7 +12,7 @@ use crate::producer_pool::ProducerPool;
 #[derive(Clone, Debug)]
 pub struct LogMemory {
     /// The largest codec window, snappy block or record that is held to read a compressed batch.
-    pub(crate) buffer_bytes_max: usize,
+    pub buffer_bytes_max: usize,
     scans: Option<Arc<Semaphore>>,
     /// A log keeps the pool with which it was opened.
     pub(crate) producers: Option<Arc<ProducerPool>>,

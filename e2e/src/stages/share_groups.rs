@@ -1,5 +1,6 @@
 //! The stage `share-groups`: Kafka's Java share consumer and tools. `--broker kafka` runs the checks that hold for both.
 
+mod dead_letters;
 mod delivery;
 mod recovery;
 mod tools;
@@ -14,8 +15,10 @@ use crate::harness::tally::{Checks, Tally};
 /// Each has a topic and a group of its own.
 type Scenario = (&'static str, fn(&Context, &mut Queue) -> Result<()>);
 
-const STANDARD: &[Scenario] =
-    &[("two members accept, release and reject records of one partition", delivery::two_members)];
+const STANDARD: &[Scenario] = &[
+    ("two members accept, release and reject records of one partition", delivery::two_members),
+    ("a rejected record reaches the dead-letter queue", dead_letters::rejected),
+];
 
 const FULL: &[Scenario] = &[
     ("batch_optimized acquires a whole batch, and record_limit a part", delivery::acquire_modes),

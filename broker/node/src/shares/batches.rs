@@ -22,7 +22,7 @@ pub(super) struct Batches<F> {
 }
 
 /// Up to `count` bytes from a position in the part on.
-async fn read<F: File>(part: &Part<F>, from: u64, count: u64) -> io::Result<Bytes> {
+pub(super) async fn read<F: File>(part: &Part<F>, from: u64, count: u64) -> io::Result<Bytes> {
     match part {
         Part::Bytes(bytes) => Ok(bytes.slice(bytes.len().min(from as usize)..)),
         Part::File { file, position, size_bytes } => {

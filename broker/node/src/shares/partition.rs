@@ -32,6 +32,8 @@ pub(super) struct SharePartition<E: Env> {
     pub(super) waiters: WaiterList,
     /// Wakes its task.
     pub(super) changed: Notify,
+    /// Signals that records may be due for the dead-letter queue.
+    pub(super) archiving: Notify,
 }
 
 impl<E: Env> SharePartition<E> {
@@ -54,6 +56,7 @@ impl<E: Env> SharePartition<E> {
             reading,
             waiters,
             changed,
+            archiving: Notify::new(),
         }
     }
 
@@ -63,6 +66,7 @@ impl<E: Env> SharePartition<E> {
 
     pub(super) fn set_loaded(&self, delivery: Delivery) {
         self.state.lock().0 = Some(delivery);
+        self.archiving.notify_one();
         self.waiters.wake_all();
     }
 
@@ -79,6 +83,9 @@ impl<E: Env> SharePartition<E> {
         }
         if delivery.stored_write() > stored {
             self.progress.send_replace((delivery.stored_write(), false));
+            if delivery.is_archiving() {
+                self.archiving.notify_one();
+            }
         }
         if delivery.stored_write() > stored || delivery.offsets().start > start {
             self.waiters.wake_all();
@@ -106,11 +113,9 @@ impl<E: Env> SharePartition<E> {
 
     /// Closes it if that loses nothing. The next fetch then loads the state again.
     pub(super) fn close_if_idle(&self) {
-        let idle = self
-            .state
-            .lock()
-            .0
-            .take_if(|it| it.deadline().is_none() && it.needed_write() == it.stored_write());
+        let idle = self.state.lock().0.take_if(|it| {
+            it.deadline().is_none() && !it.is_archiving() && it.needed_write() == it.stored_write()
+        });
         if idle.is_some() {
             self.close();
         }

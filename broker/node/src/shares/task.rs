@@ -34,7 +34,14 @@ impl<E: Env> Drop for Running<E> {
 impl<E: Env> Shares<E> {
     pub(super) fn start(self: &Arc<Self>, shared: &Arc<SharePartition<E>>) {
         let running = Running(Arc::clone(self), Arc::clone(shared));
-        self.replicas.node.spawn("share-partition", async move { running.0.run(&running.1).await });
+        self.replicas.node.spawn("share-partition", async move {
+            let Running(shares, shared) = &running;
+            tokio::select! {
+                biased;
+                () = shares.run(shared) => {}
+                never = shares.forward_dead_letters(shared) => match never {},
+            }
+        });
     }
 
     async fn run(&self, shared: &SharePartition<E>) {
@@ -108,6 +115,7 @@ impl<E: Env> Shares<E> {
                     start_offset: state.start_offset.min(end),
                 }
             } else {
+                self.warn_of_disabled_queue(&key.group_id);
                 shared.set_loaded(delivery);
                 return Ok(());
             };

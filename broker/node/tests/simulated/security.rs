@@ -2,6 +2,7 @@
 
 mod access;
 mod authorization;
+mod dead_letters;
 mod delegation_tokens;
 mod kerberos;
 mod logins;

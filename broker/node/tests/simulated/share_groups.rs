@@ -1,5 +1,8 @@
 //! Share groups at the limits of their memory, their ids and their feature.
 
+mod dead_letters;
+pub(crate) mod worker;
+
 use std::time::Duration;
 
 use client::{Lane, OffsetKind, UpgradeType};

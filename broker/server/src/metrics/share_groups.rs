@@ -1,9 +1,10 @@
-//! The members and the lag of share groups.
+//! The members, the lag and the dead letters of share groups.
 
 use std::collections::BTreeMap;
 
 use ::process::metrics::Text;
 use coordinator::GroupOffsetsView;
+use node::DeadLetterMetrics;
 
 /// A group's offset is its start offset plus the finished records above it.
 pub(super) fn series(text: &mut Text, groups: &[GroupOffsetsView], ends: &BTreeMap<(&str, i32), i64>) {
@@ -22,4 +23,24 @@ pub(super) fn series(text: &mut Text, groups: &[GroupOffsetsView], ends: &BTreeM
             );
         }
     }
+}
+
+pub(super) fn dead_letters(text: &mut Text, metrics: &DeadLetterMetrics) {
+    text.counter("ottla_dead_letters_total", "Records written to the dead-letter queues of share groups.")
+        .sample(&[], metrics.written.get());
+    text.counter(
+        "ottla_dead_letters_uncopied_total",
+        "Dead letters whose key and value could not be copied.",
+    )
+    .sample(&[], metrics.uncopied.get());
+    text.counter(
+        "ottla_dead_letters_discarded_total",
+        "Records that waited for a dead-letter queue when it was switched off.",
+    )
+    .sample(&[], metrics.discarded.get());
+    text.gauge(
+        "ottla_dead_letter_blocked_partitions",
+        "Partitions of share groups whose dead letters cannot be written.",
+    )
+    .sample(&[], metrics.blocked_partitions.get());
 }

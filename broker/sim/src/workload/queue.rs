@@ -1,5 +1,7 @@
-//! Members of a share group, which accept, release and abandon records. Every record is delivered, none returns after a
-//! confirmed accept, and no two members hold one under the same leader.
+//! Members of a share group, which accept, release, reject and abandon records. Every record is delivered, none returns
+//! after a confirmed accept, and no two members hold one under the same leader.
+
+mod dead_letters;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,6 +23,7 @@ use crate::sim_env::SimEnv;
 const GROUP: &str = "workers";
 const ACCEPT: i8 = 1;
 const RELEASE: i8 = 2;
+const REJECT: i8 = 3;
 const DELIVERY_COUNT_MAX: i16 = 10;
 /// How long a healthy cluster may deliver nothing while records are unfinished.
 const DRAIN_LIMIT: Duration = Duration::from_secs(30);
@@ -30,8 +33,10 @@ struct Record {
     /// When each of its fetches was sent, and when the response came.
     deliveries: Vec<(Instant, Instant, LeaderEpoch)>,
     accepted_at: Option<Instant>,
-    /// Whether an accept was sent, or lost responses may have used up its deliveries.
-    may_be_finished: bool,
+    /// Whether an accept was sent.
+    may_be_accepted: bool,
+    /// Whether a reject was sent, or lost responses may have used up its deliveries.
+    may_have_failed: bool,
 }
 
 #[derive(Clone)]
@@ -48,15 +53,20 @@ impl Queue {
     }
 
     pub(crate) async fn start(&self) {
-        let reset = AlterConfig {
-            name: "share.auto.offset.reset".to_owned(),
+        let configs = [
+            ("share.auto.offset.reset", "earliest"),
+            ("errors.deadletterqueue.topic.name", dead_letters::TOPIC),
+            ("errors.deadletterqueue.copy.record.enable", "true"),
+        ]
+        .map(|(name, value)| AlterConfig {
+            name: name.to_owned(),
             op: AlterConfigOp::Set,
-            value: Some("earliest".to_owned()),
-        };
+            value: Some(value.to_owned()),
+        });
         let altered = self
             .context
             .client()
-            .incremental_alter_configs(&[(ConfigResource::group(GROUP), vec![reset])].into(), false)
+            .incremental_alter_configs(&[(ConfigResource::group(GROUP), configs.into())].into(), false)
             .await;
         altered.into_iter().for_each(|(_, it)| it.expect("a healthy cluster takes a config"));
         self.context.env.sleep(super::REACTION_MAX).await;
@@ -140,7 +150,7 @@ impl Queue {
                 record.accepted_at
             );
             record.deliveries.extend(is_current.then_some((sent, received, leader.1)));
-            record.may_be_finished |=
+            record.may_have_failed |=
                 data.acquired_records.iter().any(|it| it.delivery_count >= DELIVERY_COUNT_MAX / 2);
         }
         if context.is_running() && rng.one_in(40) {
@@ -149,10 +159,20 @@ impl Queue {
             return None;
         }
         let releases = context.is_running() && rng.one_in(4);
-        let kinds =
-            Vec::from_iter(offsets.iter().map(|_| if releases && rng.one_in(5) { RELEASE } else { ACCEPT }));
+        let kinds = Vec::from_iter(offsets.iter().map(|offset| {
+            if releases && rng.one_in(5) {
+                RELEASE
+            } else if dead_letters::is_poison(*offset) {
+                REJECT
+            } else {
+                ACCEPT
+            }
+        }));
         for (offset, kind) in offsets.iter().zip(&kinds) {
-            self.records.lock().entry((index, *offset)).or_default().may_be_finished |= *kind == ACCEPT;
+            let mut records = self.records.lock();
+            let record = records.entry((index, *offset)).or_default();
+            record.may_be_accepted |= *kind == ACCEPT;
+            record.may_have_failed |= *kind == REJECT;
         }
         let batch = |(offset, kind): (&i64, &i8)| AcknowledgementBatch {
             first_offset: *offset,
@@ -208,7 +228,11 @@ impl Queue {
                 }
             }
             let skipped = (0..end).find(|offset| {
-                !self.records.lock().get(&(at.partition.0, *offset)).is_some_and(|it| it.may_be_finished)
+                !self
+                    .records
+                    .lock()
+                    .get(&(at.partition.0, *offset))
+                    .is_some_and(|it| it.may_be_accepted || it.may_have_failed)
             });
             assert!(skipped.is_none(), "undelivered: no member accepted {at}@{skipped:?}");
         }

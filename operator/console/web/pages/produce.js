@@ -11,8 +11,8 @@ import { copiedHeaders, parseHeaders, partFields } from "./produce-parts.js";
 /** @import { Original } from "./produce-parts.js" */
 /** @import { Topic } from "./topic.js" */
 
-/** The headers in which Kafka Connect, Kafka Streams and Spring name the topic that a dead letter came from. */
-const ORIGIN_HEADERS = ["__connect.errors.topic", "__streams.errors.topic", "kafka_dlt-original-topic"];
+/** The headers in which share groups, Kafka Connect, Kafka Streams and Spring name the topic that a dead letter came from. */
+const ORIGIN_HEADERS = ["__dlq.errors.topic", "__connect.errors.topic", "__streams.errors.topic", "kafka_dlt-original-topic"];
 
 /** @type {() => HTMLTextAreaElement} */
 const headersBox = () => h("textarea", { rows: 2, spellcheck: "false", placeholder: "name=value, one on each line" });

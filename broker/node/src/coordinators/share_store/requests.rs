@@ -9,6 +9,7 @@ use env::Env;
 use futures::StreamExt;
 use model::{ErrorCode, NodeId};
 use share::{Operation, Outcome, ShareKey, StateApi};
+use wire::create_topics_request::CreatableTopic;
 
 use super::{SHARE_TOPIC, ShareStore};
 use crate::context::NodeContext;
@@ -173,8 +174,12 @@ impl<E: Env> ShareStore<E> {
         if self.metadata.image().topic(SHARE_TOPIC).is_some() {
             return Ok(());
         }
-        let request =
-            wire::CreateTopicsRequest { topics: vec![share_topic(&self.node)], ..Default::default() };
+        self.create_topic(share_topic(&self.node)).await
+    }
+
+    /// Creates a topic that share groups need, unless it exists. The error is a message.
+    pub(crate) async fn create_topic(&self, topic: CreatableTopic) -> Result<(), String> {
+        let request = wire::CreateTopicsRequest { topics: vec![topic], ..Default::default() };
         let sent = self.controller.request(&request, |context| {
             controller::decide_create_topics(context, &request, &mut || self.node.env.random_u64())
         });

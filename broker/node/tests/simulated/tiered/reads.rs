@@ -4,6 +4,7 @@ use wire::ListOffsetsRequest;
 use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
 
 use super::*;
+use crate::share_groups::worker::{ACCEPT, REJECT, Worker};
 
 #[test]
 fn lookups_by_time_are_the_same_before_and_after_the_records_leave_the_disk() {
@@ -135,5 +136,24 @@ fn partitions_that_exceed_the_memory_take_turns_and_idle_ones_cost_no_request() 
         let before = cluster.bucket.request_count();
         cluster.world.sleep(19 * SECOND).await;
         assert!(cluster.bucket.request_count() - before < 2 * 61 + 40 + 2 * 2 * 19);
+    });
+}
+
+#[test]
+fn a_dead_letter_waits_for_its_original_in_the_bucket() {
+    with_cluster(async |cluster| {
+        let worker = Worker::start(&cluster.client).await;
+        cluster.write(0..2).await;
+        worker.acknowledge(&[ACCEPT]).await;
+        worker.acknowledge(&[REJECT]).await;
+        cluster.write_remote(2..50).await;
+
+        cluster.bucket.set_mode(DOWN);
+        worker.create_queue(1, &[]).await;
+        assert_eq!(worker.settled_start().await, 1);
+
+        cluster.bucket.set_mode(BucketMode::Healthy);
+        cluster.until(async || worker.settled_start().await == 2).await;
+        assert_eq!(worker.copied_sizes().await, [Some(100)]);
     });
 }

@@ -1,0 +1,164 @@
+//! Takes the rejected and exhausted records of a share partition to its group's dead-letter queue (KIP-1191).
+//!
+//! A record is finished only when all in-sync replicas of the queue have it, or the group no longer has a queue. Every
+//! failure is retried, also one that only an administrator can end. A lasting one is logged and counted.
+
+mod batch;
+mod destination;
+mod error;
+mod source;
+mod writer;
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use env::Env;
+use model::{ConfigValue, Instant};
+use share::{DeadLetter, Delivery};
+
+use super::Shares;
+use super::partition::SharePartition;
+use crate::metrics::Gauge;
+use error::DeadLetterError;
+pub(super) use writer::DeadLetterWriter;
+
+const TOPIC_KEY: &str = "errors.deadletterqueue.topic.name";
+const COPY_KEY: &str = "errors.deadletterqueue.copy.record.enable";
+/// The level of `share.version` from which a record may be stored as Archiving.
+const FEATURE_LEVEL: i16 = 2;
+
+/// The most records of one write.
+const LETTER_COUNT_MAX: usize = 500;
+const BACKOFF_MIN: Duration = Duration::from_millis(100);
+const BACKOFF_MAX: Duration = Duration::from_secs(5);
+/// How long writes fail before that is reported. A leader change takes less.
+const REPORT_DELAY: Duration = Duration::from_secs(5);
+const REPORT_INTERVAL: Duration = Duration::from_secs(300);
+
+/// A group's settings for its queue.
+pub(super) struct QueueConfig {
+    topic: String,
+    copies_records: bool,
+}
+
+/// Counts a share partition as blocked until it is dropped.
+struct Blocked<'a>(&'a Gauge);
+
+impl<'a> Blocked<'a> {
+    fn new(gauge: &'a Gauge) -> Self {
+        gauge.add(1);
+        Self(gauge)
+    }
+}
+
+impl Drop for Blocked<'_> {
+    fn drop(&mut self) {
+        self.0.add(-1);
+    }
+}
+
+/// The topic to which brokers write once a group has this config, if it names one.
+pub(crate) fn dead_letter_topic(key: &str, value: &str) -> Option<String> {
+    if key != TOPIC_KEY {
+        return None;
+    }
+    topic_name(controller::config::group_key(key)?.parse(value).ok()?)
+}
+
+fn topic_name(value: ConfigValue) -> Option<String> {
+    match value {
+        ConfigValue::String(name) if !name.is_empty() => Some(name),
+        _ => None,
+    }
+}
+
+impl<E: Env> Shares<E> {
+    pub(super) fn dead_letter_queue(&self, group_id: &str) -> Option<QueueConfig> {
+        if !self.allows_queues() {
+            return None;
+        }
+        Some(QueueConfig {
+            topic: topic_name(self.config(group_id, TOPIC_KEY)?)?,
+            copies_records: self.config(group_id, COPY_KEY) == Some(ConfigValue::Boolean(true)),
+        })
+    }
+
+    pub(super) fn warn_of_disabled_queue(&self, group_id: &str) {
+        if !self.allows_queues()
+            && let Some(topic) = self.config(group_id, TOPIC_KEY).and_then(topic_name)
+        {
+            tracing::warn!(
+                group_id,
+                topic,
+                "the dead-letter queue of a share group gets no records; raise share.version to 2"
+            );
+        }
+    }
+
+    fn allows_queues(&self) -> bool {
+        self.replicas.metadata.image().features.level("share.version") >= FEATURE_LEVEL
+    }
+
+    /// Runs beside the partition's task, so that a slow queue delays no acknowledgement.
+    pub(super) async fn forward_dead_letters(&self, shared: &SharePartition<E>) -> Infallible {
+        loop {
+            let limits = self.limits(&shared.key.group_id);
+            let letters = shared.change(|it| it.dead_letters(LETTER_COUNT_MAX, &limits)).unwrap_or_default();
+            if letters.is_empty() {
+                shared.archiving.notified().await;
+                continue;
+            }
+
+            // The box keeps the task of a partition without dead letters small.
+            let count = Box::pin(self.write_with_retries(shared, &letters)).await;
+            assert!(count > 0, "every write finishes a record");
+            shared.change(|delivery| delivery.finish_archiving(&letters[..count]));
+        }
+    }
+
+    /// Returns how many of the first `letters` can be finished.
+    async fn write_with_retries(&self, shared: &SharePartition<E>, letters: &[DeadLetter]) -> usize {
+        let env = self.env();
+        let group_id = &*shared.key.group_id;
+        let metrics = &self.replicas.node.metrics.dead_letters;
+        let mut backoff = BACKOFF_MIN;
+        let mut check_at = env.now() + REPORT_DELAY;
+        let mut reported: Option<(DeadLetterError, Instant)> = None;
+        let mut blocked = None;
+
+        while let Some(queue) = self.dead_letter_queue(group_id) {
+            let error = match self.dead_letters.write(shared, &queue, letters).await {
+                Ok(count) => {
+                    if blocked.is_some() {
+                        tracing::info!(group_id, partition = %shared.log.at, "the dead-letter queue accepts records again");
+                    }
+                    return count;
+                }
+                Err(error) => error,
+            };
+
+            let now = env.now();
+            if now >= check_at {
+                check_at = now + REPORT_DELAY;
+                blocked.get_or_insert_with(|| Blocked::new(&metrics.blocked_partitions));
+                // A blocked partition has nothing else to store, and would not notice a reset of its group.
+                shared.change(Delivery::request_write);
+
+                if reported.as_ref().is_none_or(|(last, at)| *last != error || now >= *at + REPORT_INTERVAL) {
+                    tracing::warn!(group_id, partition = %shared.log.at, offset = letters[0].offset, topic = queue.topic, %error,
+                        "failed to write to the dead-letter queue; retrying, and the record stays unfinished");
+                    reported = Some((error.clone(), now));
+                }
+            }
+
+            // A downloaded block is not kept for long.
+            env.sleep(if error == DeadLetterError::SourcePending { BACKOFF_MIN } else { backoff }).await;
+            backoff = BACKOFF_MAX.min(2 * backoff);
+        }
+
+        metrics.discarded.add(letters.len() as u64);
+        tracing::warn!(group_id, partition = %shared.log.at, offset = letters[0].offset, count = letters.len(),
+            "finished records without their dead letters, because the group's queue was switched off while they waited");
+        letters.len()
+    }
+}

@@ -1,0 +1,89 @@
+//! Which partition gets a dead letter, and whether its topic may be used as a queue.
+
+use controller::config::NodeConfigs;
+use image::{ConfigResource, MetadataImage};
+use model::{ConfigValue, ErrorCode, NodeId, PartitionIndex, Uuid};
+use wire::create_topics_request::{CreatableTopic, CreatableTopicConfig};
+
+use super::DeadLetterError;
+use crate::coordinators::number;
+
+pub(super) const ENABLE_KEY: &str = "errors.deadletterqueue.group.enable";
+pub(super) const PREFIX_KEY: &str = "errors.deadletterqueue.topic.name.prefix";
+const AUTO_CREATE_KEY: &str = "errors.deadletterqueue.auto.create.topics.enable";
+
+pub(super) struct Destination {
+    pub(super) topic: String,
+    pub(super) topic_id: Uuid,
+    pub(super) partition: i32,
+    pub(super) leader: NodeId,
+    pub(super) batch_bytes_max: usize,
+}
+
+impl Destination {
+    pub(super) fn find(
+        image: &MetadataImage,
+        configs: &NodeConfigs<'_>,
+        name: &str,
+        source_partition: i32,
+    ) -> Result<Self, DeadLetterError> {
+        if name.starts_with("__") {
+            return Err(DeadLetterError::ReservedName);
+        }
+        if let Some(ConfigValue::String(prefix)) = configs.effective_broker(PREFIX_KEY)
+            && !name.starts_with(&prefix)
+        {
+            return Err(DeadLetterError::LacksPrefix(prefix));
+        }
+
+        let topic = image.topic(name).ok_or(DeadLetterError::TopicMissing)?;
+        if configs.topic_value(name, ENABLE_KEY) != Some(ConfigValue::Boolean(true)) {
+            return Err(DeadLetterError::NotEnabled);
+        }
+        if image
+            .config(&ConfigResource::topic(name))
+            .get(wire::MIRROR_LINK_CONFIG)
+            .is_some_and(|link| !link.is_empty())
+        {
+            return Err(DeadLetterError::MirrorTopic);
+        }
+
+        let partition = source_partition % topic.partitions.len().max(1) as i32;
+        let leader = topic.partitions.get(&PartitionIndex(partition)).map_or(NodeId::NONE, |it| it.leader);
+        if leader == NodeId::NONE {
+            return Err(DeadLetterError::Refused(ErrorCode::LeaderNotAvailable));
+        }
+        Ok(Self {
+            topic: name.to_owned(),
+            topic_id: topic.id,
+            partition,
+            leader,
+            batch_bytes_max: batch_bytes_max(configs, name),
+        })
+    }
+}
+
+/// The largest batch that a topic accepts.
+pub(super) fn batch_bytes_max(configs: &NodeConfigs<'_>, topic: &str) -> usize {
+    let limit = |key| number(configs.topic_value(topic, key)) as usize;
+    limit("max.message.bytes").min(limit("segment.bytes"))
+}
+
+/// The topic to create for a queue that has none, if the broker's configs allow that.
+pub(super) fn topic_to_create(configs: &NodeConfigs<'_>, name: &str) -> Option<CreatableTopic> {
+    if configs.effective_broker(AUTO_CREATE_KEY) != Some(ConfigValue::Boolean(true)) {
+        return None;
+    }
+
+    let config = |name: &str, value: &str| CreatableTopicConfig {
+        name: name.to_owned(),
+        value: Some(value.to_owned()),
+    };
+    Some(CreatableTopic {
+        name: name.to_owned(),
+        num_partitions: -1,
+        replication_factor: -1,
+        assignments: Vec::new(),
+        configs: vec![config(ENABLE_KEY, "true"), config("message.timestamp.type", "CreateTime")],
+    })
+}

@@ -1,0 +1,197 @@
+//! One attempt to write dead letters: find the partition, build a batch, and produce it with `acks=all`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use env::Env;
+use model::ErrorCode;
+use share::DeadLetter;
+use tokio::sync::Semaphore;
+use wire::ProduceRequest;
+use wire::produce_request::{PartitionProduceData, TopicProduceData};
+
+use super::batch::{EncodedLetters, LetterBatch};
+use super::destination::{Destination, batch_bytes_max, topic_to_create};
+use super::{DeadLetterError, QueueConfig, source};
+use crate::coordinators::{BrokerConnections, ShareStore};
+use crate::logs::LogOwner;
+use crate::metrics::Traffic;
+use crate::replicas::{PartitionError, ReplicaManager};
+use crate::shares::partition::SharePartition;
+
+/// How long a write waits for the queue's followers.
+const COMMIT_LIMIT: Duration = Duration::from_secs(10);
+/// The version of Produce by whose rules a local append is validated.
+const PRODUCE_VERSION: i16 = 13;
+/// The most writes in flight. Each may have a connection of its own.
+const WRITE_COUNT_MAX: usize = 64;
+
+/// Writes the dead letters of all share partitions of a broker.
+pub(in crate::shares) struct DeadLetterWriter<E: Env> {
+    replicas: Arc<ReplicaManager<E>>,
+    store: Arc<ShareStore<E>>,
+    connections: BrokerConnections<E>,
+    /// A permit for each byte of the records that are being copied or sent.
+    memory: Semaphore,
+    memory_bytes: usize,
+}
+
+impl<E: Env> DeadLetterWriter<E> {
+    pub(in crate::shares) fn new(replicas: &Arc<ReplicaManager<E>>, store: &Arc<ShareStore<E>>) -> Self {
+        let memory_bytes = replicas.node.config.memory.share_group_bytes / 2;
+        Self {
+            replicas: Arc::clone(replicas),
+            store: Arc::clone(store),
+            connections: BrokerConnections::new(&replicas.node, &replicas.metadata, "dead-letters"),
+            memory: Semaphore::new(memory_bytes),
+            memory_bytes,
+        }
+    }
+
+    /// Returns how many of the first `letters` the queue has now. After an error, it may have some too.
+    pub(super) async fn write(
+        &self,
+        shared: &SharePartition<E>,
+        queue: &QueueConfig,
+        letters: &[DeadLetter],
+    ) -> Result<usize, DeadLetterError> {
+        let node = &self.replicas.node;
+        let destination = self.destination(&queue.topic, shared.key.partition).await?;
+
+        let reserved_bytes = self.reservation_bytes(&shared.log.at.topic, &destination);
+        let mut reserved = self.memory.acquire_many(reserved_bytes as u32).await.expect("it is never closed");
+        let EncodedLetters { bytes, count, uncopied } =
+            self.encode(shared, queue, letters, &destination).await?;
+        // A slow queue holds only what is sent to it.
+        let kept_bytes = bytes.len().max(self.memory_bytes / WRITE_COUNT_MAX);
+        drop(reserved.split(reserved_bytes.saturating_sub(kept_bytes)));
+
+        if destination.leader == node.config.node_id {
+            self.append(&destination, &bytes).await.map_err(DeadLetterError::Refused)?;
+        } else {
+            self.send(&destination, bytes).await?;
+        }
+
+        node.metrics.dead_letters.written.add(count as u64);
+        node.metrics.dead_letters.uncopied.add(uncopied.len() as u64);
+        if let Some((offset, reason)) = uncopied.first() {
+            tracing::warn!(group_id = &*shared.key.group_id, partition = %shared.log.at, offset, count = uncopied.len(),
+                topic = queue.topic, reason, "failed to copy keys and values; these dead letters have only their headers");
+        }
+        Ok(count)
+    }
+
+    /// A topic that this call creates is found by a later attempt.
+    async fn destination(&self, topic: &str, source_partition: i32) -> Result<Destination, DeadLetterError> {
+        let node = &self.replicas.node;
+        let image = self.replicas.metadata.visible_image();
+        let configs = node.configs(&image);
+        let found = Destination::find(&image, &configs, topic, source_partition);
+
+        if matches!(found, Err(DeadLetterError::TopicMissing))
+            && let Some(topic) = topic_to_create(&configs, topic)
+        {
+            self.store.create_topic(topic).await.map_err(DeadLetterError::CreationFailed)?;
+        }
+        found
+    }
+
+    /// The memory for one read and one batch. It is at most half of all, so that records of any size are written, and
+    /// one slow queue stops no other.
+    fn reservation_bytes(&self, source_topic: &str, destination: &Destination) -> usize {
+        let image = self.replicas.metadata.image();
+        let source_bytes = batch_bytes_max(&self.replicas.node.configs(&image), source_topic);
+        let needed_bytes = source_bytes.max(source::READ_BYTES_MAX) + 2 * destination.batch_bytes_max;
+        needed_bytes.min(self.memory_bytes / 2)
+    }
+
+    async fn encode(
+        &self,
+        shared: &SharePartition<E>,
+        queue: &QueueConfig,
+        letters: &[DeadLetter],
+        destination: &Destination,
+    ) -> Result<EncodedLetters, DeadLetterError> {
+        let node = &self.replicas.node;
+        let batch = LetterBatch::new(
+            Arc::clone(&shared.key.group_id),
+            shared.log.at.clone(),
+            letters.to_vec(),
+            node.env.wall_clock(),
+            destination.batch_bytes_max,
+        );
+        if !queue.copies_records {
+            return Ok(batch.with_headers_only());
+        }
+
+        let originals = source::read(&self.replicas, shared, letters).await?;
+
+        // The broker's memory limit allows for only so many decompression buffers.
+        let buffers = shared.log.try_with(|log| log.large_batches()).ok_or(DeadLetterError::SourcePending)?;
+        let _buffer = buffers.acquire_owned().await;
+        let buffer_bytes_max = node.config.memory.logs.buffer_bytes_max;
+        Ok(node.env.compute(move || batch.with_copies(&originals, buffer_bytes_max)).await)
+    }
+
+    /// Writes to a partition that this broker leads. A single broker may be unable to connect or log in to itself.
+    async fn append(&self, destination: &Destination, records: &Bytes) -> Result<(), ErrorCode> {
+        let ReplicaManager { node, logs, .. } = &*self.replicas;
+        let partition = logs
+            .table
+            .by_id(destination.topic_id, destination.partition)
+            .ok_or(ErrorCode::NotLeaderOrFollower)?;
+        let config =
+            partition.if_writable(|log| Arc::clone(log.config())).ok_or(ErrorCode::KafkaStorageError)?;
+        let batch =
+            storage::validate_large(&*partition, records, PRODUCE_VERSION, &config, node.env.wall_clock())
+                .await
+                .map_err(|error| error.code())?;
+
+        let needs_all = true;
+        let written = partition.append_waiting(&node.env, &batch, needs_all).await.map_err(|error| {
+            if let PartitionError::Append(error) = &error {
+                logs.failures.append_failed(&partition.at, error);
+            }
+            error.code()
+        })?;
+        self.replicas.count(Some(&partition), Traffic::BytesIn, batch.size_bytes() as u64);
+        self.replicas.count(Some(&partition), Traffic::MessagesIn, batch.record_count() as u64);
+
+        let end = written.info.last_offset.plus(1);
+        if written.info.has_rolled {
+            logs.flush_soon(&partition);
+        }
+        if written.info.is_flush_due {
+            logs.flush(&partition, end).await.map_err(|error| error.code())?;
+        }
+        if written.awaits_followers {
+            partition.wait_for_commit(&node.env, written.epoch, end, node.env.now() + COMMIT_LIMIT).await?;
+        }
+        Ok(())
+    }
+
+    async fn send(&self, destination: &Destination, records: Bytes) -> Result<(), DeadLetterError> {
+        let data = PartitionProduceData { index: destination.partition, records: Some(records.into()) };
+        let topic = TopicProduceData {
+            name: destination.topic.clone(),
+            topic_id: destination.topic_id,
+            partition_data: vec![data],
+        };
+        let request = ProduceRequest {
+            acks: -1,
+            timeout_ms: COMMIT_LIMIT.as_millis() as i32,
+            topic_data: vec![topic],
+            ..Default::default()
+        };
+
+        let response = self.connections.request(destination.leader, |_| request).await;
+        let response = response.map_err(|error| DeadLetterError::LeaderUnreachable(error.to_string()))?;
+
+        let result = response.responses.first().and_then(|topic| topic.partition_responses.first());
+        match result.map_or(ErrorCode::UnknownServerError, |it| ErrorCode::from_code(it.error_code)) {
+            ErrorCode::None => Ok(()),
+            error => Err(DeadLetterError::Refused(error)),
+        }
+    }
+}
