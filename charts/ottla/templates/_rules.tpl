@@ -5,6 +5,7 @@
   resources:
   - kafkaclusters
   - kafkaconnects
+  - kafkagroups
   verbs:
   - get
   - list
@@ -42,6 +43,7 @@
   - kafkaschemas/status
   - kafkaconnects/status
   - kafkaconnectors/status
+  - kafkagroups/status
   verbs:
   - patch
 - apiGroups:

@@ -2565,8 +2565,8 @@ spec:
                 x-kubernetes-list-type: set
               userNamespaces:
                 description: |-
-                  Other namespaces whose `KafkaUser`, `KafkaTopic` and `KafkaSchema` resources are allowed to reference
-                  this cluster, each limited to names with its prefixes.
+                  Other namespaces whose `KafkaUser`, `KafkaTopic`, `KafkaGroup` and `KafkaSchema` resources are allowed
+                  to reference this cluster, each limited to names with its prefixes.
                 items:
                   description: Allows another namespace to have `KafkaUser` and `KafkaTopic` resources of this cluster.
                   properties:

@@ -19,6 +19,7 @@ const NAMESPACE: &str = "ottla-demo";
 const CLUSTERS: &str = "kafkaclusters.ottla.dev";
 const TOPICS: &str = "kafkatopics.ottla.dev";
 const USERS: &str = "kafkausers.ottla.dev";
+const GROUPS: &str = "kafkagroups.ottla.dev";
 const SCHEMAS: &str = "kafkaschemas.ottla.dev";
 const CONNECTS: &str = "kafkaconnects.ottla.dev";
 const CONNECTORS: &str = "kafkaconnectors.ottla.dev";
@@ -52,6 +53,7 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
             TOPICS,
             USERS,
             LINKS,
+            GROUPS,
             SCHEMAS,
             CONNECTS,
             CONNECTORS,
@@ -174,8 +176,11 @@ impl Cluster {
         self.run("kubectl", &["delete", "kafkatopics.ottla.dev,kafkaclusters.ottla.dev", "--all"])?;
         self.run("helm", &["uninstall", "ottla", "--wait"])?;
         self.run("kubectl", &["delete", "namespace", NAMESPACE])?;
-        self.run("kubectl", &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS, SCHEMAS, CONNECTS, CONNECTORS])
-            .map(drop)
+        self.run(
+            "kubectl",
+            &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS, GROUPS, SCHEMAS, CONNECTS, CONNECTORS],
+        )
+        .map(drop)
     }
 
     fn run(&self, program: &str, arguments: &[&str]) -> Result<Output> {

@@ -99,6 +99,11 @@ spec:
   config: {file: /dev/null, topics: orders, consumer.override.allow.auto.create.topics: false}
 ---
 apiVersion: ottla.dev/v1alpha1
+kind: KafkaGroup
+metadata: {name: billing}
+spec: {cluster: main}
+---
+apiVersion: ottla.dev/v1alpha1
 kind: KafkaSchema
 metadata: {name: any}
 spec: {cluster: standby, type: JSON, schema: '{}'}
@@ -133,6 +138,7 @@ fn create(lab: &Lab) -> Result<()> {
         "kafkacluster/standby",
         "kafkatopic/orders",
         "kafkauser/billing",
+        "kafkagroup/billing",
         "kafkaschema/any",
         "kafkaconnect/files",
         "kafkaconnectors.ottla.dev/source",

@@ -65,6 +65,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         lab.fixture.check_log(&[
             "/kafkatopics\"",
             "/kafkausers\"",
+            "/kafkagroups\"",
             "/kafkaschemas\"",
             "/kafkaconnects\"",
             "/kafkaconnectors\"",

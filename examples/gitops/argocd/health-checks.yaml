@@ -53,6 +53,7 @@ data:
     return health("Progressing", ready)
   resource.customizations.health.ottla.dev_KafkaTopic: *ottla-health
   resource.customizations.health.ottla.dev_KafkaUser: *ottla-health
+  resource.customizations.health.ottla.dev_KafkaGroup: *ottla-health
   resource.customizations.health.ottla.dev_KafkaSchema: *ottla-health
   resource.customizations.health.ottla.dev_KafkaMirrorLink: *ottla-health
   resource.customizations.health.ottla.dev_KafkaConnect: *ottla-health

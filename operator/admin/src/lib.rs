@@ -3,6 +3,7 @@
 
 pub mod backup;
 pub mod follower_lag;
+pub mod group_configs;
 pub mod lag;
 pub mod link;
 pub mod log_range;

@@ -17,6 +17,8 @@ pub struct Objects {
     pub users: Listed,
     /// The `KafkaMirrorLink`s.
     pub links: Listed,
+    /// The `KafkaGroup`s.
+    pub groups: Listed,
     /// The `KafkaSchema`s.
     pub schemas: Listed,
     /// The `KafkaConnect`s.

@@ -26,15 +26,16 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
     let has_own_workers = |connector: &Value| {
         objects.connects.iter().flatten().any(|connect| is_member(connect) && runs_on(connector, connect))
     };
-    let [topics, users, links, schemas, connects, connectors] = [
+    let [topics, users, links, groups, schemas, connects, connectors] = [
         resources(&objects.topics, is_member),
         resources(&objects.users, is_member),
         resources(&objects.links, is_side),
+        resources(&objects.groups, is_member),
         resources(&objects.schemas, is_member),
         resources(&objects.connects, is_member),
         objects.connects.as_ref().map_or(Value::Null, |_| resources(&objects.connectors, has_own_workers)),
     ];
-    let are_resources_ready = [&topics, &users, &links, &schemas, &connects, &connectors]
+    let are_resources_ready = [&topics, &users, &links, &groups, &schemas, &connects, &connectors]
         .iter()
         .all(|kind| items(&kind["notReady"]).is_empty());
 
@@ -59,6 +60,7 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         ("topics", &objects.topics),
         ("users", &objects.users),
         ("links", &objects.links),
+        ("groups", &objects.groups),
         ("schemas", &objects.schemas),
         ("connects", &objects.connects),
         ("connectors", &objects.connectors),
@@ -92,6 +94,7 @@ pub fn of(cluster: &Value, objects: &Objects) -> Value {
         "topics": topics,
         "users": users,
         "links": links,
+        "groups": groups,
         "schemas": schemas,
         "connects": connects,
         "connectors": connectors,

@@ -9,13 +9,13 @@ use crate::rule::validations;
 use crate::schema::schema_of;
 use crate::{
     KafkaClusterSpec, KafkaClusterStatus, KafkaConnectSpec, KafkaConnectStatus, KafkaConnectorSpec,
-    KafkaConnectorStatus, KafkaSchemaSpec, KafkaSchemaStatus, KafkaTopicSpec, KafkaTopicStatus,
-    KafkaUserSpec, KafkaUserStatus, kafka_cluster, kafka_connect, kafka_connector, kafka_schema, kafka_topic,
-    kafka_user,
+    KafkaConnectorStatus, KafkaGroupSpec, KafkaGroupStatus, KafkaSchemaSpec, KafkaSchemaStatus,
+    KafkaTopicSpec, KafkaTopicStatus, KafkaUserSpec, KafkaUserStatus, kafka_cluster, kafka_connect,
+    kafka_connector, kafka_group, kafka_schema, kafka_topic, kafka_user,
 };
 
 /// The CustomResourceDefinitions of all kinds.
-pub fn crds() -> [Value; 7] {
+pub fn crds() -> [Value; 8] {
     [
         kafka_cluster(),
         kafka_topic(),
@@ -24,6 +24,7 @@ pub fn crds() -> [Value; 7] {
         kafka_schema(),
         kafka_connect(),
         kafka_connector(),
+        kafka_group(),
     ]
 }
 
@@ -111,6 +112,22 @@ fn kafka_schema() -> Value {
     );
     schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_schema::CHANGES).into();
     let mut crd = crd("KafkaSchema", "oks", schema, columns);
+    crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
+    crd
+}
+
+fn kafka_group() -> Value {
+    let columns = json!([
+        column("Cluster", "string", ".spec.cluster", 0),
+        column("Group", "string", ".status.groupId", 0),
+        condition("Ready", "status", 0),
+        condition("Reason", "reason", 0),
+        column("Age", "date", ".metadata.creationTimestamp", 0),
+    ]);
+    let mut schema =
+        resource::<KafkaGroupSpec, KafkaGroupStatus>("The configs of a group of a Kafka cluster.");
+    schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_group::CHANGES).into();
+    let mut crd = crd("KafkaGroup", "okg", schema, columns);
     crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
     crd
 }

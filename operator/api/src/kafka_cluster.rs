@@ -131,8 +131,8 @@ pub struct KafkaClusterSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), inner(length(min = 1, max = 63)), extend("x-kubernetes-list-type" = "set"))]
     pub topic_namespaces: Vec<String>,
-    /// Other namespaces whose `KafkaUser`, `KafkaTopic` and `KafkaSchema` resources are allowed to reference
-    /// this cluster, each limited to names with its prefixes.
+    /// Other namespaces whose `KafkaUser`, `KafkaTopic`, `KafkaGroup` and `KafkaSchema` resources are allowed
+    /// to reference this cluster, each limited to names with its prefixes.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100))]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["namespace"]))]

@@ -10,6 +10,7 @@ mod file;
 mod kafka_cluster;
 mod kafka_connect;
 mod kafka_connector;
+mod kafka_group;
 pub mod kafka_mirror_link;
 mod kafka_schema;
 mod kafka_topic;
@@ -38,6 +39,7 @@ pub use kafka_connect::{
     KafkaConnectStatus, MAVEN_CENTRAL, derived_connect_key, is_connection_key,
 };
 pub use kafka_connector::{ConnectorState, ConnectorTask, KafkaConnectorSpec, KafkaConnectorStatus};
+pub use kafka_group::{KafkaGroupSpec, KafkaGroupStatus};
 pub use kafka_schema::{Compatibility, KafkaSchemaSpec, KafkaSchemaStatus, SchemaReference, SchemaType};
 pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec, TopicRestore};
 pub use kafka_user::{
@@ -48,8 +50,8 @@ pub use kafka_user::{
 };
 pub use quantity::{InvalidQuantity, Quantity, thousandths};
 pub use resource::{
-    API_VERSION, AnyResource, KafkaCluster, KafkaConnect, KafkaConnector, KafkaMirrorLink, KafkaSchema,
-    KafkaTopic, KafkaUser, ObjectMeta, Resource,
+    API_VERSION, AnyResource, KafkaCluster, KafkaConnect, KafkaConnector, KafkaGroup, KafkaMirrorLink,
+    KafkaSchema, KafkaTopic, KafkaUser, ObjectMeta, Resource,
 };
 pub use status::*;
 pub use template::*;

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::kafka_mirror_link::{self, KafkaMirrorLinkSpec};
 use crate::{
-    KafkaClusterSpec, KafkaConnectSpec, KafkaConnectorSpec, KafkaSchemaSpec, KafkaTopicSpec, KafkaUserSpec,
-    Role, Violation, kafka_cluster, kafka_connect, kafka_schema, kafka_topic, kafka_user,
+    KafkaClusterSpec, KafkaConnectSpec, KafkaConnectorSpec, KafkaGroupSpec, KafkaSchemaSpec, KafkaTopicSpec,
+    KafkaUserSpec, Role, Violation, kafka_cluster, kafka_connect, kafka_schema, kafka_topic, kafka_user,
 };
 
 /// The group and version of all resources.
@@ -51,6 +51,8 @@ pub type KafkaCluster = Resource<KafkaClusterSpec>;
 pub type KafkaTopic = Resource<KafkaTopicSpec>;
 /// A user of a cluster.
 pub type KafkaUser = Resource<KafkaUserSpec>;
+/// The configs of a group of a cluster.
+pub type KafkaGroup = Resource<KafkaGroupSpec>;
 /// A link between two clusters.
 pub type KafkaMirrorLink = Resource<KafkaMirrorLinkSpec>;
 /// A subject of a cluster's schema registry.
@@ -70,6 +72,8 @@ pub enum AnyResource {
     KafkaTopic(KafkaTopic),
     /// A user.
     KafkaUser(KafkaUser),
+    /// A group's configs.
+    KafkaGroup(KafkaGroup),
     /// A link.
     KafkaMirrorLink(Box<KafkaMirrorLink>),
     /// A schema.
@@ -117,6 +121,7 @@ impl AnyResource {
             AnyResource::KafkaCluster(cluster) => (&cluster.metadata, cluster.violations()),
             AnyResource::KafkaTopic(topic) => (&topic.metadata, topic.violations()),
             AnyResource::KafkaUser(user) => (&user.metadata, kafka_user::violations(user)),
+            AnyResource::KafkaGroup(group) => (&group.metadata, group.spec.violations()),
             AnyResource::KafkaMirrorLink(link) => (&link.metadata, kafka_mirror_link::violations(link)),
             AnyResource::KafkaSchema(schema) => (&schema.metadata, kafka_schema::violations(schema)),
             AnyResource::KafkaConnect(connect) => (&connect.metadata, kafka_connect::violations(connect)),

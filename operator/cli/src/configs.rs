@@ -201,7 +201,25 @@ pub async fn apply(
     report_outcomes(outcomes, |resource| format!("configs of {resource} {verb}"), |_, _| None)?;
     let set = changes.iter().filter(|change| change.op == AlterConfigOp::Set);
     values::warn_of_ignored(resource.kind, set.map(|change| &change.name));
+    warn_of_unusable_queue(client, changes).await;
     Ok(0)
+}
+
+/// Brokers accept the name of a dead-letter topic to which they will not write.
+async fn warn_of_unusable_queue(client: &Client<Machine>, changes: &[AlterConfig]) {
+    let change = changes.iter().find(|change| change.name == plan::groups::QUEUE_TOPIC_KEY);
+    let topic = change.and_then(|change| change.value.as_deref()).unwrap_or_default().trim();
+    if topic.is_empty() {
+        return;
+    }
+
+    match admin::group_configs::read_queue(client, topic.to_owned()).await.map(|queue| queue.problem()) {
+        Ok(None) => {}
+        Ok(Some(problem)) => crate::failure::note(&problem.message),
+        Err(error) => crate::failure::note(&format!(
+            "cannot check the dead-letter topic, which needs share.version 2: {error}"
+        )),
+    }
 }
 
 async fn describe(env: Machine, args: Describe) -> Outcome {

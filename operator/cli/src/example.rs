@@ -38,6 +38,8 @@ pub enum Manifest {
     SchemaRegistry,
     /// A schema registry, and two schemas of which one uses the other
     Schemas,
+    /// A share group with a dead-letter queue
+    Queue,
     /// Kafka Connect with a file connector
     Connect,
     /// PostgreSQL's changes through Debezium into a topic
@@ -67,6 +69,7 @@ impl Manifest {
             Manifest::Backup => include_str!("../../../examples/backup.yaml"),
             Manifest::SchemaRegistry => include_str!("../../../examples/schema-registry.yaml"),
             Manifest::Schemas => include_str!("../../../examples/schemas.yaml"),
+            Manifest::Queue => include_str!("../../../examples/queue.yaml"),
             Manifest::Connect => include_str!("../../../examples/connect.yaml"),
             Manifest::Debezium => include_str!("../../../examples/debezium.yaml"),
             Manifest::Mirror => include_str!("../../../examples/mirror.yaml"),

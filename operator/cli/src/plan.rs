@@ -68,7 +68,7 @@ pub async fn run(args: Plan) -> Outcome {
         })?;
     }
     if !found {
-        note("the file has no KafkaCluster: topics, users and schemas change without a restart");
+        note("the file has no KafkaCluster: topics, users, groups and schemas change without a restart");
     }
     Ok(exit)
 }

@@ -196,6 +196,9 @@ fn cluster_text(ready: &Ready) -> String {
     for topic in &ready.topics {
         text += &format!("  topic {}   {}\n", topic.name, plan::topics::partitions(topic.partitions));
     }
+    for group in &ready.groups {
+        text += &format!("  group {}   {}\n", group.id, group.reason);
+    }
     for schema in &ready.schemas {
         let state = match schema.version.zip(schema.id) {
             Some((version, id)) => format!("version {version}   id {id}"),

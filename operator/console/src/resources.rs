@@ -26,6 +26,8 @@ pub enum ObjectKind {
     User,
     /// `KafkaMirrorLink`.
     Link,
+    /// `KafkaGroup`.
+    Group,
     /// `KafkaSchema`.
     Schema,
     /// `KafkaConnect`.
@@ -50,6 +52,7 @@ impl ObjectKind {
             Self::Topic => "kafkatopics",
             Self::User => "kafkausers",
             Self::Link => "kafkamirrorlinks",
+            Self::Group => "kafkagroups",
             Self::Schema => "kafkaschemas",
             Self::Connect => "kafkaconnects",
             Self::Connector => "kafkaconnectors",
@@ -59,7 +62,11 @@ impl ObjectKind {
 
     /// How long a list is shown again. There may be thousands of topics and users.
     fn age_max(self) -> Duration {
-        Duration::from_secs(if matches!(self, Self::Topic | Self::User | Self::Schema) { 30 } else { 2 })
+        Duration::from_secs(if matches!(self, Self::Topic | Self::User | Self::Group | Self::Schema) {
+            30
+        } else {
+            2
+        })
     }
 
     /// Whether a cluster may have objects of this kind in a namespace.
@@ -68,7 +75,7 @@ impl ObjectKind {
             Self::Topic | Self::Schema | Self::Connect | Self::Connector => {
                 &["topicNamespaces", "userNamespaces"]
             }
-            Self::User => &["userNamespaces"],
+            Self::User | Self::Group => &["userNamespaces"],
             Self::Link => &["mirrorNamespaces"],
             Self::Cluster | Self::Pod => &[],
         };
@@ -96,6 +103,7 @@ impl ObjectKind {
                 (pick(spec, &["cluster", "clusterNamespace", "topicName"]), pick(status, &["topicId"]))
             }
             Self::User => (pick(spec, &["cluster", "clusterNamespace"]), pick(status, &["username"])),
+            Self::Group => (pick(spec, &["cluster", "clusterNamespace"]), pick(status, &["groupId"])),
             Self::Schema => (pick(spec, &["cluster", "clusterNamespace"]), pick(status, &["subject", "id"])),
             Self::Link => {
                 (pick(spec, &["source", "target", "mode", "state", "mirrorMaker2"]), status.clone())
@@ -171,7 +179,7 @@ pub(crate) struct List {
 /// A source, and its last list of each kind.
 pub(crate) struct Resources {
     source: Box<dyn Source>,
-    lists: [Mutex<Option<List>>; 8],
+    lists: [Mutex<Option<List>>; 9],
     /// The last list of clusters that could be read.
     clusters: parking_lot::Mutex<Option<List>>,
 }

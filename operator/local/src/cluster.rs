@@ -272,7 +272,7 @@ impl LocalCluster {
         })
     }
 
-    /// Waits until the brokers are ready, then reconciles the topics and users.
+    /// Waits until the brokers are ready, then reconciles the topics, users and groups.
     pub(crate) async fn reconcile(
         &self,
         env: &Machine,
@@ -338,6 +338,7 @@ impl LocalCluster {
             ca_file: self.security.ca_file(&listener.name),
         };
         let counts = topics::partition_counts(&client, &self.resources.topics).await?;
+        let groups = crate::groups::reconcile(&client, &self.resources.groups, note).await?;
         Ok(Ready {
             cluster: self.spec.cluster_name.clone(),
             cluster_id: data_dir.state.cluster_id.clone(),
@@ -348,6 +349,7 @@ impl LocalCluster {
             nodes,
             topics: counts.into_iter().map(|(name, partitions)| ReadyTopic { name, partitions }).collect(),
             users,
+            groups,
             admin_properties,
             restored_from: data_dir.state.restore.as_ref().and_then(|it| it.point.clone()),
             data_dir: data_dir.path().to_owned(),

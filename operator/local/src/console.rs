@@ -119,8 +119,7 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
     // Clusters have distinct names in a manifest, so namespaces are left out.
     let object =
         |name: &str, spec, status| json!({"metadata": {"name": name}, "spec": spec, "status": status});
-    let [mut described, mut topics, mut users, mut schemas] =
-        [Vec::new(), Vec::new(), Vec::new(), Vec::new()];
+    let [mut described, mut topics, mut users, mut groups, mut schemas] = [const { Vec::new() }; 5];
     for cluster in clusters {
         let (resources, name) = (&cluster.resources, cluster.name());
         let registry = cluster
@@ -135,6 +134,9 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
                 json!({"cluster": name, "topicName": topic_name}),
                 Value::Null,
             ));
+        }
+        for (group, _) in &resources.groups {
+            groups.push(object(&group.name, json!({"cluster": name}), json!({"groupId": group.group_id()})));
         }
         for (schema, _) in &resources.schemas {
             schemas.push(object(
@@ -163,6 +165,7 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
         "kafkaclusters": described,
         "kafkatopics": topics,
         "kafkausers": users,
+        "kafkagroups": groups,
         "kafkaschemas": schemas,
         "kafkamirrorlinks": links,
         "statusFiles": crate::connect::all(clusters).map(|it| it.status_file().display().to_string()).collect::<Vec<_>>(),

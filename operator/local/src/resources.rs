@@ -52,6 +52,8 @@ pub(crate) struct Resources {
     pub(crate) topics: BTreeMap<String, Topic>,
     /// Its users by the names of their directories.
     pub(crate) users: BTreeMap<String, User>,
+    /// The groups whose configs it declares.
+    pub(crate) groups: Vec<(plan::groups::KafkaGroup, Place)>,
     /// Its schemas, each after those that it refers to.
     pub(crate) schemas: Vec<(plan::schemas::KafkaSchema, Place)>,
     /// Its `KafkaConnect`s, with their connectors.
@@ -107,6 +109,7 @@ impl Declared {
         let mut clusters: Vec<(KafkaCluster, Place)> = Vec::new();
         let (mut topics, mut users, mut links) = (Vec::new(), Vec::new(), Vec::new());
         let (mut schemas, mut connects, mut connectors) = (Vec::new(), Vec::new(), Vec::new());
+        let mut groups = Vec::new();
         let first = manifest.documents.first().map(|document| document.place.clone());
         for Document { resource, place, .. } in manifest.documents {
             match resource {
@@ -120,6 +123,7 @@ impl Declared {
                 }
                 AnyResource::KafkaTopic(topic) => topics.push((topic, place)),
                 AnyResource::KafkaUser(user) => users.push((user, place)),
+                AnyResource::KafkaGroup(group) => groups.push((group, place)),
                 AnyResource::KafkaSchema(schema) => schemas.push((schema, place)),
                 AnyResource::KafkaConnect(connect) => connects.push((*connect, place)),
                 AnyResource::KafkaConnector(connector) => connectors.push((connector, place)),
@@ -147,15 +151,19 @@ impl Declared {
             let schemas = schemas.extract_if(.., |(schema, _)| schema.spec.cluster == *name).collect();
             let schemas = crate::schemas::declared(&cluster, schemas);
             let schemas = schemas.map_err(|error| errors.push(error)).unwrap_or_default();
+            let groups = groups.extract_if(.., |(group, _)| group.spec.cluster == *name).collect();
+            let groups =
+                crate::groups::declared(groups).map_err(|error| errors.push(error)).unwrap_or_default();
             match Resources::new(cluster, place, topics, users, &manifest.secrets) {
-                Ok(resources) => declared.push(Resources { schemas, ..resources }),
+                Ok(resources) => declared.push(Resources { groups, schemas, ..resources }),
                 Err(more) => errors.extend(more),
             }
         }
         let users = users.iter().map(|(user, place)| (&user.spec.cluster, place));
         let topics = topics.iter().map(|(topic, place)| (&topic.spec.cluster, place));
         let schemas = schemas.iter().map(|(schema, place)| (&schema.spec.cluster, place));
-        for (cluster, place) in users.chain(topics).chain(schemas) {
+        let groups = groups.iter().map(|(group, place)| (&group.spec.cluster, place));
+        for (cluster, place) in users.chain(topics).chain(schemas).chain(groups) {
             let message =
                 format!("there is no KafkaCluster '{cluster}' in this file, only {}", names.join(", "));
             errors.push(place.error_at("spec.cluster", message));
@@ -211,6 +219,7 @@ impl Resources {
             place,
             topics: BTreeMap::new(),
             users,
+            groups: Vec::new(),
             schemas: Vec::new(),
             connects: Vec::new(),
             given,

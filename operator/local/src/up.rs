@@ -15,6 +15,7 @@ use crate::cluster::{LocalCluster, Node, Times};
 use crate::connect::{self, ConnectRuntime, ReadyConnect};
 use crate::console::{Console, ReadyConsole};
 use crate::data_dir::DataDir;
+use crate::groups::ReadyGroup;
 use crate::links::{self, Link, ReadyLink};
 use crate::ports::Ports;
 use crate::registry::{self, ReadyRegistry};
@@ -91,6 +92,9 @@ pub struct Ready {
     pub topics: Vec<ReadyTopic>,
     /// The users of the file.
     pub users: Vec<ReadyUser>,
+    /// The groups of the file.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub groups: Vec<ReadyGroup>,
     /// The schemas of the file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub schemas: Vec<ReadySchema>,

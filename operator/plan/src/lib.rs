@@ -9,6 +9,7 @@ pub mod cluster;
 mod conditions;
 pub mod connect;
 pub mod connectors;
+pub mod groups;
 pub mod interruption;
 pub mod kerberos;
 pub mod links;

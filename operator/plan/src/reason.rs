@@ -448,6 +448,16 @@ reasons! {
         UserTaken,
     }
 
+    "Groups" {
+        /// The configs are applied, but the [dead-letter queue](../concepts/dead-letter-queues.md) gets no
+        /// records. The message says what is missing.
+        DeadLetterQueueNotReady,
+        /// Another `KafkaGroup` has the same group.
+        GroupConfigsTaken,
+        /// A new resource would [reset configs](../concepts/group-configs.md#ownership) that its group has.
+        GroupHasConfigs,
+    }
+
     "Schemas" {
         /// The text breaks the subject's compatibility level, and nothing was registered. The message has the
         /// registry's reasons.
@@ -657,6 +667,8 @@ reasons! {
         Revoked,
         /// A topic has [settings that can lose records or availability](../concepts/topics.md#risky-settings).
         RiskySettings,
+        /// The configs of a group were changed to match its `KafkaGroup`.
+        GroupConfigured,
         /// A `KafkaSchema` has a new id or version.
         SchemaRegistered,
         /// A subject was [kept](../concepts/schemas.md#deleting) in spite of `deletionPolicy: Delete`.

@@ -14,6 +14,7 @@ mod connectors;
 mod connects;
 mod context;
 mod events;
+mod groups;
 pub mod http;
 mod lease;
 mod links;
@@ -66,6 +67,7 @@ async fn lead<E: Env>(context: &Arc<Context<E>>, lease: &Lease<E>) -> anyhow::Er
         () = cluster::run(Arc::clone(context)) => anyhow::anyhow!("the cluster controller stopped unexpectedly"),
         () = managed::run::<E, topics::Topics>(Arc::clone(context)) => anyhow::anyhow!("the topic controller stopped unexpectedly"),
         () = managed::run::<E, users::Users>(Arc::clone(context)) => anyhow::anyhow!("the user controller stopped unexpectedly"),
+        () = managed::run::<E, groups::Groups>(Arc::clone(context)) => anyhow::anyhow!("the group controller stopped unexpectedly"),
         () = managed::run::<E, schemas::Schemas>(Arc::clone(context)) => anyhow::anyhow!("the schema controller stopped unexpectedly"),
         () = managed::run::<E, connects::Connects>(Arc::clone(context)) => anyhow::anyhow!("the Connect controller stopped unexpectedly"),
         () = connectors::run(Arc::clone(context)) => anyhow::anyhow!("the connector controller stopped unexpectedly"),

@@ -33,6 +33,7 @@ pub(crate) struct Metrics {
     topics: Family<State, Gauge>,
     users: Family<State, Gauge>,
     links: Family<State, Gauge>,
+    groups: Family<State, Gauge>,
     schemas: Family<State, Gauge>,
     connects: Family<State, Gauge>,
     user_drifts: Counter,
@@ -118,6 +119,8 @@ impl Default for Metrics {
         registry.register("user_drifts", help, user_drifts.clone());
         let links = Family::<State, Gauge>::default();
         registry.register("mirror_links", "KafkaMirrorLink resources, by state", links.clone());
+        let groups = Family::<State, Gauge>::default();
+        registry.register("groups", "KafkaGroup resources, by state", groups.clone());
         let schemas = Family::<State, Gauge>::default();
         registry.register("schemas", "KafkaSchema resources, by state", schemas.clone());
         let connects = Family::<State, Gauge>::default();
@@ -142,6 +145,7 @@ impl Default for Metrics {
             topics,
             users,
             links,
+            groups,
             schemas,
             connects,
             user_drifts,
@@ -233,6 +237,11 @@ impl Metrics {
     /// Sets how many links are in a state.
     pub(crate) fn links(&self, state: &'static str, count: i64) {
         self.links.get_or_create(&State { state }).set(count);
+    }
+
+    /// Sets how many groups are in a state.
+    pub(crate) fn groups(&self, state: &'static str, count: i64) {
+        self.groups.get_or_create(&State { state }).set(count);
     }
 
     /// Sets how many schemas are in a state.

@@ -269,6 +269,25 @@ impl<E: Env> Client<E> {
         self.each_by_node("IncrementalAlterConfigs", Route::Controller, &resources, attempt).await
     }
 
+    /// Sets some configs of one resource, and resets those whose value is `None`. Makes all changes or none.
+    pub async fn set_configs(
+        &self,
+        resource: ConfigResource,
+        values: &BTreeMap<String, Option<String>>,
+    ) -> Result<(), ClientError> {
+        if values.is_empty() {
+            return Ok(());
+        }
+
+        let changes = values.iter().map(|(key, value)| AlterConfig {
+            name: key.clone(),
+            op: if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete },
+            value: value.clone(),
+        });
+        let request = [(resource, changes.collect())].into();
+        self.incremental_alter_configs(&request, false).await.into_iter().try_for_each(|(_, outcome)| outcome)
+    }
+
     /// Lists the config resources of the given types, or of all types if `kinds` is empty. An older broker returns only
     /// client metrics resources.
     pub async fn list_config_resources(

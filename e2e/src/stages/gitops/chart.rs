@@ -104,6 +104,7 @@ pub fn roles(lab: &Lab) -> Result<()> {
             "kafkatopics",
             "kafkausers",
             "kafkamirrorlinks",
+            "kafkagroups",
             "kafkaschemas",
             "kafkaconnects",
             "kafkaconnectors",

@@ -43,6 +43,7 @@ impl Type<'_> {
                 "KafkaCluster"
                     | "KafkaTopic"
                     | "KafkaUser"
+                    | "KafkaGroup"
                     | "KafkaSchema"
                     | "KafkaMirrorLink"
                     | "KafkaConnect"

@@ -11,8 +11,8 @@ use super::{FileError, Place};
 use crate::schema::{field_path, schema_violations};
 use crate::yaml::Node;
 use crate::{
-    API_VERSION, AnyResource, Resource, kafka_cluster, kafka_connect, kafka_connector, kafka_mirror_link,
-    kafka_schema, kafka_topic, kafka_user,
+    API_VERSION, AnyResource, Resource, kafka_cluster, kafka_connect, kafka_connector, kafka_group,
+    kafka_mirror_link, kafka_schema, kafka_topic, kafka_user,
 };
 
 /// The fields of `metadata` that only an API server sets or acts on. They are accepted with any value.
@@ -61,6 +61,7 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
         "KafkaCluster" => AnyResource::KafkaCluster(typed(place, object_type, &kafka_cluster::SCHEMA)?),
         "KafkaTopic" => AnyResource::KafkaTopic(typed(place, object_type, &kafka_topic::SCHEMA)?),
         "KafkaUser" => AnyResource::KafkaUser(typed(place, object_type, &kafka_user::SCHEMA)?),
+        "KafkaGroup" => AnyResource::KafkaGroup(typed(place, object_type, &kafka_group::SCHEMA)?),
         "KafkaSchema" => AnyResource::KafkaSchema(typed(place, object_type, &kafka_schema::SCHEMA)?),
         "KafkaConnect" => {
             AnyResource::KafkaConnect(Box::new(typed(place, object_type, &kafka_connect::SCHEMA)?))
@@ -73,7 +74,7 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
             return at(
                 "kind",
                 format!(
-                    "'{other}' is not a kind: use KafkaCluster, KafkaTopic, KafkaUser, KafkaSchema, KafkaMirrorLink, KafkaConnect or KafkaConnector"
+                    "'{other}' is not a kind: use KafkaCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect or KafkaConnector"
                 ),
             );
         }

@@ -147,6 +147,7 @@ impl ThroughKubectl {
             ObjectKind::Pod => return self.kubectl.get(&["pods", "--selector", POD_SELECTOR]).await,
             ObjectKind::Topic => ("kafkatopics.ottla.dev", "topicNamespaces"),
             ObjectKind::User => ("kafkausers.ottla.dev", "userNamespaces"),
+            ObjectKind::Group => ("kafkagroups.ottla.dev", "userNamespaces"),
             ObjectKind::Schema => ("kafkaschemas.ottla.dev", "topicNamespaces"),
             ObjectKind::Connect => ("kafkaconnects.ottla.dev", "topicNamespaces"),
             ObjectKind::Connector => ("kafkaconnectors.ottla.dev", "topicNamespaces"),

@@ -70,7 +70,9 @@ impl Checks for Ottla {
                     of_connect(&Managed::declared(connect), &resources[..index])
                 }
                 // Only the registry and the workers know more than the API server.
-                AnyResource::KafkaSchema(_) | AnyResource::KafkaConnector(_) => Vec::new(),
+                AnyResource::KafkaGroup(_) | AnyResource::KafkaSchema(_) | AnyResource::KafkaConnector(_) => {
+                    Vec::new()
+                }
             };
             refusals.extend(violations.into_iter().map(|violation| (index, violation)));
         }

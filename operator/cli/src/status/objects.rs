@@ -29,33 +29,36 @@ pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -
         listed => (listed, false),
     };
     let pods = ["pods", "--selector", "ottla.dev/pool"];
-    let (pods, topics, users, links, schemas, connects, connectors) = tokio::join!(
+    let (pods, topics, users, links, groups, schemas, connects, connectors) = tokio::join!(
         list(kubectl, &pods, all_namespaces),
         resources("kafkatopics.ottla.dev"),
         resources("kafkausers.ottla.dev"),
         resources("kafkamirrorlinks.ottla.dev"),
+        resources("kafkagroups.ottla.dev"),
         resources("kafkaschemas.ottla.dev"),
         resources("kafkaconnects.ottla.dev"),
         resources("kafkaconnectors.ottla.dev"),
     );
     // An installation from before these kinds lacks their CRDs.
-    let [schemas, connects, connectors] = [schemas, connects, connectors].map(|listed| match listed {
-        (Err(failure), _) if failure.message.contains("doesn't have a resource type") => {
-            (Ok(Vec::new()), false)
-        }
-        listed => listed,
-    });
+    let [groups, schemas, connects, connectors] =
+        [groups, schemas, connects, connectors].map(|listed| match listed {
+            (Err(failure), _) if failure.message.contains("doesn't have a resource type") => {
+                (Ok(Vec::new()), false)
+            }
+            listed => listed,
+        });
     let listed = |result: Result<Vec<Value>, Failure>| result.map_err(|failure| failure.message);
     Ok(Objects {
         clusters,
         lacks_other_namespaces: topics.1
             || users.1
             || links.1
-            || [&schemas, &connects, &connectors].iter().any(|it| it.1 && it.0.is_ok()),
+            || [&groups, &schemas, &connects, &connectors].iter().any(|it| it.1 && it.0.is_ok()),
         pods: listed(pods),
         topics: listed(topics.0),
         users: listed(users.0),
         links: listed(links.0),
+        groups: listed(groups.0),
         schemas: listed(schemas.0),
         connects: listed(connects.0),
         connectors: listed(connectors.0),

@@ -155,7 +155,8 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     };
     screen.list("Attention", items(&cluster["conditions"]).iter().map(condition), 3);
     screen.list("Uneven", items(&cluster["balancing"]["warnings"]).iter().map(|it| text(it).to_owned()), 3);
-    let optional = [("Schemas", "schemas"), ("Connect", "connects"), ("Connectors", "connectors")];
+    let optional =
+        [("Groups", "groups"), ("Schemas", "schemas"), ("Connect", "connects"), ("Connectors", "connectors")];
     let used = optional.into_iter().filter(|(_, kind)| cluster[kind]["count"] != 0);
     for (label, kind) in
         [("Topics", "topics"), ("Users", "users"), ("Links", "links")].into_iter().chain(used)

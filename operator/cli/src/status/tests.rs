@@ -38,6 +38,7 @@ fn objects(conditions: &[Value]) -> Objects {
         topics: Ok(Vec::new()),
         users: Ok(Vec::new()),
         links: Ok(Vec::new()),
+        groups: Ok(Vec::new()),
         schemas: Ok(Vec::new()),
         connects: Ok(Vec::new()),
         connectors: Ok(Vec::new()),

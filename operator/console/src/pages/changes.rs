@@ -29,6 +29,7 @@ pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
         topics: Ok(Vec::new()),
         users: Ok(Vec::new()),
         links: Ok(Vec::new()),
+        groups: Ok(Vec::new()),
         schemas: Ok(Vec::new()),
         connects: Ok(Vec::new()),
         connectors: Ok(Vec::new()),

@@ -10,11 +10,13 @@ use serde_json::{Value, json};
 
 use crate::call::{Call, PAGE_ROWS};
 use crate::error::{Kind, Result, needing, only};
+use crate::resources::Owner;
 use crate::snapshot::{self, backlog, lag, total};
 
 const TOPICS_NAMED_MAX: usize = 3;
 
 pub async fn list(call: &Call<'_>) -> Result<Value> {
+    let owners = owners(call).await;
     let (snapshot, selects) = (call.snapshot().await?, call.selector());
     let groups = snapshot.groups.as_ref().map_err(Clone::clone)?.iter().filter(|it| selects(&it.listed.id));
     let mut groups: Vec<_> = groups.map(|group| (group, snapshot.group_lag(group))).collect();
@@ -28,6 +30,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
         let topics = snapshot.lags(group);
         json!({
             "id": group.listed.id,
+            "owner": owners.get(&group.listed.id),
             "state": group.listed.state,
             "kind": group.listed.kind,
             "protocol": group.listed.protocol_type,
@@ -37,6 +40,12 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
             "lag": lag,
         })
     }))
+}
+
+/// The `KafkaGroup`s by their groups, as far as they can be listed. They are only labels: no page changes a group's configs.
+async fn owners(call: &Call<'_>) -> BTreeMap<String, Owner> {
+    let Some((resources, cluster)) = call.resources() else { return BTreeMap::new() };
+    resources.group_owners(cluster).await.unwrap_or_default()
 }
 
 /// The group that the parameter `group` names.

@@ -1,4 +1,4 @@
-//! Which resource owns a topic, a user or a subject.
+//! Which resource owns a topic, a user, a group or a subject.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -49,6 +49,12 @@ impl Resources {
     pub async fn subject_owners(&self, cluster: &Value) -> Owners {
         let list = self.list(ObjectKind::Schema, cluster).await;
         Ok(owners("KafkaSchema", list.as_deref()?, cluster, |schema| schema["status"]["subject"].as_str()))
+    }
+
+    /// The `KafkaGroup`s of a cluster, by their groups.
+    pub async fn group_owners(&self, cluster: &Value) -> Owners {
+        let list = self.list(ObjectKind::Group, cluster).await;
+        Ok(owners("KafkaGroup", list.as_deref()?, cluster, |group| group["status"]["groupId"].as_str()))
     }
 
     /// The `KafkaUser`s of a cluster, by their principals without `User:`.

@@ -4,14 +4,15 @@ import { h, listed } from "../lib/dom.js";
 import { number } from "../lib/format.js";
 import { searchBox } from "../lib/forms.js";
 import { pagedTable } from "../lib/tables.js";
-import { badge, code, empty, groupBadge, heading, muted } from "../lib/widgets.js";
+import { badge, code, empty, groupBadge, heading, muted, ownerBadge } from "../lib/widgets.js";
 import { groupPage } from "./group.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
 /** @import { Page } from "../lib/tables.js" */
 /** @import { View } from "../lib/view.js" */
-/** @typedef {{id: string, state: string, kind: string, protocol: string, topics: string[], topicCount: number, isKnown: boolean, lag: Figure}} Row */
+/** @import { Owner } from "../lib/widgets.js" */
+/** @typedef {{id: string, owner: Owner | null, state: string, kind: string, protocol: string, topics: string[], topicCount: number, isKnown: boolean, lag: Figure}} Row */
 
 /**
  * @param {View} view
@@ -32,7 +33,7 @@ function render(view, groups) {
   return pagedTable(
     view,
     [
-      { title: "Group", style: "name", sort: "", cell: ({ id }) => view.link(id || muted("empty id"), ["groups", id]) },
+      { title: "Group", style: "name", sort: "", cell: ({ id, owner }) => [view.link(id || muted("empty id"), ["groups", id]), ownerBadge(owner)] },
       { title: "State", sort: "state", cell: (group) => groupBadge(group.state) },
       { title: "Type", style: "minor", cell: ({ kind, protocol }) => [kind, protocol && !["consumer", kind.toLowerCase()].includes(protocol) && muted(` ${protocol}`)] },
       { title: "Topics", style: "name", cell: topics },

@@ -1,13 +1,15 @@
-//! What topics, users and schemas record as their own.
+//! What topics, users, schemas and groups record as their own.
 
 use super::{Inheritance, Ownership};
 use crate::Reason;
+use crate::groups::KafkaGroup;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus};
 use crate::schemas::KafkaSchema;
 use crate::topics::{KafkaTopic, LiveTopic, TopicAction};
 use crate::users::KafkaUser;
 
-/// On a `KafkaSchema`: `true` takes a restored subject that belonged to another resource.
+/// On a `KafkaSchema`: `true` takes a restored subject that belonged to another resource. On a `KafkaGroup`, it
+/// takes a group with whatever configs that has.
 pub const ADOPT: &str = "ottla.dev/adopt";
 
 /// A resource whose ownership the backup records.
@@ -132,5 +134,30 @@ impl Owning for KafkaSchema {
 
     fn takes_existing(&self) -> bool {
         self.request.as_deref() != Some("true")
+    }
+}
+
+impl Owning for KafkaGroup {
+    const PREFIX: &str = "group/";
+    const TAKEN: Reason = Reason::GroupConfigsTaken;
+
+    fn owner_key(&self) -> String {
+        format!("{}{}", Self::PREFIX, self.group_id())
+    }
+
+    fn has_claimed(&self) -> bool {
+        self.is_owner()
+    }
+
+    fn ownership(&self) -> Option<Ownership> {
+        self.has_claimed().then(|| self.as_owner())
+    }
+
+    fn is_named_by(&self, owner: &Ownership) -> bool {
+        self.is(owner)
+    }
+
+    fn takes_existing(&self) -> bool {
+        !self.adopts()
     }
 }

@@ -1,4 +1,4 @@
-//! The record of which resource owns each topic, user and subject. It is in Kafka, so the backup has it.
+//! The record of which resource owns each topic, user, subject and group. It is in Kafka, so the backup has it.
 //!
 //! An entry names the `KafkaCluster` for which it was written. A restored cluster inherits the entries of others: each
 //! counts until its name has an owner again, and so gives ownership only once.

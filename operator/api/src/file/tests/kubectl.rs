@@ -125,7 +125,7 @@ fn a_mistyped_resource_is_refused_and_not_skipped() {
     assert_refused(
         &edited("KafkaTopic", "Topic"),
         "f.yaml:13: kind: ",
-        "use KafkaCluster, KafkaTopic, KafkaUser, KafkaSchema, KafkaMirrorLink, KafkaConnect or KafkaConnector",
+        "use KafkaCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect or KafkaConnector",
     );
     assert_refused(&edited("kind: KafkaTopic\n", ""), "f.yaml:12: kind: ", "needs this field");
     assert_refused(&edited("---\n", ""), "f.yaml:12: kind: ", "put '---' between");

@@ -1,0 +1,77 @@
+//! The `KafkaGroup`s of a manifest. Each adopts its group, and a group that leaves the manifest keeps its configs.
+
+use admin::group_configs;
+use api::{FileError, Place};
+use client::{Client, ClientError, ConfigResource};
+use env::machine::Machine;
+use plan::Health;
+use plan::groups::KafkaGroup;
+use plan::managed::Grants;
+use serde::Serialize;
+
+use crate::UpError;
+
+/// A group of the file.
+#[derive(Clone, Debug, Serialize)]
+pub struct ReadyGroup {
+    /// The group's id.
+    pub id: String,
+    /// The reason that its condition `Ready` would have on Kubernetes.
+    pub reason: &'static str,
+}
+
+/// Checks the groups of one cluster.
+pub(crate) fn declared(groups: Vec<(api::KafkaGroup, Place)>) -> Result<Vec<(KafkaGroup, Place)>, FileError> {
+    let mut declared: Vec<(KafkaGroup, Place)> = Vec::new();
+    for (group, place) in groups {
+        let mut group = KafkaGroup::declared(&group);
+        // Grants apply only on Kubernetes.
+        group.spec.cluster_namespace = None;
+
+        if let Some(refusal) = group.config_refusal(&Grants::default()) {
+            return Err(crate::error::at_field(&place, &refusal));
+        }
+        if declared.iter().any(|(other, _)| other.group_id() == group.group_id()) {
+            let path = if group.spec.group_id.is_some() { "spec.groupId" } else { "metadata.name" };
+            let message =
+                format!("there is a second KafkaGroup for the group '{}': remove one", group.group_id());
+            return Err(place.error_at(path, message));
+        }
+        declared.push((group, place));
+    }
+    Ok(declared)
+}
+
+/// Applies the configs. Runs after the features and the topics, which a dead-letter queue needs.
+pub(crate) async fn reconcile(
+    client: &Client<Machine>,
+    groups: &[(KafkaGroup, Place)],
+    note: impl Fn(String),
+) -> Result<Vec<ReadyGroup>, UpError> {
+    let mut ready = Vec::new();
+    for (group, place) in groups {
+        let live = group_configs::read(client, group.group_id()).await?;
+        let changes = group.changes(&live);
+        let applied = client.set_configs(ConfigResource::group(group.group_id()), &changes).await;
+        applied.map_err(|error| match error {
+            ClientError::Broker(_) => UpError::File(vec![place.error_at("spec.config", error.to_string())]),
+            error => error.into(),
+        })?;
+        if !live.is_empty()
+            && let Some(event) = group.changed_event(&changes)
+        {
+            note(event.note);
+        }
+
+        let queue = match group.dead_letter_topic() {
+            Some(topic) => Some(group_configs::read_queue(client, topic).await?),
+            None => None,
+        };
+        let verdict = group.verdict(queue.as_ref());
+        if verdict.health != Health::Ready {
+            note(place.error_at("spec.config", verdict.message).to_string());
+        }
+        ready.push(ReadyGroup { id: group.group_id().to_owned(), reason: verdict.reason.as_str() });
+    }
+    Ok(ready)
+}
