@@ -262,6 +262,30 @@ KafkaCorruptSegments:
   series:
     'ottla_log_corrupt_segments{$broker0}': 1x3 0x12
 
+KafkaDeadLetterQueueBlocked:
+- name: the topic is missing
+  at: 6m
+  fires: '$pod0'
+  series:
+    'ottla_dead_letter_blocked_partitions{$broker0}': 1x6
+- name: the topic's leader restarts
+  at: 6m
+  series:
+    'ottla_dead_letter_blocked_partitions{$broker0}': 0 0 0 0 0 1 1
+
+KafkaDeadLettersIncomplete:
+- name: a record is too large to copy
+  at: 3m
+  fires: '$pod0'
+  series:
+    'ottla_dead_letters_uncopied_total{$broker0}': 0 0 1 1
+    'ottla_dead_letters_discarded_total{$broker0}': 0x3
+- name: nothing new is missing
+  at: 3m
+  series:
+    'ottla_dead_letters_uncopied_total{$broker0}': 1x3
+    'ottla_dead_letters_discarded_total{$broker0}': 2x3
+
 KafkaCompactionOverdue:
 - name: no pass completes
   at: 16m

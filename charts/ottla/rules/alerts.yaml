@@ -170,6 +170,24 @@ groups:
       summary: A log is not being compacted.
       description: 'A log of pod {{ $labels.namespace }}/{{ $labels.pod }} has been due for compaction for {{ $value | humanizeDuration }}.'
       runbook_url: docs/runbooks/alerts.md#kafkacompactionoverdue
+  - alert: KafkaDeadLetterQueueBlocked
+    expr: max by (namespace, kafka_cluster, pod) (ottla_dead_letter_blocked_partitions) > 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The dead-letter queue of a share group cannot be written.
+      description: '{{ $value }} partitions of share groups on pod {{ $labels.namespace }}/{{ $labels.pod }} wait for their queue, and stop delivering at their lock limit.'
+      runbook_url: docs/runbooks/alerts.md#kafkadeadletterqueueblocked
+  - alert: KafkaDeadLettersIncomplete
+    expr: |-
+      sum by (namespace, kafka_cluster, pod) (
+        increase(ottla_dead_letters_uncopied_total[1h]) + increase(ottla_dead_letters_discarded_total[1h])
+      ) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: A dead-letter queue lacks records, or their keys and values.
+      description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has finished records of a share group without a full dead letter in the last hour.'
+      runbook_url: docs/runbooks/alerts.md#kafkadeadlettersincomplete
 
   - alert: KafkaRemoteUploadLag
     # Six times the default of ottla.remote.upload.interval.ms.
@@ -386,6 +404,7 @@ groups:
       sum by (namespace, kind) (
         label_replace(ottla_operator_topics{state!~"ready|inactive"}, "kind", "KafkaTopic", "", "")
         or label_replace(ottla_operator_users{state!~"ready|inactive"}, "kind", "KafkaUser", "", "")
+        or label_replace(ottla_operator_groups{state!~"ready|inactive"}, "kind", "KafkaGroup", "", "")
         or label_replace(ottla_operator_schemas{state!~"ready|inactive"}, "kind", "KafkaSchema", "", "")
         or label_replace(ottla_operator_mirror_links{state!~"ready|inactive"}, "kind", "KafkaMirrorLink", "", "")
         or label_replace(ottla_operator_connects{state!~"ready|inactive"}, "kind", "KafkaConnect", "", "")
@@ -393,7 +412,7 @@ groups:
     for: 15m
     labels: {severity: warning}
     annotations:
-      summary: Topics, users, schemas, mirror links or Connect workers are not ready.
+      summary: Topics, users, groups, schemas, mirror links or Connect workers are not ready.
       description: '{{ $value }} {{ $labels.kind }} resources of the operator in {{ $labels.namespace }} are not ready.'
       runbook_url: docs/runbooks/alerts.md#kafkaresourcesnotready
   - alert: KafkaConnectorNotRunning
