@@ -153,13 +153,16 @@ impl GroupCoordinator {
         {
             return group_error(group, version, error);
         }
-        let topics = match &group.topics {
+        let mut topics: Vec<_> = match &group.topics {
             Some(requested) => requested
                 .iter()
                 .map(|topic| self.fetch_topic(&group.group_id, topic, version, require_stable, topics))
                 .collect(),
             None => self.fetch_all(&group.group_id, version, require_stable, topics),
         };
+        // Kafka lists the unknown topic ids last.
+        let unknown = ErrorCode::UnknownTopicId.code();
+        topics.sort_by_key(|topic| topic.partitions.first().is_some_and(|it| it.error_code == unknown));
         OffsetFetchResponseGroup {
             group_id: group.group_id.clone(),
             topics,

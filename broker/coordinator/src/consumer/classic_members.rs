@@ -61,8 +61,6 @@ impl ConsumerTransition<'_> {
             && request.protocols.iter().any(|protocol| self.group.supports_classic_protocol(&protocol.name));
         let protocol = request.protocols.first().filter(|_| is_supported);
         let protocol = protocol.ok_or(ErrorCode::InconsistentGroupProtocol)?;
-        let subscription = consumer_protocol::subscription(protocol.metadata.clone())
-            .map_err(|_| ErrorCode::InconsistentGroupProtocol)?;
 
         let instance_id = request.group_instance_id.as_deref();
         let is_new = request.member_id.is_empty();
@@ -75,6 +73,8 @@ impl ConsumerTransition<'_> {
         if !is_new && instance_id.is_some() {
             self.group.identify(&member_id, instance_id)?;
         }
+        let subscription = consumer_protocol::subscription(protocol.metadata.clone())
+            .map_err(|_| ErrorCode::InconsistentGroupProtocol)?;
         let member = self.admit(&member_id, instance_id)?;
 
         let rebalance_timeout_ms = match request.rebalance_timeout_ms {

@@ -12,7 +12,7 @@ use image::TopicsImage;
 use model::{Instant, Uuid};
 
 use super::assignor::{Assignor, Input};
-use super::group::{ConsumerGroup, RegexCheck};
+use super::group::{ConsumerGroup, INITIAL_EPOCH, RegexCheck};
 use super::member::{Member, Partitions, Subscription};
 use super::pattern::TopicPattern;
 use super::record::ConsumerRecord;
@@ -218,7 +218,9 @@ impl ConsumerTransition<'_> {
                         timestamp: self.now.wall.0,
                     };
                     self.write(ConsumerRecord::regex(&self.group_id, regex, Some(value)));
-                    self.update_epoch(&result.topics, true);
+                    // A new group has nothing to assign or revoke until a topic matches.
+                    let is_changed = !matched.is_empty() || self.group.epoch > INITIAL_EPOCH;
+                    self.update_epoch(&result.topics, is_changed);
                 }
             }
         }

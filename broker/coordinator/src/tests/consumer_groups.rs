@@ -371,6 +371,19 @@ fn a_new_regular_expression_costs_one_group_epoch() {
 }
 
 #[test]
+fn a_new_group_keeps_its_epoch_until_a_topic_matches() {
+    let mut harness = Harness::new();
+    let mut a = Consumer { regex: Some("orders".to_owned()), ..Consumer::new("a", &[]) };
+    harness.converge(&mut [&mut a]);
+    assert_eq!(a.epoch, 1);
+
+    harness.fail_over();
+    harness.cluster.put_topic("orders", 3);
+    harness.converge(&mut [&mut a]);
+    assert_eq!((a.epoch, a.owned.len()), (2, 3));
+}
+
+#[test]
 fn a_classic_member_cannot_join_if_migration_is_disabled() {
     let consumer =
         ConsumerGroupConfig { allows_upgrade: false, allows_downgrade: false, ..Default::default() };

@@ -126,7 +126,10 @@ async fn find<E: Env>(
         _ => replicas.partition(topic, requested.partition_index)?,
     };
     partition.readable(&replicas.node.env).await;
-    let epoch = match (isolation, partition.check_leader(requested.current_leader_epoch)) {
+    // A follower also reports a wrong epoch, so that the client learns which of them has stale metadata.
+    let client_epoch = requested.current_leader_epoch;
+    let checked = partition.check_replica(client_epoch).and_then(|_| partition.check_leader(client_epoch));
+    let epoch = match (isolation, checked) {
         (FetchIsolation::AnyReplicaLogEnd, Err(ErrorCode::NotLeaderOrFollower)) => {
             partition.following().map_or(LeaderEpoch::NONE, |following| following.epoch)
         }

@@ -186,7 +186,7 @@ fn known_topic<E: Env>(
             Some(_) => ErrorCode::None,
         };
         let is_offline = |node: &&NodeId| image.cluster.brokers.get(*node).is_none_or(|broker| broker.fenced);
-        MetadataResponsePartition {
+        let mut described = MetadataResponsePartition {
             error_code: error.code(),
             partition_index: index.0,
             leader_id: if error.is_none() { partition.leader.0 } else { NodeId::NONE.0 },
@@ -194,7 +194,11 @@ fn known_topic<E: Env>(
             replica_nodes: partition.replicas.iter().map(|node| node.0).collect(),
             isr_nodes: partition.isr.iter().map(|node| node.0).collect(),
             offline_replicas: partition.replicas.iter().filter(is_offline).map(|node| node.0).collect(),
+        };
+        if call.version() == 0 {
+            omit_offline_replicas(&mut described);
         }
+        described
     });
     MetadataResponseTopic {
         error_code: ErrorCode::None.code(),
@@ -203,6 +207,16 @@ fn known_topic<E: Env>(
         is_internal: model::is_internal_topic(&topic.name),
         partitions: partitions.collect(),
         topic_authorized_operations: operations,
+    }
+}
+
+/// Clients of version 0 expect every replica in the response's list of brokers.
+fn omit_offline_replicas(partition: &mut MetadataResponsePartition) {
+    let offline = &partition.offline_replicas;
+    partition.replica_nodes.retain(|node| !offline.contains(node));
+    partition.isr_nodes.retain(|node| !offline.contains(node));
+    if !offline.is_empty() && partition.error_code == ErrorCode::None.code() {
+        partition.error_code = ErrorCode::ReplicaNotAvailable.code();
     }
 }
 

@@ -166,12 +166,23 @@ impl Access {
     /// Checks a topic that is given by its id or, if that is zero, by its name.
     pub(crate) fn check_topic(&self, operation: Operation, name: &str, id: Uuid) -> Result<(), ErrorCode> {
         let name = match id {
-            Uuid::ZERO => name,
+            Uuid::ZERO if !self.has_only_topic_ids() => name,
             id => self.topic_name(id).ok_or(ErrorCode::UnknownTopicId)?,
         };
         match self.check(operation, ResourceType::Topic, name) {
             true => Ok(()),
             false => Err(ErrorCode::TopicAuthorizationFailed),
+        }
+    }
+
+    /// Whether the request has no topic names, so that a zero id is an unknown one.
+    fn has_only_topic_ids(&self) -> bool {
+        match self.api {
+            ApiKey::Produce => self.version >= 13,
+            ApiKey::OffsetCommit | ApiKey::OffsetFetch => self.version >= 10,
+            ApiKey::TxnOffsetCommit => self.version >= 6,
+            ApiKey::ShareFetch | ApiKey::ShareAcknowledge => true,
+            _ => false,
         }
     }
 
