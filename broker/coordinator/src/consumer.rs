@@ -35,7 +35,9 @@ pub use record::ConsumerRecord;
 
 pub(crate) use group::{ConsumerGroup, INITIAL_EPOCH};
 pub(crate) use heartbeat::{ID_BYTES_MAX, heartbeat_failure};
-pub(crate) use member::{JOIN_EPOCH, LEAVE_EPOCH, Partition, Partitions, by_topic, of_topic};
+pub(crate) use member::{
+    JOIN_EPOCH, LEAVE_EPOCH, Partition, Partitions, STATIC_LEAVE_EPOCH, by_topic, of_topic,
+};
 pub(crate) use offset_validation::{CommitKind, OFFSET_COMMIT_MEMBER_EPOCH};
 pub(crate) use transition::{MemberTimer, fnv};
 
@@ -49,6 +51,9 @@ pub trait ClusterMetadata {
 
     /// The same of a share or streams group.
     fn kind_settings(&self, kind: crate::GroupKind, group_id: &str) -> crate::KindSettings;
+
+    /// The effective configs that only a streams group has.
+    fn streams_settings(&self, group_id: &str) -> crate::StreamsSettings;
 }
 
 /// The configs that each group can override.

@@ -44,10 +44,6 @@ pub struct KindSettings {
     pub timing: ConsumerGroupSettings,
     /// `group.share.max.size` or `group.streams.max.size`.
     pub size_max: usize,
-    /// `streams.num.standby.replicas`.
-    pub standby_count: usize,
-    /// `streams.initial.rebalance.delay.ms`.
-    pub initial_delay: Duration,
 }
 
 impl KindSettings {

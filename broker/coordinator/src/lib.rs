@@ -51,3 +51,4 @@ pub use request::{
     error_of_append,
 };
 pub use share::{StateChange, is_share_member_id};
+pub use streams::StreamsSettings;

@@ -3,12 +3,17 @@
 
 mod assignor;
 mod describe;
+mod endpoints;
 mod heartbeat;
 mod layout;
+mod locations;
+mod membership;
+mod task_offsets;
 mod tasks;
 mod validation;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use image::TopicsImage;
 use imbl::OrdSet;
@@ -21,7 +26,23 @@ use crate::decision::Change;
 use crate::draft::{ById, GroupKind, KindGroup, put};
 use crate::record::{GroupRecord, KindRecord};
 use layout::{Layout, sources};
+use task_offsets::TaskOffsets;
 use tasks::{Current, Role, Task, Tasks};
+
+/// The effective configs that only a streams group has.
+#[derive(Clone, Debug, Default)]
+pub struct StreamsSettings {
+    /// `streams.num.standby.replicas`.
+    pub standby_count: usize,
+    /// `streams.initial.rebalance.delay.ms`.
+    pub initial_delay: Duration,
+    /// `streams.rack.aware.assignment.tags`: the client tags in which the copies of a task should differ.
+    pub location_tags: Vec<String>,
+    /// `streams.task.offset.interval.ms`, which members receive.
+    pub task_offset_interval_ms: i32,
+    /// `streams.acceptable.recovery.lag`, which members receive.
+    pub acceptable_recovery_lag: i64,
+}
 
 #[derive(Clone, Debug)]
 pub(crate) struct StreamsGroup {
@@ -46,6 +67,7 @@ struct SoftState {
     /// The member that has requested the shutdown of the application.
     shutdown_by: Option<Arc<str>>,
     endpoint_epoch: Option<i32>,
+    task_offsets: ById<TaskOffsets>,
 }
 
 impl Default for StreamsGroup {
@@ -105,7 +127,10 @@ impl KindGroup for StreamsGroup {
                 self.set_current(&key.member_id, Some(Current::of(it)));
             }
             (Key::StreamsGroupTopology(_), _) => (self.topology, self.soft.layout) = (None, None),
-            (Key::StreamsGroupMemberMetadata(key), _) => drop(put(&mut self.members, &key.member_id, None)),
+            (Key::StreamsGroupMemberMetadata(key), _) => {
+                self.members.remove(&*key.member_id);
+                self.soft.task_offsets.remove(&*key.member_id);
+            }
             (Key::StreamsGroupTargetAssignmentMember(key), _) => {
                 drop(put(&mut self.targets, &key.member_id, None))
             }
@@ -200,8 +225,7 @@ impl StreamsGroup {
         match kind {
             CommitKind::Plain { version: ..OFFSET_COMMIT_MEMBER_EPOCH } => Err(ErrorCode::UnsupportedVersion),
             _ if epoch == current.epoch || epoch < current.epoch && records.iter().all(was_held) => Ok(()),
-            CommitKind::Plain { .. } => Err(ErrorCode::StaleMemberEpoch),
-            CommitKind::Transactional { .. } => Err(ErrorCode::IllegalGeneration),
+            _ => Err(ErrorCode::StaleMemberEpoch),
         }
     }
 

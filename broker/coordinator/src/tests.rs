@@ -10,6 +10,7 @@ mod ownership;
 mod records;
 mod simulation;
 mod static_members;
+mod streams_members;
 mod transactional_offsets;
 
 use std::collections::BTreeMap;

@@ -4,7 +4,7 @@
 //! neither may commit whatever the state of the group.
 
 use model::{ErrorCode, ProducerId};
-use wire::txn_offset_commit_request::TxnOffsetCommitRequestPartition;
+use wire::txn_offset_commit_request::{TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic};
 use wire::txn_offset_commit_response::{TxnOffsetCommitResponsePartition, TxnOffsetCommitResponseTopic};
 use wire::{OffsetCommitKey, OffsetCommitValue, TxnOffsetCommitRequest, TxnOffsetCommitResponse};
 
@@ -16,22 +16,33 @@ use crate::offset_commit::{committed_partitions, is_oversized};
 use crate::record::GroupRecord;
 use crate::request::{GroupResponse, Now, RequestContext, TopicInfo, TopicLookup};
 
+/// From this version, topics are named by id, and a missing group and a stale member epoch have their own errors (KIP-1319).
+const TOPIC_ID_VERSION: i16 = 6;
+
 /// The response in which all existing partitions have `error`, and the others the error of their lookup.
 pub fn response(
     request: &TxnOffsetCommitRequest,
+    version: i16,
     topics: &dyn TopicLookup,
     error: ErrorCode,
 ) -> TxnOffsetCommitResponse {
-    map_partitions(request, topics, |_, _| error)
+    map_partitions(request, version, topics, |_, _| error)
 }
 
 /// Whether the request names an existing partition. If not, it is not checked against the group or the transaction.
-pub fn has_valid_partition(request: &TxnOffsetCommitRequest, topics: &dyn TopicLookup) -> bool {
+pub fn has_valid_partition(request: &TxnOffsetCommitRequest, version: i16, topics: &dyn TopicLookup) -> bool {
     request.topics.iter().any(|topic| {
-        topics
-            .by_name(&topic.name)
+        look_up(topic, version, topics)
             .is_ok_and(|info| topic.partitions.iter().any(|partition| exists(&info, partition)))
     })
+}
+
+fn look_up(
+    topic: &TxnOffsetCommitRequestTopic,
+    version: i16,
+    topics: &dyn TopicLookup,
+) -> Result<TopicInfo, ErrorCode> {
+    if version >= TOPIC_ID_VERSION { topics.by_id(topic.topic_id) } else { topics.by_name(&topic.name) }
 }
 
 fn exists(topic: &TopicInfo, partition: &TxnOffsetCommitRequestPartition) -> bool {
@@ -41,12 +52,13 @@ fn exists(topic: &TopicInfo, partition: &TxnOffsetCommitRequestPartition) -> boo
 /// Builds a response with the result of `on_existing` for each partition that exists.
 fn map_partitions(
     request: &TxnOffsetCommitRequest,
+    version: i16,
     topics: &dyn TopicLookup,
     mut on_existing: impl FnMut(&TopicInfo, &TxnOffsetCommitRequestPartition) -> ErrorCode,
 ) -> TxnOffsetCommitResponse {
     let mut response = TxnOffsetCommitResponse::default();
     for topic in &request.topics {
-        let info = topics.by_name(&topic.name);
+        let info = look_up(topic, version, topics);
         let partitions = topic.partitions.iter().map(|partition| {
             let error = match &info {
                 Ok(info) if exists(info, partition) => on_existing(info, partition),
@@ -77,13 +89,15 @@ impl GroupCoordinator {
         now: Now,
         topics: &dyn TopicLookup,
     ) -> Decision {
-        let reject =
-            |error| self.respond(context, GroupResponse::TxnOffsetCommit(response(request, topics, error)));
+        let version = context.version;
+        let reject = |error| {
+            self.respond(context, GroupResponse::TxnOffsetCommit(response(request, version, topics, error)))
+        };
         if is_oversized(&request.group_id, request.topics.iter().map(|topic| topic.partitions.len()).sum()) {
             return reject(ErrorCode::InvalidCommitOffsetSize);
         }
         let mut records = Vec::new();
-        let accepted = map_partitions(request, topics, |topic, partition| {
+        let accepted = map_partitions(request, version, topics, |topic, partition| {
             let metadata = partition.committed_metadata.as_deref().unwrap_or_default();
             if metadata.encode_utf16().count() > self.config().offset_metadata_bytes_max {
                 return ErrorCode::OffsetMetadataTooLarge;
@@ -104,8 +118,12 @@ impl GroupCoordinator {
             records.push(GroupRecord::Offset { key, value: Some(value) });
             ErrorCode::None
         });
-        if let Err(error) = self.validate_transactional_commit(request, &records) {
-            return reject(error);
+        match self.validate_transactional_commit(request, version, &records) {
+            Ok(()) => {}
+            Err(ErrorCode::StaleMemberEpoch) if version < TOPIC_ID_VERSION => {
+                return reject(ErrorCode::IllegalGeneration);
+            }
+            Err(error) => return reject(error),
         }
         // Applying the records creates a missing group.
         Decision {
@@ -118,6 +136,7 @@ impl GroupCoordinator {
     fn validate_transactional_commit(
         &self,
         request: &TxnOffsetCommitRequest,
+        version: i16,
         records: &[GroupRecord],
     ) -> Result<(), ErrorCode> {
         if self.share_groups.contains_key(&*request.group_id) {
@@ -137,7 +156,13 @@ impl GroupCoordinator {
             );
         }
         let Some((_, group)) = self.group(&request.group_id) else {
-            return if generation < 0 { Ok(()) } else { Err(ErrorCode::IllegalGeneration) };
+            return if generation < 0 {
+                Ok(())
+            } else if version >= TOPIC_ID_VERSION {
+                Err(ErrorCode::GroupIdNotFound)
+            } else {
+                Err(ErrorCode::IllegalGeneration)
+            };
         };
         let instance_id = request.group_instance_id.as_deref();
         let is_anonymous = request.member_id.is_empty() && instance_id.is_none();

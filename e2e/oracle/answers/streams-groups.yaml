@@ -6,13 +6,12 @@
 - {name: a missing streams group, api: StreamsGroupDescribe, body: {groupIds: [t1]}}
 - {name: a streams heartbeat for a missing group, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 1}}
 - {name: a streams member without a topology, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: []}}
-- {name: a static streams member, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, instanceId: i, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [jobs]}]}}}
 - {name: a topology with a pattern, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopicRegex: ["j.*"]}]}}}
 - {name: a topology with an internal topic, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [__consumer_offsets]}]}}}
 - {name: a topology with a bad topic name, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: ["no/slash"]}]}}}
 - {name: a streams member joins, api: StreamsGroupHeartbeat, shows: ['"partitions":[0]'], body: {groupId: t1, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [jobs]}]}}}
 - {name: it reports its task, api: StreamsGroupHeartbeat, shows: ['"errorCode":0'], body: {groupId: t1, memberId: m1, memberEpoch: 2, activeTasks: [{subtopologyId: "0", partitions: [0]}], standbyTasks: [], warmupTasks: []}}
-- {name: the streams group, api: StreamsGroupDescribe, shows: ['Stable'], body: {groupIds: [t1], includeAuthorizedOperations: true}}
+- {name: the streams group, api: StreamsGroupDescribe, versions: [0, 1], shows: ['Stable'], body: {groupIds: [t1], includeAuthorizedOperations: true}}
 - {name: streams groups in the list, api: ListGroups, shows: ['t1'], body: {typesFilter: [streams]}}
 - {name: a streams heartbeat with a wrong epoch, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m1, memberEpoch: 99}}
 - {name: a streams heartbeat of an unknown member, api: StreamsGroupHeartbeat, body: {groupId: t1, memberId: m9, memberEpoch: 2}}
@@ -25,3 +24,19 @@
 - {name: delete a streams group, api: DeleteGroups, shows: ['"errorCode":0'], body: {groupsNames: [t1]}}
 - {name: a missing source topic, api: StreamsGroupHeartbeat, shows: ['"statusCode":1'], body: {groupId: t2, memberId: m1, memberEpoch: 0, processId: p-m1, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [nowhere]}]}}}
 - {name: a streams group that is not ready, api: StreamsGroupDescribe, shows: ['NotReady'], body: {groupIds: [t2]}}
+
+# ---- static members, client tags, task offsets and topology descriptions
+- {name: a streams group with tags, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 32, resourceName: t3, configs: [{name: streams.rack.aware.assignment.tags, configOperation: 0, value: zone}, {name: streams.initial.rebalance.delay.ms, configOperation: 0, value: "0"}]}]}}
+- {name: the tags are applied, api: DescribeConfigs, shows: ['"value":"zone"'], body: {resources: [{resourceType: 32, resourceName: t3, configurationKeys: [streams.rack.aware.assignment.tags]}]}}
+- {name: a static streams member without its tag, api: StreamsGroupHeartbeat, shows: ['"statusCode":6'], body: {groupId: t3, memberId: m1, memberEpoch: 0, instanceId: i, processId: p, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [jobs]}]}}}
+- {name: only version 1 reports missing tags, api: StreamsGroupHeartbeat, versions: [0, 1], body: {groupId: t3, memberId: m1, instanceId: i, memberEpoch: 2}}
+- {name: a streams instance id is in use, api: StreamsGroupHeartbeat, body: {groupId: t3, memberId: m2, memberEpoch: 0, instanceId: i, processId: p, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [jobs]}]}}}
+- {name: an unknown streams instance id, api: StreamsGroupHeartbeat, body: {groupId: t3, memberId: m1, instanceId: other, memberEpoch: 2}}
+- {name: only a static streams member leaves for a while, api: StreamsGroupHeartbeat, body: {groupId: t3, memberId: m1, memberEpoch: -2}}
+- {name: the static streams member leaves, api: StreamsGroupHeartbeat, body: {groupId: t3, memberId: m1, instanceId: i, memberEpoch: -2}}
+- {name: a streams group whose member is away, api: StreamsGroupDescribe, body: {groupIds: [t3]}}
+- {name: its successor gets its task, api: StreamsGroupHeartbeat, shows: ['"partitions":[0]'], body: {groupId: t3, memberId: m2, memberEpoch: 0, instanceId: i, processId: p, rebalanceTimeoutMs: 60000, activeTasks: [], standbyTasks: [], warmupTasks: [], topology: {subtopologies: [{subtopologyId: "0", sourceTopics: [jobs]}]}}}
+- {name: the former streams member is fenced, api: StreamsGroupHeartbeat, body: {groupId: t3, memberId: m1, instanceId: i, memberEpoch: 2}}
+- {name: task offsets, api: StreamsGroupHeartbeat, body: {groupId: t3, memberId: m2, instanceId: i, memberEpoch: 2, taskOffsets: [{subtopologyId: "0", partition: 0, offset: 5}], taskEndOffsets: [{subtopologyId: "0", partition: 0, offset: 7}]}}
+- {name: a topology description is sent, api: StreamsGroupTopologyDescriptionUpdate, body: {groupId: t3, memberId: m2}}
+- {name: a topology description is requested, api: StreamsGroupDescribe, body: {groupIds: [t3, t9], includeTopologyDescription: true}}

@@ -16,7 +16,7 @@ pub(crate) const JOIN_EPOCH: i32 = 0;
 /// The member epoch of a client that leaves.
 pub(crate) const LEAVE_EPOCH: i32 = -1;
 /// The member epoch of a static member that has left and keeps its partitions until its session expires.
-pub(super) const STATIC_LEAVE_EPOCH: i32 = -2;
+pub(crate) const STATIC_LEAVE_EPOCH: i32 = -2;
 
 /// A topic id and a partition index.
 pub(crate) type Partition = (Uuid, i32);

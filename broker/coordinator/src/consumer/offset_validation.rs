@@ -47,10 +47,7 @@ impl ConsumerGroup {
         {
             return Ok(());
         }
-        Err(match kind {
-            CommitKind::Plain { .. } => wrong_epoch(member),
-            CommitKind::Transactional { .. } => ErrorCode::IllegalGeneration,
-        })
+        Err(wrong_epoch(member))
     }
 
     /// A member fetches with its epoch; other clients name no member.

@@ -1,64 +1,18 @@
-//! A streams group as administrators see it, and as its members do for interactive queries.
+//! A streams group as administrators see it.
 
 use image::TopicsImage;
 use wire::streams_group_describe_response::{
-    Assignment, DescribedGroup, Endpoint, KeyValue, Member, Subtopology, TaskIds, TopicInfo, Topology,
+    Assignment, DescribedGroup, Endpoint, KeyValue, Member, Subtopology, TaskIds, TaskOffset, TopicInfo,
+    Topology,
 };
-use wire::streams_group_heartbeat_response::{self as heartbeat, EndpointToPartitions, TopicPartition};
 use wire::streams_group_topology_value as stored;
 
 use super::StreamsGroup;
-use super::layout::{Layout, sources};
+use super::layout::Layout;
+use super::task_offsets::OffsetSums;
 use super::tasks::{Task, lists};
-use crate::consumer::{Rejection, fnv};
+use crate::consumer::Rejection;
 use crate::coordinator::GroupCoordinator;
-
-impl StreamsGroup {
-    /// Changes with [`StreamsGroup::endpoints`], and is the same on the next coordinator. It is 0 without endpoints.
-    pub(super) fn endpoint_epoch(&mut self) -> i32 {
-        let epoch = self.soft.endpoint_epoch.unwrap_or_else(|| {
-            let hashes =
-                self.members.iter().filter(|(_, member)| member.user_endpoint.is_some()).map(|(id, _)| {
-                    let current = self.current(id);
-                    fnv(id.bytes().chain(
-                        [current.epoch, current.assigned.len() as i32].into_iter().flat_map(i32::to_le_bytes),
-                    ))
-                });
-            hashes.fold(0, i64::wrapping_add) as i32 & i32::MAX
-        });
-        *self.soft.endpoint_epoch.insert(epoch)
-    }
-
-    pub(super) fn endpoints(&self, topics: &TopicsImage) -> Vec<EndpointToPartitions> {
-        let all = self.topology.as_ref().map_or(&[][..], |topology| &topology.subtopologies);
-        let inputs = |id: String, partitions: Vec<i32>| {
-            let names = all
-                .binary_search_by(|it| it.subtopology_id.cmp(&id))
-                .into_iter()
-                .flat_map(|index| sources(&all[index]));
-            Vec::from_iter(names.filter_map(|name| topics.topic(name)).map(|topic| {
-                TopicPartition {
-                    topic: topic.name.to_string(),
-                    partitions: partitions
-                        .iter()
-                        .copied()
-                        .filter(|index| (*index as usize) < topic.partitions.len())
-                        .collect(),
-                }
-            }))
-        };
-        let endpoints = self.members.iter().filter_map(|(id, member)| {
-            let user_endpoint = member
-                .user_endpoint
-                .clone()
-                .map(|it| heartbeat::Endpoint { host: it.host, port: it.port })?;
-            let [active_partitions, standby_partitions] =
-                lists(self.current(id).assigned.keys(), inputs).map(|list| list.concat());
-            Some(EndpointToPartitions { user_endpoint, active_partitions, standby_partitions })
-        });
-        endpoints.collect()
-    }
-}
 
 impl GroupCoordinator {
     /// Describes one group for StreamsGroupDescribe.
@@ -72,9 +26,11 @@ impl GroupCoordinator {
         };
         let members = group.members.iter().map(|(id, member)| {
             let (member, current) = ((**member).clone(), group.current(id));
+            let offsets = group.soft.task_offsets.get(id).cloned().unwrap_or_default();
             Member {
                 member_id: id.to_string(),
                 member_epoch: current.epoch,
+                instance_id: member.instance_id,
                 rack_id: member.rack_id,
                 client_id: member.client_id,
                 client_host: member.client_host,
@@ -86,6 +42,8 @@ impl GroupCoordinator {
                     .into_iter()
                     .map(|it| KeyValue { key: it.key, value: it.value })
                     .collect(),
+                task_offsets: task_offsets(&offsets.positions),
+                task_end_offsets: task_offsets(&offsets.ends),
                 assignment: assignment(current.assigned.keys()),
                 target_assignment: assignment(
                     group.targets.get(id).into_iter().flat_map(|target| target.iter()),
@@ -102,9 +60,19 @@ impl GroupCoordinator {
                 .as_ref()
                 .map(|it| topology(it, &Layout::of(it, topics).unwrap_or_default())),
             members: members.collect(),
+            assignor_name: Some(super::assignor::NAME.to_owned()),
             ..described
         }
     }
+}
+
+fn task_offsets(sums: &OffsetSums) -> Vec<TaskOffset> {
+    let offsets = sums.iter().map(|((subtopology, partition), offset)| TaskOffset {
+        subtopology_id: subtopology.to_string(),
+        partition: *partition,
+        offset: *offset,
+    });
+    offsets.collect()
 }
 
 fn assignment<'a>(tasks: impl Iterator<Item = &'a Task>) -> Assignment {

@@ -5,23 +5,25 @@ use std::sync::Arc;
 use image::TopicsImage;
 use model::ErrorCode;
 use wire::streams_group_heartbeat_response::{Status, TaskIds};
-use wire::streams_group_member_metadata_value::{Endpoint, KeyValue};
 use wire::streams_group_metadata_value::LastAssignmentConfig;
 use wire::{
     GroupRecordKey as Key, GroupRecordValue as Value, StreamsGroupHeartbeatRequest as Request,
     StreamsGroupHeartbeatResponse as Response,
 };
 
-use super::StreamsGroup;
-use super::layout::{Code, Layout};
-use super::tasks::{Role, Tasks, lists, tasks};
+use super::layout::{Code, Layout, some_of};
+use super::tasks::{Current, Role, Tasks, lists, tasks};
 use super::validation::validate;
-use crate::consumer::{JOIN_EPOCH, LEAVE_EPOCH, MemberTimer, Rejection, millis, reject};
+use super::{StreamsGroup, StreamsSettings};
+use crate::consumer::{JOIN_EPOCH, MemberTimer, Rejection, millis, reject};
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
-use crate::draft::{Draft, GroupKind, KindSettings, fenced_member, unknown_member};
+use crate::draft::{Draft, GroupKind, KindSettings};
 use crate::group::GroupState;
 use crate::request::{GroupResponse, Now, RequestContext};
+
+/// The first version whose clients know the status MISSING_CLIENT_TAGS.
+const CLIENT_TAGS_STATUS_VERSION: i16 = 1;
 
 impl GroupCoordinator {
     pub(crate) fn decide_streams_heartbeat(
@@ -33,34 +35,48 @@ impl GroupCoordinator {
         let (topology, id, epoch) = (validate(request)?, &*request.member_id, request.member_epoch);
         let mut draft = self.streams_draft(&request.group_id, epoch == JOIN_EPOCH, now)?;
         let settings = context.cluster.kind_settings(GroupKind::Streams, &request.group_id);
+        let streams_settings = context.cluster.streams_settings(&request.group_id);
         let owned = request
             .active_tasks
             .as_ref()
             .zip(request.standby_tasks.as_ref())
             .map(|(active, standby)| tasks!(active, standby));
-        draft.admit(request, owned.as_ref(), &settings)?;
+
+        if draft.group.members.is_empty() {
+            draft.group.soft.delayed_until = now.instant + streams_settings.initial_delay;
+            draft.group.soft.shutdown_by = None;
+        }
+        if epoch == JOIN_EPOCH {
+            draft.admit(request, &settings)?;
+        } else {
+            draft.group.check_member(request, owned.as_ref())?;
+        }
         if request.shutdown_application {
             draft.group.soft.shutdown_by.get_or_insert_with(|| id.into());
         }
+
         let mut response = Response {
             member_id: id.to_owned(),
             member_epoch: epoch,
             status: Some(Vec::new()),
             ..Default::default()
         };
-        if epoch == LEAVE_EPOCH {
-            draft.remove_member(id, "it left the group");
+        if epoch < JOIN_EPOCH {
+            draft.leave(request);
             return Ok(draft.respond(context, GroupResponse::StreamsGroupHeartbeat(response, Vec::new())));
         }
-        let (topics, before, is_changed) =
-            (context.cluster.topics(), draft.group.current(id), draft.update_member(context, request));
+
+        let topics = context.cluster.topics();
+        let before = draft.group.current(id);
+        let is_changed = draft.update_member(context, request);
         let (layout, topology_epoch) = draft.update_topology(topology, topics)?;
-        draft.update_epoch(&layout, topology_epoch, &settings, is_changed);
-        draft.update_targets(&layout, &settings);
+        draft.group.update_task_offsets(request, &layout);
+        draft.update_epoch(&layout, topology_epoch, &streams_settings, is_changed);
+        if draft.is_assignment_due(&settings) {
+            draft.update_targets(&layout, &streams_settings);
+        }
         if let Some(next) = draft.group.reconcile(id, owned.as_ref()) {
-            let ([key, ..], timeout) = (draft.keys(id), millis(draft.group.members[id].rebalance_timeout_ms));
-            draft.write(key, Some(Value::StreamsGroupCurrentMemberAssignment(next.to_record())));
-            draft.set_timer(id, MemberTimer::Revocation, (!next.revoking.is_empty()).then_some(timeout));
+            draft.write_current(id, &next);
         }
         draft.set_timer(id, MemberTimer::Session, Some(settings.timing.session_timeout));
 
@@ -83,7 +99,15 @@ impl GroupCoordinator {
         let is_waiting = layout.problem.is_none() && !current.is_stable_at(draft.group.metadata.epoch);
         (response.member_epoch, response.heartbeat_interval_ms) =
             (current.epoch, settings.heartbeat_interval_ms(is_waiting));
-        response.status = Some(draft.statuses(id, &layout, topology_epoch));
+        response.task_offset_interval_ms = streams_settings.task_offset_interval_ms;
+        response.acceptable_recovery_lag = streams_settings.acceptable_recovery_lag;
+
+        let mut statuses = draft.statuses(id, &layout, topology_epoch);
+        if context.version >= CLIENT_TAGS_STATUS_VERSION {
+            statuses.extend(draft.missing_tags(id, &streams_settings));
+        }
+        response.status = Some(statuses);
+
         response.endpoint_information_epoch = draft.group.endpoint_epoch();
         if response.endpoint_information_epoch != request.endpoint_information_epoch {
             response.partitions_by_user_endpoint = Some(draft.group.endpoints(topics));
@@ -109,7 +133,7 @@ impl GroupCoordinator {
 
 impl Draft<StreamsGroup> {
     /// The keys of a member's assignment, target and metadata. Kafka's loader needs their tombstones in this order.
-    fn keys(&self, member_id: &str) -> [Key; 3] {
+    pub(super) fn keys(&self, member_id: &str) -> [Key; 3] {
         let (group_id, member_id) = (self.group_id.to_string(), member_id.to_owned());
         [
             wire::StreamsGroupCurrentMemberAssignmentKey {
@@ -126,77 +150,34 @@ impl Draft<StreamsGroup> {
         ]
     }
 
-    /// Accepts a member's epoch, and its previous one if it has only missed a response.
-    fn admit(
-        &mut self,
-        request: &Request,
-        owned: Option<&Tasks>,
-        settings: &KindSettings,
-    ) -> Result<(), Rejection> {
-        let (id, epoch, current) =
-            (&*request.member_id, request.member_epoch, self.group.current(&request.member_id));
-        if self.group.members.is_empty() {
-            (self.group.soft.delayed_until, self.group.soft.shutdown_by) =
-                (self.now.instant + settings.initial_delay, None);
-        }
-        let owns_no_other =
-            || owned.is_some_and(|owned| owned.iter().all(|task| current.assigned.contains_key(task)));
-        match (self.group.members.contains_key(id), epoch) {
-            (false, JOIN_EPOCH) => settings.check_capacity(GroupKind::Streams, self.group.members.len()),
-            (false, _) => unknown_member(id),
-            _ if [JOIN_EPOCH, LEAVE_EPOCH, current.epoch].contains(&epoch)
-                || epoch == current.previous_epoch && owns_no_other() =>
-            {
-                Ok(())
-            }
-            _ => fenced_member(id, epoch, current.epoch),
-        }
+    /// Records a member's assignment, and limits the time for its revocations.
+    pub(super) fn write_current(&mut self, member_id: &str, current: &Current) {
+        let [key, ..] = self.keys(member_id);
+        self.write(key, Some(Value::StreamsGroupCurrentMemberAssignment(current.to_record())));
+
+        let timeout = millis(self.group.members[member_id].rebalance_timeout_ms);
+        self.set_timer(member_id, MemberTimer::Revocation, (!current.revoking.is_empty()).then_some(timeout));
     }
 
-    pub(crate) fn remove_member(&mut self, member_id: &str, reason: &str) {
-        self.delete_member(member_id, self.keys(member_id), reason);
-        self.bump_epoch((*self.group.metadata).clone());
+    pub(super) fn write_target(&mut self, member_id: &str, target: &Tasks) {
+        use wire::streams_group_target_assignment_member_value::TaskIds;
+        let [active_tasks, standby_tasks] =
+            lists(target, |subtopology_id, partitions| TaskIds { subtopology_id, partitions });
+        let value = wire::StreamsGroupTargetAssignmentMemberValue {
+            active_tasks,
+            standby_tasks,
+            warmup_tasks: Vec::new(),
+        };
+        let [_, key, _] = self.keys(member_id);
+        self.write(key, Some(Value::StreamsGroupTargetAssignmentMember(value)));
     }
 
-    fn bump_epoch(&mut self, mut metadata: wire::StreamsGroupMetadataValue) {
+    pub(super) fn bump_epoch(&mut self, mut metadata: wire::StreamsGroupMetadataValue) {
         metadata.epoch = metadata.epoch.saturating_add(1);
         self.write(
             wire::StreamsGroupMetadataKey { group_id: self.group_id.to_string() },
             Some(Value::StreamsGroupMetadata(metadata)),
         );
-    }
-
-    /// Returns whether the member has changed. A heartbeat omits the fields that have not.
-    fn update_member(&mut self, context: &RequestContext<'_>, request: &Request) -> bool {
-        let old = self.group.members.get(&*request.member_id).cloned();
-        let known = old.as_deref().cloned().unwrap_or_default();
-        let tags = request
-            .client_tags
-            .clone()
-            .map(|tags| tags.into_iter().map(|it| KeyValue { key: it.key, value: it.value }).collect());
-        let new = wire::StreamsGroupMemberMetadataValue {
-            instance_id: None,
-            rack_id: request.rack_id.clone().or(known.rack_id.filter(|rack| !rack.is_empty())),
-            client_id: context.client_id.to_owned(),
-            client_host: context.client_host.to_owned(),
-            rebalance_timeout_ms: Some(request.rebalance_timeout_ms)
-                .filter(|ms| *ms != -1)
-                .unwrap_or(known.rebalance_timeout_ms),
-            topology_epoch: request.topology.as_ref().map_or(known.topology_epoch, |topology| topology.epoch),
-            process_id: request.process_id.clone().unwrap_or(known.process_id),
-            user_endpoint: request
-                .user_endpoint
-                .clone()
-                .map(|it| Endpoint { host: it.host, port: it.port })
-                .or(known.user_endpoint),
-            client_tags: tags.unwrap_or(known.client_tags),
-        };
-        let is_changed = old.as_deref() != Some(&new);
-        if is_changed {
-            let [.., key] = self.keys(&request.member_id);
-            self.write(key, Some(Value::StreamsGroupMemberMetadata(new)));
-        }
-        is_changed
     }
 
     /// Stores the first topology. Returns the layout and the epoch of the group's.
@@ -237,17 +218,20 @@ impl Draft<StreamsGroup> {
         &mut self,
         layout: &Layout,
         topology_epoch: i32,
-        settings: &KindSettings,
+        settings: &StreamsSettings,
         is_changed: bool,
     ) {
-        let standbys = LastAssignmentConfig {
-            key: "num.standby.replicas".to_owned(),
-            value: settings.standby_count.to_string(),
-        };
+        let config = |key: &str, value| LastAssignmentConfig { key: key.to_owned(), value };
+        let mut configs = vec![config("num.standby.replicas", settings.standby_count.to_string())];
+        if !settings.location_tags.is_empty() {
+            configs.push(config("rack.aware.assignment.tags", settings.location_tags.join(",")));
+        }
+
+        // The epochs of a topology description that Apache Kafka has stored stay as they are.
         let metadata = wire::StreamsGroupMetadataValue {
             metadata_hash: layout.hash,
             validated_topology_epoch: if layout.problem.is_none() { topology_epoch } else { -1 },
-            last_assignment_configs: Some(vec![standbys]),
+            last_assignment_configs: Some(configs),
             ..*self.group.metadata
         };
         if is_changed || metadata != *self.group.metadata {
@@ -255,31 +239,24 @@ impl Draft<StreamsGroup> {
         }
     }
 
-    fn update_targets(&mut self, layout: &Layout, settings: &KindSettings) {
-        let (group, assignment_epoch) = (&self.group, self.group.metadata.epoch);
-        let is_due = self.now.instant >= group.soft.delayed_until
-            && settings.allows_assignment(group.assignment_timestamp, self.now);
-        if assignment_epoch <= group.assignment_epoch || !is_due {
-            return;
-        }
+    fn is_assignment_due(&self, settings: &KindSettings) -> bool {
+        self.group.metadata.epoch > self.group.assignment_epoch
+            && self.now.instant >= self.group.soft.delayed_until
+            && settings.allows_assignment(self.group.assignment_timestamp, self.now)
+    }
+
+    fn update_targets(&mut self, layout: &Layout, settings: &StreamsSettings) {
+        let group = &self.group;
+        let assignment_epoch = group.metadata.epoch;
         tracing::info!(
             group_id = &*self.group_id,
             assignment_epoch,
             members = group.members.len(),
             "computed a new target assignment; the group is rebalancing"
         );
-        for (id, target) in group.assign(layout, settings.standby_count) {
+        for (id, target) in group.assign(layout, settings) {
             if self.group.targets.get(&id).is_none_or(|old| **old != target) {
-                use wire::streams_group_target_assignment_member_value::TaskIds;
-                let [active_tasks, standby_tasks] =
-                    lists(&target, |subtopology_id, partitions| TaskIds { subtopology_id, partitions });
-                let value = wire::StreamsGroupTargetAssignmentMemberValue {
-                    active_tasks,
-                    standby_tasks,
-                    warmup_tasks: Vec::new(),
-                };
-                let [_, key, _] = self.keys(&id);
-                self.write(key, Some(Value::StreamsGroupTargetAssignmentMember(value)));
+                self.write_target(&id, &target);
             }
         }
         let value = wire::StreamsGroupTargetAssignmentMetadataValue {
@@ -290,24 +267,43 @@ impl Draft<StreamsGroup> {
         self.write(key, Some(Value::StreamsGroupTargetAssignmentMetadata(value)));
     }
 
-    /// The layout's problem is the first.
+    /// The group's statuses, in Kafka's order.
     fn statuses(&self, member_id: &str, layout: &Layout, topology_epoch: i32) -> Vec<Status> {
         let group = &self.group;
-        let statuses = [
-            layout.problem.clone(),
-            (group.members[member_id].topology_epoch < topology_epoch).then(|| {
-                Code::StaleTopology
-                    .with(format!("The group has a newer topology, of epoch {topology_epoch}."))
-            }),
-            (self.now.instant < group.soft.delayed_until).then(|| {
-                Code::AssignmentDelayed
-                    .with("The group waits streams.initial.rebalance.delay.ms for more members.")
-            }),
-            (group.soft.shutdown_by.as_ref()).map(|id| {
-                Code::ShutdownApplication
-                    .with(format!("Member {id} has failed, and requests that the application shuts down."))
-            }),
-        ];
-        statuses.into_iter().flatten().collect()
+        let mut statuses = Vec::new();
+        if group.members[member_id].topology_epoch < topology_epoch {
+            let detail = format!("The group has a newer topology, of epoch {topology_epoch}.");
+            statuses.push(Code::StaleTopology.with(detail));
+        }
+
+        // Without this status, a client that has no tasks yet reports that it is running.
+        if self.now.instant < group.soft.delayed_until {
+            let detail = "The group waits streams.initial.rebalance.delay.ms for more members.";
+            statuses.push(Code::AssignmentDelayed.with(detail));
+        } else if group.metadata.epoch > group.assignment_epoch {
+            let detail = "The group waits streams.assignment.interval.ms between two assignments.";
+            statuses.push(Code::AssignmentDelayed.with(detail));
+        }
+
+        statuses.extend(layout.problem.clone());
+        if let Some(id) = &group.soft.shutdown_by {
+            let detail = format!("Member {id} has failed, and requests that the application shuts down.");
+            statuses.push(Code::ShutdownApplication.with(detail));
+        }
+        statuses
+    }
+
+    fn missing_tags(&self, member_id: &str, settings: &StreamsSettings) -> Option<Status> {
+        let tags = &self.group.members[member_id].client_tags;
+        let missing = settings.location_tags.iter().filter(|key| tags.iter().all(|tag| tag.key != **key));
+        let configs = Vec::from_iter(missing.map(|key| format!("client.tag.{key}")));
+        if configs.is_empty() {
+            return None;
+        }
+        let detail = format!(
+            "The group places standby tasks by tags that this instance lacks. Set {}.",
+            some_of(configs.iter())
+        );
+        Some(Code::MissingClientTags.with(detail))
     }
 }

@@ -24,6 +24,7 @@ pub(super) enum Code {
     MissingInternalTopics,
     ShutdownApplication,
     AssignmentDelayed,
+    MissingClientTags,
 }
 
 impl Code {
@@ -56,7 +57,7 @@ pub(super) fn sources(it: &Subtopology) -> impl Iterator<Item = &str> {
         .map(String::as_str)
 }
 
-fn some_of(names: impl ExactSizeIterator<Item = impl ToString>) -> String {
+pub(super) fn some_of(names: impl ExactSizeIterator<Item = impl ToString>) -> String {
     let more = names.len().saturating_sub(NAMED_TOPICS_MAX);
     let named = names.take(NAMED_TOPICS_MAX).map(|name| name.to_string());
     Vec::from_iter(named.chain((more > 0).then(|| format!("and {more} more")))).join(", ")

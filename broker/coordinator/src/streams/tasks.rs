@@ -7,6 +7,7 @@ use wire::StreamsGroupCurrentMemberAssignmentValue as Record;
 use wire::streams_group_current_member_assignment_value::TaskIds;
 
 use super::StreamsGroup;
+use crate::consumer::{JOIN_EPOCH, STATIC_LEAVE_EPOCH};
 
 /// The states of a member in its record.
 const STABLE: i8 = 1;
@@ -114,6 +115,17 @@ impl Current {
             active_tasks_pending_revocation,
             standby_tasks_pending_revocation,
             ..Default::default()
+        }
+    }
+
+    /// What a static member keeps while it is away. Its successor starts at epoch 0.
+    pub(super) fn while_away(&self) -> Self {
+        Self {
+            epoch: STATIC_LEAVE_EPOCH,
+            previous_epoch: self.previous_epoch,
+            state: STABLE,
+            assigned: self.assigned.keys().map(|task| (task.clone(), JOIN_EPOCH)).collect(),
+            revoking: HeldTasks::new(),
         }
     }
 

@@ -6,7 +6,7 @@ use wire::streams_group_topology_value::{CopartitionGroup, Subtopology, TopicCon
 use wire::{StreamsGroupHeartbeatRequest as Request, StreamsGroupTopologyValue as Topology};
 
 use super::layout::sources;
-use crate::consumer::{JOIN_EPOCH, LEAVE_EPOCH, Rejection, reject};
+use crate::consumer::{JOIN_EPOCH, Rejection, STATIC_LEAVE_EPOCH, reject};
 use crate::draft::validate_ids;
 
 const SUBTOPOLOGY_COUNT_MAX: usize = 1_000;
@@ -19,6 +19,7 @@ pub(super) fn validate(request: &Request) -> Result<Option<Topology>, Rejection>
     validate_ids(&[
         ("MemberId", Some(&request.member_id)),
         ("GroupId", Some(&request.group_id)),
+        ("InstanceId", request.instance_id.as_ref()),
         ("RackId", request.rack_id.as_ref()),
     ])?;
     let is_joining = request.member_epoch == JOIN_EPOCH;
@@ -28,18 +29,14 @@ pub(super) fn validate(request: &Request) -> Result<Option<Topology>, Rejection>
         request.topology.iter().flat_map(|it| &it.subtopologies).any(|it| !it.source_topic_regex.is_empty());
     let faults = [
         (
-            request.instance_id.is_some(),
-            "Streams groups have no static members. Remove group.instance.id, or use group.protocol=classic.",
+            request.member_epoch == STATIC_LEAVE_EPOCH && request.instance_id.is_none(),
+            "A member that leaves with MemberEpoch -2 must set InstanceId.",
         ),
         (
             has_regex,
             "Streams groups cannot subscribe to patterns. Name the topics, or use group.protocol=classic.",
         ),
-        (
-            request.task_offsets.is_some() || request.task_end_offsets.is_some() || lists[2] > Some(0),
-            "Task offsets and warm-up tasks are not supported.",
-        ),
-        (request.member_epoch < LEAVE_EPOCH, "MemberEpoch must be -1 or greater."),
+        (request.member_epoch < STATIC_LEAVE_EPOCH, "MemberEpoch must be -2 or greater."),
         (is_joining && request.rebalance_timeout_ms == -1, "A joining member must set RebalanceTimeoutMs."),
         (is_joining && lists != [Some(0); 3], "A joining member must send three empty lists of tasks."),
         (

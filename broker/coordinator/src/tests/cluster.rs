@@ -8,13 +8,15 @@ use super::*;
 pub(crate) struct Cluster {
     pub(crate) topics: TopicsImage,
     pub(crate) settings: ConsumerGroupSettings,
+    pub(crate) streams: StreamsSettings,
 }
 
 impl Cluster {
     /// The same topics as [`Topics`], and no interval between assignments.
     pub(crate) fn new() -> Self {
         let settings = ConsumerGroupSettings { assignment_interval: Duration::ZERO, ..Default::default() };
-        let mut cluster = Self { topics: TopicsImage::default(), settings };
+        let streams = StreamsSettings { standby_count: 1, ..Default::default() };
+        let mut cluster = Self { topics: TopicsImage::default(), settings, streams };
         for topic in ["t", "u"].map(topic) {
             cluster.put_topic(&topic.name, topic.partition_count);
         }
@@ -59,6 +61,10 @@ impl ClusterMetadata for Cluster {
     }
 
     fn kind_settings(&self, _: GroupKind, _: &str) -> KindSettings {
-        KindSettings { timing: self.settings, size_max: 10, standby_count: 1, initial_delay: Duration::ZERO }
+        KindSettings { timing: self.settings, size_max: 10 }
+    }
+
+    fn streams_settings(&self, _: &str) -> StreamsSettings {
+        self.streams.clone()
     }
 }

@@ -5,7 +5,7 @@ use wire::txn_offset_commit_request::{TxnOffsetCommitRequestPartition, TxnOffset
 use super::*;
 
 /// Commits `offset` for partition 0 of topic `t` in group `g`, without a member.
-fn request(producer_id: i64, offset: i64) -> TxnOffsetCommitRequest {
+pub(super) fn request(producer_id: i64, offset: i64) -> TxnOffsetCommitRequest {
     let partitions = vec![TxnOffsetCommitRequestPartition { committed_offset: offset, ..Default::default() }];
     TxnOffsetCommitRequest {
         group_id: "g".to_owned(),
@@ -17,10 +17,18 @@ fn request(producer_id: i64, offset: i64) -> TxnOffsetCommitRequest {
 
 /// The error of each partition.
 fn send(harness: &mut Harness, request: &TxnOffsetCommitRequest) -> Vec<ErrorCode> {
+    send_version(harness, request, 5)
+}
+
+pub(super) fn send_version(
+    harness: &mut Harness,
+    request: &TxnOffsetCommitRequest,
+    version: i16,
+) -> Vec<ErrorCode> {
     let token = harness.next_token();
     let context = RequestContext {
         token,
-        version: 5,
+        version,
         client_id: "",
         client_host: "",
         random: 0,
@@ -102,4 +110,19 @@ fn deleting_a_group_discards_its_pending_offsets() {
     assert!(!harness.coordinator.offsets().is_pending("g", "t", 0));
     harness.coordinator.apply_end_transaction(ProducerId(1), true);
     assert_eq!(harness.fetch("g", "t", 0), -1);
+}
+
+#[test]
+fn version_6_names_topics_by_id_and_reports_a_missing_group() {
+    let mut harness = Harness::new();
+    let mut request = request(1, 10);
+    request.topics[0].name.clear();
+    assert_eq!(send_version(&mut harness, &request, 6), [ErrorCode::UnknownTopicId]);
+
+    request.topics[0].topic_id = topic("t").id;
+    let from_member = TxnOffsetCommitRequest { generation_id_or_member_epoch: 1, ..request.clone() };
+    assert_eq!(send_version(&mut harness, &from_member, 6), [ErrorCode::GroupIdNotFound]);
+
+    assert_eq!(send_version(&mut harness, &request, 6), [ErrorCode::None]);
+    assert!(harness.coordinator.offsets().is_pending("g", "t", 0));
 }

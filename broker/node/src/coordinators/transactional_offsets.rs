@@ -24,8 +24,8 @@ impl<E: Env> Coordinators<E> {
         image: &MetadataImage,
     ) -> Result<TxnOffsetCommitResponse, ErrorCode> {
         let topics = ImageTopics(image);
-        if !txn_offset_commit::has_valid_partition(request, &topics) {
-            return Ok(txn_offset_commit::response(request, &topics, ErrorCode::None));
+        if !txn_offset_commit::has_valid_partition(request, version, &topics) {
+            return Ok(txn_offset_commit::response(request, version, &topics, ErrorCode::None));
         }
         if request.group_id.is_empty() {
             return Err(ErrorCode::InvalidGroupId);

@@ -1,4 +1,6 @@
-//! StreamsGroupHeartbeat and StreamsGroupDescribe (KIP-1071).
+//! The APIs of streams groups (KIP-1071).
+//!
+//! Kafka keeps topology descriptions (KIP-1331) in a Java plug-in. Ottla responds as Kafka does without one.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,7 +12,7 @@ use wire::create_topics_request::CreatableTopic;
 use wire::{ApiKey, CreateTopicsRequest, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 
 use super::Call;
-use super::group_kinds::{describe_handler, send};
+use super::group_kinds::{describe_handler, send, why_disabled};
 use crate::coordinators::Coordinators;
 
 const CREATE_TOPICS_VERSION: i16 = 7;
@@ -19,6 +21,10 @@ const CREATED_COUNT_MAX: usize = 32;
 const CREATION_LIMIT: Duration = Duration::from_secs(5);
 /// The heartbeat interval once topics are created.
 const CREATED_INTERVAL_MS: i32 = 200;
+/// The code of the heartbeat status that names the topics to create.
+const MISSING_INTERNAL_TOPICS: i8 = 3;
+/// The status of a topology description that was requested, but does not exist.
+const DESCRIPTION_NOT_STORED: i8 = 1;
 
 describe_handler!(
     GroupKind::Streams,
@@ -26,6 +32,37 @@ describe_handler!(
     streams_group_describe_response::StreamsGroupDescribeResponse,
     describe_streams_group
 );
+
+/// StreamsGroupDescribe.
+pub(crate) async fn describe_with_topology<E: Env>(
+    coordinators: Arc<Coordinators<E>>,
+    call: Call<E>,
+    request: wire::StreamsGroupDescribeRequest,
+) -> wire::StreamsGroupDescribeResponse {
+    let includes_description = request.include_topology_description;
+    let mut response = describe(coordinators, call, request).await;
+    if includes_description {
+        for group in response.groups.iter_mut().filter(|group| group.error_code == 0) {
+            group.topology_description_status = DESCRIPTION_NOT_STORED;
+        }
+    }
+    response
+}
+
+/// StreamsGroupTopologyDescriptionUpdate, which no heartbeat response requests.
+pub(crate) async fn update_topology_description<E: Env>(
+    _: Arc<Coordinators<E>>,
+    call: Call<E>,
+    _: wire::StreamsGroupTopologyDescriptionUpdateRequest,
+) -> wire::StreamsGroupTopologyDescriptionUpdateResponse {
+    let not_stored =
+        || "This cluster stores no topology descriptions. The group works without one.".to_owned();
+    wire::StreamsGroupTopologyDescriptionUpdateResponse {
+        error_code: ErrorCode::UnsupportedVersion.code(),
+        error_message: Some(why_disabled(&call, GroupKind::Streams).unwrap_or_else(not_stored)),
+        ..Default::default()
+    }
+}
 
 pub(crate) async fn heartbeat<E: Env>(
     coordinators: Arc<Coordinators<E>>,
@@ -39,7 +76,8 @@ pub(crate) async fn heartbeat<E: Env>(
     else {
         unreachable!("the coordinator returned a response of another API");
     };
-    if let Some(status) = response.status.iter_mut().flatten().next().filter(|_| !topics.is_empty()) {
+    let mut statuses = response.status.iter_mut().flatten();
+    if let Some(status) = statuses.find(|status| status.status_code == MISSING_INTERNAL_TOPICS) {
         match Box::pin(create(call, topics)).await {
             Ok(()) => {
                 response.heartbeat_interval_ms = response.heartbeat_interval_ms.min(CREATED_INTERVAL_MS)

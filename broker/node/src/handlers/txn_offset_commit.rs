@@ -26,6 +26,6 @@ pub(crate) async fn handle<E: Env>(
             }
             error => error,
         };
-        txn_offset_commit::response(&request, &ImageTopics(&image), error)
+        txn_offset_commit::response(&request, version, &ImageTopics(&image), error)
     })
 }

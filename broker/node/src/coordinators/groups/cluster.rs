@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use controller::config::NodeConfigs;
-use coordinator::{ClusterMetadata, ConsumerGroupSettings, GroupKind, KindSettings, TopicInfo, TopicLookup};
+use coordinator::{
+    ClusterMetadata, ConsumerGroupSettings, GroupKind, KindSettings, StreamsSettings, TopicInfo, TopicLookup,
+};
 use image::{MetadataImage, TopicsImage};
 use model::{ConfigValue, ErrorCode, Uuid};
 
@@ -36,8 +38,23 @@ impl ClusterMetadata for ImageCluster<'_> {
             timing: self.timing(group_id, keys.each_ref().map(String::as_str)),
             size_max: number(self.configs.effective_broker(&format!("group.{}.max.size", kind.name())))
                 as usize,
-            standby_count: number(self.configs.group_value(group_id, "streams.num.standby.replicas"))
-                as usize,
+        }
+    }
+
+    fn streams_settings(&self, group_id: &str) -> StreamsSettings {
+        let value = |key| self.configs.group_value(group_id, key);
+        let Some(ConfigValue::List(location_tags)) = value("streams.rack.aware.assignment.tags") else {
+            unreachable!("the tags are a list with a default");
+        };
+        let Some(ConfigValue::Long(acceptable_recovery_lag)) = value("streams.acceptable.recovery.lag")
+        else {
+            unreachable!("the recovery lag is a long with a default");
+        };
+        StreamsSettings {
+            location_tags,
+            acceptable_recovery_lag,
+            task_offset_interval_ms: number(value("streams.task.offset.interval.ms")) as i32,
+            standby_count: number(value("streams.num.standby.replicas")) as usize,
             initial_delay: self.millis(group_id, "streams.initial.rebalance.delay.ms"),
         }
     }

@@ -67,6 +67,8 @@ of_member!(ShareGroupHeartbeatRequest => ShareGroupHeartbeatResponse,
     |it| Some(&it.group_id), it.subscribed_topic_names.iter().flatten());
 of_member!(StreamsGroupHeartbeatRequest => StreamsGroupHeartbeatResponse,
     |it| Some(&it.group_id), topics_of!(it.topology.iter().flat_map(|it| &it.subtopologies)));
+of_member!(StreamsGroupTopologyDescriptionUpdateRequest => StreamsGroupTopologyDescriptionUpdateResponse,
+    |it| Some(&it.group_id), []);
 // Their handlers refuse a request without a group, and check READ on the topics of the session.
 of_member!(ShareFetchRequest => ShareFetchResponse, |it| it.group_id.as_ref(), []);
 of_member!(ShareAcknowledgeRequest => ShareAcknowledgeResponse, |it| it.group_id.as_ref(), []);
