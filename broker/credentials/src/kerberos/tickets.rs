@@ -162,7 +162,7 @@ impl Fetcher {
         let crossing = (realm != own).then(|| PrincipalName::ticket_granting(realm, own));
         let mut ticket = granting.clone();
         for service in crossing.into_iter().chain([PrincipalName::service(&self.service, host, realm)]) {
-            let request = KdcRequest::service(&ticket, &service, now(), &mut random);
+            let request = KdcRequest::service(&ticket, &service, &self.conf, now(), &mut random);
             ticket = self.kdcs.ticket(&self.conf, request).await?;
         }
         Ok(ticket)

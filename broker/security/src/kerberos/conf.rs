@@ -24,6 +24,7 @@ pub struct Krb5Conf {
     realms_of_domains: BTreeMap<String, String>,
     clock_skew_seconds: Option<u32>,
     permitted_types: Option<Vec<EncryptionType>>,
+    service_ticket_types: Option<Vec<EncryptionType>>,
 }
 
 /// A directive that names other files.
@@ -93,6 +94,9 @@ impl Krb5Conf {
             ("libdefaults", [], "permitted_enctypes") => {
                 self.permitted_types.get_or_insert_with(|| encryption_types(words));
             }
+            ("libdefaults", [], "default_tgs_enctypes") => {
+                self.service_ticket_types.get_or_insert_with(|| encryption_types(words));
+            }
             ("realms", [realm], "kdc") => {
                 self.kdcs.entry((*realm).to_owned()).or_default().extend(words.map(str::to_owned))
             }
@@ -118,6 +122,17 @@ impl Krb5Conf {
 
     pub(super) fn clock_skew_ms(&self) -> i64 {
         i64::from(self.clock_skew_seconds.unwrap_or(CLOCK_SKEW_SECONDS)) * 1000
+    }
+
+    /// The session key types to request for a service: those of `default_tgs_enctypes`, or all if it has no AES type.
+    pub(super) fn service_ticket_types(&self) -> Vec<EncryptionType> {
+        let mut types = EncryptionType::AES.to_vec();
+        if let Some(named) = &self.service_ticket_types
+            && !named.is_empty()
+        {
+            types.retain(|kind| named.contains(kind));
+        }
+        types
     }
 
     pub(super) fn permits(&self, kind: EncryptionType) -> bool {

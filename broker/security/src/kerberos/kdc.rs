@@ -8,7 +8,7 @@ use super::messages::{
     self, Encrypted, ErrorReply, KeyHint, Kind, Name, PreAuthentication, Reply, ReplyPart, Request,
     RequestBody, Text, Timestamp, Typed, VERSION,
 };
-use super::{EncryptionType, Keytab, PrincipalName, Random, Ticket};
+use super::{EncryptionType, Keytab, Krb5Conf, PrincipalName, Random, Ticket};
 
 const PA_TGS_REQUEST: i32 = 1;
 const PA_ENCRYPTED_TIMESTAMP: i32 = 2;
@@ -20,6 +20,7 @@ pub struct KdcRequest {
     client: PrincipalName,
     service: PrincipalName,
     nonce: i64,
+    types: Vec<EncryptionType>,
     proof: Proof,
     message: Vec<u8>,
 }
@@ -69,6 +70,7 @@ impl KdcRequest {
             client: client.clone(),
             service: PrincipalName::ticket_granting(&client.realm, &client.realm),
             nonce: nonce(random),
+            types: EncryptionType::AES.to_vec(),
             proof: Proof::Keys(keys.collect(), None),
             message: Vec::new(),
         };
@@ -77,11 +79,19 @@ impl KdcRequest {
     }
 
     /// Requests a ticket for `service`, with a ticket-granting ticket for its realm.
-    pub fn service(granting: &Ticket, service: &PrincipalName, now: TimestampMs, random: Random<'_>) -> Self {
+    pub fn service(
+        granting: &Ticket,
+        service: &PrincipalName,
+        conf: &Krb5Conf,
+        now: TimestampMs,
+        random: Random<'_>,
+    ) -> Self {
         let mut request = Self {
             client: granting.client.clone(),
             service: service.clone(),
             nonce: nonce(random),
+            // ApacheDS refuses a request with a type that it does not know.
+            types: conf.service_ticket_types(),
             proof: Proof::SessionKey(granting.key.clone()),
             message: Vec::new(),
         };
@@ -105,7 +115,7 @@ impl KdcRequest {
     }
 
     fn body(&self) -> RequestBody {
-        let mut types = EncryptionType::AES.to_vec();
+        let mut types = self.types.clone();
         if let Proof::Keys(keys, _) = &self.proof {
             // The KDC encrypts with the first type that it has. The others remain possible for the session key.
             types.sort_by_key(|kind| {

@@ -259,3 +259,14 @@ fn krb5_conf_gives_realms_and_kdcs() {
     assert!(conf("includedir /a").unwrap_err().contains("Directory"));
     assert!(kdc_address("https://proxy/KdcProxy").is_err());
 }
+
+#[test]
+fn a_service_ticket_is_requested_with_the_configured_aes_types() {
+    let types = |value: &str| {
+        let mut conf = Krb5Conf::default();
+        conf.add(&format!("[libdefaults]\ndefault_tgs_enctypes = {value}"), &mut |_, _| Ok(())).unwrap();
+        conf.service_ticket_types()
+    };
+    assert_eq!(types("rc4-hmac aes128-cts"), [EncryptionType(17)]);
+    assert_eq!(types("rc4-hmac"), EncryptionType::AES);
+}
