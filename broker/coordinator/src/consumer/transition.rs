@@ -254,7 +254,7 @@ impl<'a> ConsumerTransition<'a> {
         if self.group.is_empty() {
             self.bump_epoch(0);
             // Without a timestamp, the next member does not wait for the assignment interval.
-            let assignment_epoch = Some((self.group.assignment_epoch, 0));
+            let assignment_epoch = Some((self.group.epoch, 0));
             self.write(ConsumerRecord::assignment_epoch(&self.group_id, assignment_epoch));
             self.group.soft = SoftState::default();
         } else if let Some(topics) = topics {

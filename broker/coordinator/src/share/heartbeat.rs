@@ -115,6 +115,10 @@ impl Draft<ShareGroup> {
     pub(crate) fn remove_member(&mut self, member_id: &str, reason: &str) {
         self.delete_member(member_id, self.keys(member_id), reason);
         self.bump_epoch(self.group.metadata_hash);
+        if self.group.members.is_empty() {
+            // Without a timestamp, the next member does not wait for the assignment interval.
+            self.write_assignment_epoch(0);
+        }
     }
 
     pub(super) fn bump_epoch(&mut self, metadata_hash: i64) {
@@ -205,8 +209,13 @@ impl Draft<ShareGroup> {
         }
         // An empty assignment does not delay the first real one.
         let assignment_timestamp = if targets.iter().all(BTreeSet::is_empty) { 0 } else { self.now.wall.0 };
+        self.write_assignment_epoch(assignment_timestamp);
+    }
+
+    /// Records that the targets are those of the group's epoch.
+    fn write_assignment_epoch(&mut self, assignment_timestamp: i64) {
         let value = wire::ShareGroupTargetAssignmentMetadataValue {
-            assignment_epoch: group.epoch,
+            assignment_epoch: self.group.epoch,
             assignment_timestamp,
         };
         let key = wire::ShareGroupTargetAssignmentMetadataKey { group_id: self.group_id.to_string() };

@@ -259,9 +259,14 @@ impl Draft<StreamsGroup> {
                 self.write_target(&id, &target);
             }
         }
+        self.write_assignment_epoch(self.now.wall.0);
+    }
+
+    /// Records that the targets are those of the group's epoch.
+    pub(super) fn write_assignment_epoch(&mut self, assignment_timestamp: i64) {
         let value = wire::StreamsGroupTargetAssignmentMetadataValue {
-            assignment_epoch,
-            assignment_timestamp: self.now.wall.0,
+            assignment_epoch: self.group.metadata.epoch,
+            assignment_timestamp,
         };
         let key = wire::StreamsGroupTargetAssignmentMetadataKey { group_id: self.group_id.to_string() };
         self.write(key, Some(Value::StreamsGroupTargetAssignmentMetadata(value)));

@@ -79,6 +79,10 @@ impl Draft<StreamsGroup> {
     pub(crate) fn remove_member(&mut self, member_id: &str, reason: &str) {
         self.delete_member(member_id, self.keys(member_id), reason);
         self.bump_epoch((*self.group.metadata).clone());
+        if self.group.members.is_empty() {
+            // Without a timestamp, the next member does not wait for the assignment interval.
+            self.write_assignment_epoch(0);
+        }
     }
 
     /// Records a member's metadata. Returns whether the group needs a new assignment.

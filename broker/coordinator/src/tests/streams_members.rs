@@ -98,13 +98,22 @@ fn a_member_learns_that_it_waits_for_the_assignment_interval() {
     let mut harness = harness();
     harness.cluster.settings.assignment_interval = Duration::from_secs(1);
     send(&mut harness, joining("a"));
-    send(&mut harness, at_epoch(-1, joining("a")));
     assert_eq!(statuses(&send(&mut harness, joining("b"))), [ASSIGNMENT_DELAYED]);
+    send(&mut harness, at_epoch(-1, joining("a")));
 
     harness.advance_ms(1_000);
     let response = send(&mut harness, joining("b"));
     assert!(statuses(&response).is_empty());
     assert_eq!(partitions(&response.active_tasks), [0, 1, 2, 3]);
+}
+
+#[test]
+fn an_emptied_group_does_not_wait_for_the_assignment_interval() {
+    let mut harness = harness();
+    harness.cluster.settings.assignment_interval = Duration::from_secs(1);
+    send(&mut harness, joining("a"));
+    send(&mut harness, at_epoch(-1, joining("a")));
+    assert_eq!(partitions(&send(&mut harness, joining("b")).active_tasks), [0, 1, 2, 3]);
 }
 
 #[test]
