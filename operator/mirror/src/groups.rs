@@ -143,7 +143,7 @@ async fn sync<E: Env>(
     let pass = Pass { kind: OffsetKind::Committed, started, is_final };
     apply(session, routes, pass, fetched, &mut comparisons, &mut synced).boxed().await;
     let fetched = share::fetch(session, routes, groups, &mut synced).boxed().await;
-    share::copy_configs(session, groups, &fetched, &mut synced).boxed().await;
+    share::copy_configs(session, routes, groups, &fetched, &mut synced).boxed().await;
     if !fetched.is_empty() || session.store.has_prefix(translate::SHARE_PREFIX) {
         let pass = Pass { kind: OffsetKind::Share, ..pass };
         apply(session, routes, pass, fetched, &mut comparisons, &mut synced).boxed().await;

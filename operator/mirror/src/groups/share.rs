@@ -17,6 +17,9 @@ use crate::route::Route;
 /// Followed by a group's id, the key of its configs as they were last copied.
 const CONFIGS_PREFIX: &str = "share-configs/";
 
+const QUEUE_PREFIX: &str = "errors.deadletterqueue.";
+const QUEUE_TOPIC: &str = "errors.deadletterqueue.topic.name";
+
 type Configs = BTreeMap<String, String>;
 
 /// Refusals that only an administrator can end. They are warnings, so that they hold up nothing else. For what is not
@@ -94,10 +97,11 @@ pub(super) async fn fetch<'a, E: Env>(
     fetched
 }
 
-/// Copies the changes of the `share.*` configs that are set on the fetched groups. Comparing them with the last copy,
-/// and not with the target, keeps links in opposite directions from undoing a change.
+/// Copies the changes of the fetched groups' `share.*` configs and dead-letter queues. Comparing them with the last
+/// copy, and not with the target, keeps links in opposite directions from undoing a change.
 pub(super) async fn copy_configs<E: Env>(
     session: &Session<'_, E>,
+    routes: &BTreeMap<String, Arc<Route>>,
     listed: &[ListedGroup],
     fetched: &Fetched<'_>,
     synced: &mut Synced,
@@ -108,11 +112,13 @@ pub(super) async fn copy_configs<E: Env>(
     let resources: Vec<_> =
         fetched.iter().filter(|(_, it)| it.is_ok()).map(|(it, _)| ConfigResource::group(&it.id)).collect();
     let (store, mut records) = (&session.store, Vec::new());
+    let mut groups_with_queue = Vec::new();
     for (resource, entries) in session.link.source.describe_configs(&resources, None, false).await {
-        let desired: Configs = match entries {
+        let mut desired: Configs = match entries {
             Ok(entries) => entries
                 .into_iter()
-                .filter(|it| it.source.is_own() && it.name.starts_with("share."))
+                .filter(|it| it.source.is_own())
+                .filter(|it| it.name.starts_with("share.") || it.name.starts_with(QUEUE_PREFIX))
                 .filter_map(|it| Some((it.name, it.value?)))
                 .collect(),
             Err(error) => {
@@ -122,9 +128,20 @@ pub(super) async fn copy_configs<E: Env>(
         };
         let key = format!("{CONFIGS_PREFIX}{}", resource.name);
         let before: Configs = store.get(&key).unwrap_or_default();
+        if let Some(topic) = uncopied_queue(&desired, &before, routes) {
+            require_own_queue(session, &resource, topic, synced).await;
+            desired.retain(|name, _| !name.starts_with(QUEUE_PREFIX));
+        }
+
+        if desired.get(QUEUE_TOPIC).is_some_and(|topic| !topic.is_empty()) {
+            groups_with_queue.push(resource.name.clone());
+        }
+
         let after = alter(session, &resource, before.clone(), &desired, synced).await;
         records.extend((after != before).then(|| store.record(key, &after)));
     }
+    require_queue_feature(session, &groups_with_queue, synced).await;
+
     let mut gone = BTreeSet::from_iter(store.suffixes(CONFIGS_PREFIX));
     for group in listed {
         gone.remove(&group.id);
@@ -137,6 +154,64 @@ pub(super) async fn copy_configs<E: Env>(
     synced
         .problems
         .extend(stored.err().map(|error| failure(Side::Target, "write to the state topic", &error)));
+}
+
+/// A group's dead-letter topic, unless the target has it under the same name. Naming a missing one would block the group.
+fn uncopied_queue<'a>(
+    desired: &'a Configs,
+    copied: &Configs,
+    routes: &BTreeMap<String, Arc<Route>>,
+) -> Option<&'a str> {
+    let topic = desired.get(QUEUE_TOPIC)?;
+    let keeps_name = routes.get(topic).is_some_and(|route| route.target == *topic);
+    // The topic stays on the target when its route ends.
+    let was_copied = copied.get(QUEUE_TOPIC) == Some(topic);
+    if topic.is_empty() || keeps_name || was_copied {
+        return None;
+    }
+    Some(topic)
+}
+
+/// Warns if the group would have no dead-letter queue after a failover.
+async fn require_own_queue<E: Env>(
+    session: &Session<'_, E>,
+    group: &ConfigResource,
+    topic: &str,
+    synced: &mut Synced,
+) {
+    let keys = [QUEUE_TOPIC.to_owned()];
+    for (_, entries) in
+        session.link.target.describe_configs(std::slice::from_ref(group), Some(&keys), false).await
+    {
+        match entries {
+            Ok(entries) if entries.iter().filter_map(|it| it.value.as_ref()).any(|name| !name.is_empty()) => {
+            }
+            Ok(_) => {
+                let error =
+                    ClientError::Invalid(format!("the link does not copy topic {topic} under that name"));
+                let remedy = "copy that topic, set errors.deadletterqueue.topic.name for them on the target";
+                synced.left_out.note(("dead-letter queues", remedy), &group.name, &error);
+            }
+            Err(error) => fail(synced, &group.name, Side::Target, &error),
+        }
+    }
+}
+
+/// Warns if the target would ignore the dead-letter queues of these groups.
+async fn require_queue_feature<E: Env>(session: &Session<'_, E>, groups: &[String], synced: &mut Synced) {
+    let Some(first) = groups.first() else { return };
+    let level = match session.link.target.describe_features().await {
+        Ok(features) => features.get("share.version").map_or(0, |it| it.finalized),
+        Err(error) => return fail(synced, first, Side::Target, &error),
+    };
+    if level >= 2 {
+        return;
+    }
+
+    let error = ClientError::Invalid(format!("the target has share.version {level}"));
+    for group in groups {
+        synced.left_out.note(("dead-letter queues", "enable share.version 2 on the target"), group, &error);
+    }
 }
 
 /// Changes one config at a time, so that a value that the target refuses holds up no other. Returns what is copied now.
@@ -168,7 +243,9 @@ fn fail(synced: &mut Synced, group: &str, side: Side, error: &ClientError) {
     let is_refused = error.code().is_some() && cause(error).retry_class() == RetryClass::Never;
     let remedy = match side {
         Side::Source if is_denied(error) => "grant DescribeConfigs on them on the source",
-        Side::Target if is_denied(error) => "grant AlterConfigs on them on the target",
+        Side::Target if is_denied(error) => {
+            "grant AlterConfigs on them and Write on their dead-letter topics on the target"
+        }
         _ if is_refused || is_unsupported(error) => "set values that both clusters accept",
         _ => return synced.problems.push(failure(side, "copy the configs of share groups", error)),
     };

@@ -31,8 +31,8 @@ async fn start(cluster: &Cluster, topic: &str) -> Option<i64> {
     Some(offsets.remove(&at(topic, 0))?.ok()?.start?.0)
 }
 
-async fn isolation(cluster: &Cluster) -> String {
-    let (groups, keys) = ([ConfigResource::group(WORKERS)], [ISOLATION.to_owned()]);
+async fn config(cluster: &Cluster, key: &str) -> String {
+    let (groups, keys) = ([ConfigResource::group(WORKERS)], [key.to_owned()]);
     let entries = cluster.client.describe_configs(&groups, Some(&keys), false).await.remove(0).1;
     entries.unwrap().remove(0).value.unwrap()
 }
@@ -86,11 +86,33 @@ fn resets_configs_and_the_deletion_follow() {
             reset(a, offset).await;
             a.alter(ConfigResource::group(WORKERS), ISOLATION, level).await;
             link.expect(Some(offset.min(10)), async || start(b, &copy).await).await;
-            link.expect(level.unwrap_or("read_uncommitted").to_owned(), async || isolation(b).await).await;
+            link.expect(level.unwrap_or("read_uncommitted").to_owned(), async || config(b, ISOLATION).await)
+                .await;
         }
         a.client.delete_groups(&[WORKERS.to_owned()]).await.remove(0).1.unwrap();
         link.until("the group is deleted", async || b.client.describe_any_group(WORKERS).await.is_err())
             .await;
+    });
+}
+
+#[test]
+fn a_dead_letter_queue_is_copied_only_with_its_topic() {
+    const KEY: &str = "errors.deadletterqueue.topic.name";
+    with_clusters(1, 1, async |a, b| {
+        enable(&[a, b]).await;
+        let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        reset(a, 4).await;
+
+        a.alter(ConfigResource::group(WORKERS), KEY, Some("dlq.workers")).await;
+        assert!(link.reports(Reason::ShareGroupsNotCopied).await.message.contains("dlq.workers"));
+        assert_eq!(config(b, KEY).await, "");
+
+        a.create("dlq.workers", 1, &[("errors.deadletterqueue.group.enable", "true")]).await;
+        link.expect("dlq.workers".to_owned(), async || config(b, KEY).await).await;
+
+        let names_level =
+            async || link.reports(Reason::ShareGroupsNotCopied).await.message.contains("share.version 2");
+        link.until("the target's level is reported", names_level).await;
     });
 }
 
