@@ -99,7 +99,7 @@ enum Command {
     },
     /// Measure one operator with many clusters and topics
     Fleet(fleet::Size),
-    /// Run other projects' client test suites
+    /// Run other projects' test suites
     Compat {
         /// Suites to run; all when none is named
         suites: Vec<String>,
@@ -110,7 +110,7 @@ enum Command {
         #[arg(long)]
         write_scores: bool,
         /// Run the complete suites, with both group protocols, SASL and TLS
-        #[arg(long)]
+        #[arg(long, visible_alias = "full")]
         soak: bool,
         #[command(flatten)]
         selection: compat::Selection,

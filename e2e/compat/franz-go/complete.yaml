@@ -16,6 +16,8 @@ clusters:
         tests:
           - TestTxnEtl
           - TestGroupETL
+          # Unstable through a race of its own. It polls until it has seen two topics, and then expects both of its own.
+          # But it also consumes __consumer_offsets, whose records can arrive first.
           - Test848RegexBrokerResolves
           - TestAddRemovePartitions
           - TestClient_Produce

@@ -5,15 +5,19 @@
 //! tenth may be excluded. The suites' sources are fetched from package registries into the cache.
 //!
 //! Under `--soak`, a suite that has a `complete.yaml` runs that instead, and has a second section in `SCORES.md`.
+//!
+//! Apache Kafka's own tests start their own brokers, and have their own rules: see [`kafka_tests`].
 
 mod brokers;
 mod complete;
 pub mod franz_go;
 pub mod kafka_python;
+pub mod kafka_tests;
 pub mod kafka_tools;
 pub mod librdkafka;
 mod scores;
 
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -46,7 +50,8 @@ pub struct Selection {
     /// Keep each test's result and output in this directory, and do not repeat a test that has passed there
     #[arg(long, value_name = "DIR", requires = "soak")]
     results: Option<PathBuf>,
-    /// Run only the tests whose name, such as `consumer: 0113`, contains one of these texts
+    /// Run only the tests whose name, such as `consumer: 0113`, contains one of these texts; for kafka-tests, a
+    /// part of a class name, or `CLASS#PATTERN` with a regular expression for its methods
     #[arg(
         long,
         value_name = "TEXT",
@@ -55,11 +60,25 @@ pub struct Selection {
         conflicts_with = "write_scores"
     )]
     only: Vec<String>,
+    /// For kafka-tests: how many classes run at a time in the shared JVM [default: 12]
+    #[arg(long, value_name = "COUNT")]
+    lanes: Option<NonZeroUsize>,
+    /// For kafka-tests: continue a test after a failed comparison, to see what that failure hides
+    #[arg(long, requires = "results", conflicts_with = "write_scores")]
+    keep_going: bool,
 }
 
 impl Selection {
     fn includes(&self, test: &str) -> bool {
         self.only.is_empty() || self.only.iter().any(|text| test.contains(text))
+    }
+
+    /// Creates the directory for a suite's results and logs.
+    fn results_dir(&self, context: &Context, suite: &str) -> Result<PathBuf> {
+        let Some(parent) = &self.results else { return context.scratch("results") };
+        let dir = std::path::absolute(parent)?.join(format!("{suite}-{}", context.broker_kind()));
+        std::fs::create_dir_all(&dir).with_context(|| dir.display().to_string())?;
+        Ok(dir)
     }
 }
 
@@ -105,6 +124,8 @@ struct Case {
 #[derive(Debug, PartialEq, Eq, Deserialize, Serialize)]
 enum Outcome {
     Passed,
+    /// It passed after it had failed in an earlier call with the same `--results`.
+    Unstable,
     /// Holds the tail of its output.
     Failed(String),
     /// It skipped itself, for this reason.
@@ -146,17 +167,26 @@ pub fn run(context: &Context, names: &[String], selection: &Selection, write_sco
         !write_scores || context.broker_kind() == Kind::Ottla,
         "--write-scores records Ottla's scores and cannot be used with --broker kafka"
     );
-    let suites: Vec<&Suite> = match names {
-        [] => SUITES.iter().collect(),
-        names => names.iter().map(|name| find(name)).collect::<Result<_>>()?,
+    let names: Vec<&str> = match names {
+        [] => suite_names().collect(),
+        names => names.iter().map(String::as_str).collect(),
     };
+    for name in names.iter().filter(|name| **name != kafka_tests::NAME) {
+        find(name)?;
+    }
+
     let mut checks = Checks::new();
-    for suite in suites {
-        println!("== {}", suite.name);
-        match score(context, suite, selection, &mut checks) {
-            Ok(score) if write_scores => scores::write(context, &score)?,
+    for name in names {
+        println!("== {name}");
+        let scored = if name == kafka_tests::NAME {
+            kafka_tests::run(context, selection, &mut checks).map(|score| (score.section(), score.name))
+        } else {
+            score(context, find(name)?, selection, &mut checks).map(|score| (score.section(), score.name))
+        };
+        match scored {
+            Ok((section, title)) if write_scores => scores::write(context, title, section)?,
             Ok(_) => {}
-            Err(error) => drop(checks.check(suite.name, Err(error))),
+            Err(error) => drop(checks.check(name, Err(error))),
         }
     }
     let Tally { passed, failed } = checks.tally();
@@ -164,9 +194,13 @@ pub fn run(context: &Context, names: &[String], selection: &Selection, write_sco
     Ok(failed == 0)
 }
 
+fn suite_names<'a>() -> impl Iterator<Item = &'a str> {
+    SUITES.iter().map(|suite| suite.name).chain([kafka_tests::NAME])
+}
+
 fn find(name: &str) -> Result<&'static Suite> {
     SUITES.iter().find(|suite| suite.name == name).with_context(|| {
-        let known: Vec<&str> = SUITES.iter().map(|suite| suite.name).collect();
+        let known: Vec<&str> = suite_names().collect();
         format!("no suite {name}; there are: {}", known.join(", "))
     })
 }
@@ -192,7 +226,10 @@ fn score(context: &Context, suite: &Suite, selection: &Selection, checks: &mut C
     if selection.only.is_empty() {
         check_exclusions(&list, &score, checks);
     } else {
-        ensure!(score.passed + score.failed > 0, "--only matches no test of {name} that is counted");
+        ensure!(
+            score.passed + score.unstable.len() + score.failed > 0,
+            "--only matches no test of {name} that is counted"
+        );
     }
     Ok(score)
 }
@@ -216,6 +253,11 @@ fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -
         }
         let result = match outcome {
             Outcome::Passed => Ok(()),
+            Outcome::Unstable => {
+                println!("  unstable {name}");
+                score.unstable.push(name);
+                continue;
+            }
             Outcome::Failed(why) => Err(anyhow::anyhow!("{why}")),
             Outcome::Skipped(why) => Err(anyhow::anyhow!("it skipped itself and is not excluded: {why}")),
         };

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::time::Instant;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use serde::Deserialize;
 
 use super::brokers::{Brokers, Options};
@@ -65,9 +65,13 @@ impl Job<'_> {
         dir.join(format!("{}-{}.{extension}", self.run.name, self.test.replace('/', "-")))
     }
 
+    fn earlier_cases(&self, dir: &Path) -> Option<Vec<Case>> {
+        serde_json::from_slice(&std::fs::read(self.file(dir, "json")).ok()?).ok()
+    }
+
     /// The cases that an earlier call left in `dir`, unless one of them failed and is not excluded.
     fn kept_cases(&self, dir: &Path, exclusions: &[Exclusion]) -> Option<Vec<Case>> {
-        let cases: Vec<Case> = serde_json::from_slice(&std::fs::read(self.file(dir, "json")).ok()?).ok()?;
+        let cases = self.earlier_cases(dir)?;
         let is_failed = |case: &Case| case.is_failed() && !is_excluded(&self.run.name, case, exclusions);
         (!cases.iter().any(is_failed)).then_some(cases)
     }
@@ -93,11 +97,7 @@ pub(super) fn run(
     selection: &Selection,
     checks: &mut Checks,
 ) -> Result<Vec<Case>> {
-    let dir = match &selection.results {
-        Some(dir) => std::path::absolute(dir)?.join(format!("{}-{}", suite.name, context.broker_kind())),
-        None => context.scratch("results")?,
-    };
-    std::fs::create_dir_all(&dir).with_context(|| dir.display().to_string())?;
+    let dir = selection.results_dir(context, suite.name)?;
     // The first call copies a program, which two threads must not do at once.
     context.programs_named(&["ottla", "ottla-broker"])?;
     let runner = Runner { context, suite, complete, selection, dir, cases: Mutex::default() };
@@ -162,6 +162,7 @@ impl<'a> Runner<'a> {
         if !cases.iter().any(|case| case.is_failed() || covers(job.test, &case.name)) {
             cases.push(Case::failed(job.test, "is listed and did not run"));
         }
+        mark_unstable(&mut cases, &job.earlier_cases(&self.dir).unwrap_or_default());
         std::fs::write(job.file(&self.dir, "json"), serde_json::to_vec_pretty(&cases)?)?;
         let verdict = if cases.iter().any(Case::is_failed) { "failed" } else { "done" };
         println!("  {} {verdict} after {} s", job.name(), started.elapsed().as_secs());
@@ -174,12 +175,22 @@ impl<'a> Runner<'a> {
     }
 }
 
+/// Marks the cases that have passed now, but not at their first try.
+fn mark_unstable(cases: &mut [Case], earlier: &[Case]) {
+    let has_failed = |case: &&Case| case.is_failed() || case.outcome == Outcome::Unstable;
+    for case in cases.iter_mut().filter(|case| case.outcome == Outcome::Passed) {
+        if earlier.iter().filter(has_failed).any(|failed| failed.name == case.name) {
+            case.outcome = Outcome::Unstable;
+        }
+    }
+}
+
 /// Names the cases after their runs. A case is left out if it is excluded, or if it skipped itself in one
 /// run and passed in another, as a test of one group protocol does.
 fn merge(cases: Vec<(&str, Case)>, exclusions: &[Exclusion]) -> Vec<Case> {
     let passed: Vec<String> = cases
         .iter()
-        .filter(|(_, case)| case.outcome == Outcome::Passed)
+        .filter(|(_, case)| matches!(case.outcome, Outcome::Passed | Outcome::Unstable))
         .map(|(_, case)| case.name.clone())
         .collect();
     let mut merged: Vec<Case> = cases
@@ -212,6 +223,13 @@ mod tests {
         ];
         let names: Vec<String> = merge(cases, &[]).into_iter().map(|case| case.name).collect();
         assert_eq!(names, ["classic: a", "classic: b", "classic: c", "consumer: b"]);
+    }
+
+    #[test]
+    fn a_pass_on_a_second_try_is_unstable() {
+        let mut cases = [Case::passed("a"), Case::passed("b")];
+        mark_unstable(&mut cases, &[Case::passed("a"), Case::failed("b", "broken")]);
+        assert_eq!(cases.map(|case| case.outcome), [Outcome::Passed, Outcome::Unstable]);
     }
 
     #[test]
