@@ -130,7 +130,8 @@ pub(crate) fn check_supports_finalized(
 }
 
 /// Changes feature levels atomically. `version` is the request's: version 0 has only an allow-downgrade flag, and from
-/// version 2 the response has no per-feature results.
+/// version 2 the response has no per-feature results. The context's image must have the quorum's `kraft.version`, which
+/// `kafka-features --release-version` names even if it stays.
 pub fn decide_update_features(
     context: &Context<'_>,
     request: &UpdateFeaturesRequest,
@@ -232,12 +233,12 @@ fn update_feature(
             ));
         }
     }
-    if feature == KRAFT_VERSION_FEATURE {
+    let current = context.image.features.level(feature);
+    if feature == KRAFT_VERSION_FEATURE && level != current {
         return reject(
             "its level is set when a cluster is formatted and cannot be changed afterwards".into(),
         );
     }
-    let current = context.image.features.level(feature);
     // Scripts enable the bucket with level 1, also in a new cluster, which begins at a higher one.
     if feature == REMOTE_FEATURE && upgrade_type == UPGRADE && (1..current).contains(&level) {
         return Ok(Vec::new());

@@ -114,6 +114,14 @@ pub(crate) fn validate_change_for_node(
                 return reject(&format!("must not exceed the total retention of {total} ms"));
             }
         }
+        "log.remote.copy.lag.ms" | "log.remote.copy.lag.bytes" => {
+            let unit = if name.ends_with(".ms") { "ms" } else { "bytes" };
+            let defaults = configs.effective_topic(|_| None);
+            let limits = ["local.retention", "retention"].map(|key| defaults.long(&format!("{key}.{unit}")));
+            if let Some(limit) = limits.into_iter().find(|limit| (0..number).contains(limit)) {
+                return reject(&format!("must not exceed the local retention of {limit} {unit}"));
+            }
+        }
         _ => {}
     }
     Ok(())

@@ -45,7 +45,7 @@ pub(crate) async fn describe<E: Env>(
         return DescribeClusterResponse {
             error_code: error.code(),
             error_message: Some(format!(
-                "this listener serves endpoint type {offered}, but the request is for type {requested}"
+                "this listener serves endpoint type {offered}, but the request is for type {requested}; {BROKERS} means brokers and {CONTROLLERS} controllers, so check the port"
             )),
             ..DescribeClusterResponse::default()
         };
@@ -187,14 +187,20 @@ pub(crate) async fn update_features<E: Env>(
 ) -> UpdateFeaturesResponse {
     let version = call.version();
     let quorum = call.raft().describe();
+    let kraft_version = call.raft().kraft_version();
     let decide = |context: &controller::Context<'_>| {
         let Some(quorum) = quorum else {
             return controller::decide_update_features(context, &request, version);
         };
 
         let replicas = quorum.voters.iter().chain(&quorum.observers).map(|replica| replica.key.id);
-        let image = &controller::without_former_controllers(context.image, &replicas.collect());
-        controller::decide_update_features(&controller::Context { image, ..*context }, &request, version)
+        let mut image = controller::without_former_controllers(context.image, &replicas.collect());
+        image.features.levels.insert(controller::KRAFT_VERSION_FEATURE.to_owned(), kraft_version);
+        controller::decide_update_features(
+            &controller::Context { image: &image, ..*context },
+            &request,
+            version,
+        )
     };
 
     let decided = call.decide(&request, decide).await;

@@ -116,3 +116,18 @@ fn a_removed_controller_of_an_older_release_does_not_block_its_own_unregistratio
         assert_eq!(unregister(1).await, Err(ErrorCode::InvalidRequest));
     });
 }
+
+#[test]
+fn an_update_may_name_the_quorums_level_if_it_stays() {
+    with_nodes(async |brokers, _| {
+        let update = async |level, kind| {
+            brokers.update_features(&[("kraft.version".to_owned(), (level, kind))].into()).await
+        };
+
+        assert_eq!(update(1, UpgradeType::Upgrade).await, Ok(()));
+        assert_eq!(
+            update(0, UpgradeType::SafeDowngrade).await.unwrap_err().code(),
+            Some(ErrorCode::InvalidUpdateVersion)
+        );
+    });
+}
