@@ -145,8 +145,10 @@ spec:
                       description: Allows or denies operations on the resources that match a pattern.
                       properties:
                         host:
-                          description: The IP address of the client, as the broker sees it. Defaults to `*`, every address.
-                          maxLength: 45
+                          description: |-
+                            The IP address of the client, as the broker sees it. Defaults to `*`, every address. A subnet such as
+                            `10.0.0.0/8` needs `metadata.version` 32.
+                          maxLength: 49
                           minLength: 1
                           type: string
                         operations:
@@ -255,9 +257,9 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .host
-                        message: 'use one IP address or ''*'': Kafka matches neither host names nor ranges'
+                        message: 'use one IP address, a subnet such as 10.0.0.0/8, or ''*'': Kafka does not match host names'
                         reason: FieldValueForbidden
-                        rule: '!has(self.host) || self.host == ''*'' || isIP(self.host)'
+                        rule: '!has(self.host) || self.host == ''*'' || isIP(self.host) || isCIDR(self.host)'
                     maxItems: 1000
                     type: array
                     x-kubernetes-list-type: atomic

@@ -9,8 +9,8 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-storage</artifactId>
-      <version>4.3.1</version>
-      <classifier>test</classifier>
+      <version>4.4.0</version>
+      <classifier>test-fixtures</classifier>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>

@@ -1,4 +1,4 @@
-//! Benchmarks: the same load on Ottla and on Apache Kafka 4.3.1, in the same run, interleaved, medians.
+//! Benchmarks: the same load on Ottla and on Apache Kafka, in the same run, interleaved, medians.
 //!
 //! The main figure is the broker's CPU time, split into user and system: on one small machine that also runs the clients,
 //! it says more than throughput. Nothing here is asserted; the stage `bench-smoke` only checks that every case runs.

@@ -595,7 +595,7 @@
 - name: "features: the levels"
   tool: features
   args: describe
-  shows: ["Feature: kraft.version", "Feature: metadata.version", "FinalizedVersionLevel: 4.3-IV0"]
+  shows: ["Feature: kraft.version", "Feature: metadata.version", "FinalizedVersionLevel: 4.4-IV2"]
 
 - name: "metadata-quorum: its state"
   tool: metadata-quorum

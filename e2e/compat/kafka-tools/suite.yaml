@@ -1,4 +1,4 @@
-version: Apache Kafka 4.3.1
+version: Apache Kafka 4.4.0
 about: >-
   Its command line tools, run as in `steps.yaml`: ClientCompatibilityTest, ConsoleProducer, ConsoleConsumer,
   TopicCommand, ConsumerGroupCommand, ConfigCommand, GetOffsetShell, ProducerPerformance, LeaderElectionCommand,

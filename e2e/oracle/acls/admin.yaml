@@ -3,6 +3,23 @@
 
 # ---- CreateAcls
 - {name: no ACLs at first, api: DescribeAcls, versions: [1, 2, 3], body: {resourceTypeFilter: 1, resourceNameFilter: null, patternTypeFilter: 1, principalFilter: null, hostFilter: null, operation: 1, permissionType: 1}}
+- name: subnets
+  api: CreateAcls
+  body:
+    creations:
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "10.0.0.0/8", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "10.1.2.3/16", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "010.0.0.0/08", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "0.0.0.0/0", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "2001:db8::/32", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "[::1]/128", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "10.0.0.0/33", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "10.0.0/8", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "10.0.0.0/", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "10.0.0.0/8 ", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "::/129", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "::ffff:10.0.0.0/104", operation: 3, permissionType: 2}
+      - {resourceType: 2, resourceName: nets, resourcePatternType: 3, principal: "User:net", host: "", operation: 3, permissionType: 2}
 - name: ACLs are created twice
   api: CreateAcls
   versions: [1, 2, 3]

@@ -6,11 +6,19 @@
 
 - name: feature levels
   api: ApiVersions
-  versions: [0, 3, 4]
+  versions: [0, 3, 4, 5]
   body: {clientSoftwareName: answers, clientSoftwareVersion: "1"}
   ignore: [apiKeys, supportedFeatures, finalizedFeaturesEpoch]
   because: not everything is built yet, and logs have other ends
 - {name: a client's bad name, api: ApiVersions, versions: [3, 4], body: {clientSoftwareName: "a b", clientSoftwareVersion: "1"}}
+- {name: the expected broker, api: ApiVersions, body: {clientSoftwareName: answers, clientSoftwareVersion: "1", clusterId: b3R0bGEtZTJlLWNsdXN0ZQ, nodeId: 1}, ignore: [apiKeys, supportedFeatures, finalizedFeaturesEpoch], because: "Ottla has its own APIs, and logs have other ends"}
+- {name: another broker is expected, api: ApiVersions, body: {clientSoftwareName: answers, clientSoftwareVersion: "1", clusterId: b3R0bGEtZTJlLWNsdXN0ZQ, nodeId: 2}}
+- {name: another cluster is expected, api: ApiVersions, body: {clientSoftwareName: answers, clientSoftwareVersion: "1", clusterId: other, nodeId: 1}}
+- {name: only a cluster is expected, api: ApiVersions, body: {clientSoftwareName: answers, clientSoftwareVersion: "1", clusterId: other}}
+- {name: only a node is expected, api: ApiVersions, body: {clientSoftwareName: answers, clientSoftwareVersion: "1", nodeId: 1}}
+- {name: a controller compares no ids, api: ApiVersions, listener: controller, body: {clientSoftwareName: answers, clientSoftwareVersion: "1", clusterId: other, nodeId: 2}, ignore: [apiKeys, supportedFeatures, finalizedFeaturesEpoch], because: "Ottla has its own APIs, and logs have other ends"}
+- {name: the active controller stays registered, api: UnregisterController, body: {controllerId: 1}}
+- {name: an unknown controller is unregistered, api: UnregisterController, listener: controller, body: {controllerId: 9}}
 
 # ---- CreateTopics
 - {name: create topics, api: CreateTopics, body: {topics: [{name: a, numPartitions: 2, replicationFactor: 1}, {name: b, numPartitions: 1, replicationFactor: 1}]}}
@@ -131,7 +139,7 @@
       - {name: p.q, count: 2, assignments: []}
 - {name: partitions are validated, api: CreatePartitions, body: {timeoutMs: 10000, validateOnly: true, topics: [{name: a, count: 9, assignments: null}, {name: nope, count: 9, assignments: null}]}}
 - {name: partitions twice in one request, api: CreatePartitions, body: {timeoutMs: 10000, topics: [{name: a, count: 7, assignments: null}, {name: a, count: 8, assignments: null}, {name: "", count: 1, assignments: null}]}}
-- {name: absurdly many partitions, api: CreatePartitions, body: {timeoutMs: 10000, topics: [{name: a, count: 2147483647, assignments: null}]}, differs: "Apache Kafka fails inside and answers UNKNOWN_SERVER_ERROR, here it is POLICY_VIOLATION as for topics"}
+- {name: absurdly many partitions, api: CreatePartitions, body: {timeoutMs: 10000, topics: [{name: a, count: 2147483647, assignments: null}]}}
 - {name: no partitions, api: CreatePartitions, body: {timeoutMs: 10000, topics: []}}
 - {name: the added partitions, api: Metadata, body: {topics: [{name: a}, {name: b}]}}
 
@@ -184,7 +192,7 @@
 - {name: configurations of type 0, api: DescribeConfigs, body: {resources: [{resourceType: 0, resourceName: a}]}}
 - {name: configurations of a topic named twice, api: DescribeConfigs, body: {resources: [{resourceType: 2, resourceName: a, configurationKeys: [retention.ms]}, {resourceType: 2, resourceName: a, configurationKeys: [retention.ms]}]}}
 - {name: values of a topic's keys, api: ConfigValues, body: {resourceType: 2, resourceName: a, values: &values ["", x, "-1", "0", "1", "-2", "-3", "2", "100", "99999999999", "9223372036854775807", "9223372036854775808", "true", "TRUE", "yes", " 5 ", "1.5", "0.5", "a,b", "*", "1:1"]}}
-- {name: values of a group's keys, api: ConfigValues, body: {resourceType: 32, resourceName: g1, values: *values}}
+- {name: values of a group's keys, api: ConfigValues, body: {resourceType: 32, resourceName: g1, values: *values}, ignore: [errors.deadletterqueue.topic.name], because: Apache Kafka takes names that no topic can have}
 - {name: values of a subscription's keys, api: ConfigValues, body: {resourceType: 16, resourceName: m1, values: *values}}
 - {name: values of a broker's keys, api: ConfigValues, body: {resourceType: 4, resourceName: "1", values: *values}, ignore: [log.flush.interval.ms, log.retention.ms, "ssl.*", "sasl.*"], because: Apache Kafka takes defaults of topics that no topic would take and changes TLS and SASL keys dynamically}
 - {name: values of all brokers' keys, api: ConfigValues, body: {resourceType: 4, resourceName: "", values: *values}, ignore: [log.flush.interval.ms, log.retention.ms], because: Apache Kafka takes defaults of topics that no topic would take}
@@ -310,13 +318,13 @@
 - {name: a feature that is unknown, api: UpdateFeatures, versions: [0, 1, 2], body: {featureUpdates: [{feature: nope, maxVersionLevel: 1}]}}
 - {name: a feature level that is unknown, api: UpdateFeatures, versions: [0, 1, 2], body: {featureUpdates: [{feature: metadata.version, maxVersionLevel: 99}]}}
 - {name: a feature level that is negative, api: UpdateFeatures, versions: [0, 1, 2], body: {featureUpdates: [{feature: metadata.version, maxVersionLevel: -1}]}}
-- {name: a feature stays, api: UpdateFeatures, versions: [0, 1, 2], body: {featureUpdates: [{feature: metadata.version, maxVersionLevel: 30}]}}
+- {name: a feature stays, api: UpdateFeatures, versions: [0, 1, 2], body: {featureUpdates: [{feature: metadata.version, maxVersionLevel: 33}]}}
 - {name: a downgrade without saying so, api: UpdateFeatures, versions: [1, 2], body: {validateOnly: true, featureUpdates: [{feature: metadata.version, maxVersionLevel: 29, upgradeType: 1}]}}
 - {name: a safe downgrade, api: UpdateFeatures, versions: [1, 2], body: {validateOnly: true, featureUpdates: [{feature: metadata.version, maxVersionLevel: 28, upgradeType: 2}]}}
 - {name: an unsafe downgrade, api: UpdateFeatures, versions: [1, 2], body: {validateOnly: true, featureUpdates: [{feature: metadata.version, maxVersionLevel: 20, upgradeType: 3}]}}
-- {name: an unknown type of upgrade, api: UpdateFeatures, versions: [1, 2], body: {validateOnly: true, featureUpdates: [{feature: metadata.version, maxVersionLevel: 30, upgradeType: 9}]}}
+- {name: an unknown type of upgrade, api: UpdateFeatures, versions: [1, 2], body: {validateOnly: true, featureUpdates: [{feature: metadata.version, maxVersionLevel: 33, upgradeType: 9}]}}
 - {name: no features, api: UpdateFeatures, versions: [0, 1, 2], body: {featureUpdates: []}}
-- {name: several features, api: UpdateFeatures, versions: [1, 2], body: {validateOnly: true, featureUpdates: [{feature: metadata.version, maxVersionLevel: 30}, {feature: nope, maxVersionLevel: 1}]}}
+- {name: several features, api: UpdateFeatures, versions: [1, 2], body: {validateOnly: true, featureUpdates: [{feature: metadata.version, maxVersionLevel: 33}, {feature: nope, maxVersionLevel: 1}]}}
 
 # ---- logs
 - name: special offsets
@@ -494,7 +502,7 @@
 - {name: the static member is taken out, api: LeaveGroup, versions: [5], body: {groupId: j3, members: [{memberId: "", groupInstanceId: i}]}}
 - {name: a member id is needed, api: JoinGroup, versions: [4, 9], body: {groupId: j4, sessionTimeoutMs: 30000, rebalanceTimeoutMs: 30000, protocolType: consumer, protocols: [{name: range, metadata: AAA=}]}}
 - {name: the group that waits for a member, api: DescribeGroups, body: {groups: [j4]}}
-- {name: groups are deleted, api: DeleteGroups, versions: [0, 1, 2], body: {groupsNames: [g1, g9, ""]}}
+- {name: groups are deleted, api: DeleteGroups, versions: [0, 1, 2, 3], body: {groupsNames: [g1, g9, ""]}}
 - {name: a group is deleted twice, api: DeleteGroups, body: {groupsNames: [g4, g4]}}
 - {name: producer ids, api: InitProducerId, versions: [0, 1, 4, 5], body: {transactionalId: null, transactionTimeoutMs: 1000}, ignore: [producerId], because: they come in blocks}
 - {name: a producer id with an epoch, api: InitProducerId, versions: [3, 5], body: {transactionalId: null, transactionTimeoutMs: 1000, producerId: 5, producerEpoch: 2}, ignore: [producerId], because: they come in blocks}
@@ -534,8 +542,9 @@
 - {name: pending offsets are not returned, api: OffsetFetch, versions: [7], body: {groupId: pending, requireStable: false, topics: [{name: marked, partitionIndexes: [0, 1]}]}}
 - {name: transactional offsets with an old epoch, api: TxnOffsetCommit, versions: [3, 4], body: {transactionalId: marked, groupId: pending, producerId: 910002, producerEpoch: 0, topics: [{name: marked, partitions: [{partitionIndex: 0, committedOffset: 5, committedMetadata: m}]}]}}
 - {name: transactional offsets of no group, api: TxnOffsetCommit, versions: [3, 4], body: {transactionalId: marked, groupId: "", producerId: 910002, producerEpoch: 1, topics: [{name: marked, partitions: [{partitionIndex: 0, committedOffset: 5, committedMetadata: m}]}]}}
-- {name: transactional offsets of a missing group, api: TxnOffsetCommit, versions: [3, 4], body: {transactionalId: marked, groupId: no-such-group, producerId: 910002, producerEpoch: 1, generationId: 3, memberId: m, topics: [{name: marked, partitions: [{partitionIndex: 0, committedOffset: 5, committedMetadata: m}]}]}}
-- {name: transactional offsets of an unknown member, api: TxnOffsetCommit, versions: [3, 4], body: {transactionalId: marked, groupId: pending, producerId: 910002, producerEpoch: 1, generationId: 3, memberId: m, topics: [{name: marked, partitions: [{partitionIndex: 0, committedOffset: 5, committedMetadata: m}]}]}}
+- {name: transactional offsets of a missing group, api: TxnOffsetCommit, versions: [3, 4], body: {transactionalId: marked, groupId: no-such-group, producerId: 910002, producerEpoch: 1, generationIdOrMemberEpoch: 3, memberId: m, topics: [{name: marked, partitions: [{partitionIndex: 0, committedOffset: 5, committedMetadata: m}]}]}}
+- {name: transactional offsets of an unknown member, api: TxnOffsetCommit, versions: [3, 4], body: {transactionalId: marked, groupId: pending, producerId: 910002, producerEpoch: 1, generationIdOrMemberEpoch: 3, memberId: m, topics: [{name: marked, partitions: [{partitionIndex: 0, committedOffset: 5, committedMetadata: m}]}]}}
+- {name: transactional offsets by topic id, api: TxnOffsetCommit, versions: [6], body: {transactionalId: marked, groupId: pending, producerId: 910002, producerEpoch: 1, topics: [{topicId: "{id:marked}", partitions: [{partitionIndex: 99, committedOffset: 1}]}, {topicId: "9QAAAAAAAAAAAAAAAAAAAA", partitions: [{partitionIndex: 99, committedOffset: 1}]}]}}
 - {name: transactional offsets of no partition, api: TxnOffsetCommit, versions: [3, 4], body: {transactionalId: marked, groupId: "", producerId: 910002, producerEpoch: 1, topics: [{name: nope, partitions: [{partitionIndex: 0, committedOffset: 5}]}]}}
 - {name: offsets are committed by a marker, api: WriteTxnMarkers, versions: [2], body: {markers: [{producerId: 910002, producerEpoch: 1, coordinatorEpoch: 0, transactionResult: true, transactionVersion: 0, topics: [{name: __consumer_offsets, partitionIndexes: [3]}]}]}}
 - {name: offsets after their marker, api: OffsetFetch, versions: [7], body: {groupId: pending, requireStable: true, topics: [{name: marked, partitionIndexes: [0, 1]}]}}
@@ -625,7 +634,7 @@
 - {name: what is left, api: Metadata, body: {topics: null}}
 
 # ---- what a broker asks wrongly that is registered and leads; it is made up
-- {name: a broker registers, api: BrokerRegistration, listener: controller, body: {brokerId: 7, clusterId: b3R0bGEtZTJlLWNsdXN0ZQ, incarnationId: "9QAAAAAAAAAAAAAAAAAAAA", logDirs: ["9gAAAAAAAAAAAAAAAAAAAA"], listeners: [{name: PLAINTEXT, host: localhost, port: 9}], features: [{name: metadata.version, minSupportedVersion: 7, maxSupportedVersion: 30}, {name: kraft.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: eligible.leader.replicas.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: share.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: streams.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: group.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: transaction.version, minSupportedVersion: 0, maxSupportedVersion: 2}]}, ignore: [brokerEpoch], because: logs have other ends}
+- {name: a broker registers, api: BrokerRegistration, listener: controller, body: {brokerId: 7, clusterId: b3R0bGEtZTJlLWNsdXN0ZQ, incarnationId: "9QAAAAAAAAAAAAAAAAAAAA", logDirs: ["9gAAAAAAAAAAAAAAAAAAAA"], listeners: [{name: PLAINTEXT, host: localhost, port: 9}], features: [{name: metadata.version, minSupportedVersion: 7, maxSupportedVersion: 33}, {name: kraft.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: eligible.leader.replicas.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: share.version, minSupportedVersion: 0, maxSupportedVersion: 2}, {name: streams.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: group.version, minSupportedVersion: 0, maxSupportedVersion: 1}, {name: transaction.version, minSupportedVersion: 0, maxSupportedVersion: 2}]}, ignore: [brokerEpoch], because: logs have other ends}
 - {name: it has caught up, api: BrokerHeartbeat, listener: controller, body: {brokerId: 7, brokerEpoch: "{epoch}", currentMetadataOffset: 1000000}}
 - {name: it gets a topic, api: CreateTopics, listener: controller, body: {timeoutMs: 10000, topics: [{name: led, numPartitions: -1, replicationFactor: -1, assignments: [{partitionIndex: 0, brokerIds: [7]}]}]}, ignore: [configs], because: they are compared above}
 - {name: an ISR of an unknown topic, api: AlterPartition, listener: controller, body: {brokerId: 7, brokerEpoch: "{epoch}", topics: [{topicId: "9QAAAAAAAAAAAAAAAAAAAA", partitions: [{partitionIndex: 0, newIsrWithEpochs: [{brokerId: 7, brokerEpoch: "{epoch}"}]}]}]}}
@@ -658,10 +667,10 @@
 - {name: directories of what it does not have, api: AssignReplicasToDirs, listener: controller, body: {brokerId: 7, brokerEpoch: "{epoch}", directories: [{id: "9gAAAAAAAAAAAAAAAAAAAA", topics: [{topicId: "9QAAAAAAAAAAAAAAAAAAAA", partitions: [{partitionIndex: 0}]}, {topicId: "{id:a}", partitions: [{partitionIndex: 0}]}, {topicId: "{id:led}", partitions: [{partitionIndex: 0}, {partitionIndex: 0}, {partitionIndex: -1}]}]}]}}
 - {name: it is cordoned, api: BrokerHeartbeat, listener: controller, body: {brokerId: 7, brokerEpoch: "{epoch}", currentMetadataOffset: 1000000, cordonedLogDirs: ["9gAAAAAAAAAAAAAAAAAAAA"]}}
 - {name: a topic that needs a cordoned broker, api: CreateTopics, listener: controller, body: {timeoutMs: 10000, topics: [{name: wide, numPartitions: 1, replicationFactor: 2}]}}
-- {name: a topic on a cordoned broker, api: CreateTopics, listener: controller, body: {validateOnly: true, timeoutMs: 10000, topics: [{name: placed, numPartitions: -1, replicationFactor: -1, assignments: [{partitionIndex: 0, brokerIds: [7]}]}]}, ignore: [configs], because: they are compared above}
-- {name: a partition on a cordoned broker, api: CreatePartitions, listener: controller, body: {validateOnly: true, timeoutMs: 10000, topics: [{name: led, count: 2, assignments: [{brokerIds: [7]}]}]}}
-- {name: a replica stays on a cordoned broker, api: AlterPartitionReassignments, listener: controller, body: {topics: [{name: led, partitions: [{partitionIndex: 0, replicas: [7]}]}]}}
-- {name: a replica goes to a cordoned broker, api: AlterPartitionReassignments, listener: controller, body: {topics: [{name: a, partitions: [{partitionIndex: 0, replicas: [1, 7]}]}]}}
+- {name: a topic on a cordoned broker, api: CreateTopics, listener: controller, body: {validateOnly: true, timeoutMs: 10000, topics: [{name: placed, numPartitions: -1, replicationFactor: -1, assignments: [{partitionIndex: 0, brokerIds: [7]}]}]}, ignore: [configs], because: they are compared above, differs: a cordon limits only the automatic placement}
+- {name: a partition on a cordoned broker, api: CreatePartitions, listener: controller, body: {validateOnly: true, timeoutMs: 10000, topics: [{name: led, count: 2, assignments: [{brokerIds: [7]}]}]}, differs: a cordon limits only the automatic placement}
+- {name: a replica stays on a cordoned broker, api: AlterPartitionReassignments, listener: controller, body: {topics: [{name: led, partitions: [{partitionIndex: 0, replicas: [7]}]}]}, differs: a cordon limits only the automatic placement}
+- {name: a replica goes to a cordoned broker, api: AlterPartitionReassignments, listener: controller, body: {topics: [{name: a, partitions: [{partitionIndex: 0, replicas: [1, 7]}]}]}, differs: a cordon limits only the automatic placement}
 - {name: a replica that is elsewhere to a directory, api: AlterReplicaLogDirs, body: {dirs: [{path: "{dir}", topics: [{name: led, partitions: [0]}]}]}}
 - {name: the own directory is cordoned, api: IncrementalAlterConfigs, body: {resources: [{resourceType: 4, resourceName: "1", configs: [{name: cordoned.log.dirs, configOperation: 0, value: "*"}]}]}}
 - {name: replicas to a cordoned directory, api: AlterReplicaLogDirs, body: {dirs: [{path: "{dir}", topics: [{name: a, partitions: [0]}, {name: led, partitions: [0]}, {name: nope, partitions: [0]}]}]}}

@@ -230,6 +230,7 @@
 - {run: storage random-uuid, only: '\n'}
 - run: storage version-mapping -r 4.2-IV0
 - run: storage version-mapping -r 4.3
+- run: storage version-mapping -r 4.4
 - run: storage version-mapping -r 4.0
 - run: storage version-mapping -r 3.8
 - run: storage feature-dependencies -f eligible.leader.replicas.version=1 -f metadata.version=25 -f group.version=1 -f share.version=1 -f streams.version=1
@@ -241,6 +242,9 @@
 - {run: "cluster list-endpoints -C {controller}", only: *without-numbers}
 - run: cluster list-endpoints -C {controller} --include-fenced-brokers
 - run: cluster unregister --id 77
+- run: cluster unregister-controller --id 77
+- run: cluster api-versions
+- run: cluster api-versions -C {controller}
 - gate: true
   run: metadata-quorum --bootstrap-server {server} describe --status
   only: &status '(?m)^(Cluster|LeaderId|Max|CurrentObservers).*|^\w+: +|"\w+": |\["CONTROLLER.*'
@@ -253,5 +257,6 @@
   input: *node
   only: '.* directory id | and endpoints.*'
 - run: metadata-quorum --bootstrap-server {server} remove-controller -i 7 -d MkU3OEVBNTcwNTJENDM2Qg --dry-run
+- run: metadata-quorum --bootstrap-server {server} remove-controller -i 7 -d MkU3OEVBNTcwNTJENDM2Qg --dry-run --unregister
 - run: metadata-quorum --bootstrap-server {server} remove-controller -i 7 -d MkU3OEVBNTcwNTJENDM2Qg
 - {gate: true, run: run-class kafka.admin.TopicCommand --list, kafka: topics --list}

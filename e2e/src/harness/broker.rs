@@ -11,6 +11,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 
 use super::context::Context;
+use super::kafka::Release;
 use super::port::Port;
 use super::probe::Probe;
 use super::process::{self, Output, Process};
@@ -40,15 +41,6 @@ impl fmt::Display for Kind {
         })
     }
 }
-
-/// The feature levels that a cluster is formatted with.
-pub const FEATURES: [&str; 5] = [
-    "transaction.version=2",
-    "group.version=1",
-    "share.version=1",
-    "streams.version=1",
-    "eligible.leader.replicas.version=1",
-];
 
 /// A node's files and ports: `server.properties` and one log directory. It outlives the brokers started on it.
 #[derive(Debug)]
@@ -198,9 +190,7 @@ impl Volume {
             }
         };
         command.args(["--standalone", "-t", cluster_id, "-c"]).arg(self.properties()).args(arguments);
-        for feature in FEATURES {
-            command.args(["--feature", feature]);
-        }
+        command.args(["--release-version", Release::Oracle.name()]);
         process::run("storage format", &mut command, Duration::from_secs(60))
     }
 

@@ -1,4 +1,4 @@
-//! Apache Kafka 4.3.1 from Maven Central: its class path, and its main classes as commands.
+//! Apache Kafka from Maven Central: its class path, and its main classes as commands.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,7 +10,35 @@ use super::context::Context;
 use super::{cache, process, require};
 
 /// The version that everything is compared with.
-pub const VERSION: &str = "4.3.1";
+pub const VERSION: &str = "4.4.0";
+
+/// A release of Apache Kafka. A cluster of either broker is formatted with its default feature levels.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Release {
+    /// [`VERSION`].
+    Oracle,
+    /// The one before, whose levels are Ottla's defaults.
+    Previous,
+}
+
+impl Release {
+    /// The value of `--release-version`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Oracle => "4.4",
+            Self::Previous => "4.3",
+        }
+    }
+
+    /// A `java` command with its class path.
+    pub fn java(self, context: &Context, heap_mib: u32) -> Result<Command> {
+        if self == Self::Oracle {
+            return Ok(context.kafka()?.java(heap_mib));
+        }
+        let pom = context.root().join("e2e/oracle/previous/pom.xml");
+        Ok(Kafka::fetch("previous-kafka-jars", &pom)?.java(heap_mib))
+    }
+}
 
 /// Apache Kafka's jars.
 #[derive(Debug)]

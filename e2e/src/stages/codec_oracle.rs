@@ -29,7 +29,7 @@ pub struct Report {
     pub compared: usize,
     /// Instances in both directions.
     pub instances: usize,
-    /// The message versions and fields that only Ottla has.
+    /// The message versions that only Ottla has.
     pub unproven: Vec<String>,
     /// Those that only this Kafka release has.
     pub missing: Vec<String>,
@@ -67,17 +67,12 @@ pub fn compare(context: &Context, seed: u64) -> Result<Report> {
     let each = if context.full() { EACH_FULL } else { EACH };
     let (seed, each) = (seed.to_string(), each.to_string());
 
-    let listed = ours(context, &["messages", &path("messages")])?;
+    ours(context, &["messages", &path("messages")])?;
     kafka(context, &["make", &path("messages"), &path("made"), &seed, &each])?;
     let generated = std::fs::read_to_string(dir.join("made"))?;
     let named = |word: &str| -> Vec<String> {
         let prefix = format!("{word}\t");
-        generated
-            .lines()
-            .chain(listed.lines())
-            .filter_map(|line| line.strip_prefix(&prefix))
-            .map(str::to_owned)
-            .collect()
+        generated.lines().filter_map(|line| line.strip_prefix(&prefix)).map(str::to_owned).collect()
     };
     let (unproven, missing) = (named("unproven"), named("missing"));
 

@@ -9,9 +9,10 @@ use rustix::process::Signal;
 
 use super::host::Host;
 use super::nodes::{Plan, Voters};
-use crate::harness::broker::{CLUSTER_ID, FEATURES, Kind};
+use crate::harness::broker::{CLUSTER_ID, Kind};
 use crate::harness::certificates;
 use crate::harness::context::Context;
+use crate::harness::kafka::Release;
 use crate::harness::process::{self, Process};
 
 const LIMIT: Duration = Duration::from_secs(180);
@@ -30,6 +31,7 @@ pub fn directory_id(node: u8) -> String {
 pub struct Member {
     pub host: Host,
     pub kind: Kind,
+    release: Release,
     dir: PathBuf,
     process: Option<Process>,
 }
@@ -42,10 +44,11 @@ impl Member {
         host: Host,
         count: u8,
         plan: &Plan<'_>,
+        release: Release,
         certificates: &Path,
     ) -> Result<Member> {
         let Plan { kind, settings, voters, has_node_tls, .. } = *plan;
-        let member = Member { dir: context.scratch("member")?, host, kind, process: None };
+        let member = Member { dir: context.scratch("member")?, host, kind, release, process: None };
         let (id, address) = (member.host.number, member.host.address());
         let all = |voter: fn(u8) -> String| (1..=count).map(voter).collect::<Vec<_>>().join(",");
         let quorum = match voters {
@@ -100,9 +103,7 @@ impl Member {
             Kind::Kafka => format.args(["kafka.tools.StorageTool", "format"]),
         };
         format.args(["-t", CLUSTER_ID, "-c"]).arg(self.properties()).args(quorum);
-        for feature in FEATURES {
-            format.args(["--feature", feature]);
-        }
+        format.args(["--release-version", self.release.name()]);
         process::run("storage format", &mut format, LIMIT)?.success("storage format").map(drop)
     }
 
@@ -124,7 +125,7 @@ impl Member {
     }
 
     fn java(&self, context: &Context, heap_mib: u32) -> Result<Command> {
-        let java = context.kafka()?.java(heap_mib);
+        let java = self.release.java(context, heap_mib)?;
         let mut command = self.host.command(java.get_program());
         command.args(java.get_args());
         Ok(command)

@@ -13,6 +13,7 @@ use super::member::Member;
 use crate::harness::broker::Kind;
 use crate::harness::certificates::Certificates;
 use crate::harness::context::Context;
+use crate::harness::kafka::Release;
 use crate::harness::process;
 
 /// The number of nodes.
@@ -52,6 +53,11 @@ pub enum Voters {
 impl Cluster {
     /// Starts the nodes and waits until all brokers are registered.
     pub fn start(context: &Context, plan: &Plan<'_>) -> Result<Cluster> {
+        Self::start_release(context, plan, Release::Oracle)
+    }
+
+    /// Like [`Cluster::start`], with the feature levels and the Kafka nodes of `release`.
+    pub fn start_release(context: &Context, plan: &Plan<'_>, release: Release) -> Result<Cluster> {
         let network = Network::new(context)?;
         let mut members = Vec::new();
         let certificates = context.scratch("certificates")?;
@@ -60,7 +66,7 @@ impl Cluster {
         }
         for number in 1..=COUNT {
             let host = Host::new(context, &network, number, plan.disk_bytes)?;
-            members.push(Member::new(context, host, COUNT, plan, &certificates)?);
+            members.push(Member::new(context, host, COUNT, plan, release, &certificates)?);
         }
         let mut cluster = Cluster { members, network, certificates };
         cluster.members.iter_mut().try_for_each(|member| member.start(context))?;

@@ -32,7 +32,7 @@ const TOOLS: [(&str, &str); 19] = [
     ("broker-api-versions", "org.apache.kafka.tools.BrokerApiVersionsCommand"),
     ("client-compatibility", "org.apache.kafka.tools.ClientCompatibilityTest"),
     (CLUSTER, "org.apache.kafka.tools.ClusterTool"),
-    ("configs", "kafka.admin.ConfigCommand"),
+    ("configs", "org.apache.kafka.tools.ConfigCommand"),
     ("console-consumer", "org.apache.kafka.tools.consumer.ConsoleConsumer"),
     ("console-producer", "org.apache.kafka.tools.ConsoleProducer"),
     ("consumer-groups", "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand"),
