@@ -77,7 +77,6 @@
   tests:
     - kafka.server.DeleteTopicsRequestTest#testDeleteTopicsVersions
     - kafka.server.DeleteTopicsRequestTest#testValidDeleteTopicRequests
-    - org.apache.kafka.server.MetadataRequestTest#testAutoCreateTopicWithInvalidReplicationFactor
 
 - cause: difference
   reason: "Ottla has other loggers."
@@ -134,6 +133,7 @@
     - kafka.server.ApiVersionsRequestTest#testApiVersionsRequestWithUnsupportedVersion
     - kafka.server.StreamsGroupHeartbeatRequestTest#testFencedMemberCanRejoinWithEpochZero
     - org.apache.kafka.clients.admin.StaticBrokerConfigTest#testInternalConfigsDoNotReturnForCreateTopics
+    - org.apache.kafka.tools.BrokerApiVersionsCommandTest#testBrokerApiVersionsCommandOutput
 
 - cause: not-applicable
   reason: "The test expects the feature levels or API versions of a development build."
@@ -146,26 +146,20 @@
     - org.apache.kafka.server.BootstrapControllersIntegrationTest#testDescribeFeaturesByControllers
 
 - cause: not-applicable
+  reason: "The test needs its own Java assignor in the broker."
+  tests:
+    - org.apache.kafka.clients.consumer.ConsumerIntegrationTest#testRackAwareAssignment
+
+- cause: not-applicable
   reason: "The test reads an object or a metric in the broker's JVM."
   tests:
     - kafka.server.DynamicConfigChangeTest#testDynamicGroupCoordinatorConfigChange
     - kafka.server.DynamicConfigChangeTest#testDynamicShareCoordinatorConfigChange
     - kafka.server.ProduceRequestTest#testCorruptLz4ProduceRequest
-    - org.apache.kafka.clients.consumer.ConsumerIntegrationTest#testRackAwareAssignment
     - org.apache.kafka.clients.producer.SocketServerMemoryPoolTest#testProduceRequestWithCorruptBody
     - org.apache.kafka.clients.producer.SocketServerMemoryPoolTest#testProduceRequestWithUnsupportedVersion
     - org.apache.kafka.server.KRaftClusterTest#testControllerFailover
     - org.apache.kafka.server.KRaftClusterTest#testTimedOutHeartbeats
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testTopicUncleanLeaderElectionEnableWithAlterTopicConfigsClassic
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testTopicUncleanLeaderElectionEnableWithAlterTopicConfigsConsumer
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testUncleanLeaderElectionDisabledByTopicOverrideClassic
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testUncleanLeaderElectionDisabledByTopicOverrideConsumer
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testUncleanLeaderElectionDisabledClassic
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testUncleanLeaderElectionDisabledConsumer
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testUncleanLeaderElectionEnabledByTopicOverrideClassic
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testUncleanLeaderElectionEnabledByTopicOverrideConsumer
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testUncleanLeaderElectionEnabledClassic
-    - org.apache.kafka.server.UncleanLeaderElectionTest#testUncleanLeaderElectionEnabledConsumer
     - org.apache.kafka.tools.ConfigCommandIntegrationTest#testUpdateBrokerConfigNotAffectedByInvalidConfig
 
 - cause: wording
