@@ -14,6 +14,17 @@ use crate::{METADATA_VERSION_FEATURE, MetadataImage, MetadataVersion};
 pub struct TransactionOpen;
 
 impl MetadataImage {
+    /// The records that repeat the current state of all that formatting can set, beginning with `metadata.version`.
+    pub fn levels_and_users(&self) -> Vec<(MetadataRecord, i16)> {
+        let mut levels = Vec::from_iter(&self.features.levels);
+        levels.sort_by_key(|(name, _)| *name != METADATA_VERSION_FEATURE);
+
+        let levels = levels
+            .into_iter()
+            .map(|(name, level)| FeatureLevelRecord { name: name.clone(), feature_level: *level }.into());
+        levels.chain(self.scram_records()).map(|record| (record, 0)).collect()
+    }
+
     /// The records that rebuild this image from an empty one, each with the version that the finalized `metadata.version`
     /// requires. That level comes first, so that a reader knows what to expect, and topics come before their partitions.
     /// The count of unapplied records is not included.
@@ -96,17 +107,7 @@ impl MetadataImage {
             };
             push(record.into(), 0);
         }
-        for ((mechanism, name), credential) in &self.scram {
-            let record = UserScramCredentialRecord {
-                name: name.clone(),
-                mechanism: *mechanism,
-                salt: credential.salt.clone(),
-                stored_key: credential.stored_key.clone(),
-                server_key: credential.server_key.clone(),
-                iterations: credential.iterations,
-            };
-            push(record.into(), 0);
-        }
+        self.scram_records().for_each(|record| push(record, 0));
         for (token_id, token) in &self.delegation_tokens {
             let record = DelegationTokenRecord {
                 owner: token.owner.clone(),
@@ -120,5 +121,18 @@ impl MetadataImage {
             push(record.into(), 0);
         }
         Ok(records)
+    }
+
+    fn scram_records(&self) -> impl Iterator<Item = MetadataRecord> {
+        self.scram.iter().map(|((mechanism, name), credential)| {
+            MetadataRecord::from(UserScramCredentialRecord {
+                name: name.clone(),
+                mechanism: *mechanism,
+                salt: credential.salt.clone(),
+                stored_key: credential.stored_key.clone(),
+                server_key: credential.server_key.clone(),
+                iterations: credential.iterations,
+            })
+        })
     }
 }

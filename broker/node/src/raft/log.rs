@@ -56,6 +56,8 @@ pub(crate) struct MetadataLog<E: Env> {
     dir: PathBuf,
     cluster_id: String,
     retention: RetentionPolicy,
+    /// Whether this node has feature levels and users from a snapshot that the log itself lacks.
+    pub(super) has_unlogged_bootstrap: bool,
     peers: Peers<E>,
     state: StallLock<E, State<E>>,
     /// Sends messages to the task that drives the quorum.

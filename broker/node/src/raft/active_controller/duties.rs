@@ -113,7 +113,12 @@ impl<E: Env> ActiveController<E> {
             let session_timeout = self.node.config.cluster.broker_session_timeout;
             *self.heartbeats.lock() =
                 Heartbeats::at_leadership(context.image, session_timeout, context.next_offset, context.now);
-            decide_activation(context, bootstrap)
+
+            let mut decision = decide_activation(context, bootstrap);
+            if self.raft.has_unlogged_bootstrap {
+                decision.records.extend(context.image.levels_and_users());
+            }
+            decision
         };
         self.activate(decide).await?;
         let register = |context: &controller::Context<'_>| {

@@ -20,7 +20,7 @@ use tokio::sync::{Notify, mpsc, watch};
 
 use super::identity::Identity;
 use super::peers::Peers;
-use super::replay::Replayed;
+use super::replay::{Replayed, lacks_bootstrap};
 use super::{Leader, MetadataLog, State};
 use crate::config::ClusterConfig;
 use crate::config::{ControllerAddress, PeerDomain};
@@ -156,6 +156,7 @@ impl<E: Env> OpenMetadataLog<E> {
         let end = log.lock().log_end_offset();
         mistakes::inject!(RecordBehindTheSnapshotIsSkipped => let start = start.plus(1));
         replayed.read_log(&self.dir, &log, start, end).await?;
+        replayed.has_unlogged_bootstrap = start > Offset(0) && lacks_bootstrap(&self.dir, &log).await;
         Ok((log.into_inner(), base, replayed))
     }
 
@@ -262,6 +263,7 @@ impl<E: Env> OpenMetadataLog<E> {
             dir: self.dir,
             cluster_id: self.cluster_id,
             retention: self.retention,
+            has_unlogged_bootstrap: replayed.has_unlogged_bootstrap,
             state: crate::context::StallLock::new(state),
             inputs,
             receiver: tokio::sync::Mutex::new(receiver),

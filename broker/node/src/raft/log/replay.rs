@@ -29,6 +29,8 @@ pub(super) struct Replayed {
     /// The changes of feature levels and users in a log that lacks its bootstrap records. Ottla 0.3.0 wrote such a log
     /// in a directory that Kafka 4.4 had formatted.
     pub(super) changes_before_bootstrap: Vec<MetadataRecord>,
+    /// Whether the bootstrap records of such a log have reached only a later snapshot.
+    pub(super) has_unlogged_bootstrap: bool,
     pub(super) last_append_time: TimestampMs,
 }
 
@@ -49,6 +51,7 @@ impl Replayed {
             voters_are_recorded: false,
             snapshot_due_at: None,
             changes_before_bootstrap: Vec::new(),
+            has_unlogged_bootstrap: false,
             last_append_time: TimestampMs::NONE,
         }
     }
@@ -129,6 +132,23 @@ impl Replayed {
             self.voters_are_recorded = true;
         }
     }
+}
+
+/// Whether a node that fetches this log from offset 0 does not begin with the bootstrap records.
+pub(super) async fn lacks_bootstrap<E: Env>(dir: &Path, log: &impl LogAccess<E>) -> bool {
+    /// Only leader changes precede the bootstrap.
+    const HEAD_END: Offset = Offset(100);
+
+    let offsets = log.with(|log| log.log_start_offset()..log.log_end_offset().min(HEAD_END));
+    if offsets.start > Offset(0) || offsets.is_empty() {
+        return false;
+    }
+
+    let mut head = Replayed::empty();
+    if let Err(error) = head.read_log(dir, log, offsets.start, offsets.end).await {
+        tracing::debug!(%error, "failed to replay the start of the metadata log; a snapshot covers it");
+    }
+    head.image.features.metadata_version().is_none() && !head.image.in_transaction()
 }
 
 /// Whether a record can change what formatting has proposed.
