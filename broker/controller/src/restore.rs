@@ -93,6 +93,7 @@ fn changes(
         let record = record.map_err(|error| ApiError::new(ErrorCode::InvalidRequest, error.to_string()))?;
         records.extend(is_new(image, &record)?.then_some((record, 0)));
     }
+    records.extend(dead_letter_level(image, &records));
     for topic in &request.topics {
         add_partitions(context, topic, random, &mut records)?;
     }
@@ -102,6 +103,22 @@ fn changes(
         records.extend(crate::topic_restore::change_records(context, change, random)?);
     }
     Ok(records)
+}
+
+/// Raises `share.version` if a restored group has a dead-letter queue, which would otherwise get no records.
+fn dead_letter_level(image: &MetadataImage, restored: &[VersionedRecord]) -> Option<VersionedRecord> {
+    const FEATURE: &str = "share.version";
+
+    let names_queue = |(record, _): &VersionedRecord| {
+        let MetadataRecord::Config(config) = record else { return false };
+        config.resource_type == ConfigResourceType::Group.id()
+            && config.name == crate::config::DEAD_LETTER_TOPIC
+            && config.value.as_ref().is_some_and(|topic| !topic.trim().is_empty())
+    };
+    if image.features.level(FEATURE) != 1 || !restored.iter().any(names_queue) {
+        return None;
+    }
+    Some((FeatureLevelRecord { name: FEATURE.to_owned(), feature_level: 2 }.into(), 0))
 }
 
 /// An empty value removes its key. `None` if nothing changes.

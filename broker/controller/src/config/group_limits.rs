@@ -67,7 +67,7 @@ const LIMITS: &[(&str, &str, &str)] = &[
     ("streams.task.offset.interval.ms", "group.streams.min.task.offset.interval.ms", ""),
 ];
 
-const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
+pub(crate) const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 /// The nearest value of a group key that the broker's bounds allow.
 pub(super) fn clamp(name: &str, value: i32, node: &NodeConfigs<'_>) -> i32 {

@@ -137,6 +137,20 @@ fn a_value_of_all_brokers_becomes_cluster_wide_and_others_follow_the_broker_id()
 }
 
 #[test]
+fn a_restored_dead_letter_queue_gets_its_feature_level() {
+    for (topic, level) in [("", 1), ("dlq.workers", 2)] {
+        let mut old = with_bucket();
+        let group = ConfigResource::new(image::ConfigResourceType::Group, "workers");
+        set(&mut old, group, "errors.deadletterqueue.topic.name", topic);
+
+        let mut new = restoring();
+        new.image.features.levels.insert("share.version".into(), 1);
+        restore(&old, &mut new);
+        assert_eq!(new.image.features.level("share.version"), level);
+    }
+}
+
+#[test]
 fn topics_are_restored_once_on_the_brokers_that_exist_and_never_into_a_serving_cluster() {
     let topic = RestoredTopic {
         name: "a".into(),

@@ -54,6 +54,14 @@ impl LiveQueue {
         }
 
         match &self.topic_configs {
+            Some(configs)
+                if configs.get("cleanup.policy").is_some_and(|policy| policy.contains("compact")) =>
+            {
+                let message = format!(
+                    "the topic '{topic}' is compacted, so it refuses dead letters without a key: set cleanup.policy=delete on it"
+                );
+                Some(Verdict::stalled(reason, message))
+            }
             Some(configs) if is_on(configs, ENABLE_KEY) => None,
             Some(_) => Some(Verdict::stalled(
                 reason,

@@ -110,6 +110,10 @@ fn each_missing_part_of_a_queue_is_named() {
     queue.topic = "dlq.failed".to_owned();
     assert!(message(&queue).contains("does not exist"));
 
+    let compacted =
+        configs(json!({"errors.deadletterqueue.group.enable": "true", "cleanup.policy": "compact"}));
+    assert!(message(&LiveQueue { topic_configs: Some(compacted), ..queue.clone() }).contains("is compacted"));
+
     queue.topic_configs = Some(Configs::new());
     assert!(message(&queue).contains("accepts no dead letters"));
 
