@@ -91,7 +91,7 @@ pub struct Change {
 /// Parses the value of `--host` to the text of an ACL.
 fn host(text: &str) -> Result<String, String> {
     if text.contains('/') {
-        text.parse::<model::Subnet>().map_err(|error| error.to_string())?;
+        // Only adding validates it, so that a malformed one from an earlier release can be removed.
         return Ok(text.to_owned());
     }
 

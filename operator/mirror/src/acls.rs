@@ -73,6 +73,10 @@ async fn topics_change<E: Env>(session: &Session<'_, E>, routes: &Routes) {
 }
 
 fn sync_failed((side, error): (Side, ClientError)) -> Problem {
+    // The error of an ACL with a subnet names its own remedy.
+    if side == Side::Target && error.code() == Some(ErrorCode::UnsupportedVersion) {
+        return of_link(Reason::AclSyncFailed, format!("failed to copy the ACLs on the target: {error}"));
+    }
     Problem { reason: Reason::AclSyncFailed, ..side.failed("copy the ACLs", &error) }
 }
 
