@@ -410,7 +410,7 @@ fn records_are_written_in_the_versions_of_the_level() {
     }
     assert_eq!(MetadataVersion::MAX.name(), Some("4.4-IV2"));
     assert_eq!(MetadataVersion(21).name(), Some("3.9-IV0"));
-    assert_eq!((MetadataVersion(16).name(), MetadataVersion(31).name()), (None, None));
+    assert_eq!((MetadataVersion(16).name(), MetadataVersion(34).name()), (None, None));
     // The log's own level determines the versions, and its record comes first.
     let mut image = MetadataImage::default();
     image.apply(&RegisterBrokerRecord { broker_id: 1, ..Default::default() }.into());

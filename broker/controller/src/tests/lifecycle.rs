@@ -417,7 +417,7 @@ fn feature_levels_change_only_within_the_supported_ranges() {
         ("group.version", 2, 1, rejected),
         ("share.version", 3, 1, rejected),
         ("streams.version", 2, 1, rejected),
-        ("metadata.version", 31, 1, rejected),
+        ("metadata.version", 34, 1, rejected),
         ("metadata.version", 7, 2, rejected),
         ("metadata.version", 29, 2, rejected),
         ("metadata.version", 29, 1, rejected),

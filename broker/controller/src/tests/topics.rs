@@ -144,7 +144,7 @@ fn a_created_topic_has_kafkas_records_and_response() {
     assert_eq!((partition.leader, partition.leader_epoch.0, partition.partition_epoch), (NodeId(1), 0, 0));
     assert_eq!((&partition.isr, &partition.directories), (&vec![NodeId(1)], &vec![directory]));
     let configs = result.configs.as_ref().unwrap();
-    assert_eq!(configs.len(), 33);
+    assert_eq!(configs.len(), 37);
     assert!(configs.is_sorted_by_key(|config| &config.name));
     let set: Vec<_> =
         configs.iter().filter(|c| c.config_source != 5).map(|c| (&*c.name, c.value.as_deref())).collect();

@@ -36,6 +36,7 @@ fn defaults_are_kafkas() {
     let mut expected = NodeConfig::new(NodeId(1), PathBuf::from("/tmp/kafka-logs"));
     expected.listeners = listeners;
     expected.static_config = settings.node.static_config.clone();
+    expected.working_dir = std::env::current_dir().unwrap();
     assert_eq!(format!("{:#?}", settings.node), format!("{expected:#?}"));
     assert_eq!(settings.http_listener, None);
     assert_eq!(settings.remarks, []);

@@ -375,12 +375,12 @@ fn the_directory_is_not_formatted() {
 
 #[test]
 fn a_feature_level_is_not_supported() {
-    let place = Place::formatted_with(&[("metadata.version", 31)]);
+    let place = Place::formatted_with(&[("metadata.version", 34)]);
     let before = contents(&place.data());
     place.assert_start_fails(
         &[],
         14,
-        "the cluster has metadata.version at level 31; this version supports levels 17 to 30",
+        "the cluster has metadata.version at level 34; this version supports levels 17 to 33",
     );
     let changed: Vec<_> = contents(&place.data())
         .into_iter()

@@ -93,7 +93,7 @@ fn rejected_options_write_nothing() {
         ("", "-s -f kraft.version=0", "kraft.version=0 is a static quorum"),
         (BROKER, "-s", "node 2 cannot be a voter, because process.roles=broker"),
         ("", "-I 1@h:9093:DIR,1@g:9093:DIR", "names node 1 twice"),
-        ("", "-s -r 4.4", "the supported versions are 3.7-IV2, "),
+        ("", "-s -r 4.5", "the supported versions are 3.7-IV2, "),
         ("", "-s -r 4.0 -f metadata.version=30", "both set metadata.version"),
         ("", "-s -r 3.9 -f eligible.leader.replicas.version=1", "requires release version 4.0-IV1"),
         ("broker.id=2\n", "-s", "s.properties: line 6: broker.id=2 differs from node.id=1"),
