@@ -305,15 +305,15 @@ fn on_both_listeners(check: fn(u16)) {
     });
 }
 
-/// Version 5 has a schema but is not advertised. It is the first request of kafka-clients 4.4 and franz-go 1.22.
+/// A client that is newer than the broker begins with such a request.
 #[test]
 fn api_versions_outside_the_advertised_range_returns_that_range_and_keeps_the_connection() {
     const VALID_V5: &[u8] = b"\x05pipe\x021\0\xff\xff\xff\xff\0";
-    /// In version 0: UNSUPPORTED_VERSION, and one API, 18, from version 0 to 4.
-    const RESPONSE: &[u8] = b"\0\x23\0\0\0\x01\0\x12\0\0\0\x04";
+    /// In version 0: UNSUPPORTED_VERSION, and one API, 18, from version 0 to 5.
+    const RESPONSE: &[u8] = b"\0\x23\0\0\0\x01\0\x12\0\0\0\x05";
     on_both_listeners(|port| {
         let mut pipe = Pipe::connect(port);
-        for version in [5, 6, 127, i16::MAX, -1, i16::MIN] {
+        for version in [6, 127, i16::MAX, -1, i16::MIN] {
             for (id, body) in (0..).zip([VALID_V5, b"", &[0xff; 64]]) {
                 pipe.send(ApiKey::ApiVersions, version, id, body);
                 assert_eq!(

@@ -71,9 +71,9 @@ fn api_versions_of_any_version_gets_a_readable_response() {
     let response = frame::unsupported_api_versions(Listener::Broker);
     let bytes =
         frame::encode_response::<ApiVersionsRequest>(API_VERSIONS_FALLBACK_VERSION, 7, &response).unwrap();
-    // Header version 0, then body version 0: the code 35, one API: 18 from 0 to 4.
+    // Header version 0, then body version 0: the code 35, one API: 18 from 0 to 5.
     let bytes = joined(&bytes);
-    assert_eq!(bytes, &b"\0\0\0\x07\0\x23\0\0\0\x01\0\x12\0\0\0\x04"[..]);
+    assert_eq!(bytes, &b"\0\0\0\x07\0\x23\0\0\0\x01\0\x12\0\0\0\x05"[..]);
     let (correlation_id, read) = frame::decode_response::<ApiVersionsRequest>(bytes, 4).unwrap();
     assert_eq!((correlation_id, read), (7, response));
 }
@@ -86,8 +86,8 @@ fn the_advertised_range_decides_which_api_versions_requests_are_unsupported() {
         let supported: Vec<i16> = (i16::MIN..=i16::MAX)
             .filter(|version| !head(ApiKey::ApiVersions, *version).is_unsupported_api_versions(listener))
             .collect();
-        assert_eq!(supported, [0, 1, 2, 3, 4]);
-        assert!(!head(ApiKey::DeleteGroups, 3).is_unsupported_api_versions(listener));
+        assert_eq!(supported, [0, 1, 2, 3, 4, 5]);
+        assert!(!head(ApiKey::DeleteGroups, 4).is_unsupported_api_versions(listener));
     }
 }
 
