@@ -21,7 +21,7 @@ fuzz_target!(init: seeds::share_state(), |input: &[u8]| {
     let Some(key) = coordinator.keys().next() else { return };
     let (_, state) = coordinator.decide(key, &Operation::Read { leader_epoch: -1 }, TimestampMs(0));
     let mut delivery = Delivery::new(&state.expect("the state exists"));
-    let limits = Limits { lock_duration: Default::default(), delivery_count_max: 5, lock_count_max: 100, allows_renewal: true };
+    let limits = Limits { lock_duration: Default::default(), delivery_count_max: 5, lock_count_max: 100, allows_renewal: true, has_dead_letter_queue: true };
     let demand = Demand { member_id: "m".into(), record_count: 10, is_exact: true, range_size: 5 };
     let acquired = delivery.acquire(&demand, 0, &[Batch { offsets: 0..50, is_skipped: false }], &limits, Instant::default());
     assert!(acquired.iter().map(|it| it.offsets.end - it.offsets.start).sum::<i64>() <= demand.record_count);
