@@ -91,8 +91,8 @@ struct Reading {
 /// Runs the cases that `names` select, on both brokers or on `only` one, and prints the results. With `write`, also
 /// replaces their results in the docs.
 pub fn run(context: &Context, names: &[String], only: Option<Kind>, scale: Scale, write: bool) -> Result<()> {
-    let (cases, kinds) =
-        (parts::select(names)?, only.map_or(vec![Kind::Ottla, Kind::Kafka], |kind| vec![kind]));
+    let cases = parts::select(names)?;
+    let kinds = only.map_or(vec![Kind::Ottla, Kind::Kafka], |kind| vec![kind]);
     let mut report = Report::new(scale);
     let measured = cases.into_iter().try_for_each(|case| {
         println!("Case {}, {}. {}", case.number, case.name, case.about);

@@ -164,7 +164,9 @@ pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
     let started = Instant::now();
     let is_ci = std::env::var("CI").is_ok_and(|value| value.eq_ignore_ascii_case("true") || value == "1");
     let mut sum = Tally::default();
-    let (mut failed, mut not_run, mut times) = (Vec::new(), Vec::new(), Vec::new());
+    let mut failed = Vec::new();
+    let mut not_run = Vec::new();
+    let mut times = Vec::new();
     for stage in stages {
         println!("\n== {} ({}; about {} s)", stage.name, stage.about, stage.seconds);
         let started = Instant::now();
@@ -179,7 +181,8 @@ pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
             not_run.push(format!("{}: {missing}", stage.name));
             continue;
         };
-        let (tally, took) = (tally_of(stage, result), started.elapsed().as_secs_f64());
+        let tally = tally_of(stage, result);
+        let took = started.elapsed().as_secs_f64();
         let word = if tally.failed == 0 { "ok" } else { "FAILED" };
         println!("-- {} {word}: {} passed, {} failed in {took:.1} s", stage.name, tally.passed, tally.failed);
         if tally.failed > 0 {

@@ -132,8 +132,8 @@ impl Bucket for Cloud {
 
     fn get_range<'a>(&'a self, key: &'a str, range: Range<u64>) -> BucketFuture<'a, Bytes> {
         progress::track(async move {
-            let (store, options) =
-                (self.store().await?, GetOptions { range: Some(range.into()), ..Default::default() });
+            let store = self.store().await?;
+            let options = GetOptions { range: Some(range.into()), ..Default::default() };
             match store.objects.get_opts(&self.path(key)?, options).await {
                 Ok(found) => found.bytes().await.map_err(|error| store.explain(&error)),
                 Err(error) if error::is_past_the_end(&error) => Ok(Bytes::new()),
@@ -144,7 +144,8 @@ impl Bucket for Cloud {
 
     fn list<'a>(&'a self, folder: &'a str, page: Option<&'a str>) -> BucketFuture<'a, Listing> {
         progress::track(async move {
-            let (store, prefix) = (self.store().await?, format!("{}{folder}", self.settings.prefix));
+            let store = self.store().await?;
+            let prefix = format!("{}{folder}", self.settings.prefix);
             let options = PaginatedListOptions {
                 delimiter: Some("/".into()),
                 max_keys: Some(1000),

@@ -58,7 +58,8 @@ impl Directory {
         absent: Result<T, BucketErrorKind>,
         work: impl FnOnce(&Path, &Path, &TransferProgress) -> io::Result<T> + Send + 'static,
     ) -> BucketFuture<'static, T> {
-        let (root, path) = (self.root.clone(), self.root.join(key));
+        let root = self.root.clone();
+        let path = self.root.join(key);
         let is_inside = !key.starts_with('/') && key.split('/').all(|name| !name.starts_with('.'));
         let attempt = move |progress| {
             let outcome = if is_inside {
@@ -138,7 +139,8 @@ impl Bucket for Directory {
     fn delete<'a>(&'a self, key: &'a str) -> BucketFuture<'a, ()> {
         self.run(key, Ok(()), |root, path, _| {
             // While the file is open, its blocks are not freed under the lock.
-            let (_file, _lock) = (File::open(path)?, lock(root)?);
+            let _file = File::open(path)?;
+            let _lock = lock(root)?;
             fs::remove_file(path)?;
             // This ends at the first folder that is not empty.
             let _ = path.ancestors().skip(1).take_while(|dir| *dir != root).try_for_each(fs::remove_dir);
@@ -154,7 +156,8 @@ fn write(
     condition: &PutCondition,
     progress: &TransferProgress,
 ) -> io::Result<ObjectVersion> {
-    let (partial, folder) = (root.join(PARTIAL), path.parent().unwrap_or(root));
+    let partial = root.join(PARTIAL);
+    let folder = path.parent().unwrap_or(root);
     fs::create_dir(&partial).or_else(|error| if partial.is_dir() { Ok(()) } else { Err(error) })?;
     let mut file = tempfile::Builder::new().make_in(partial, |path| File::create_new(path))?;
     for chunk in parts.iter().flat_map(|part| part.chunks(CHUNK_BYTES)) {
@@ -207,7 +210,8 @@ fn read(mut file: &File, range: Range<u64>, progress: &TransferProgress) -> io::
 }
 
 fn version(file: &File) -> io::Result<ObjectVersion> {
-    let (metadata, mut hasher) = (file.metadata()?, DefaultHasher::new());
+    let metadata = file.metadata()?;
+    let mut hasher = DefaultHasher::new();
     let last = metadata.len().saturating_sub(VERSION_SAMPLE_BYTES)..metadata.len();
     let sample = |range| read(file, range, &TransferProgress::default());
     (metadata.len(), metadata.modified()?, sample(0..VERSION_SAMPLE_BYTES)?, sample(last)?).hash(&mut hasher);
@@ -215,7 +219,8 @@ fn version(file: &File) -> io::Result<ObjectVersion> {
 }
 
 fn list(folder: &Path, after: &str) -> io::Result<Listing> {
-    let (mut names, mut has_more) = (BTreeMap::new(), false);
+    let mut names = BTreeMap::new();
+    let mut has_more = false;
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         if let Ok(name) = entry.file_name().into_string()

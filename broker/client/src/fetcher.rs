@@ -319,7 +319,8 @@ impl<E: Env> Fetcher<E> {
                 continue;
             }
             state.not_before = not_before;
-            let (times, limit) = ((began, self.client.env().now()), self.config.retry_timeout);
+            let times = (began, self.client.env().now());
+            let limit = self.config.retry_timeout;
             let coded = |code: ErrorCode| ClientError::broker(format!("partition {partition}"), code.code());
             let error = match (&refreshed, known) {
                 (Err(error), _) if limit.is_some() && error.retry_class() != RetryClass::Never => {
@@ -338,7 +339,8 @@ impl<E: Env> Fetcher<E> {
         node: NodeId,
         partitions: Vec<(TopicPartition, Offset, LeaderEpoch)>,
     ) -> BoxFuture<'static, CompletedFetch> {
-        let (client, config) = (self.client.clone(), self.config.clone());
+        let client = self.client.clone();
+        let config = self.config.clone();
         let requested =
             partitions.iter().map(|(partition, offset, _)| (partition.clone(), *offset)).collect();
         let metadata = self.client.metadata();
@@ -444,7 +446,8 @@ impl<E: Env> Fetcher<E> {
         fetched: &mut Fetched,
     ) {
         if data.current_leader.leader_id >= 0 {
-            let (leader, epoch) = (NodeId(data.current_leader.leader_id), data.current_leader.leader_epoch);
+            let leader = NodeId(data.current_leader.leader_id);
+            let epoch = data.current_leader.leader_epoch;
             self.client.update_leader(&partition.topic, partition.partition, leader, LeaderEpoch(epoch));
         }
         if data.error_code != 0 {
@@ -510,7 +513,8 @@ impl<E: Env> Fetcher<E> {
         fetched: &mut Fetched,
     ) {
         let config = self.client.config();
-        let (min, max) = (config.retry_backoff_min, config.retry_backoff_max);
+        let min = config.retry_backoff_min;
+        let max = config.retry_backoff_max;
         let now = self.client.env().now();
         let Some(state) = self.partitions.get_mut(&partition) else { return };
         let class = error.retry_class();

@@ -148,7 +148,8 @@ impl<E: Env> GroupMember<E> {
                 Ok(partitions) => {
                     self.status.send_replace(GroupStatus::Stable);
                     self.start_heartbeats();
-                    let (generation, member_id) = (self.generation, self.member_id.clone());
+                    let generation = self.generation;
+                    let member_id = self.member_id.clone();
                     return Ok(Assignment { generation, member_id, partitions });
                 }
                 Err(error) => error,
@@ -219,7 +220,8 @@ impl<E: Env> GroupMember<E> {
         for member in &joined.members {
             let topics = protocol::decode_subscription(member.metadata.clone())?;
             counts.extend(topics.iter().map(|topic| (topic.clone(), 0)));
-            let (member_id, instance_id) = (member.member_id.clone(), member.group_instance_id.clone());
+            let member_id = member.member_id.clone();
+            let instance_id = member.group_instance_id.clone();
             members.push(Subscriber { member_id, instance_id, topics });
         }
         let topics: Vec<String> = counts.keys().cloned().collect();

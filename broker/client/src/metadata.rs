@@ -171,7 +171,8 @@ impl Topic {
         }
         for (partition, known) in self.partitions.iter_mut().zip(&known.partitions) {
             if known.leader_epoch > partition.leader_epoch {
-                (*partition, self.has_lower_epochs_since) = (known.clone(), Some(since));
+                *partition = known.clone();
+                self.has_lower_epochs_since = Some(since);
             }
         }
     }
@@ -250,7 +251,8 @@ mod tests {
             };
             responses.iter().fold(Metadata::default(), merge).leader("t", PartitionIndex(0)).unwrap()
         };
-        let (topic, other) = (Uuid([1; 16]), Uuid([2; 16]));
+        let topic = Uuid([1; 16]);
+        let other = Uuid([2; 16]);
         assert_eq!(
             leader_after(&[response(topic, 1, 5), response(topic, 2, 4)]),
             (NodeId(1), LeaderEpoch(5))

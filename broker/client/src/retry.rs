@@ -164,7 +164,8 @@ mod tests {
 
     #[test]
     fn backoff_doubles_is_capped_and_jitters_by_a_fifth() {
-        let (min, max) = (Duration::from_millis(100), Duration::from_secs(1));
+        let min = Duration::from_millis(100);
+        let max = Duration::from_secs(1);
         assert_eq!(backoff(min, max, 0, 200), Duration::from_millis(100));
         assert_eq!(backoff(min, max, 2, 200), Duration::from_millis(400));
         assert_eq!(backoff(min, max, 30, 200), Duration::from_secs(1));

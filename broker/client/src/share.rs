@@ -157,7 +157,8 @@ impl<E: Env> ShareConsumer<E> {
     async fn locate(&mut self) -> Result<BTreeMap<NodeId, Partitions>, ClientError> {
         let assigned = self.membership.assignment()?;
         self.failing.retain(|key, _| assigned.contains(key));
-        let (now, limit) = (self.client.env().now(), self.client.config().deadline);
+        let now = self.client.env().now();
+        let limit = self.client.config().deadline;
         for (since, error) in self.failing.values() {
             if error.retry_class() == RetryClass::Never {
                 return Err(error.clone());
@@ -176,7 +177,8 @@ impl<E: Env> ShareConsumer<E> {
             }
             self.refresh_at = self.client.env().now() + WAIT_MAX;
         }
-        let (metadata, mut by_leader) = (self.client.metadata(), BTreeMap::<_, Partitions>::new());
+        let metadata = self.client.metadata();
+        let mut by_leader = BTreeMap::<_, Partitions>::new();
         let topics = self.membership.topics.iter().filter_map(|name| metadata.topics.get(name));
         let names: BTreeMap<Uuid, &str> = topics.map(|topic| (topic.id, topic.name.as_str())).collect();
         for key in assigned {

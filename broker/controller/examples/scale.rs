@@ -56,13 +56,16 @@ impl Controller {
             };
             self.decide(|context, heartbeats| decide_broker_heartbeat(context, heartbeats, &request));
         }
-        let (mut left, mut record_count, mut times) = (failed.len(), 0, Vec::new());
+        let mut left = failed.len();
+        let mut record_count = 0;
+        let mut times = Vec::new();
         while left > 0 {
             let started = Instant::now();
             let (fenced, changed) = self.decide(decide_fence_stale_brokers);
             assert!(!fenced.is_empty());
             times.push(started.elapsed());
-            (left, record_count) = (left - fenced.len(), record_count + changed);
+            left = left - fenced.len();
+            record_count = record_count + changed;
         }
         (record_count, times)
     }
@@ -100,7 +103,8 @@ fn main() {
         [(1, 2000), (2, 200_000), (3, 10)].map(|(position, default)| {
             std::env::args().nth(position).map_or(default, |it| it.parse().expect("a count"))
         });
-    let (image, now) = (MetadataImage::default(), model::Instant::default());
+    let image = MetadataImage::default();
+    let now = model::Instant::default();
     let heartbeats = Heartbeats::at_leadership(&image, SESSION, Offset(0), now);
     let mut controller = Controller { image, heartbeats, file: BTreeMap::new(), next_offset: Offset(0), now };
     let levels = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);
@@ -138,11 +142,13 @@ fn main() {
 
     for (what, failed) in [("one broker", 2..3), ("a third of the brokers", 3..3 + broker_count / 3)] {
         let (changed, times) = controller.fail_over(failed);
-        let (total, longest) = (times.iter().sum::<Duration>(), times.into_iter().max().unwrap_or_default());
+        let total = times.iter().sum::<Duration>();
+        let longest = times.into_iter().max().unwrap_or_default();
         println!("failover of {what}: {changed} records in {total:.2?}; the longest decision {longest:.2?}");
     }
 
-    let (started, rss_before) = (Instant::now(), resident_bytes());
+    let started = Instant::now();
+    let rss_before = resident_bytes();
     let records = controller.image.to_records().expect("no transaction is open");
     let sizes = records.iter().map(|(record, version)| record.encode(*version).expect("it is valid").len());
     println!(
@@ -151,7 +157,8 @@ fn main() {
         started.elapsed().as_millis(),
         resident_bytes().saturating_sub(rss_before) / partition_count
     );
-    let (started, mut loaded) = (Instant::now(), MetadataImage::default());
+    let started = Instant::now();
+    let mut loaded = MetadataImage::default();
     records.iter().for_each(|(record, _)| loaded.apply(record));
     println!("image from a snapshot's records: {} ms", started.elapsed().as_millis());
 }

@@ -194,7 +194,8 @@ fn alter(
     let mut new = if replaces { BTreeMap::new() } else { current.clone() };
     let mut records = Vec::new();
     let mut push = |name: &String, value: Option<String>| {
-        let (resource_type, resource_name) = (resource.kind.id(), resource.name.clone());
+        let resource_type = resource.kind.id();
+        let resource_name = resource.name.clone();
         records.push((ConfigRecord { resource_type, resource_name, name: name.clone(), value }.into(), 0));
     };
     for (name, (operation, operand)) in changes {

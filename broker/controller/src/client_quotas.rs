@@ -85,7 +85,8 @@ fn names_of(entry: &EntryData) -> BTreeMap<String, Option<String>> {
 fn entity_of(entry: &EntryData) -> Result<ClientQuotaEntity, ApiError> {
     let names = names_of(entry);
     for (entity_type, name) in &names {
-        let (entity_type, name) = (entity_type.as_str(), name.as_deref());
+        let entity_type = entity_type.as_str();
+        let name = name.as_deref();
         if ![USER, CLIENT_ID, IP].contains(&entity_type) {
             return Err(invalid(format!("'{entity_type}' is not an entity type; use user, client-id or ip")));
         }

@@ -180,7 +180,8 @@ fn described(id: &str, token: &DelegationToken, key: &TokenKey) -> DescribedDele
             principal_name: name.to_owned(),
         }
     };
-    let (owner, requester) = (split(&token.owner), split(&token.requester));
+    let owner = split(&token.owner);
+    let requester = split(&token.requester);
     DescribedDelegationToken {
         principal_type: owner.principal_type,
         principal_name: owner.principal_name,

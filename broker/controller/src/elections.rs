@@ -83,12 +83,18 @@ fn partition_change(
     change: Change<'_>,
 ) -> Option<VersionedRecord> {
     let mut target = PartitionTarget::of(partition);
-    let (mut leaving, mut unfenced) = (None, None);
+    let mut leaving = None;
+    let mut unfenced = None;
     match change {
         Change::Stops(broker) => leaving = Some(broker),
-        Change::Crashes(broker) => (leaving, target.lost) = (Some(broker), Some(broker)),
+        Change::Crashes(broker) => {
+            leaving = Some(broker);
+            target.lost = Some(broker);
+        }
         Change::Unregisters(broker) | Change::LosesDirectories(broker, _) => {
-            (leaving, target.lost, target.abandoned) = (Some(broker), Some(broker), Some(broker));
+            leaving = Some(broker);
+            target.lost = Some(broker);
+            target.abandoned = Some(broker);
         }
         Change::Unfences(broker) => unfenced = context.image.cluster.brokers.get(&broker),
     }

@@ -213,7 +213,8 @@ fn update_feature(
     match supported_features(context.configs().has_bucket()).get(feature) {
         None => return reject(format!("controller {} does not support this feature{remedy}", context.node)),
         Some(range) if !range.contains(level) => {
-            let (min, max) = (range.min, range.max);
+            let min = range.min;
+            let max = range.max;
             return reject(format!(
                 "controller {} supports levels {min} to {max}, not {level}",
                 context.node

@@ -99,7 +99,8 @@ impl Heartbeats {
         if let Some(session) = self.brokers.get_mut(&id) {
             session.last_contact = (!fenced).then_some(now);
             session.last_heartbeat = (!is_last).then_some(now);
-            (session.is_presumed, session.has_exited) = (false, false);
+            session.is_presumed = false;
+            session.has_exited = false;
             session.metadata_offset = metadata_offset;
         }
     }

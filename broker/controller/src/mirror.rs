@@ -51,7 +51,9 @@ pub fn decide_alter_mirror_topics(
 ) -> Decision<AlterMirrorTopicsResponse> {
     let mut counts = BTreeMap::new();
     request.topics.iter().for_each(|topic| *counts.entry(topic.name.as_str()).or_insert(0) += 1);
-    let (mut records, mut mark_bytes, mut topics) = (Vec::new(), 0, Vec::new());
+    let mut records = Vec::new();
+    let mut mark_bytes = 0;
+    let mut topics = Vec::new();
     let mut is_full = false;
     for topic in &request.topics {
         let Some(count) = counts.remove(topic.name.as_str()) else { continue };

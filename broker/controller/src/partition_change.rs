@@ -109,15 +109,18 @@ impl PartitionTarget {
         let staying = |ids: &[NodeId]| -> Vec<NodeId> {
             ids.iter().copied().filter(|id| !self.removing.contains(id)).collect()
         };
-        let (replicas, isr) = (staying(&self.replicas), staying(&self.isr));
+        let replicas = staying(&self.replicas);
+        let isr = staying(&self.isr);
         let lowers_factor = self.adding.len() < self.removing.len();
         let awaited = if lowers_factor { &replicas } else { &self.adding };
         let has_enough = isr.len() >= rules.isr_min.min(replicas.len()).max(1);
         let is_complete = has_enough && awaited.iter().all(|id| isr.contains(id));
         mistakes::inject!(ReassignmentAwaitsNobody => let is_complete = true);
         if is_complete {
-            (self.replicas, self.isr) = (replicas, isr);
-            (self.adding, self.removing) = (Vec::new(), Vec::new());
+            self.replicas = replicas;
+            self.isr = isr;
+            self.adding = Vec::new();
+            self.removing = Vec::new();
         }
     }
 
@@ -225,7 +228,8 @@ pub(crate) fn change_partition(
     let leader = elected.map_or(NodeId::NONE, |elected| elected.leader);
     match elected {
         Some(Elected { is_unclean: true, .. }) => {
-            (target.isr, target.recovery_state) = (vec![leader], LEADER_RECOVERING);
+            target.isr = vec![leader];
+            target.recovery_state = LEADER_RECOVERING;
             let compares = last_known_elr.contains(&leader);
             last_known_elr.retain(|id| compares && can_lead(*id));
             elr.clear();

@@ -42,7 +42,8 @@ pub(crate) fn place(
     // The number of brokers that can follow a leader.
     let round = (brokers.len() - 1).max(1);
     let first_shift = (draw / leaders.len() as u64 % round as u64) as usize;
-    let (mut led, mut hosted) = (vec![0_usize; brokers.len()], vec![0_usize; brokers.len()]);
+    let mut led = vec![0_usize; brokers.len()];
+    let mut hosted = vec![0_usize; brokers.len()];
     let existing = image.topic(topic).map(|topic| &topic.partitions);
     for partition in existing.iter().flat_map(|all| all.values()) {
         for (rank, id) in partition.replicas.iter().enumerate() {
@@ -109,7 +110,8 @@ fn spread_followers(
             if let Some(to) = emptier.min_by_key(|to| hosted[*to]) {
                 hosted[from] -= 1;
                 hosted[to] += 1;
-                (chosen[position], has_replaced) = (to, true);
+                chosen[position] = to;
+                has_replaced = true;
             }
         }
     }

@@ -24,7 +24,8 @@ pub fn decide_allocate_producer_ids(
     let Some(next_producer_id) = first.checked_add(i64::from(PRODUCER_ID_BLOCK_LEN)) else {
         return reject(ErrorCode::UnknownServerError);
     };
-    let (broker_id, broker_epoch) = (request.broker_id, request.broker_epoch);
+    let broker_id = request.broker_id;
+    let broker_epoch = request.broker_epoch;
     mistakes::inject!(ProducerIdsAreGivenTwice => let next_producer_id = first);
     let record = ProducerIdsRecord { broker_id, broker_epoch, next_producer_id };
     Decision {

@@ -136,7 +136,8 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
     let before = |ids: &[NodeId]| -> Vec<NodeId> {
         ids.iter().copied().filter(|id| !partition.adding_replicas.contains(id)).collect()
     };
-    let (replicas, mut isr) = (before(&partition.replicas), before(&partition.isr));
+    let replicas = before(&partition.replicas);
+    let mut isr = before(&partition.isr);
     // The replicas that can lead without data loss, or were the last that could.
     let complete = [&partition.isr, &partition.elr, &partition.last_known_elr];
     if complete.into_iter().find(|ids| !ids.is_empty()).is_some_and(|ids| before(ids).is_empty()) {
@@ -157,7 +158,8 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
         );
         return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     }
-    let (adding, removing) = (Vec::new(), Vec::new());
+    let adding = Vec::new();
+    let removing = Vec::new();
     Ok(PartitionTarget { replicas, isr, adding, removing, ..PartitionTarget::of(partition) })
 }
 

@@ -24,8 +24,8 @@ pub fn describe_resource_owners(
     image: &MetadataImage,
     request: &DescribeResourceOwnersRequest,
 ) -> DescribeResourceOwnersResponse {
-    let (all, DescribeResourceOwnersRequest { prefix, after }) =
-        (image.config(&ConfigResource::resource_owners()), request);
+    let all = image.config(&ConfigResource::resource_owners());
+    let DescribeResourceOwnersRequest { prefix, after } = request;
     let start = if after < prefix { Bound::Included(prefix.clone()) } else { Bound::Excluded(after.clone()) };
     let mut found = all.range((start, Bound::Unbounded)).take_while(|(key, _)| key.starts_with(prefix));
     let page = found.by_ref().take(PAGE_COUNT_MAX);

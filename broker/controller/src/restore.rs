@@ -22,7 +22,8 @@ pub const RESTORING: &str = "the cluster is being restored from its backup; retr
 pub(crate) const VALUE_BYTES_MAX: usize = 2000;
 
 pub(crate) fn config_record(resource: ConfigResource, name: &str, value: Option<&str>) -> VersionedRecord {
-    let (resource_type, resource_name) = (resource.kind.id(), resource.name);
+    let resource_type = resource.kind.id();
+    let resource_name = resource.name;
     (
         ConfigRecord { resource_type, resource_name, name: name.to_owned(), value: value.map(str::to_owned) }
             .into(),
@@ -70,7 +71,8 @@ fn changes(
     request: &AlterBackupStateRequest,
     random: &mut dyn FnMut() -> u64,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
-    let (image, phase) = (context.image, context.image.restore_phase());
+    let image = context.image;
+    let phase = context.image.restore_phase();
     require(context.configs().is_tiering_enabled(), "the cluster does not use a bucket")?;
     require(
         phase.map_or("", RestorePhase::name) == request.restore_phase,
@@ -173,7 +175,9 @@ fn add_partitions(
     random: &mut dyn FnMut() -> u64,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), ApiError> {
-    let (image, topic_id, epochs) = (context.image, topic.topic_id, &topic.leader_epochs);
+    let image = context.image;
+    let topic_id = topic.topic_id;
+    let epochs = &topic.leader_epochs;
     let existing = image.topic_by_id(topic_id);
     let is_valid = validate_topic_name(&topic.name).is_ok()
         && !is_internal_topic(&topic.name)
@@ -197,7 +201,8 @@ fn add_partitions(
     )?) {
         let mut record = partition_record(context, topic_id, index, &replicas)?;
         if let MetadataRecord::Partition(partition) = &mut record.0 {
-            (partition.isr, partition.leader_epoch) = (vec![partition.leader], *epoch);
+            partition.isr = vec![partition.leader];
+            partition.leader_epoch = *epoch;
         }
         records.extend(image.partition(topic_id, PartitionIndex(index)).is_none().then_some(record));
     }

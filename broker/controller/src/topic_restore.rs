@@ -33,7 +33,8 @@ pub(crate) fn change_records(
     change: &TopicRestoreChange,
     random: &mut dyn FnMut() -> u64,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
-    let (image, id) = (context.image, change.topic_id);
+    let image = context.image;
+    let id = change.topic_id;
     require(
         context.configs().has_immutable_points() && !image.is_restoring(),
         "the cluster cannot restore a topic now",

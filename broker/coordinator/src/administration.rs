@@ -68,7 +68,8 @@ impl GroupCoordinator {
     pub fn list_groups(&self, request: &ListGroupsRequest) -> Vec<ListedGroup> {
         let lower =
             |texts: &[String]| texts.iter().map(|text| text.trim().to_lowercase()).collect::<BTreeSet<_>>();
-        let (states, types) = (lower(&request.states_filter), lower(&request.types_filter));
+        let states = lower(&request.states_filter);
+        let types = lower(&request.types_filter);
         let passes = |filter: &BTreeSet<String>, name: &str| {
             filter.is_empty() || filter.contains(&name.to_lowercase())
         };

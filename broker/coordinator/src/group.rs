@@ -182,7 +182,8 @@ impl Group {
         }
         // Tolerate inconsistent records: a leader that is not a member, or an empty group with a protocol.
         if group.members.is_empty() {
-            (group.leader, group.protocol) = (None, None);
+            group.leader = None;
+            group.protocol = None;
         } else {
             group.state = GroupState::Stable;
             group.protocol = Some(protocol);

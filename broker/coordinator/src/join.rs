@@ -74,7 +74,8 @@ impl Transition<'_> {
     }
 
     fn join_unknown(&mut self, joining: &Joining<'_>) {
-        let (context, request) = (joining.context, joining.request);
+        let context = joining.context;
+        let request = joining.request;
         let instance_id = request.group_instance_id.as_deref();
         let member_id = new_member_id(instance_id.unwrap_or(context.client_id), context.random);
         if let Some(instance_id) = instance_id {
@@ -96,7 +97,8 @@ impl Transition<'_> {
     }
 
     fn add_member(&mut self, joining: &Joining<'_>, member_id: Arc<str>) {
-        let (context, request) = (joining.context, joining.request);
+        let context = joining.context;
+        let request = joining.request;
         if self.group.member_count() == 0 {
             self.group.protocol_type = Some(Arc::from(request.protocol_type.as_str()));
         }
@@ -256,7 +258,8 @@ fn has_capacity(group: &Group, member_id: &str, group_max_size: usize) -> bool {
 fn new_member_id(prefix: &str, random: u128) -> Arc<str> {
     let prefix = &prefix[..prefix.floor_char_boundary(MEMBER_ID_PREFIX_BYTES_MAX)];
     let uuid = random & !(0xf << 76) & !(0x3 << 62) | 0x4 << 76 | 0x2 << 62;
-    let (high, low) = ((uuid >> 64) as u64, uuid as u64);
+    let high = (uuid >> 64) as u64;
+    let low = uuid as u64;
     Arc::from(format!(
         "{prefix}-{:08x}-{:04x}-{:04x}-{:04x}-{:012x}",
         high >> 32,

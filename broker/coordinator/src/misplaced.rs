@@ -46,7 +46,8 @@ impl GroupCoordinator {
         if self.offsets().pending_of_group(group_id).next().is_some() {
             return None;
         }
-        let (mut offsets, mut size_bytes) = (Vec::new(), 0);
+        let mut offsets = Vec::new();
+        let mut size_bytes = 0;
         for (topic, partitions) in self.offsets().of_group(group_id).into_iter().flatten() {
             let topic_id = topics.by_name(topic).ok().map(|info| info.id);
             for (partition, committed) in partitions {

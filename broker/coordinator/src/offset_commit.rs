@@ -85,8 +85,8 @@ impl GroupCoordinator {
         if self.share_groups.contains_key(&*request.group_id) {
             return reject(ErrorCode::GroupIdNotFound);
         }
-        let (kind, epoch) =
-            (CommitKind::Plain { version: context.version }, request.generation_id_or_member_epoch);
+        let kind = CommitKind::Plain { version: context.version };
+        let epoch = request.generation_id_or_member_epoch;
         if let Some(group) = self.streams_groups.get(&*request.group_id) {
             return match group.validate_offset_commit(&request.member_id, epoch, kind, &records) {
                 Ok(()) => {

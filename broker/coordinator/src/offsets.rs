@@ -149,8 +149,8 @@ impl Offsets {
         if producer_id == ProducerId::NONE {
             self.put(&key.group, &key.topic, key.partition, committed);
         } else {
-            let (group_id, topic): (Arc<str>, Arc<str>) =
-                (key.group.as_str().into(), key.topic.as_str().into());
+            let group_id: Arc<str> = key.group.as_str().into();
+            let topic: Arc<str> = key.topic.as_str().into();
             let topics = self.pending_producers.entry(Arc::clone(&group_id)).or_default();
             topics
                 .entry(Arc::clone(&topic))

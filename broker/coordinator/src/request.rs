@@ -240,7 +240,8 @@ impl GroupResponse {
                 *it = failure!(DeleteShareGroupOffsetsResponse, error)
             }
             GroupResponse::StreamsGroupHeartbeat(it, topics) => {
-                (*it, *topics) = (failure!(StreamsGroupHeartbeatResponse, error), Vec::new())
+                *it = failure!(StreamsGroupHeartbeatResponse, error);
+                *topics = Vec::new();
             }
             GroupResponse::LeaveGroup(response) => {
                 fail(&mut response.error_code);

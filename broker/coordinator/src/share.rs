@@ -63,7 +63,8 @@ impl Default for ShareGroup {
             checked_topics,
             changing,
         ) = Default::default();
-        let (epoch, assignment_epoch) = (INITIAL_EPOCH, INITIAL_EPOCH);
+        let epoch = INITIAL_EPOCH;
+        let assignment_epoch = INITIAL_EPOCH;
         Self {
             epoch,
             metadata_hash,
@@ -89,14 +90,16 @@ impl KindGroup for ShareGroup {
     fn apply(&mut self, KindRecord { key, value }: &KindRecord) {
         match (key, value) {
             (_, Some(Value::ShareGroupMetadata(it))) => {
-                (self.epoch, self.metadata_hash) = (it.epoch, it.metadata_hash)
+                self.epoch = it.epoch;
+                self.metadata_hash = it.metadata_hash;
             }
             (_, Some(Value::ShareGroupTargetAssignmentMetadata(it))) => {
-                (self.assignment_epoch, self.assignment_timestamp) =
-                    (it.assignment_epoch, it.assignment_timestamp);
+                self.assignment_epoch = it.assignment_epoch;
+                self.assignment_timestamp = it.assignment_timestamp;
             }
             (_, Some(Value::ShareGroupStatePartitionMetadata(it))) => {
-                (self.partitions, self.checked_topics) = (Arc::new(StatePartitions::of(it)), None);
+                self.partitions = Arc::new(StatePartitions::of(it));
+                self.checked_topics = None;
             }
             (Key::ShareGroupStatePartitionMetadata(_), _) => self.partitions = Arc::default(),
             (Key::ShareGroupMemberMetadata(key), _) => {

@@ -11,12 +11,14 @@ pub(crate) fn spread(
     wishes: impl IntoIterator<Item = (usize, usize)>,
 ) -> Vec<usize> {
     let Some(quota) = item_count.checked_div(owner_count) else { return Vec::new() };
-    let (mut owners, mut loads, mut spare_count) =
-        (vec![None; item_count], vec![0; owner_count], item_count % owner_count);
+    let mut owners = vec![None; item_count];
+    let mut loads = vec![0; owner_count];
+    let mut spare_count = item_count % owner_count;
     for (item, owner) in wishes {
         if owners[item].is_none() && loads[owner] < quota + usize::from(spare_count > 0) {
             spare_count -= usize::from(loads[owner] == quota);
-            (owners[item], loads[owner]) = (Some(owner), loads[owner] + 1);
+            owners[item] = Some(owner);
+            loads[owner] = loads[owner] + 1;
         }
     }
     let mut by_load: BinaryHeap<_> = loads.into_iter().zip(0..).map(Reverse).collect();

@@ -101,11 +101,12 @@ impl KindGroup for StreamsGroup {
         match (key, value) {
             (_, Some(Value::StreamsGroupMetadata(it))) => self.metadata = Arc::new(it.clone()),
             (_, Some(Value::StreamsGroupTargetAssignmentMetadata(it))) => {
-                (self.assignment_epoch, self.assignment_timestamp) =
-                    (it.assignment_epoch, it.assignment_timestamp);
+                self.assignment_epoch = it.assignment_epoch;
+                self.assignment_timestamp = it.assignment_timestamp;
             }
             (_, Some(Value::StreamsGroupTopology(it))) => {
-                (self.topology, self.soft.layout) = (Some(Arc::new(validation::sorted(it.clone()))), None);
+                self.topology = Some(Arc::new(validation::sorted(it.clone())));
+                self.soft.layout = None;
             }
             (Key::StreamsGroupMemberMetadata(key), Some(Value::StreamsGroupMemberMetadata(it))) => {
                 put(&mut self.members, &key.member_id, Some(it.clone()));
@@ -126,7 +127,10 @@ impl KindGroup for StreamsGroup {
             ) => {
                 self.set_current(&key.member_id, Some(Current::of(it)));
             }
-            (Key::StreamsGroupTopology(_), _) => (self.topology, self.soft.layout) = (None, None),
+            (Key::StreamsGroupTopology(_), _) => {
+                self.topology = None;
+                self.soft.layout = None;
+            }
             (Key::StreamsGroupMemberMetadata(key), _) => {
                 self.members.remove(&*key.member_id);
                 self.soft.task_offsets.remove(&*key.member_id);

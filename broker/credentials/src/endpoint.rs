@@ -116,7 +116,8 @@ async fn follow(mut uri: Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<
 
 /// The target of a `Location` header, which may be relative.
 fn redirect(from: &Uri, location: &str) -> Result<Uri, String> {
-    let (scheme, path) = (from.scheme_str().unwrap_or_default(), from.path());
+    let scheme = from.scheme_str().unwrap_or_default();
+    let path = from.path();
     let origin = format!("{scheme}://{}", from.authority().map_or("", |authority| authority.as_str()));
     let reference = location.split('#').next().unwrap_or_default();
     let has_scheme = reference.split(['/', '?']).next().is_some_and(|first| first.contains(':'));

@@ -124,8 +124,8 @@ impl<'a> Options<'a> {
             )));
         }
         let id = std::fs::metadata("/proc/self").ok().map(|process| process.uid().to_string());
-        let (user, temporary) =
-            (std::env::var("USER").ok(), Some(std::env::temp_dir().display().to_string()));
+        let user = std::env::var("USER").ok();
+        let temporary = Some(std::env::temp_dir().display().to_string());
         let mut path = name.to_owned();
         for (token, value) in
             [("uid", &id), ("euid", &id), ("USERID", &id), ("username", &user), ("TEMP", &temporary)]

@@ -24,7 +24,8 @@ impl RefusedSerials {
     /// # Errors
     /// The first file or line that cannot be read. The valid lines are applied all the same, and no serial number is dropped.
     pub fn load(&self) -> Result<(), String> {
-        let (mut serials, mut outcome) = (BTreeSet::new(), Ok(()));
+        let mut serials = BTreeSet::new();
+        let mut outcome = Ok(());
         for path in &self.paths {
             match file::read(path).map(|bytes| Serial::parse_list(&file::ascii(&bytes))) {
                 Ok((valid, invalid_lines)) => {

@@ -96,7 +96,8 @@ fn a_wrong_client_properties_file_is_explained() {
 #[test]
 fn a_key_that_does_not_fit_its_certificate_is_reported_until_both_are_replaced() {
     let dir = tempfile::tempdir().unwrap();
-    let (key, certificate) = (dir.path().join("tls.key"), dir.path().join("tls.crt"));
+    let key = dir.path().join("tls.key");
+    let certificate = dir.path().join("tls.crt");
     let [old, new] = [(); 2].map(|()| rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap());
     std::fs::write(&key, old.signing_key.serialize_pem()).unwrap();
     std::fs::write(&certificate, old.cert.pem()).unwrap();
@@ -134,7 +135,8 @@ async fn an_unknown_key_refreshes_the_key_set_and_a_failing_endpoint_keeps_it() 
     let endpoint = Endpoint::parse(&url, TlsSettings::from_files(None, None, POLICY)).unwrap();
     let hour = Duration::from_secs(3600);
     let jwks = JwksSettings { endpoint, refresh_interval: hour, backoff_min: hour, backoff_max: hour };
-    let (keys, unknown_key) = (watch::Sender::<KeySet>::default(), Arc::new(Notify::new()));
+    let keys = watch::Sender::<KeySet>::default();
+    let unknown_key = Arc::new(Notify::new());
     assert_eq!(
         [jwks.load(&keys).await, jwks.load(&keys).await, jwks.load(&keys).await],
         [true, false, false]

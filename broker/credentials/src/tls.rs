@@ -111,7 +111,8 @@ impl TlsSettings {
     /// # Errors
     /// The key that leaves none.
     pub fn read_algorithms(lookup: Lookup<'_>) -> Result<TlsAlgorithms, KeyError> {
-        let (versions_key, suites_key) = ("ssl.enabled.protocols", "ssl.cipher.suites");
+        let versions_key = "ssl.enabled.protocols";
+        let suites_key = "ssl.cipher.suites";
         let lists = [versions_key, suites_key].map(|key| lookup(key).unwrap_or_default());
         let [versions, suites]: [Vec<_>; 2] = lists
             .each_ref()
@@ -119,8 +120,8 @@ impl TlsSettings {
         let algorithms = TlsAlgorithms::default()
             .with_versions(&versions)
             .ok_or_else(|| KeyError::new(versions_key, "must have TLSv1.3 or TLSv1.2"))?;
-        let (versions, usable) =
-            (algorithms.version_names().join(" or "), algorithms.suite_names().join(", "));
+        let versions = algorithms.version_names().join(" or ");
+        let usable = algorithms.suite_names().join(", ");
         algorithms.with_suites(&suites).ok_or_else(|| {
             KeyError::new(
                 suites_key,
@@ -163,7 +164,8 @@ impl TlsSettings {
         let trusted = self.truststore.iter().zip(trusted).map(|(store, bytes)| {
             keystore::truststore_to_pem(bytes, store.passwords.first()).map_err(|reason| store.error(&reason))
         });
-        let (keys, trusted) = (keys.collect::<Result<String, _>>()?, trusted.collect::<Result<String, _>>()?);
+        let keys = keys.collect::<Result<String, _>>()?;
+        let trusted = trusted.collect::<Result<String, _>>()?;
         apply(TlsIdentity { keystore: keys.as_bytes(), truststore: trusted.as_bytes() }).map_err(|error| {
             let names: Vec<_> = self.keystore.iter().chain(&self.truststore).map(Store::name).collect();
             format!("{error} ({})", names.join(", "))

@@ -67,7 +67,8 @@ where
     F: Future<Output = T> + Send + 'static,
     T: Send + 'static,
 {
-    let (runtime, runtimes) = (threads::workers("ottla", worker_threads)?, Arc::<Runtimes>::default());
+    let runtime = threads::workers("ottla", worker_threads)?;
+    let runtimes = Arc::<Runtimes>::default();
     let machine = Machine {
         origin: std::time::Instant::now(),
         disk: MachineDisk::new(vec![Volume::new(&runtimes, PathBuf::new(), false)?]),

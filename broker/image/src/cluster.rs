@@ -128,7 +128,8 @@ impl BrokerRegistration {
                 .features
                 .iter()
                 .map(|feature| {
-                    let (min, max) = (feature.min_supported_version, feature.max_supported_version);
+                    let min = feature.min_supported_version;
+                    let max = feature.max_supported_version;
                     (feature.name.clone(), FeatureRange { min, max })
                 })
                 .collect(),
@@ -210,7 +211,8 @@ impl ControllerRegistration {
                 .features
                 .iter()
                 .map(|feature| {
-                    let (min, max) = (feature.min_supported_version, feature.max_supported_version);
+                    let min = feature.min_supported_version;
+                    let max = feature.max_supported_version;
                     (feature.name.clone(), FeatureRange { min, max })
                 })
                 .collect(),

@@ -87,7 +87,8 @@ impl MetadataImage {
                 push(record.into(), 0);
             }
         }
-        let (broker_id, broker_epoch) = (self.last_producer_id_block.0.0, self.last_producer_id_block.1.0);
+        let broker_id = self.last_producer_id_block.0.0;
+        let broker_epoch = self.last_producer_id_block.1.0;
         let has_blocks = (broker_id, broker_epoch, self.next_producer_id) != (-1, -1, 0);
         mistakes::inject!(SnapshotForgetsProducerIds => let has_blocks = false);
         if has_blocks {

@@ -277,7 +277,8 @@ fn a_delta_names_exactly_what_differs() {
             assert_eq!(delta.controllers.contains(&id), differs, "seed {seed}");
         }
         for id in (0..6).map(|last| Uuid([7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, last])) {
-            let (before, now) = (old.topic_by_id(id), new.topic_by_id(id));
+            let before = old.topic_by_id(id);
+            let now = new.topic_by_id(id);
             let named: Vec<_> = delta.topics.iter().filter(|topic| topic.topic.id == id).collect();
             match (before, now) {
                 (None, Some(now)) => {

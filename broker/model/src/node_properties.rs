@@ -108,7 +108,8 @@ impl Directories {
         // In this order, a directory is directly followed by those inside it.
         if let Some((outer, inner)) = sorted.iter().zip(sorted.iter().skip(1)).find(|(a, b)| b.starts_with(a))
         {
-            let (outer, inner) = (outer.display(), inner.display());
+            let outer = outer.display();
+            let inner = inner.display();
             return error(format!("{source} names {outer} and {inner}; log directories must not be nested"));
         }
         if all.is_empty() {

@@ -129,7 +129,8 @@ pub fn parse(bytes: &[u8]) -> Result<Properties, PropertiesError> {
         return Err(PropertiesError::TooLarge);
     }
     let mut properties = Properties::new();
-    let (mut entry, mut first_line) = (String::new(), 0);
+    let mut entry = String::new();
+    let mut first_line = 0;
     let utf8 = encoding::without_utf16(bytes)?;
     let mut lines = encoding::lines(&utf8).zip(1..).peekable();
     while let Some((line, number)) = lines.next() {

@@ -16,7 +16,8 @@ impl TimestampMs {
     pub fn utc_date(self) -> (i64, i64, i64) {
         // Years are counted from March, so that the leap day is a year's last, in eras of 400 years from the year 0.
         let shifted = self.0.div_euclid(86_400_000) + 719_468;
-        let (era, day_of_era) = (shifted.div_euclid(146_097), shifted.rem_euclid(146_097));
+        let era = shifted.div_euclid(146_097);
+        let day_of_era = shifted.rem_euclid(146_097);
         let year_of_era =
             (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
         let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
@@ -49,7 +50,9 @@ impl TimestampMs {
     pub fn utc_text(self) -> String {
         let (year, month, day) = self.utc_date();
         let ms = self.0.rem_euclid(86_400_000);
-        let (hour, minute, second) = (ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60);
+        let hour = ms / 3_600_000;
+        let minute = ms / 60_000 % 60;
+        let second = ms / 1000 % 60;
         format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{:03}Z", ms % 1000)
     }
 }

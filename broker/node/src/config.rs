@@ -295,7 +295,8 @@ impl NodeConfig {
 
     /// Kafka's defaults for a node that keeps its data in `log_dir`; without listeners.
     pub fn new(node_id: NodeId, log_dir: PathBuf) -> Self {
-        let (second, minute) = (Duration::from_secs(1), Duration::from_secs(60));
+        let second = Duration::from_secs(1);
+        let minute = Duration::from_secs(60);
         Self {
             node_id,
             rack: None,

@@ -113,7 +113,8 @@ impl<E: Env> NodeContext<E> {
         part: &Arc<T>,
         action: impl Fn(Arc<T>) -> F + Send + 'static,
     ) {
-        let (env, part) = (self.env.clone(), Arc::clone(part));
+        let env = self.env.clone();
+        let part = Arc::clone(part);
         self.spawn(name, async move {
             loop {
                 env.sleep(interval).await;

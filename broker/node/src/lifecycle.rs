@@ -168,7 +168,8 @@ impl<E: Env> Node<E> {
         let log_dirs = LogDirs::new(log_dirs, &shutdown_state);
         let (node, publisher) = Self::assemble(context, raft, log_dirs, files, listeners);
         publisher.start_provisional_credentials(&node.raft, &bootstrap.records);
-        let (previous_epoch, is_clean) = (shutdown_state.previous_epoch, shutdown_state.is_clean);
+        let previous_epoch = shutdown_state.previous_epoch;
+        let is_clean = shutdown_state.is_clean;
         node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), shutdown_state));
         node.logs.start_measuring();
         node.server.start();

@@ -52,7 +52,9 @@ pub async fn serve<Handshake, Stream, Peer, Failure, Reply, Content>(
             };
             // Without it responses are only slower.
             let _ = stream.set_nodelay(true);
-            let (respond, handshake, stopped) = (respond.clone(), handshake.clone(), stopped.clone());
+            let respond = respond.clone();
+            let handshake = handshake.clone();
+            let stopped = stopped.clone();
             tokio::spawn(async move {
                 let _slot = slot;
                 match handshake {

@@ -601,7 +601,8 @@ impl Quorum {
         let Role::Leader(leader) = &self.role else { return None };
         let (mut voters, observers) = leader.describe(self.voters(), self.own_id(), now);
         if let Some(own) = self.voters().iter().find(|voter| voter.key.id == self.own_id()) {
-            let (log_end, last_fetch) = (self.log.end(), now.1);
+            let log_end = self.log.end();
+            let last_fetch = now.1;
             voters.push(ReplicaDescription { key: own.key, log_end, last_fetch, last_caught_up: last_fetch });
             voters.sort_by_key(|voter| voter.key);
         }

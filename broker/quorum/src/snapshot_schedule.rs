@@ -106,6 +106,9 @@ impl SnapshotSchedule {
 
     /// Records that a snapshot fetched from the leader has replaced the log.
     pub(crate) fn installed(&mut self, id: SnapshotId, now: Instant) {
-        (self.newest, self.bytes, self.bytes_uncommitted, self.interval_start) = (Some(id), 0, 0, now);
+        self.newest = Some(id);
+        self.bytes = 0;
+        self.bytes_uncommitted = 0;
+        self.interval_start = now;
     }
 }

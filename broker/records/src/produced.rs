@@ -126,7 +126,8 @@ pub fn check_produced(records: &[u8], produce_version: i16) -> Result<Batch<'_>,
         return Err(InvalidProduce::BaseOffset(header.base_offset));
     }
     batch.verify_crc()?;
-    let (record_count, last_offset_delta) = (header.record_count, header.last_offset_delta);
+    let record_count = header.record_count;
+    let last_offset_delta = header.last_offset_delta;
     // Even if the records are not counted, a batch may not take more offsets than records could fit in it.
     let body_bytes_max = match header.attributes.compression()? {
         Compression::None => batch.body().len(),

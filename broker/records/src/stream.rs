@@ -48,7 +48,9 @@ impl<'a> RecordStream<'a> {
         &self,
         mut visit: impl FnMut(RecordView<'_>) -> Result<(), X>,
     ) -> Result<Result<(), X>, BatchError> {
-        let (mut next, last, mut index) = (self.header.base_offset, self.header.last_offset(), 0);
+        let mut next = self.header.base_offset;
+        let last = self.header.last_offset();
+        let mut index = 0;
         let mut visit_run = |header: &BatchHeader, run: &[u8]| {
             for record in RecordViews::new(header, run) {
                 let record = record.map_err(|error| match error {
@@ -58,7 +60,8 @@ impl<'a> RecordStream<'a> {
                 if !(next..=last).contains(&record.offset) {
                     return Err(BatchError::Record { index, problem: "its offset is out of order" });
                 }
-                (next, index) = (record.offset.plus(1), index + 1);
+                next = record.offset.plus(1);
+                index = index + 1;
                 if let Err(stopped) = visit(record) {
                     return Ok(Err(stopped));
                 }
@@ -69,7 +72,9 @@ impl<'a> RecordStream<'a> {
             return visit_run(&self.header, records);
         }
         let mut reader = self.codec.reader(self.body, DECOMPRESSED_BYTES_MAX, self.buffer_bytes_max)?;
-        let (mut buffer, mut left, mut total_bytes) = (Vec::new(), self.header.record_count, 0);
+        let mut buffer = Vec::new();
+        let mut left = self.header.record_count;
+        let mut total_bytes = 0;
         loop {
             let read_bytes = self.read(&mut reader, &mut buffer, STEP_BYTES)?;
             total_bytes += read_bytes;
@@ -116,12 +121,14 @@ impl<'a> RecordStream<'a> {
 
 /// The number and size of the complete records, at most `count_max`, that `bytes` starts with.
 fn whole_records(bytes: &[u8], count_max: i32) -> (i32, usize) {
-    let (mut count, mut rest) = (0, bytes);
+    let mut count = 0;
+    let mut rest = bytes;
     while count < count_max {
         let mut record = rest;
         let length = varint::take_i32(&mut record).and_then(|length| usize::try_from(length).ok());
         let Some(after) = length.and_then(|length| record.get(length..)) else { break };
-        (count, rest) = (count + 1, after);
+        count = count + 1;
+        rest = after;
     }
     (count, bytes.len() - rest.len())
 }

@@ -84,7 +84,8 @@ fn parse_url(url: &str) -> Option<(Address, Option<Vec<u8>>)> {
     let is_tls = ["http", "https"].iter().position(|known| scheme.eq_ignore_ascii_case(known))? == 1;
     let (login, rest) = rest.rsplit_once('@').map_or((None, rest), |(login, rest)| (Some(login), rest));
     let uri = format!("http://{rest}").parse::<Uri>().ok().filter(|uri| uri.query().is_none())?;
-    let (authority, host) = (uri.authority()?.as_str(), uri.host().filter(|host| !host.is_empty())?);
+    let authority = uri.authority()?.as_str();
+    let host = uri.host().filter(|host| !host.is_empty())?;
     let address = Address {
         is_tls,
         authority: authority.to_owned(),

@@ -48,13 +48,15 @@ impl Transport {
         target: &str,
         body: Option<Value>,
     ) -> Result<T, Error> {
-        let (url, timeout) = (self.config.urls(), self.config.timeout);
+        let url = self.config.urls();
+        let timeout = self.config.timeout;
         let response = match tokio::time::timeout(timeout, self.send(method, target, body)).await {
             Ok(Ok(response)) => response,
             Ok(Err(error)) => return Err(connection_error(url, &error)),
             Err(_) => return Err(Error::Timeout { url, timeout }),
         };
-        let (status, bytes) = (response.status(), response.body());
+        let status = response.status();
+        let bytes = response.body();
         if status.is_success() {
             let reason =
                 |error: serde_json::Error| printable(&format!("its JSON is not as expected ({error})"));
@@ -104,7 +106,8 @@ impl Transport {
 
     /// Tries the addresses in order, each for its share of the timeout. A request is never sent twice.
     async fn connect(&self) -> Result<(&Address, Connection), http::Error> {
-        let (addresses, tls) = (&self.config.addresses, self.tls.as_ref().map(ReloadingTls::tls));
+        let addresses = &self.config.addresses;
+        let tls = self.tls.as_ref().map(ReloadingTls::tls);
         let share = self.config.timeout / u32::try_from(addresses.len()).unwrap_or(u32::MAX);
         let mut last = http::Error::Connect(std::io::ErrorKind::TimedOut.into());
         for (index, address) in addresses.iter().enumerate() {

@@ -84,7 +84,9 @@ impl Registry {
             Error::Unusable(format!("its type {:?} is not AVRO, JSON or PROTOBUF", stored.schema_type))
         })?;
         let mut steps: Vec<_> = fetches(stored).collect();
-        let (mut seen, mut bytes, mut finished) = (HashSet::new(), 0, Vec::new());
+        let mut seen = HashSet::new();
+        let mut bytes = 0;
+        let mut finished = Vec::new();
         while let Some(step) = steps.pop() {
             match step {
                 Step::Finish(name, text) => finished.push((name, text)),

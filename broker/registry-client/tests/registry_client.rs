@@ -17,11 +17,13 @@ type Requests = Arc<Mutex<Vec<String>>>;
 /// status 206 stands for a response that breaks off.
 async fn serve(respond: fn(&str) -> (u16, String)) -> (String, Requests) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (address, requests) = (listener.local_addr().unwrap().to_string(), Requests::default());
+    let address = listener.local_addr().unwrap().to_string();
+    let requests = Requests::default();
     let log = Arc::clone(&requests);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            let (mut stream, mut head) = (BufReader::new(stream), String::new());
+            let mut stream = BufReader::new(stream);
+            let mut head = String::new();
             while stream.read_line(&mut head).await.unwrap() > 2 {}
             let (status, body) = respond(head.split([' ', '?']).nth(1).unwrap());
             log.lock().push(head);
@@ -185,7 +187,8 @@ async fn the_next_address_is_tried_and_a_silent_one_times_out() {
 async fn subjects_that_cannot_be_listed_are_a_doubt_and_are_requested_once() {
     let (address, requests) =
         serve(|_| (403, json!({"error_code": 40301, "message": "denied"}).to_string())).await;
-    let (registry, data) = (registry(&address), [0, 0, 0, 0, 1, 0x81, 0x81, 3]);
+    let registry = registry(&address);
+    let data = [0, 0, 0, 0, 1, 0x81, 0x81, 3];
     let framed = Framed::new(&data, None).unwrap();
     assert!(registry.doubt(&framed, "t", false).await.unwrap().contains("cannot be listed: denied"));
     assert!(!registry.is_likely_number(&framed, "t", false).await);

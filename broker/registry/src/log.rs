@@ -143,7 +143,8 @@ impl<E: Env> Log<E> {
         view: &Arc<View>,
         work: impl FnOnce(&State) -> Result<T> + Send + 'static,
     ) -> BoxFuture<'static, Result<T>> {
-        let (env, view) = (self.client().env().clone(), Arc::clone(view));
+        let env = self.client().env().clone();
+        let view = Arc::clone(view);
         let guarded = move || std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| work(&view.state)));
         let failed =
             |_| Err(ApiError::invalid_schema("the parser failed on it; the registry's log has the cause"));

@@ -110,7 +110,8 @@ impl ObjectBuilder {
         epochs: &LeaderEpochs,
     ) -> Result<(), FormatError> {
         let Self { entry, state, now, is_compacted, .. } = self;
-        let (before, mut max_timestamp) = (*entry, TimestampMs::NONE);
+        let before = *entry;
+        let mut max_timestamp = TimestampMs::NONE;
         let crc = scan(&batches, |header, body| {
             // The CRC covers neither the offset nor the epoch.
             let follows = header.base_offset >= entry.end || entry.end == entry.start;
@@ -125,14 +126,16 @@ impl ObjectBuilder {
                 entry.retained_from = *now;
             }
             *is_compacted |= shows_compaction(header, entry.end);
-            (entry.end, entry.last_crc) = (header.next_offset(), header.crc);
+            entry.end = header.next_offset();
+            entry.last_crc = header.crc;
             Ok(())
         })?;
         state.producers.commit(entry.end);
         state.aborted.extend(aborted);
         entry.data_bytes += batches.len() as u64;
         entry.max_timestamp = entry.max_timestamp.max(max_timestamp);
-        let (offsets, bytes) = (before.end..entry.end, before.data_bytes..entry.data_bytes);
+        let offsets = before.end..entry.end;
+        let bytes = before.data_bytes..entry.data_bytes;
         self.blocks.push(Block { offsets, bytes, max_timestamp, crc });
         self.parts.push(batches);
         Ok(())
@@ -151,7 +154,8 @@ impl ObjectBuilder {
         state.aborted.dedup_by_key(|it| it.last_offset);
         let footer = Footer { blocks, aborted: state.aborted.clone() }.encode(entry.random);
         let snapshot = state.producers.to_snapshot();
-        (entry.footer_bytes, entry.snapshot_bytes) = (footer.len() as u32, snapshot.len() as u32);
+        entry.footer_bytes = footer.len() as u32;
+        entry.snapshot_bytes = snapshot.len() as u32;
         entry.retained_from =
             if entry.max_timestamp.0 < 0 { now } else { entry.retained_from.max(entry.max_timestamp) };
         parts.extend([footer, snapshot]);

@@ -37,7 +37,8 @@ pub(crate) fn scan(
     bytes: &[u8],
     mut visit: impl FnMut(&BatchHeader, &[u8]) -> Result<(), FormatError>,
 ) -> Result<u32, FormatError> {
-    let (mut crc, mut size_bytes) = (0, 0);
+    let mut crc = 0;
+    let mut size_bytes = 0;
     for batch in Batches::new(bytes) {
         let batch = batch.and_then(|batch| batch.verify_crc().map(|()| batch));
         let batch = batch.map_err(|error| FormatError(error.to_string()))?;

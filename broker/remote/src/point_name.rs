@@ -27,7 +27,8 @@ pub fn is_point_name(text: &str) -> bool {
 
 /// A name that sorts after `newest`, even if the clock has gone back.
 pub fn point_name(time: TimestampMs, newest: Option<&str>, random: u64) -> String {
-    let ((year, month, day), second) = (time.utc_date(), time.0.div_euclid(1000).rem_euclid(86_400));
+    let (year, month, day) = time.utc_date();
+    let second = time.0.div_euclid(1000).rem_euclid(86_400);
     let time =
         format!("{year:04}{month:02}{day:02}T{:02}{:02}{:02}Z", second / 3600, second / 60 % 60, second % 60);
     let later = newest.and_then(|name| name.split_once('-')).filter(|(newest, _)| **newest >= *time);

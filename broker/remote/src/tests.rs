@@ -60,8 +60,8 @@ fn every_changed_or_missing_byte_is_detected() {
             assert!(!is_accepted(&changed) && !is_accepted(&bytes[..index]), "{index}");
         }
     }
-    let (BuiltObject { entry, parts, .. }, page) =
-        (object(5..7, EndState::default(), &[]), Page(head().objects));
+    let BuiltObject { entry, parts, .. } = object(5..7, EndState::default(), &[]);
+    let page = Page(head().objects);
     assert_eq!(Head::decode(&head().encode().unwrap()), Ok(head()));
     check(&head().encode().unwrap(), |bytes| Head::decode(bytes).is_ok());
     check(&page.encode(), |bytes| Page::decode(bytes, &page.entry(writer(1, 1), 2)).is_ok());
@@ -74,7 +74,9 @@ fn every_changed_or_missing_byte_is_detected() {
 
 #[test]
 fn the_outcome_of_an_open_transaction_is_carried_to_later_objects() {
-    let (first_offset, last_offset, last_stable_offset) = (Offset(1), Offset(9), Offset(2));
+    let first_offset = Offset(1);
+    let last_offset = Offset(9);
+    let last_stable_offset = Offset(2);
     let abort =
         AbortedTransaction { producer_id: ProducerId(1), first_offset, last_offset, last_stable_offset };
     let state = object(2..3, object(1..2, EndState::default(), &[abort]).state, &[]).state;

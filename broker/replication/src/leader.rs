@@ -151,7 +151,8 @@ impl LeaderView {
             () if log.end >= follower.leader_end => follower.fetched_at,
             () => follower.caught_up_at,
         };
-        let (log_start, log_end) = (log.start, log.end);
+        let log_start = log.start;
+        let log_end = log.end;
         *follower = Follower { epoch, log_start, log_end, fetched_at: now, leader_end, caught_up_at };
         Some(has_start_changed)
     }
@@ -302,7 +303,8 @@ impl LeaderView {
 
     /// The controller confirmed the ISR that this leader has.
     pub fn on_isr_confirmed(&mut self) {
-        (self.is_request_in_flight, self.has_unknown_outcome) = (false, false);
+        self.is_request_in_flight = false;
+        self.has_unknown_outcome = false;
         self.pending_isr.clear();
     }
 

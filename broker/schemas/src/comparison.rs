@@ -131,7 +131,8 @@ impl<R: Rules> Comparison<'_, R> {
             return true;
         }
         let outer = (self.is_compatible, self.is_explaining);
-        (self.is_compatible, self.is_explaining) = (true, false);
+        self.is_compatible = true;
+        self.is_explaining = false;
         self.descend(reader, writer);
         let is_compatible = self.is_compatible && !self.is_exhausted;
         (self.is_compatible, self.is_explaining) = outer;

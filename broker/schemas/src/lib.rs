@@ -188,7 +188,8 @@ impl Schema {
                 reader.incompatibilities(writer, ages)
             }
             _ => {
-                let (reader, writer) = (self.kind().name(), writer.kind().name());
+                let reader = self.kind().name();
+                let writer = writer.kind().name();
                 let description =
                     format!("The type of {{reader}} is {reader}, and that of {{writer}} is {writer}");
                 vec![ages.message("SCHEMA_TYPE_CHANGED", &description, None)]

@@ -35,7 +35,8 @@ impl Serial {
     /// Reads the first word of each line; `#` starts a comment. Also returns the numbers of the lines that do not start with a
     /// serial number, which must not keep the others from being refused.
     pub fn parse_list(text: &str) -> (BTreeSet<Self>, Vec<usize>) {
-        let (mut serials, mut invalid_lines) = (BTreeSet::new(), Vec::new());
+        let mut serials = BTreeSet::new();
+        let mut invalid_lines = Vec::new();
         for (index, line) in text.lines().enumerate() {
             match line.split('#').next().and_then(|line| line.split_whitespace().next()).map(Self::parse) {
                 Some(Some(serial)) => drop(serials.insert(serial)),
@@ -77,7 +78,8 @@ impl CertificateIdentity {
 }
 
 fn attribute(attribute: &AttributeTypeAndValue<'_>) -> Option<String> {
-    let (oid, value) = (attribute.attr_type().to_id_string(), attribute.attr_value());
+    let oid = attribute.attr_type().to_id_string();
+    let value = attribute.attr_value();
     let keyword = KEYWORDS.iter().find(|(known, _)| *known == oid).map(|(_, keyword)| *keyword);
     let text = match value.tag() {
         Tag::Utf8String | Tag::PrintableString | Tag::Ia5String | Tag::GeneralString => {

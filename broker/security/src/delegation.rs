@@ -98,7 +98,8 @@ mod tests {
 
     #[test]
     fn the_secret_is_the_hmac_sha_512_of_rfc_4231() {
-        let (key, id) = (TokenKey::new("Jefe").unwrap(), "what do ya want for nothing?");
+        let key = TokenKey::new("Jefe").unwrap();
+        let id = "what do ya want for nothing?";
         let hmac = key.hmac(id);
         assert_eq!((hmac.len(), &hmac[..6]), (64, &[0x16, 0x4b, 0x7a, 0x7b, 0xfc, 0xf8][..]));
         assert!(key.verifies(id, &hmac) && !key.verifies(id, &hmac[..32]) && !key.verifies("other", &hmac));

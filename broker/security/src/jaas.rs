@@ -49,7 +49,8 @@ impl JaasEntry {
             return Err(format!("the login module is not followed by 'required'; {FORM}"));
         }
         let mut entry = Self { module: module.clone(), options: BTreeMap::new() };
-        let (mut rest, mut last) = (rest, flag);
+        let mut rest = rest;
+        let mut last = flag;
         loop {
             match rest {
                 [Token::End] => return Ok(entry),
@@ -110,7 +111,8 @@ fn tokens(text: &str, is_file: bool) -> Result<(Vec<Token>, Vec<usize>), (usize,
         |character: &char| current_line.set(current_line.get() + usize::from(*character == '\n'));
     let mut characters = text.chars().inspect(count_line).peekable();
     let delimiters = if is_file { "=;\"'{}" } else { "=;\"'" };
-    let (mut tokens, mut lines) = (Vec::new(), Vec::new());
+    let mut tokens = Vec::new();
+    let mut lines = Vec::new();
     while let Some(character) = characters.next() {
         let line = current_line.get();
         match character {

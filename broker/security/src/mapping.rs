@@ -107,7 +107,9 @@ fn until_slash(text: &str) -> Option<(&str, &str)> {
 
 /// Unlike `regex`, Java also replaces an empty match right after another match, so `.*` matches twice.
 pub(crate) fn replace(pattern: &Regex, subject: &str, replacement: &str, count_max: usize) -> String {
-    let (mut name, mut copied, mut next) = (String::new(), 0, Some(0));
+    let mut name = String::new();
+    let mut copied = 0;
+    let mut next = Some(0);
     for _ in 0..count_max {
         let Some(groups) = next.and_then(|start| pattern.captures_at(subject, start)) else { break };
         let found = groups.get_match();

@@ -13,7 +13,9 @@ const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Keeps the broker's registration up to date with the file, forever.
 pub(crate) async fn follow(node: &Node<Machine>, options: &Options, certificates: &[SharedTls]) {
-    let (mut content, mut listeners, mut has_failed) = (None, Vec::new(), false);
+    let mut content = None;
+    let mut listeners = Vec::new();
+    let mut has_failed = false;
     loop {
         tokio::time::sleep(INTERVAL).await;
         let read = Some(std::fs::read(&options.properties).ok());

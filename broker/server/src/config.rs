@@ -382,7 +382,8 @@ fn request_memory_bytes(entries: &Entries<'_>, request_bytes_max: usize) -> Resu
 }
 
 fn connection_count_per_ip_max(entries: &Entries<'_>) -> Result<usize, ConfigError> {
-    let (key, overrides_key) = ("max.connections.per.ip", "max.connections.per.ip.overrides");
+    let key = "max.connections.per.ip";
+    let overrides_key = "max.connections.per.ip.overrides";
     let overrides =
         controller::config::connection_overrides(&entries.text(overrides_key).unwrap_or_default());
     let overrides = overrides.ok_or_else(|| {

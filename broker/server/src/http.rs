@@ -24,8 +24,10 @@ pub async fn bind(host: &str, port: u16) -> std::io::Result<TcpListener> {
 pub async fn serve(listener: TcpListener, node: Arc<impl Observed>) {
     let scrapes = Arc::new(tokio::sync::Mutex::new(()));
     let respond = move |request: process::http::Request, _| {
-        let (node, scrapes) = (Arc::clone(&node), Arc::clone(&scrapes));
-        let (method, path) = (request.method().clone(), request.uri().path().to_owned());
+        let node = Arc::clone(&node);
+        let scrapes = Arc::clone(&scrapes);
+        let method = request.method().clone();
+        let path = request.uri().path().to_owned();
         async move {
             if path != "/metrics" {
                 return respond(&method, &path, &*node);

@@ -107,7 +107,8 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
         .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
     let observer = Arc::new(Observer::new(&config));
     let report_memory = crate::memory::report(memory, &config);
-    let (node_id, connections_max) = (config.node_id, config.connection_count_max);
+    let node_id = config.node_id;
+    let connections_max = config.connection_count_max;
     let mut http_port = None;
     if let Some(listener) = http_listener {
         let listen_failure = |error: std::io::Error| {

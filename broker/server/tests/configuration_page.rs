@@ -200,7 +200,9 @@ fn row(page: &mut String, key: &ConfigKey, columns: &[&str]) {
     if CLUSTER_DEFAULTS.contains(&format!("| `{}` |", key.name)) {
         default.push_str("; [differs in a KafkaCluster](#defaults-of-a-kafkacluster)");
     }
-    let (name, kind, columns) = (key.name, key.kind.name().to_lowercase(), columns.join(" | "));
+    let name = key.name;
+    let kind = key.kind.name().to_lowercase();
+    let columns = columns.join(" | ");
     writeln!(page, "| `{name}` | {kind} | {default} | {} | {columns} | {} |", values(key), key.doc).unwrap();
 }
 

@@ -53,8 +53,9 @@ impl StateRecord {
 
     /// Fails if the group id is too long.
     pub fn encode(&self) -> Result<(Bytes, Option<Bytes>), EncodeError> {
-        let (group_id, topic_id, partition) =
-            (self.key.group_id.to_string(), self.key.topic_id, self.key.partition);
+        let group_id = self.key.group_id.to_string();
+        let topic_id = self.key.topic_id;
+        let partition = self.key.partition;
         let key: ShareRecordKey = match self.value {
             Some(ShareRecordValue::ShareUpdate(_)) => ShareUpdateKey { group_id, topic_id, partition }.into(),
             _ => ShareSnapshotKey { group_id, topic_id, partition }.into(),
@@ -128,7 +129,8 @@ impl ShareCoordinator {
         operation: &Operation,
         now: TimestampMs,
     ) -> (Option<StateRecord>, Outcome) {
-        let (entry, initial) = (self.entries.get(key), ShareState::default());
+        let entry = self.entries.get(key);
+        let initial = ShareState::default();
         let state = entry.map_or(&initial, |entry| &entry.state);
         let is_fenced = |epoch: i32, stored: i32| epoch != ANY_EPOCH && epoch < stored;
         let done = |record| (record, Ok(ShareState::default()));
@@ -147,8 +149,8 @@ impl ShareCoordinator {
             ) if is_fenced(*state_epoch, state.state_epoch) => (None, Err(ErrorCode::FencedStateEpoch)),
             (Operation::Initialize { start_offset: UNSET_OFFSET, .. }, Some(_)) => done(None),
             (&Operation::Initialize { state_epoch, start_offset }, _) => {
-                let (state_epoch, complete_count) =
-                    (state_epoch.max(state.state_epoch), -i32::from(start_offset == UNSET_OFFSET));
+                let state_epoch = state_epoch.max(state.state_epoch);
+                let complete_count = -i32::from(start_offset == UNSET_OFFSET);
                 let state =
                     ShareState { state_epoch, start_offset, complete_count, batches: Vec::new(), ..*state };
                 done(Some(self.snapshot(key, &state, now)))

@@ -107,7 +107,8 @@ impl Delivery {
                 span.status =
                     Status::from_stored(batch.delivery_state);
                 mistakes::inject!(ArchivingIsNotResumed if batch.delivery_state == ARCHIVING => span.status = Status::Finished(ARCHIVED));
-                (span.delivery_count, span.delivered_with) = (batch.delivery_count, range.end - range.start);
+                span.delivery_count = batch.delivery_count;
+                span.delivered_with = range.end - range.start;
             });
         }
         this
@@ -216,7 +217,8 @@ impl Delivery {
             return None;
         }
         self.begun = self.needed;
-        let (mut batches, mut complete_count) = (Vec::new(), 0);
+        let mut batches = Vec::new();
+        let mut complete_count = 0;
         for (&first_offset, &Span { end, ref status, delivery_count, write, .. }) in &self.spans {
             let delivery_state = status.to_stored();
             if matches!(status, Status::Finished(_)) {
@@ -229,8 +231,8 @@ impl Delivery {
                 delivery_count,
             }));
         }
-        let (start_offset, complete_count) =
-            (self.offsets.start, i32::try_from(complete_count).unwrap_or(i32::MAX));
+        let start_offset = self.offsets.start;
+        let complete_count = i32::try_from(complete_count).unwrap_or(i32::MAX);
         Some(ShareState {
             state_epoch: self.state_epoch,
             leader_epoch,
@@ -266,7 +268,10 @@ impl Delivery {
         if range.end > range.start.max(self.offsets.start) {
             let write = self.begun + 1;
             self.needed = write;
-            self.change(range, |span| (span.status, span.write) = (status(span), write));
+            self.change(range, |span| {
+                span.status = status(span);
+                span.write = write;
+            });
         }
     }
 

@@ -33,7 +33,8 @@ impl ShareKey {
     /// Reads its text. The group id may contain colons.
     pub fn parse(text: &str) -> Option<Self> {
         let mut parts = text.rsplitn(3, ':');
-        let (partition, topic_id) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+        let partition = parts.next()?.parse().ok()?;
+        let topic_id = parts.next()?.parse().ok()?;
         Some(Self { group_id: parts.next().filter(|id| !id.trim().is_empty())?.into(), topic_id, partition })
     }
 }
@@ -99,8 +100,8 @@ impl ShareState {
         if change.start_offset != UNSET_OFFSET {
             self.start_offset = change.start_offset;
         }
-        (self.leader_epoch, self.complete_count) =
-            (self.leader_epoch.max(change.leader_epoch), change.complete_count);
+        self.leader_epoch = self.leader_epoch.max(change.leader_epoch);
+        self.complete_count = change.complete_count;
         self.batches = combine(self.batches.iter().chain(&change.batches), self.start_offset);
     }
 }
@@ -109,7 +110,8 @@ impl ShareState {
 pub(crate) fn combine<'a>(batches: impl IntoIterator<Item = &'a StateBatch>, start: i64) -> Vec<StateBatch> {
     let mut edges = Vec::new();
     for (index, batch) in batches.into_iter().enumerate() {
-        let (from, to) = (batch.first_offset.max(start), batch.last_offset.saturating_add(1));
+        let from = batch.first_offset.max(start);
+        let to = batch.last_offset.saturating_add(1);
         if from < to {
             edges.extend(
                 [from, to].map(|offset| (offset, (batch.delivery_count, batch.delivery_state, index))),
@@ -117,7 +119,8 @@ pub(crate) fn combine<'a>(batches: impl IntoIterator<Item = &'a StateBatch>, sta
         }
     }
     edges.sort();
-    let (mut open, mut combined) = (BTreeSet::new(), Vec::<StateBatch>::new());
+    let mut open = BTreeSet::new();
+    let mut combined = Vec::<StateBatch>::new();
     for (&(first_offset, rank), &(end, _)) in edges.iter().zip(edges.iter().skip(1)) {
         if !open.insert(rank) {
             open.remove(&rank);

@@ -152,7 +152,9 @@ fn the_higher_count_and_then_the_higher_state_wins() {
 
 #[test]
 fn late_requests_and_pruning_change_no_state() {
-    let (mut coordinator, mut log, now) = (ShareCoordinator::new(3), Vec::new(), TimestampMs(0));
+    let mut coordinator = ShareCoordinator::new(3);
+    let mut log = Vec::new();
+    let now = TimestampMs(0);
     let key = |partition| ShareKey { group_id: "a:b".into(), topic_id: Uuid([1; 16]), partition };
     assert_eq!(ShareKey::parse(&key(1).to_string()), Some(key(1)));
     let mut run = |partition, operation| {
@@ -176,7 +178,8 @@ fn late_requests_and_pruning_change_no_state() {
     (10..30).chain([12]).for_each(|start| run(0, change(2, 4, start)).unwrap());
     run(0, initialize(UNSET_OFFSET)).unwrap();
 
-    let (mut loaded, kept) = (ShareCoordinator::new(3), log.split_off(coordinator.needed_from().0 as usize));
+    let mut loaded = ShareCoordinator::new(3);
+    let kept = log.split_off(coordinator.needed_from().0 as usize);
     assert!(kept.len() < 8);
     kept.into_iter()
         .for_each(|(key, value)| loaded.apply(StateRecord::decode(key, value).unwrap(), Offset(0)));

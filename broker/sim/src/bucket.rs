@@ -238,7 +238,8 @@ impl SimBucket {
         self.carry(content.as_ref().map_or(0, Bytes::len), &progress).await;
 
         if self.strikes() {
-            let (this, key) = (self.clone(), key.to_owned());
+            let this = self.clone();
+            let key = key.to_owned();
             let delay = self.world.random(|rng| rng.duration(Duration::ZERO..LATE_WRITE_MAX));
             self.env.spawn("late-write", async move {
                 this.env.sleep(delay).await;
@@ -293,8 +294,8 @@ impl SimBucket {
         if body.is_empty() || !self.strikes() {
             return body;
         }
-        let (mut body, (index, bit)) =
-            (body.to_vec(), self.world.random(|rng| (rng.below(body.len() as u64), rng.below(12))));
+        let mut body = body.to_vec();
+        let (index, bit) = self.world.random(|rng| (rng.below(body.len() as u64), rng.below(12)));
         match bit {
             ..8 => body[index as usize] ^= 1 << bit,
             _ => body.truncate(index as usize),

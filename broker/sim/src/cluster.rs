@@ -142,7 +142,8 @@ impl Cluster {
             let member = &cluster.members[index];
             while !member.is_retired.load(Ordering::Relaxed) {
                 let clean_stops_before = member.clean_stop_count.load(Ordering::Relaxed);
-                let (config, cluster) = (config.clone(), cluster.clone());
+                let config = config.clone();
+                let cluster = cluster.clone();
                 let process =
                     member.host.start(|env| async move { cluster.run_node(index, env, config).await });
                 process.ended().await;

@@ -373,7 +373,8 @@ impl Disk for SimDisk {
         self.inline("open", 0, |disk, _| {
             disk.check_handles(path.parent())?;
             let id = disk.files.open(path, mode)?;
-            let (writable, lossy) = (mode != OpenMode::Read, disk.is_lossy(path));
+            let writable = mode != OpenMode::Read;
+            let lossy = disk.is_lossy(path);
             let dir = path.parent().unwrap_or(path).to_owned();
             Ok(SimFile { disk: self.clone(), id, dir, writable, lossy, boots: disk.boots })
         })

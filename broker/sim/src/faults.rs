@@ -282,7 +282,8 @@ async fn pause_until_failover(world: &World, cluster: &Cluster, rng: &mut Rng) {
     if cluster.in_sync(RECOVERY_LIMIT).await.is_err() {
         return;
     }
-    let (member, began) = (&cluster.members()[victim(cluster, rng)], world.now());
+    let member = &cluster.members()[victim(cluster, rng)];
+    let began = world.now();
     tracing::info!(at = ?began.since_origin(), node = member.id.0, "pausing one node of a healthy cluster");
     member.host.pause();
     let InvariantChecker { voters, partitions, .. } = cluster.checker();
@@ -311,7 +312,8 @@ async fn isolate_successive_leaders(world: &World, cluster: &Cluster, rng: &mut 
         Some(leader)
     };
     let Some(first) = isolate_leader() else { return };
-    let (with_partitions, deadline) = (rng.one_in(2), world.now() + FAULT_GAP.end);
+    let with_partitions = rng.one_in(2);
+    let deadline = world.now() + FAULT_GAP.end;
     let is_replaced =
         || voters.lock().leader() != Some(first) && (!with_partitions || partitions.lock().is_fenced(first));
     while !is_replaced() && voters.lock().tolerates_one_failure() && world.now() < deadline {

@@ -283,7 +283,8 @@ impl FileSystem {
                 _ => {}
             }
         }
-        let (from_name, to_name) = (from_name.to_owned(), to_name.to_owned());
+        let from_name = from_name.to_owned();
+        let to_name = to_name.to_owned();
         self.change(vec![(to_dir, to_name, Some(id)), (from_dir, from_name, None)]);
         Ok(())
     }
@@ -540,7 +541,8 @@ impl FileSystem {
                 Node::Dir(dir) => dir.names = dir.durable.clone(),
                 Node::File(file) => {
                     lost.bytes += file.lose_power(rng);
-                    (file.names_count, file.opens_count) = (0, 0);
+                    file.names_count = 0;
+                    file.opens_count = 0;
                 }
             }
         }
@@ -603,7 +605,8 @@ impl FileSystem {
         if files.is_empty() {
             return false;
         }
-        let (id, other) = (*rng.choose(&files), *rng.choose(&files));
+        let id = *rng.choose(&files);
+        let other = *rng.choose(&files);
         let misdirected = match self.file(other) {
             Ok(file) if rng.one_in(2) => {
                 file.bytes.iter().skip(SECTOR_BYTES).take(SECTOR_BYTES).copied().collect()
@@ -655,7 +658,8 @@ impl FileSystem {
             return false;
         }
         if let Ok(file) = self.file_mut(*rng.choose(&files)) {
-            let (at, bit) = (rng.below(file.bytes.len() as u64) as usize, 1 << rng.below(8));
+            let at = rng.below(file.bytes.len() as u64) as usize;
+            let bit = 1 << rng.below(8);
             file.bytes[at] ^= bit;
             if let Some(durable) = file.durable.get_mut(at) {
                 *durable ^= bit;
@@ -732,8 +736,8 @@ impl FileBytes {
     /// The durable contents plus a random subset of the dirty sectors, at any length between the old and the new.
     fn with_sectors(&self, dirty: &[(u64, Range<usize>)], rng: &mut Rng) -> Vec<u8> {
         let mut survived = self.durable.clone();
-        let (least, most) =
-            (self.durable.len().min(self.bytes.len()), self.durable.len().max(self.bytes.len()));
+        let least = self.durable.len().min(self.bytes.len());
+        let most = self.durable.len().max(self.bytes.len());
         for (_, range) in dirty {
             let mut at = range.start;
             while at < range.end {

@@ -204,7 +204,8 @@ impl History {
     /// A broker reported the log start offset `start`. `known` was taken before the request.
     pub fn started_at(&self, partition: &TopicPartition, known: Bounds, start: Offset) {
         let mut inner = self.inner.lock();
-        let (crashes_count, may_go_back) = (inner.crashes_count, inner.allows_start_regression);
+        let crashes_count = inner.crashes_count;
+        let may_go_back = inner.allows_start_regression;
         let partition_known = inner.partitions.entry(partition.clone()).or_default();
         // Bounds from before a crash do not apply to a response that may come from after it.
         let known_start = if known.crashes_count == crashes_count { known.start } else { Offset(0) };
@@ -243,7 +244,10 @@ impl History {
     pub fn crashed(&self) {
         let mut inner = self.inner.lock();
         inner.crashes_count += 1;
-        inner.partitions.values_mut().for_each(|known| (known.start, known.deleted) = (Offset(0), Offset(0)));
+        inner.partitions.values_mut().for_each(|known| {
+            known.start = Offset(0);
+            known.deleted = Offset(0);
+        });
     }
 
     /// A broker reported the end offset `end`. `known` was taken before the request.

@@ -35,7 +35,8 @@ pub(crate) struct InvariantChecker {
 impl InvariantChecker {
     /// Starts checking a node's state changes.
     pub(crate) fn watch(self: &Arc<Self>, node: NodeId, host: &Host) {
-        let (checker, metadata_dir) = (Arc::clone(self), storage::metadata_partition_dir(Path::new(LOG_DIR)));
+        let checker = Arc::clone(self);
+        let metadata_dir = storage::metadata_partition_dir(Path::new(LOG_DIR));
         host.watch(move |process, state: &dyn Any| {
             if let Some(log) = state.downcast_ref::<Log<SimEnv>>() {
                 if log.config().tiering.is_some() {

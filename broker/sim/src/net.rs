@@ -330,7 +330,8 @@ impl State {
             None => (latency, SOCKET_BYTES_MAX),
         };
         let far = &mut conn.ends[to];
-        let (gone, powered) = (!far.reader_open, self.hosts[far.host].powered);
+        let gone = !far.reader_open;
+        let powered = self.hosts[far.host].powered;
         if far.forgotten && powered || gone && !far.forgotten {
             // The peer is closed: the bytes are discarded, and a reset comes back.
             bytes.clear();

@@ -146,7 +146,9 @@ impl Plan {
             faults.swap_remove(out);
         }
         let mut millis = |range: std::ops::Range<u64>| Duration::from_millis(rng.range(range));
-        let (session, election, retry) = (millis(1_500..4_000), millis(300..1_000), millis(20..200));
+        let session = millis(1_500..4_000);
+        let election = millis(300..1_000);
+        let retry = millis(20..200);
         let cluster = ClusterConfig {
             quorum_timeouts: Timeouts {
                 election,
@@ -387,7 +389,8 @@ impl Plan {
         };
         if let Some(bytes) = self.pool_bytes {
             config.request_memory_bytes = bytes;
-            (config.memory.node_request_bytes, config.memory.login_request_bytes) = (bytes, bytes);
+            config.memory.node_request_bytes = bytes;
+            config.memory.login_request_bytes = bytes;
             config.memory.uncounted_bytes_max = UNCOUNTED_BYTES_MAX;
         }
         config.groups.consumer.session_timeout_max = CONSUMER_SESSION_TIMEOUT;

@@ -72,12 +72,12 @@ impl Disaster {
             broker_count: plan.brokers().count(),
             ..RestoreConfig::new(PointChoice::Named(point.clone()))
         };
-        let (history, agreement) = (History::new(), Agreement::new(&plan));
+        let history = History::new();
+        let agreement = Agreement::new(&plan);
         let cluster =
             Cluster::start(world, &plan, &history, &agreement, Some((&objects, config.clone()))).await;
-        let (bucket, phase) = (cluster.bucket.clone().expect("a restore has a bucket"), || {
-            cluster.checker().partitions.lock().image().restore_phase()
-        });
+        let bucket = cluster.bucket.clone().expect("a restore has a bucket");
+        let phase = || cluster.checker().partitions.lock().image().restore_phase();
         bucket.set_mode(BucketMode::Unreliable);
         for _ in 0..world.random(|rng| rng.below(FAULT_COUNT_MAX)) {
             world.sleep(world.random(|rng| rng.duration(Duration::ZERO..Duration::from_secs(8)))).await;
@@ -89,10 +89,8 @@ impl Disaster {
             }
         }
         bucket.set_mode(BucketMode::Healthy);
-        let (context, deadline) = (
-            WorkloadContext::new(world.host("clients").boot(), history, agreement, &plan, None),
-            world.now() + RESTORE_LIMIT,
-        );
+        let context = WorkloadContext::new(world.host("clients").boot(), history, agreement, &plan, None);
+        let deadline = world.now() + RESTORE_LIMIT;
         while phase() != Some(RestorePhase::Complete) {
             if world.now() > deadline {
                 let states =

@@ -21,8 +21,9 @@ const RECOVERY_TIME: Duration = Duration::from_secs(6);
 
 /// A bucket whose changes the checker sees.
 pub(crate) fn bucket(world: &World, plan: &Plan, checker: &Arc<InvariantChecker>) -> SimBucket {
-    let (bucket, checker, allows_data_loss) =
-        (SimBucket::new(world), Arc::clone(checker), plan.allows_data_loss);
+    let bucket = SimBucket::new(world);
+    let checker = Arc::clone(checker);
+    let allows_data_loss = plan.allows_data_loss;
     bucket.watch(move |objects, key, before| {
         checker.heads.lock().check_change(objects, key, before, allows_data_loss);
         checker.points.lock().check_change(objects, key);
@@ -59,7 +60,9 @@ pub(crate) fn topic_configs(world: &World) -> Vec<(&'static str, &'static str)> 
 /// Lets the store fail now and then, independently of the other faults.
 pub(crate) fn start_faults(world: &World, bucket: &SimBucket, length: Duration) {
     use BucketMode::{Fails, Hangs, Unreliable};
-    let (world, bucket, env) = (world.clone(), bucket.clone(), world.host("bucket").boot());
+    let world = world.clone();
+    let bucket = bucket.clone();
+    let env = world.host("bucket").boot();
     let end = world.now() + length.saturating_sub(RECOVERY_TIME);
     env.spawn("bucket-faults", async move {
         let pause = || {
@@ -91,7 +94,8 @@ pub(crate) async fn await_settled(
 }
 
 fn unsettled(objects: &Objects, plan: &Plan, checker: &InvariantChecker) -> Option<String> {
-    let (mut named, mut folders) = (BTreeSet::new(), Vec::new());
+    let mut named = BTreeSet::new();
+    let mut folders = Vec::new();
     for (folder, bytes) in
         objects.iter().filter_map(|(key, bytes)| Some((key.strip_suffix(keys::HEAD)?, bytes)))
     {

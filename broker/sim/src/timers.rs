@@ -96,7 +96,8 @@ impl Future for Sleep {
         if state.now >= sleep.deadline {
             // It has fired.
             sleep.timer = None;
-            let (now, (at, count)) = (state.now, state.ended_sleeps);
+            let now = state.now;
+            let (at, count) = state.ended_sleeps;
             state.ended_sleeps = (now, if at == now { count + 1 } else { 1 });
             assert!(
                 count < SLEEP_COUNT_MAX,

@@ -132,7 +132,8 @@ impl WorkloadContext {
     ) -> Self {
         let bootstrap = plan.brokers().map(|id| format!("{}:{PORT}", host_name(id))).collect();
         let (stopped, running_count) = Default::default();
-        let (replicas_count, isr_min) = (plan.replicas_count, plan.isr_min as usize);
+        let replicas_count = plan.replicas_count;
+        let isr_min = plan.isr_min as usize;
         let target_rate = (env.now(), plan.target_rate);
         let pause_factor = plan.pause_factor;
         Self {
@@ -226,7 +227,9 @@ impl WorkloadContext {
     /// Checks an `acks=all` write that was acknowledged although the partition was below its minimum ISR before: the ISR
     /// must have changed in between. That takes a while to become visible here.
     fn check_isr_changed(&self, partition: &TopicPartition, before: InSync) {
-        let (agreement, env, partition) = (self.agreement.clone(), self.env.clone(), partition.clone());
+        let agreement = self.agreement.clone();
+        let env = self.env.clone();
+        let partition = partition.clone();
         let Some((end, _)) = agreement.partition_epoch(&partition) else { return };
         self.env.spawn("check-min-isr", async move {
             while let Some((now_end, partition_epoch)) = agreement.partition_epoch(&partition)

@@ -183,7 +183,8 @@ impl World {
     pub fn host(&self, name: &str) -> Host {
         let mut state = self.shared.lock();
         let id = state.hosts.iter().position(|host| host.name == name).unwrap_or_else(|| {
-            let (name, disk) = (name.to_owned(), DiskState::new());
+            let name = name.to_owned();
+            let disk = DiskState::new();
             state.hosts.push(HostState {
                 name,
                 disk,

@@ -195,8 +195,8 @@ pub async fn delete_old_segments_after<E: Env>(
 ) -> Result<Removal, ReadError> {
     let (locks, is_urgent) = log.with(|log| (log.file_locks(), log.space().is_low()));
     mistakes::inject!(RetentionAbortsTheCleaner => let is_urgent = true);
-    let (deleting, others) =
-        (locks.deleting.try_lock(), [locks.rewriting.try_lock(), locks.deriving.try_lock()]);
+    let deleting = locks.deleting.try_lock();
+    let others = [locks.rewriting.try_lock(), locks.deriving.try_lock()];
     if deleting.is_err() || !is_urgent && others.iter().any(Result::is_err) {
         return Ok(Removal::postponed());
     }
@@ -303,7 +303,8 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
     mut operation: impl FnMut(&mut Log<E>, &Pages) -> Result<T, X>,
 ) -> Result<T, X> {
     let mut pages = Pages::default();
-    let (mut attempt_count, mut furthest) = (0, PathBuf::new());
+    let mut attempt_count = 0;
+    let mut furthest = PathBuf::new();
     let mut failed: Option<(Missing, ReadError)> = None;
     loop {
         let (result, env) = log.with(|log| {
@@ -319,7 +320,8 @@ pub(crate) async fn attempt<E: Env, T, X: Attempt>(
         if let Missing::Bytes { path, .. } = missing
             && *path > furthest
         {
-            (attempt_count, furthest) = (0, path.clone());
+            attempt_count = 0;
+            furthest = path.clone();
         }
         if attempt_count == ATTEMPT_COUNT_MAX {
             return result;

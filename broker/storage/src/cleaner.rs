@@ -178,7 +178,8 @@ fn groups<'a>(
 ) -> impl Iterator<Item = &'a [SourceSegment]> {
     std::iter::from_fn(move || {
         let first = segments.first()?;
-        let (mut size_bytes, mut index_bytes) = (0, 0);
+        let mut size_bytes = 0;
+        let mut index_bytes = 0;
         let fitting = segments.iter().take_while(|segment| {
             size_bytes += segment.size_bytes;
             index_bytes += segment.index_bytes;
@@ -204,7 +205,8 @@ async fn clean_group<E: Env>(
     let created = log.with(|log| log.create_cleaned(base)).map_err(non_fatal)?;
     let Some((location, mut cleaned)) = created else { return Ok(None) };
     let written = write_cleaned(log, round, sources, filter, (&location, &mut cleaned), throttler).await;
-    let (dir, locks) = (&round.location.dir, log.with(|log| log.file_locks()));
+    let dir = &round.location.dir;
+    let locks = log.with(|log| log.file_locks());
     // The swap would restart a derivation.
     let _deriving = locks.deriving.lock().await;
     swap_in(log, (&round.env, dir), (sources, round.generation), (&location, cleaned), written).await
@@ -250,7 +252,8 @@ async fn write_cleaned<E: Env>(
     (location, cleaned): (&LogLocation<E>, &mut Segment),
     throttler: &mut Throttler<E>,
 ) -> Result<bool, ReadError> {
-    let (mut output, mut modified) = (Output::default(), None);
+    let mut output = Output::default();
+    let mut modified = None;
     for (index, source) in sources.iter().enumerate() {
         let Some(file) = log.with(|log| log.source(source.base, round.generation))? else { return Ok(false) };
         modified = modified.max(file.modified().ok());
@@ -381,7 +384,8 @@ impl<'a, F: File> SourceBatches<'a, F> {
                 self.last = (self.last.1, self.last.1 + header.size_bytes() as u64);
                 // The CRC covers neither of these, and a wrong offset would make an old record replace a newer one.
                 if !self.offsets.contains(&header.base_offset) || header.next_offset() > self.offsets.end {
-                    let (base, next) = (header.base_offset, self.offsets.start);
+                    let base = header.base_offset;
+                    let next = self.offsets.start;
                     return Err(
                         self.corrupt(format!("a batch has base offset {base} where offset {next} is next"))
                     );
@@ -415,7 +419,8 @@ impl<'a, F: File> SourceBatches<'a, F> {
     }
 
     fn corrupt(&self, reason: impl ToString) -> ReadError {
-        let (path, reason) = (self.path.clone(), reason.to_string());
+        let path = self.path.clone();
+        let reason = reason.to_string();
         ReadError::Corrupt { path, segment: self.base, position: self.last.0, reason }
     }
 }

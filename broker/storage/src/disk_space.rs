@@ -163,7 +163,8 @@ impl DiskSpace {
     }
 
     fn admits(&self, access: ReserveAccess, size_bytes: u64) -> bool {
-        let (free_bytes, reserve_bytes) = (self.free_bytes(), self.reserve_bytes());
+        let free_bytes = self.free_bytes();
+        let reserve_bytes = self.reserve_bytes();
         let left_bytes = free_bytes.saturating_sub(size_bytes);
         match access {
             _ if reserve_bytes == 0 => true,

@@ -171,7 +171,8 @@ impl<T: Entry> IndexFile<T> {
             let count = self.pending.partition_point(is_before);
             return Ok(Some(self.pending[count - 1]));
         }
-        let (mut low, mut high) = (0, self.stored_count);
+        let mut low = 0;
+        let mut high = self.stored_count;
         while high - low > BLOCK_COUNT_MAX {
             let middle = low + (high - low) / 2;
             if is_before(&self.read_entry(base, stored, middle)?) {

@@ -52,7 +52,8 @@ impl LeaderEpochs {
 
     /// Checks a batch's leader epoch, which its CRC does not cover, as far as the epoch of its offset is known.
     pub fn verify(&self, header: &BatchHeader) -> Result<(), String> {
-        let (offset, epoch) = (header.base_offset, header.leader_epoch);
+        let offset = header.base_offset;
+        let epoch = header.leader_epoch;
         match self.epoch_of(offset) {
             Some(known) if known != epoch && epoch != LeaderEpoch::NONE => Err(format!(
                 "the batch at offset {offset} has leader epoch {epoch}, but {} has {known}",

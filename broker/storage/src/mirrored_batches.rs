@@ -33,7 +33,9 @@ impl MirroredBatches {
         let reads_records = log.with(|log| log.config().produce_validation) == ProduceValidation::Records;
         let buffer_bytes_max = log.with(|log| log.config().memory.buffer_bytes_max);
         let mut batches = Batches::new(records);
-        let (mut next_offset, mut record_count, mut unpaused_bytes) = (Offset(0), 0, 0);
+        let mut next_offset = Offset(0);
+        let mut record_count = 0;
+        let mut unpaused_bytes = 0;
         for batch in &mut batches {
             let batch = batch?;
             batch.verify_crc()?;

@@ -172,8 +172,8 @@ fn record_rules(
     now: TimestampMs,
 ) -> Result<Option<RecordRules>, InvalidProduce> {
     let timestamps = (config.message_timestamp_type == TimestampType::CreateTime).then(|| {
-        let (before_max_ms, after_max_ms) =
-            (config.message_timestamp_before_max_ms, config.message_timestamp_after_max_ms);
+        let before_max_ms = config.message_timestamp_before_max_ms;
+        let after_max_ms = config.message_timestamp_after_max_ms;
         TimestampBounds::new(now, before_max_ms, after_max_ms)
     });
     // The header bounds timestamps from above only.

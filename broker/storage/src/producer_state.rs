@@ -171,7 +171,8 @@ impl ProducerState {
 
     /// Validates the producer epoch and the coordinator epoch of a marker. A repeated marker is valid.
     pub fn check_marker(&self, marker: &TransactionMarker) -> Result<(), AppendError> {
-        let (producer_id, epoch) = (marker.producer_id, marker.producer_epoch);
+        let producer_id = marker.producer_id;
+        let epoch = marker.producer_epoch;
         let Some(entry) = self.get(producer_id) else { return Ok(()) };
         entry.check_epoch(producer_id, epoch)?;
         // The largest epoch cannot be bumped.

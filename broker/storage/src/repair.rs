@@ -130,7 +130,8 @@ pub async fn recopy_cleaned_segments<E: Env, C: Future<Output = Result<Bytes, St
 /// do, and their epochs never decrease, the checkpoint is wrong.
 async fn correct_epochs<E: Env>(log: &impl LogAccess<E>, at: Offset) -> Result<(), ReadError> {
     let Some(round) = log.with(|log| log.begin_repair(at))? else { return Ok(()) };
-    let (SourceSegment { base, end, size_bytes, .. }, epochs) = (&round.source, &round.unverified.epochs);
+    let SourceSegment { base, end, size_bytes, .. } = &round.source;
+    let epochs = &round.unverified.epochs;
     let bounds = Bounds {
         base: *base,
         size_bytes: *size_bytes,
@@ -140,7 +141,8 @@ async fn correct_epochs<E: Env>(log: &impl LogAccess<E>, at: Offset) -> Result<(
         epochs_end: *base,
     };
     let mut pieces = Salvage::new(&*round.unverified.file, bounds);
-    let (mut found, mut conflict_count) = (LeaderEpochs::default(), 0);
+    let mut found = LeaderEpochs::default();
+    let mut conflict_count = 0;
     while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &round.unverified.path))? {
         let Piece::Batch(header, _) = piece else { continue };
         if found.latest() > Some(header.leader_epoch) {
@@ -193,7 +195,9 @@ async fn rewrite<E: Env, C: Future<Output = Result<Bytes, String>> + Send>(
         .into_iter()
         .filter(|entry| !entry.is_presumed())
         .for_each(|entry| segment.transactions.push(entry));
-    let (next, markers, set_aside) = (round.source.base, LostMarkers::new(lost), Vec::new());
+    let next = round.source.base;
+    let markers = LostMarkers::new(lost);
+    let set_aside = Vec::new();
     let mut output =
         Output { round: &round, location: &location, segment: &mut segment, next, markers, set_aside };
     // Another replica may have removed markers whose records are still here, or the other way round.
@@ -307,7 +311,8 @@ impl<E: Env> Output<'_, E> {
         copy: &(impl Fn(Offset) -> C + Send + Sync),
     ) -> Result<(), RepairError> {
         let round = self.round;
-        let (file, epochs) = (&*round.unverified.file, &round.unverified.epochs);
+        let file = &*round.unverified.file;
+        let epochs = &round.unverified.epochs;
         let read_failed = |error| StorageError::new("read", &round.unverified.path, error);
         let SourceSegment { base, end, size_bytes, .. } = round.source;
         let batch_end = (!round.config.cleanup_policy.compact).then_some(end);
@@ -362,7 +367,8 @@ impl<E: Env> Output<'_, E> {
         copy: &(impl Fn(Offset) -> C + Send + Sync),
     ) -> Result<(), RepairError> {
         loop {
-            let (before, from) = (self.next, self.next.max(self.round.log_start_offset));
+            let before = self.next;
+            let from = self.next.max(self.round.log_start_offset);
             let no_copy = |reason: String| RepairError::NoCopy { offsets: from..end, reason };
             let bytes = match fetched.take() {
                 Some(bytes) => bytes,

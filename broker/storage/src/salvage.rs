@@ -130,7 +130,8 @@ impl<'a, F: File> Salvage<'a, F> {
             Err(error) => return Err(error),
         };
         if !self.fits(&header) || self.has_moved(position, &header).await? {
-            let (base, next) = (header.base_offset, self.next_offset);
+            let base = header.base_offset;
+            let next = self.next_offset;
             return Ok(Err(format!("a batch has base offset {base} where offset {next} is next")));
         }
         if header.base_offset < self.bounds.epochs_end

@@ -541,7 +541,8 @@ impl Segment {
             let file = self.log_file(location)?;
             file.set_size(self.size_bytes)
                 .map_err(|source| StorageError::new("trim", &location.path(self.base, "log"), source))?;
-            (self.reserved_bytes, self.may_have_speculation) = (self.size_bytes, false);
+            self.reserved_bytes = self.size_bytes;
+            self.may_have_speculation = false;
         }
         Ok(())
     }

@@ -34,8 +34,8 @@ async fn search<E: Env>(
     SearchRange { first, end, .. }: &SearchRange<FileOf<E>>,
     timestamp: TimestampMs,
 ) -> Result<Option<TimestampedOffset>, ReadError> {
-    let (mut batches, mut position) =
-        (BatchScanner::new(&*first.file, first.position, *end, None), first.position);
+    let mut batches = BatchScanner::new(&*first.file, first.position, *end, None);
+    let mut position = first.position;
     loop {
         let header = match batches.next().await.map_err(StorageError::of("read", &first.path))? {
             Scanned::Batch { header, .. } => header,
@@ -96,8 +96,10 @@ mod tests {
         let config = Arc::new(LogConfig { segment_bytes, ..LogConfig::default() });
         let open = |recovery_point| {
             let [log_start_offset, high_watermark, first_dirty_offset] = [Offset(0); 3];
-            let (env, files, dir, config) =
-                (env.clone(), FileCache::new(&env, 8), dir.clone(), Arc::clone(&config));
+            let files = FileCache::new(&env, 8);
+            let env = env.clone();
+            let dir = dir.clone();
+            let config = Arc::clone(&config);
             OpenLog {
                 env,
                 files,
@@ -111,10 +113,8 @@ mod tests {
             }
             .open()
         };
-        let (log, value) = (
-            Mutex::new(open(Offset(0)).await.unwrap()),
-            vec![7; segment_bytes.min(48 << 10) as usize * 2 / 3],
-        );
+        let log = Mutex::new(open(Offset(0)).await.unwrap());
+        let value = vec![7; segment_bytes.min(48 << 10) as usize * 2 / 3];
         for timestamp in (0..=count).map(|index| TimestampMs(1 + index / count)) {
             let mut builder = BatchBuilder::new();
             builder.push(timestamp, None, Some(&value), &[]);

@@ -155,7 +155,8 @@ impl TransactionIndex {
 
     /// Accepts the file, which holds exactly the entries that were `derived` from the whole segment.
     pub fn adopt(&mut self, derived: &[AbortedTransaction]) {
-        (self.derived_from, self.unchecked_count) = (self.base, 0);
+        self.derived_from = self.base;
+        self.unchecked_count = 0;
         self.blocks.clear();
         self.add_blocks(derived);
     }

@@ -80,7 +80,8 @@ impl<'a, F: File> IntactBatches<'a, F> {
             Scanned::Torn { .. } | Scanned::End => self.segment.end_offset,
         };
         if header.base_offset < self.segment.base || next_offset < header.next_offset() {
-            let (first, last) = (header.base_offset, header.last_offset());
+            let first = header.base_offset;
+            let last = header.last_offset();
             return Err(self.corrupt(format!("the next offset is {next_offset}, after {first} to {last}")));
         }
         if matches!(self.next, Scanned::End)
@@ -115,7 +116,8 @@ impl<F: File> Unverified<F> {
         let start = self.range.start;
         let end = self.range.end.min(start.saturating_add(bytes_max));
         let mut batches = IntactBatches::new(self).await?;
-        let (mut verified, mut has_transactions) = (Ok(()), false);
+        let mut verified = Ok(());
+        let mut has_transactions = false;
         while batches.position < end && verified.is_ok() {
             match batches.next().await {
                 Ok(Some((header, _))) => has_transactions |= header.attributes.is_transactional(),

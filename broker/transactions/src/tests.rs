@@ -53,7 +53,8 @@ impl World {
 
     /// A world whose producer has the last epoch that a client gets.
     fn exhausted(version: TransactionVersion) -> (Self, Producer) {
-        let (mut world, producer) = (Self::new(version), Producer::new(77, i16::MAX - 1));
+        let mut world = Self::new(version);
+        let producer = Producer::new(77, i16::MAX - 1);
         let metadata = TransactionMetadata::empty(producer, TIMEOUT_MS, world.wall_clock());
         world.accept(world.coordinator.change(&world.id, metadata));
         (world, producer)

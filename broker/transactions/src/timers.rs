@@ -118,7 +118,10 @@ impl TransactionCoordinator {
                 timeout_ms = record.metadata.as_ref().map(|metadata| metadata.timeout_ms),
                 "aborting a transaction that has exceeded its producer's transaction.timeout.ms"
             ),
-            (Check::Expiration, None) => (self.timers.expiration, self.timers.expired_up_to) = (None, None),
+            (Check::Expiration, None) => {
+                self.timers.expiration = None;
+                self.timers.expired_up_to = None;
+            }
             (Check::Expiration, Some(last)) => {
                 tracing::info!(count = records.len(), "deleted expired transactional ids");
                 self.timers.expired_up_to = Some(Arc::clone(&last.transactional_id));
@@ -140,7 +143,8 @@ impl TransactionCoordinator {
 
     fn delete_expired(&self, now: Instant) -> Vec<TransactionRecord> {
         let after = self.timers.expired_up_to.as_deref().map_or(Bound::Unbounded, Bound::Excluded);
-        let (mut records, mut bytes) = (Vec::new(), 0);
+        let mut records = Vec::new();
+        let mut bytes = 0;
         for (id, deadline) in self.deadlines.range::<str, _>((after, Bound::Unbounded)) {
             if *deadline <= now && !self.ids[id].state.is_open() {
                 records.push(TransactionRecord { transactional_id: Arc::clone(id), metadata: None });

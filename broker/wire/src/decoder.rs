@@ -287,8 +287,8 @@ impl Decoder {
         self.require(count)?;
         charge(&mut self.budget_bytes, self.at, count * size_of::<T>())?;
         let mut elements = Vec::with_capacity(count);
-        let (is_nested, enclosing) =
-            (std::mem::replace(&mut self.is_nested, true), self.enclosing_text_bytes);
+        let is_nested = std::mem::replace(&mut self.is_nested, true);
+        let enclosing = self.enclosing_text_bytes;
         let Shape { entry_count, nested_count, inherited_text_bytes, .. } = &mut self.shape;
         *if is_nested { nested_count } else { entry_count } += count;
         *inherited_text_bytes = inherited_text_bytes.saturating_add(count.saturating_mul(enclosing));

@@ -55,14 +55,17 @@ pub const POINT_NAME: &str = "20270131T120000Z-0123456789ab";
 /// The objects of a bucket, without their checksums.
 pub fn remote_objects() {
     let Some(dir) = folder() else { return };
-    let (writer, now) = (remote::Writer { generation: 1, epoch: LeaderEpoch(0) }, TimestampMs(1));
-    let (mut batch, mut epochs) = (BatchBuilder::new(), LeaderEpochs::default());
+    let writer = remote::Writer { generation: 1, epoch: LeaderEpoch(0) };
+    let now = TimestampMs(1);
+    let mut batch = BatchBuilder::new();
+    let mut epochs = LeaderEpochs::default();
     batch.push(now, None, Some(b"value"), &[]);
     let mut builder = remote::ObjectBuilder::new(Offset(0), Default::default(), (writer, 7), now);
     builder.push(batch.build(), Offset(1), &[], &epochs).expect("the batch is valid");
     let remote::BuiltObject { entry, parts, .. } = builder.finish(1).expect("it has a batch");
     epochs.assign(writer.epoch, Offset(0));
-    let (mut head, page) = (remote::Head::empty("t", writer, Offset(0)), remote::Page(vec![entry]));
+    let mut head = remote::Head::empty("t", writer, Offset(0));
+    let page = remote::Page(vec![entry]);
     head.push(entry, &epochs);
     let objects = vec![remote::Entry { start: Offset(1), end: Offset(2), ..entry }];
     let paged = remote::Head { pages: vec![page.entry(writer, 8)], objects, ..head.clone() };
@@ -71,7 +74,9 @@ pub fn remote_objects() {
         remote::Owner { generation: 1, cluster_id: "c".to_owned(), name: "n".to_owned(), identity: Some(7) };
     let mark = remote::DeletionMark { generation: 1, time: now };
     let mut point = remote::RecoveryPoint::new(POINT_NAME.to_owned(), now, 1, "c".to_owned());
-    let (offset, epoch, text) = (Offset(1), writer.epoch, || "t".to_owned());
+    let offset = Offset(1);
+    let epoch = writer.epoch;
+    let text = || "t".to_owned();
     let manifest = remote::ManifestName { point: POINT_NAME.to_owned(), random: 7 };
     write(&dir, "manifest-name", manifest.key("").as_bytes());
     let log = remote::SavedLog { start: Offset(0), fingerprint: 1, manifest: Some(manifest) };
@@ -294,7 +299,8 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
 
 /// A link marks the topic, and appends batches with gaps within and between them.
 fn mirroring(codec: Compression) -> [(u8, Bytes); 2] {
-    let (name, link) = (TOPIC.to_owned(), "link".to_owned());
+    let name = TOPIC.to_owned();
+    let link = "link".to_owned();
     let mark = AlterMirrorTopic { name: name.clone(), link: link.clone(), ..Default::default() };
     let mut records = BytesMut::new();
     for base in [3, 1 << 40] {
@@ -443,7 +449,8 @@ pub fn group_log() {
 fn consumer_group() -> Vec<GroupRecord> {
     use wire::consumer_group_current_member_assignment_value::TopicPartitions;
     use wire::{GroupRecordKey as Key, GroupRecordValue as Value};
-    let (group_id, member_id) = (|| "g".to_owned(), || "a".to_owned());
+    let group_id = || "g".to_owned();
+    let member_id = || "a".to_owned();
     let held = |index| {
         vec![TopicPartitions {
             topic_id: Uuid([1; 16]),
@@ -477,7 +484,8 @@ fn consumer_group() -> Vec<GroupRecord> {
         ),
     ];
     let record = |(key, value): (Key, Value)| {
-        let (key, value) = (key.encode().expect("a seed's key"), value.encode(0).expect("a seed's value"));
+        let key = key.encode().expect("a seed's key");
+        let value = value.encode(0).expect("a seed's value");
         GroupRecord::decode(key, Some(value)).expect("a seed's record")
     };
     records.map(record).into()
@@ -518,7 +526,8 @@ pub fn record_batches() {
             let builder = BatchBuilder::new().compression(codec, None);
             let mut builder = builder.producer(ProducerId(7), ProducerEpoch(1), 0);
             for index in 0..record_count {
-                let (key, value) = ([index], vec![index; usize::from(index) * 7]);
+                let key = [index];
+                let value = vec![index; usize::from(index) * 7];
                 let key = (index % 3 > 0).then_some(&key[..]);
                 builder.push(TimestampMs(1_700_000_000_000 + i64::from(index)), key, Some(&value), &[]);
             }
@@ -557,7 +566,8 @@ pub fn maven_poms() {
 /// A zip file, and a tar file whose long names can change without a new checksum.
 pub fn plugin_archives() {
     let Some(dir) = folder() else { return };
-    let (mut archive, long) = (tar::Builder::new(Vec::new()), format!("lib/{}.jar", "a".repeat(100)));
+    let mut archive = tar::Builder::new(Vec::new());
+    let long = format!("lib/{}.jar", "a".repeat(100));
     let mut header = tar::Header::new_gnu();
     header.set_size(0);
     archive.append_data(&mut header, &long, &[][..]).expect("it is in memory");

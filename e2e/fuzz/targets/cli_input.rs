@@ -29,7 +29,8 @@ mod text;
 
 fn split(input: &[u8], buffer_bytes: usize) -> (Vec<Vec<u8>>, bool) {
     let mut reader = lines::Lines::new(BufReader::with_capacity(buffer_bytes, input), 200);
-    let (mut lines, mut read) = (Vec::new(), Ok(true));
+    let mut lines = Vec::new();
+    let mut read = Ok(true);
     while matches!(read, Ok(true)) {
         read = reader.read(&mut lines);
     }

@@ -57,7 +57,8 @@ fn check_topic_restore(text: &str) {
 fn check(mut input: &[u8]) {
     check_choice(&String::from_utf8_lossy(input));
     check_topic_restore(&String::from_utf8_lossy(input));
-    let (first, second) = (next_part(&mut input), next_part(&mut input));
+    let first = next_part(&mut input);
+    let second = next_part(&mut input);
     assert!(Owner::decode(&first).ok().is_none_or(|owner| owner.encode() == first));
     assert!(DeletionMark::decode(&first).ok().is_none_or(|mark| mark.encode() == first));
     assert!(Pins::decode(&first).ok().is_none_or(|pins| pins.encode() == first));

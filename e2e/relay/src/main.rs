@@ -74,7 +74,8 @@ fn open(socket: TcpStream, pem: &str, is_server: bool) -> Result<Box<dyn Stream>
 fn main() -> Result<()> {
     let arguments = Vec::from_iter(std::env::args().skip(1));
     let [size, count, pem, address, dir, peers @ ..] = &arguments[..] else { bail!(USAGE) };
-    let (mut source, mut files) = (None, Vec::new());
+    let mut source = None;
+    let mut files = Vec::new();
     if address != "-" {
         files = (0..FILE_COUNT)
             .map(|index| File::create(format!("{dir}/relay-{index}")))

@@ -356,7 +356,8 @@ fn produce(
     broker.create_topic(TOPIC, partitions, &[])?;
     let records = 2_000_000 / scale.divisor;
     load::touch_memory(records * RECORD_BYTES)?;
-    let (linger, batch) = (format!("linger.ms={linger_ms}"), format!("batch.size={batch_bytes}"));
+    let linger = format!("linger.ms={linger_ms}");
+    let batch = format!("batch.size={batch_bytes}");
     let mut load = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
     load.options(options).options(&["-X", &linger, "-X", &batch]);
     if partitions == 1 {
@@ -372,7 +373,8 @@ fn produce(
 
 /// The mean batch size in the topic's logs, which shows how the client really batched.
 fn mean_batch_bytes(volume: &Volume, partitions: i32) -> Result<f64> {
-    let (mut bytes, mut batches) = (0, 0u64);
+    let mut bytes = 0;
+    let mut batches = 0u64;
     for partition in 0..partitions {
         let dir = volume.partition(TOPIC, partition);
         // An empty partition has no directory.

@@ -73,7 +73,8 @@ impl Chart {
         let mut labels =
             text((16.0, 28.0), "start", "#111", &format!("{} (logarithmic; lower is better)", self.title));
         for exponent in lowest as i32..=highest as i32 {
-            let (value, digits) = (10f64.powi(exponent), (-exponent).max(0) as usize);
+            let value = 10f64.powi(exponent);
+            let digits = (-exponent).max(0) as usize;
             let _ = writeln!(svg, "<path d=\"M{LEFT} {:.1}H{RIGHT}\" stroke=\"#ddd\"/>", y(value));
             labels += &text((LEFT - 8.0, y(value) + 4.0), "end", "#555", &format!("{value:.digits$}"));
         }
@@ -92,7 +93,8 @@ impl Chart {
                 "<polyline points=\"{points}\" fill=\"none\" stroke=\"{colour}\" stroke-width=\"2\"/>"
             );
             for (index, (value, other)) in values.iter().zip(others).enumerate() {
-                let (x, y) = (x(index), y(*value));
+                let x = x(index);
+                let y = y(*value);
                 let _ = writeln!(svg, "<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"3.5\" fill=\"{colour}\"/>");
                 // Labels point away from the other line.
                 let (value_offset, name_offset) = if value > other { (-9.0, -2.0) } else { (18.0, 12.0) };

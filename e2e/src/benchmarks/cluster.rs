@@ -58,7 +58,8 @@ pub fn failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> 
     fill(context, &cluster, TOPIC, 1_000_000 / scale.divisor)?;
     cluster.wait_until_in_sync()?;
     cluster.elect_preferred_leaders(TOPIC)?;
-    let (bootstrap, keys) = (cluster.bootstrap(), ["--repeating-keys", "5000"]);
+    let bootstrap = cluster.bootstrap();
+    let keys = ["--repeating-keys", "5000"];
     let producer = Producer::start(context, &cluster.network, &bootstrap, TOPIC, 5000, &keys)?;
     producer.wait_for_progress()?;
     // The producer's own start is not counted.
@@ -188,7 +189,8 @@ pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
 pub fn large_failover(context: &Context, kind: Kind, scale: Scale, settings: &str) -> Result<Vec<Reading>> {
     const PARTITIONS_EACH: i32 = 2_000;
     let mut cluster = start(context, kind, settings)?;
-    let (topic_count, started) = ((100 / scale.divisor).max(1), Instant::now());
+    let topic_count = (100 / scale.divisor).max(1);
+    let started = Instant::now();
     for number in 0..topic_count {
         cluster.create_topic(&format!("{TOPIC}-{number}"), PARTITIONS_EACH)?;
     }
@@ -196,7 +198,8 @@ pub fn large_failover(context: &Context, kind: Kind, scale: Scale, settings: &st
     let rate = topic_count as f64 * f64::from(PARTITIONS_EACH) / started.elapsed().as_secs_f64();
     let resident = mebibytes(resident(&cluster)?) / f64::from(COUNT);
 
-    let (active, killed) = (cluster.active_controller()?, Instant::now());
+    let active = cluster.active_controller()?;
+    let killed = Instant::now();
     let controller_after = kill_controller(&mut cluster, active)?;
     process::wait_for_slowly("other leaders", Duration::from_secs(120), || {
         let leaders = cluster.leaders(&format!("{TOPIC}-{}", topic_count - 1));

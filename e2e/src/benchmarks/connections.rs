@@ -16,7 +16,8 @@ pub const MEMORY: &str = "VmRSS with the connections";
 pub fn connections(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     let limit = getrlimit(Resource::Nofile);
     setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit })?;
-    let (broker, count) = (Broker::start(context, kind, &[])?, 5000 / scale.divisor);
+    let broker = Broker::start(context, kind, &[])?;
+    let count = 5000 / scale.divisor;
     broker.create_topic(TOPIC, 16, &[])?;
     let connect = |_| {
         let mut probe = broker.probe()?;
@@ -29,7 +30,8 @@ pub fn connections(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Re
     }
     let before = broker.cpu()?;
     let open: Vec<Probe> = (0..count).map(connect).collect::<Result<_>>()?;
-    let (cpu, memory) = (broker.cpu()?.since(before).total(), broker.memory()?);
+    let cpu = broker.cpu()?.since(before).total();
+    let memory = broker.memory()?;
     drop(open);
     broker.stop(&[])?.0.remove()?;
     Ok(vec![

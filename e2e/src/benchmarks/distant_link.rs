@@ -93,7 +93,8 @@ impl<'a> Setup<'a> {
         let listener = self.source.network.inside(|| Ok(TcpListener::bind((self.source.address, 0))?))?;
         let mut receiver = self.target.network.inside(|| Ok(TcpStream::connect(listener.local_addr()?)?))?;
         let (mut sender, _) = listener.accept()?;
-        let (batch, batch_count) = (self.batch.clone(), self.batch_count);
+        let batch = self.batch.clone();
+        let batch_count = self.batch_count;
         let sending = std::thread::spawn(move || (0..batch_count).try_for_each(|_| sender.write_all(&batch)));
 
         receiver.set_read_timeout(Some(LIMIT))?;
@@ -127,7 +128,8 @@ impl<'a> Setup<'a> {
             TARGET_CLUSTER_ID,
             "",
         )?;
-        let (from, to) = (source.bootstrap(), target.bootstrap());
+        let from = source.bootstrap();
+        let to = target.bootstrap();
         let (file, copy) = match mode {
             Mode::OffsetPreserving => (offset_preserving("far", &from, &to, TOPIC), TOPIC.to_owned()),
             Mode::MirrorMaker2 => (mirror_maker2("far", &from, &to, TOPIC), format!("a.{TOPIC}")),

@@ -119,7 +119,8 @@ pub fn compressed(context: &Context, kind: Kind, scale: Scale, codec: &str) -> R
     load::touch_memory(plan.records * RECORD_BYTES / 4)?;
     let before = broker.cpu()?;
     plan.send(&mut clients, &broker, TOPIC, PARTITION_COUNT)?;
-    let (cpu, bytes) = (broker.cpu()?.since(before).total(), (plan.records * RECORD_BYTES) as f64);
+    let cpu = broker.cpu()?.since(before).total();
+    let bytes = (plan.records * RECORD_BYTES) as f64;
     let (volume, ..) = broker.stop(&[])?;
     let stored = (0..PARTITION_COUNT)
         .map(|index| logs::size_bytes(&volume.partition(TOPIC, index)))
@@ -134,7 +135,8 @@ pub fn compressed(context: &Context, kind: Kind, scale: Scale, codec: &str) -> R
 /// Measures both brokers, even with `--only`, because Apache Kafka's maximum decides the rate. The maximum is that of an
 /// unpaced producer while the consumer runs.
 pub fn latency(context: &Context, _: Kind, scale: Scale) -> Result<Vec<Reading>> {
-    let (mut readings, mut rate) = (Vec::new(), None);
+    let mut readings = Vec::new();
+    let mut rate = None;
     for kind in [Kind::Kafka, Kind::Ottla] {
         let (broker, mut clients) = start(context, kind, &[("socket.receive.buffer.bytes", "-1")])?;
         let mut send =
@@ -167,7 +169,8 @@ pub fn latency(context: &Context, _: Kind, scale: Scale) -> Result<Vec<Reading>>
 pub fn cold_reader(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     const BACKLOG: &str = "backlog";
     let (broker, mut clients) = start(context, kind, &[])?;
-    let (records, plan) = (2_000_000 / scale.divisor, Plan::paced(10_000, 15, scale));
+    let records = 2_000_000 / scale.divisor;
+    let plan = Plan::paced(10_000, 15, scale);
     broker.create_topic(BACKLOG, 1, &[])?;
     Plan::bulk(records).send(&mut clients, &broker, BACKLOG, 1)?;
     let mut reader = Load::consume(&broker, BACKLOG, records);

@@ -18,7 +18,8 @@ const LIMIT: Duration = Duration::from_secs(120);
 const STEP: Duration = Duration::from_millis(1);
 
 pub fn run(context: &Context, kind: Kind, _: Scale) -> Result<Vec<Reading>> {
-    let (volume, empty) = (Volume::new(context, &[])?, context.scratch("empty")?);
+    let volume = Volume::new(context, &[])?;
+    let empty = context.scratch("empty")?;
     volume.configure(&[("controller.quorum.voters", &format!("1@{}", volume.controller_address()))])?;
     let text = std::fs::read_to_string(volume.properties())?;
     let variables = text.lines().filter_map(|line| line.split_once('='));
@@ -40,7 +41,8 @@ pub fn run(context: &Context, kind: Kind, _: Scale) -> Result<Vec<Reading>> {
         }
     };
     let mut node = Process::spawn("the broker", command, &volume.file("log"))?;
-    let (record, mut is_created) = (batch::batch(0, &[b"first"]), false);
+    let record = batch::batch(0, &[b"first"]);
+    let mut is_created = false;
     let mut produce = || {
         let mut probe = Probe::connect(volume.address(), LIMIT)?;
         if !is_created {

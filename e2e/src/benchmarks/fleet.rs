@@ -84,9 +84,11 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
         &fixture,
         (0..size.topics).map(|number| topic(&format!("t{number}"), &name(number % with_topics))),
     )?;
-    let (started, is_over) = (Instant::now(), AtomicBool::new(false));
+    let started = Instant::now();
+    let is_over = AtomicBool::new(false);
     let api_seconds = || api.count(|line| line.starts_with("process_cpu_seconds_total "));
-    let (cpu, api_before) = (usage::cpu(fixture.operator())?, api_seconds()?);
+    let cpu = usage::cpu(fixture.operator())?;
+    let api_before = api_seconds()?;
     let mut edits = std::thread::scope(|scope| {
         let edits = scope.spawn(|| edit(&api, &is_over));
         let created = process::run("curl", &mut apply, LIMIT)
@@ -135,8 +137,9 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let peak = usage::memory(fixture.operator())?.resident_peak;
     report("peak RSS after a relist, relative to the RSS before", peak as f64 / before.resident as f64, "x");
 
-    let (requests, writes, cpu) =
-        (api.count(is_operator_request)?, api.count(is_write)?, usage::cpu(fixture.operator())?);
+    let requests = api.count(is_operator_request)?;
+    let writes = api.count(is_write)?;
+    let cpu = usage::cpu(fixture.operator())?;
     std::thread::sleep(Duration::from_secs(size.quiet_seconds));
     let resources = (size.clusters + size.topics + 1) as f64;
     let requests = (api.count(is_operator_request)? - requests) / size.quiet_seconds as f64;
@@ -172,7 +175,8 @@ fn identity(cluster: &str) -> String {
 
 /// A `KafkaTopic` without `spec.topicName`.
 fn topic(name: &str, cluster: &str) -> String {
-    let (metadata, spec) = (json!({"name": name}), json!({"cluster": cluster}));
+    let metadata = json!({"name": name});
+    let spec = json!({"cluster": cluster});
     json!({"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": metadata, "spec": spec})
         .to_string()
 }
@@ -182,7 +186,8 @@ fn topic(name: &str, cluster: &str) -> String {
 fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = String>) -> Result<Command> {
     require::debian_packages(&[("curl", "/usr/bin/curl")])?;
     let config: Value = serde_yaml::from_str(&std::fs::read_to_string(fixture.kubernetes().kubeconfig())?)?;
-    let (cluster, user) = (&config["clusters"][0]["cluster"], &config["users"][0]["user"]);
+    let cluster = &config["clusters"][0]["cluster"];
+    let user = &config["users"][0]["user"];
     let url =
         json!(format!("{}{TOPICS}", cluster["server"].as_str().context("the kubeconfig has no server")?));
     let request = |topic: String| {

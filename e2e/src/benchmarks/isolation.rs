@@ -30,8 +30,10 @@ const STALL: Duration = Duration::from_secs(6);
 
 /// The latencies of `acks=all` requests that are sent one after the other for `duration`, in ascending order.
 fn produce_for(cluster: &Cluster, duration: Duration) -> Result<Vec<Duration>> {
-    let (mut probe, record) = (cluster.probe_first()?, batch::batch(0, &[&[7; RECORD_BYTES as usize]]));
-    let (began, mut latencies) = (Instant::now(), Vec::new());
+    let mut probe = cluster.probe_first()?;
+    let record = batch::batch(0, &[&[7; RECORD_BYTES as usize]]);
+    let began = Instant::now();
+    let mut latencies = Vec::new();
     while latencies.is_empty() || began.elapsed() < duration {
         let sent = Instant::now();
         probe.produce(TOPIC, 0, &record)?;
@@ -65,7 +67,8 @@ pub fn idle(context: &Context, kind: Kind, scale: Scale, idle_count: u64) -> Res
         let max = latencies[latencies.len() - 1].as_secs_f64() * 1e3;
         Ok([each(latencies.iter().sum()), p99, each(cpu(cluster)?.since(before).total()), max])
     };
-    let (alone, memory_before) = (measure(&cluster)?, resident(&cluster)?);
+    let alone = measure(&cluster)?;
+    let memory_before = resident(&cluster)?;
     let count = idle_count / scale.divisor;
     for first in (0..count).step_by(PARTITIONS_PER_TOPIC_MAX as usize) {
         cluster
@@ -92,7 +95,8 @@ pub fn idle(context: &Context, kind: Kind, scale: Scale, idle_count: u64) -> Res
 pub fn stalled(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     let mut cluster = warm_cluster(context, kind, scale, KAFKA_TIMEOUTS)?;
     cluster.create_led_by_first("stalled", 1)?;
-    let (duration, mut readings) = (STALL / scale.divisor.min(6) as u32, Vec::new());
+    let duration = STALL / scale.divisor.min(6) as u32;
+    let mut readings = Vec::new();
     for (node, name) in (1..).zip(STALLED) {
         let dir = cluster.member(node).host.disk().join("data/stalled-0");
         let stall = Stall::begin(context, cluster.member(node), &[dir], duration)?;

@@ -65,7 +65,8 @@ pub fn compaction(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
 /// A new process recovers 16 partitions after `kill -9`.
 pub fn recovery(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     const PARTITION_COUNT: i32 = 16;
-    let (broker, records) = (Broker::start(context, kind, &[])?, (2_000_000 / scale.divisor).max(1));
+    let broker = Broker::start(context, kind, &[])?;
+    let records = (2_000_000 / scale.divisor).max(1);
     broker.create_topic(TOPIC, PARTITION_COUNT, &[])?;
     Plan::bulk(records).send(&mut load::java_clients(context)?, &broker, TOPIC, PARTITION_COUNT)?;
     let (broker, readings) = start_until(context, kind, broker.kill()?, |broker| {

@@ -103,7 +103,8 @@ pub fn run(context: &Context, first: Kind, scale: Scale) -> Result<Vec<Reading>>
     let volume = Volume::new(context, SETTINGS)?;
     volume.format_as(context, Kind::Ottla, TARGET_CLUSTER_ID, &[])?.success("storage format")?;
     let mut target = volume.start(context, Kind::Ottla)?;
-    let (clients, source) = (Clients::start(context)?, Broker::start(context, Kind::Ottla, SETTINGS)?);
+    let clients = Clients::start(context)?;
+    let source = Broker::start(context, Kind::Ottla, SETTINGS)?;
     let mut bench = Bench { context, scale, clients, source, target: target.bootstrap() };
     let mut order = [Contender::LinkMirrorMaker2, Contender::LinkOffsetPreserving, Contender::MirrorMaker];
     if first == Kind::Kafka {
@@ -151,7 +152,8 @@ impl Bench<'_> {
     fn start(&mut self, contender: Contender, purpose: &str, partitions: i32) -> Result<Flow> {
         // Also the source's alias and the link's name, so that no process finds the progress of another.
         let topic = format!("{purpose}{}", contender as u8);
-        let (source, target) = (&self.source.bootstrap(), &self.target);
+        let source = &self.source.bootstrap();
+        let target = &self.target;
         self.source.create_topic(&topic, partitions, &[])?;
         let link = |mut config: serde_json::Value| {
             // The default interval applies.
@@ -217,11 +219,14 @@ impl Bench<'_> {
     /// so that it does not share the cores with the producer, and a JVM stays warm.
     fn backlog(&mut self, flow: &Flow) -> Result<[f64; 2]> {
         let process = flow.copier.process();
-        let (mut bytes, mut cpu, mut elapsed) = (0, Duration::ZERO, Duration::ZERO);
+        let mut bytes = 0;
+        let mut cpu = Duration::ZERO;
+        let mut elapsed = Duration::ZERO;
         for is_warm_up in [true, true, false, false, false, false] {
             process.signal(Signal::STOP)?;
             let filled = self.fill(&flow.topic, 500_000);
-            let (before, started) = (usage::cpu(process.id()), Instant::now());
+            let before = usage::cpu(process.id());
+            let started = Instant::now();
             process.signal(Signal::CONT)?;
             let filled = filled?;
             self.wait_until_copied(flow)?;

@@ -22,7 +22,8 @@ const PAUSE: Duration = Duration::from_millis(20);
 pub fn latency(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     let cluster = warm_cluster(context, kind, scale, &format!("{KAFKA_TIMEOUTS}{SELECTOR}"))?;
     let duration = Duration::from_secs(10) / scale.divisor.min(10) as u32;
-    let (leader, follower) = (median_ms(&cluster, 1, duration)?, median_ms(&cluster, 2, duration)?);
+    let leader = median_ms(&cluster, 1, duration)?;
+    let follower = median_ms(&cluster, 2, duration)?;
     Ok(vec![
         reading("median latency from the leader", "ms", leader),
         reading("median latency from a follower", "ms", follower),
@@ -32,10 +33,12 @@ pub fn latency(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Readin
 
 /// Each record is sent only after the consumer at `node` has the previous one.
 fn median_ms(cluster: &Cluster, node: u8, duration: Duration) -> Result<f64> {
-    let (mut producer, mut consumer) = (cluster.probe_first()?, cluster.probe_node(node)?);
+    let mut producer = cluster.probe_first()?;
+    let mut consumer = cluster.probe_node(node)?;
     let record = batch::batch(0, &[&[7; RECORD_BYTES as usize]]);
     let mut offset = producer.produce(TOPIC, 0, &record)? + 1;
-    let (began, mut latencies) = (Instant::now(), Vec::new());
+    let began = Instant::now();
+    let mut latencies = Vec::new();
     while began.elapsed() < duration {
         latencies.push(std::thread::scope(|scope| {
             let sending = scope.spawn(|| {

@@ -10,11 +10,17 @@ const SETUP_START: &str = "- Cases ";
 
 /// Returns `page` with new results in the rows of `case`. `results` has those of a figure for all possible columns.
 pub fn set_rows(page: &str, case: &str, results: impl Fn(&str) -> Result<[String; 3]>) -> Result<String> {
-    let (mut text, mut column_count, mut is_of_case, mut row_count) = (String::new(), None, false, 0);
+    let mut text = String::new();
+    let mut column_count = None;
+    let mut is_of_case = false;
+    let mut row_count = 0;
     for line in page.lines() {
         let cells = Vec::from_iter(line.trim_matches('|').split('|').map(str::trim));
         match cells[..] {
-            _ if !line.starts_with('|') => (column_count, is_of_case) = (None, false),
+            _ if !line.starts_with('|') => {
+                column_count = None;
+                is_of_case = false;
+            }
             ["case", "figure", ..] => column_count = Some(cells.len() - 2),
             ["", ..] => {}
             _ => is_of_case = cells[0].split(':').next() == Some(case),
@@ -37,7 +43,8 @@ pub fn set_rows(page: &str, case: &str, results: impl Fn(&str) -> Result<[String
 
 /// Returns `page` with `case` listed under `setup`, and under no other.
 pub fn set_setup(page: &str, case: &str, setup: &str) -> String {
-    let (mut text, mut is_listed) = (String::new(), false);
+    let mut text = String::new();
+    let mut is_listed = false;
     for line in page.lines() {
         let Some((cases, listed)) = line.strip_prefix(SETUP_START).and_then(|rest| rest.split_once(": "))
         else {

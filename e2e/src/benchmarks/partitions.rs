@@ -33,15 +33,17 @@ pub const MEMORY: [&str; 4] = at_each_count!("VmRSS, ", " partitions");
 
 /// Keyed records at a fixed rate, and a consumer of all partitions. Each count has a topic of its own on the same broker.
 pub fn cost(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
-    let (broker, mut clients) =
-        (Broker::start(context, kind, &[])?, load::fast_java_clients(context, |java| Command::new(java))?);
+    let broker = Broker::start(context, kind, &[])?;
+    let mut clients = load::fast_java_clients(context, |java| Command::new(java))?;
     let plan = |seconds| {
         let paced = Plan::paced(5000, seconds, scale);
         Plan { keys: paced.records, consumes: true, producer: [].into(), ..paced }
     };
-    let (mut cpu, mut memory) = (Vec::new(), Vec::new());
+    let mut cpu = Vec::new();
+    let mut memory = Vec::new();
     for (index, count) in COUNTS.into_iter().enumerate() {
-        let (topic, count) = (format!("{TOPIC}-{count}"), i32::try_from((count / scale.divisor).max(1))?);
+        let topic = format!("{TOPIC}-{count}");
+        let count = i32::try_from((count / scale.divisor).max(1))?;
         broker.create_topic(&topic, count, &[])?;
         // Creates the partitions' files, and warms up the JIT compilers.
         plan(if kind == Kind::Kafka && index == 0 { 30 } else { 5 }).send(
@@ -50,7 +52,8 @@ pub fn cost(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
             &topic,
             count,
         )?;
-        let (before, measured) = (broker.cpu()?, plan(10));
+        let before = broker.cpu()?;
+        let measured = plan(10);
         measured.send(&mut clients, &broker, &topic, count)?;
         let micros = broker.cpu()?.since(before).total().as_secs_f64() * 1e6;
         cpu.push(reading(CPU[index], "µs", micros / measured.records as f64));

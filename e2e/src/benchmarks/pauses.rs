@@ -17,11 +17,13 @@ pub struct Pauses(Vec<Range<f64>>);
 impl Pauses {
     /// Runs `work`, while a thread of the highest priority on each core notes when it wakes up late.
     pub fn during<T>(work: impl FnOnce() -> Result<T>) -> Result<(T, Self)> {
-        let (cores, is_done) = (sched_getaffinity(None)?, &AtomicBool::new(false));
+        let cores = sched_getaffinity(None)?;
+        let is_done = &AtomicBool::new(false);
         std::thread::scope(|scope| {
             let cores = (0..CpuSet::MAX_CPU).filter(|core| cores.is_set(*core));
             let threads = Vec::from_iter(cores.map(|core| scope.spawn(move || watch(core, is_done))));
-            let (output, mut pauses) = (work(), Vec::new());
+            let output = work();
+            let mut pauses = Vec::new();
             is_done.store(true, Ordering::Relaxed);
             for thread in threads {
                 pauses.extend(thread.join().ok().context("a thread that watches a core panicked")??);
@@ -33,7 +35,8 @@ impl Pauses {
 
     /// The milliseconds of `span` in which no core was paused.
     pub fn running_ms(&self, span: Range<f64>) -> f64 {
-        let (mut position, mut running) = (span.start, 0.0);
+        let mut position = span.start;
+        let mut running = 0.0;
         for pause in self.0.iter().take_while(|pause| pause.start < span.end) {
             running += (pause.start - position).max(0.0);
             position = position.max(pause.end);
@@ -52,7 +55,8 @@ fn watch(core: usize, is_done: &AtomicBool) -> Result<Vec<Range<f64>>> {
         );
     }
     let now_ms = || SystemTime::UNIX_EPOCH.elapsed().map(|since| since.as_secs_f64() * 1e3);
-    let (mut last, mut pauses) = (now_ms()?, Vec::new());
+    let mut last = now_ms()?;
+    let mut pauses = Vec::new();
     while !is_done.load(Ordering::Relaxed) {
         std::thread::sleep(STEP);
         let now = now_ms()?;

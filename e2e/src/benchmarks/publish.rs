@@ -22,7 +22,8 @@ pub fn write(context: &Context, report: &Report, case: &Case) -> Result<()> {
 }
 
 fn write_to(root: &Path, report: &Report, case: &Case, setup: &str) -> Result<()> {
-    let (Case { number, .. }, docs) = (case, root.join("docs/reference"));
+    let Case { number, .. } = case;
+    let docs = root.join("docs/reference");
     for chart in CHARTS.iter().filter(|chart| chart.case == *number) {
         let medians =
             chart.metrics.iter().map(|metric| report.medians(case, metric).map(|([a, b], _)| (a, b)));
@@ -83,7 +84,8 @@ mod tests {
     #[test]
     fn a_case_replaces_its_rows_chart_and_headline() {
         let root = tempfile::tempdir().unwrap();
-        let (docs, readme) = (root.path().join("docs/reference"), root.path().join("README.md"));
+        let docs = root.path().join("docs/reference");
+        let readme = root.path().join("README.md");
         let page = |cells| {
             format!(
                 "| case | figure | Ottla | Kafka |\n| 14: x | p99 end to end | {cells} |\n| 21a: y | {} | {cells} |\n\n",

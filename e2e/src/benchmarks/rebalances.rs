@@ -113,7 +113,8 @@ pub fn run(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
     let mut readings = Vec::new();
     let speed_up = scale.divisor.min(10);
     for (number, (shape, names, heartbeat_ms)) in GROUPS.into_iter().enumerate() {
-        let (group, pause) = (format!("bench-{number}"), PAUSE / speed_up as u32);
+        let group = format!("bench-{number}");
+        let pause = PAUSE / speed_up as u32;
         let values = bench.cycle(&group, shape.scaled(scale), heartbeat_ms / speed_up, pause)?;
         readings.extend(names.into_iter().zip(values).map(|(name, value)| reading(name, "ms", value)));
     }

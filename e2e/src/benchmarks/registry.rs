@@ -72,7 +72,8 @@ fn store(broker: &Broker, numbers: std::ops::Range<u64>) -> Result<()> {
         let producer = Producer::new(client, ProducerConfig::default());
         let mut deliveries = Vec::new();
         for number in numbers {
-            let (subject, version) = (format!("events-{}-value", number / 10), number % 10 + 1);
+            let subject = format!("events-{}-value", number / 10);
+            let version = number % 10 + 1;
             let key = json!({"keytype": "SCHEMA", "subject": subject, "version": version, "magic": 1});
             let value = json!({"subject": subject, "version": version, "id": number + 1, "schema": schema(number), "deleted": false});
             let [key, value] = [key, value].map(|json| Some(json.to_string().into()));
@@ -87,7 +88,8 @@ fn store(broker: &Broker, numbers: std::ops::Range<u64>) -> Result<()> {
 }
 
 fn start(context: &Context, broker: &Broker, count: u64) -> Result<Start> {
-    let (dir, port) = (context.scratch("registry")?, Port::reserve()?);
+    let dir = context.scratch("registry")?;
+    let port = Port::reserve()?;
     let address = SocketAddr::from(([127, 0, 0, 1], port.number()));
     let config = format!("listeners=http://{address}\nkafkastore.bootstrap.servers={}\n", broker.bootstrap());
     std::fs::write(dir.join("properties"), config)?;

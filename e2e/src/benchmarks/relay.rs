@@ -24,9 +24,11 @@ pub fn measure(
     has_tls: bool,
 ) -> Result<Vec<Reading>> {
     cluster.members.iter_mut().try_for_each(|member| member.kill())?;
-    let (program, dir) = (context.programs_named(&["ottla-relay"])?.remove(0), context.scratch("relay")?);
-    let (authority, pem, batch_count) =
-        (Authority::new("ca")?, dir.join("relay.pem"), total_bytes.div_ceil(batch_bytes));
+    let program = context.programs_named(&["ottla-relay"])?.remove(0);
+    let dir = context.scratch("relay")?;
+    let authority = Authority::new("ca")?;
+    let pem = dir.join("relay.pem");
+    let batch_count = total_bytes.div_ceil(batch_bytes);
     std::fs::write(&pem, authority.issue("relay")? + &authority.certificate)?;
     let start = |mut command: Command, arguments: &[String], awaited: &str| -> Result<Process> {
         command.args([batch_bytes, batch_count].map(|it| it.to_string())).arg(if has_tls {
@@ -36,7 +38,8 @@ pub fn measure(
         });
         let mut relay = Process::spawn("ottla-relay", command.args(arguments), &dir.join(&arguments[0]))?;
         process::wait_for(&format!("a relay to print '{awaited}'"), LIMIT, || {
-            let (status, log) = (relay.status()?, std::fs::read_to_string(relay.log())?);
+            let status = relay.status()?;
+            let log = std::fs::read_to_string(relay.log())?;
             ensure!(status.is_none(), "a relay has exited: {log}");
             Ok(log.contains(awaited).then_some(()))
         })?;
@@ -52,7 +55,8 @@ pub fn measure(
     rustix::fs::sync();
     load::touch_memory(total_bytes * u64::from(COUNT))?;
 
-    let (kernel, started) = (usage::KernelThreads::now()?, Instant::now());
+    let kernel = usage::KernelThreads::now()?;
+    let started = Instant::now();
     let sender =
         start(cluster.network.command(&program), &["-", "-", &addresses[0]].map(str::to_owned), "done")?;
     let seconds = started.elapsed().as_secs_f64();

@@ -35,7 +35,8 @@ pub fn produce(
 ) -> Result<Vec<Reading>> {
     let mut cluster = cluster::start_cluster(context, kind, cluster::KAFKA_TIMEOUTS, has_tls)?;
     let mut clients = load::fast_java_clients(context, |java| cluster.network.command(java))?;
-    let (bootstrap, mut plan) = (cluster.bootstrap(), Plan::bulk(1_000_000 / scale.divisor));
+    let bootstrap = cluster.bootstrap();
+    let mut plan = Plan::bulk(1_000_000 / scale.divisor);
     if batches == Batches::Default {
         plan.producer.clear();
     }
@@ -58,10 +59,11 @@ pub fn produce(
     load::touch_memory(plan.records * RECORD_BYTES * u64::from(COUNT))?;
 
     let kernel = KernelThreads::now()?;
-    let (before, client_before) = (cluster::cpu(&cluster)?, usage::cpu(clients.id())?);
+    let before = cluster::cpu(&cluster)?;
+    let client_before = usage::cpu(clients.id())?;
     let sent = plan.send_to(&mut clients, &bootstrap, TOPIC, PARTITION_COUNT)?;
-    let (cpu, client) =
-        (cluster::cpu(&cluster)?.since(before), usage::cpu(clients.id())?.since(client_before));
+    let cpu = cluster::cpu(&cluster)?.since(before);
+    let client = usage::cpu(clients.id())?.since(client_before);
     let peaks = cluster.members.iter().map(|member| Ok(usage::memory(member.id()?)?.resident_peak));
     let peak = peaks.collect::<Result<Vec<_>>>()?.into_iter().max().unwrap_or(0);
     let bytes = plan.records * RECORD_BYTES;

@@ -147,7 +147,8 @@ impl Row {
             (Some(bound), Some(ours)) if is_within(ours, bound, 2.0) => "no",
             (Some(_), _) => "**no**",
         };
-        let (ottla, kafka) = (summary(&self.ottla), summary(&self.kafka));
+        let ottla = summary(&self.ottla);
+        let kafka = summary(&self.kafka);
         let limit = if has_limit { format!(" {} |", summary(&self.limit)) } else { String::new() };
         format!("| {name} | {unit} | {ottla} | {kafka} |{limit} {target} | {met} |")
     }

@@ -28,20 +28,24 @@ const TURNS: u64 = 8;
 
 /// The load of case 2, through TLS, while this many groups consume it.
 pub fn tls(context: &Context, kind: Kind, scale: Scale, group_count: usize) -> Result<Vec<Reading>> {
-    let (volume, authority) = (Volume::new(context, &[])?, Authority::new("ca")?);
-    let (store, trusted) = (volume.file("broker.pem"), volume.file("ca.pem"));
+    let volume = Volume::new(context, &[])?;
+    let authority = Authority::new("ca")?;
+    let store = volume.file("broker.pem");
+    let trusted = volume.file("ca.pem");
     std::fs::write(&store, authority.issue("broker")?)?;
     std::fs::write(&trusted, &authority.certificate)?;
     let mut listeners = Listeners::reserve(&[("SSL", "SSL")])?;
     listeners.set("SSL", "ssl.keystore.type", "PEM");
     listeners.set("SSL", "ssl.keystore.location", store.display());
     let broker = start(context, kind, volume, &listeners, &[("group.initial.rebalance.delay.ms", "0")])?;
-    let (address, trust) =
-        (listeners.address("SSL").to_string(), format!("ssl.ca.location={}", trusted.display()));
-    let (records, secured) = (1_000_000 / scale.divisor, ["-X", "security.protocol=SSL", "-X", &trust]);
+    let address = listeners.address("SSL").to_string();
+    let trust = format!("ssl.ca.location={}", trusted.display());
+    let records = 1_000_000 / scale.divisor;
+    let secured = ["-X", "security.protocol=SSL", "-X", &trust];
     let produce = |topic: &str| {
         broker.create_topic(topic, 16, &[])?;
-        let (before, mut consumers) = (broker.cpu()?, Vec::new());
+        let before = broker.cpu()?;
+        let mut consumers = Vec::new();
         for group in (0..group_count).map(|number| format!("{topic}-{number}")) {
             let mut load = Load::consume_in(&address, &group, topic, records, broker.volume().file(&group));
             consumers.push((load.options(&secured).start()?, load));

@@ -108,7 +108,8 @@ fn failback(
     let started = Instant::now();
     worker.configure(&file)?;
     wait_until_copied(&worker, 1)?;
-    let (time, metrics) = (started.elapsed(), worker.get("/metrics")?);
+    let time = started.elapsed();
+    let metrics = worker.get("/metrics")?;
     let counts = metrics.lines().filter(|line| line.starts_with("ottla_mirror_records_total"));
     Ok((time, counts.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok()).sum()))
 }

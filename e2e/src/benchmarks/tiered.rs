@@ -31,7 +31,8 @@ const SHORT_INTERVAL: (&str, &str) = ("ottla.remote.upload.interval.ms", "3000")
 /// The CPU time from the first record until the last upload, beside that of a topic that is not tiered.
 pub fn produce(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     const PARTITIONS: i32 = 16;
-    let (store, records) = (Store::start(context, kind)?, 2_000_000 / scale.divisor);
+    let store = Store::start(context, kind)?;
+    let records = 2_000_000 / scale.divisor;
     let broker = store.warm_broker(scale, &[])?;
     // Apache Kafka uploads only rolled segments.
     let (config, left) = match kind {
@@ -48,7 +49,8 @@ pub fn produce(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Readin
         // The kernel counts in ticks.
         Ok(per_gigabyte(broker.cpu()?.since(before).total().max(Duration::from_millis(10))))
     };
-    let (plain, before) = (cpu("plain", &[config], 0)?, store.cpu()?);
+    let plain = cpu("plain", &[config], 0)?;
+    let before = store.cpu()?;
     let tiered = cpu(TOPIC, &[config, TIERED], records.saturating_sub(left + PARTITIONS as u64))?;
     let mut readings = vec![
         reading("broker CPU per GB, not tiered", "s", plain),
@@ -63,7 +65,8 @@ pub fn produce(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Readin
 /// The time until a second replica is in sync. The log that is not tiered is smaller, because it is stored twice.
 pub fn replica(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
     let segment_bytes = ((64 << 20) / scale.divisor).max(1 << 20);
-    let (segment, local) = (segment_bytes.to_string(), (segment_bytes * 4).to_string());
+    let segment = segment_bytes.to_string();
+    let local = (segment_bytes * 4).to_string();
     let mut readings = Vec::new();
     for (name, gibibytes, is_tiered) in
         [("new replica in sync, 2 GiB not tiered", 2, false), (REPLICA, 10, true)]
@@ -116,8 +119,8 @@ pub fn outage(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading
     if kind == Kind::Kafka {
         return Ok(Vec::new());
     }
-    let (mut store, minute) =
-        (Store::start(context, kind)?, Duration::from_secs(60) / scale.divisor.min(20) as u32);
+    let mut store = Store::start(context, kind)?;
+    let minute = Duration::from_secs(60) / scale.divisor.min(20) as u32;
     let broker = store.broker(&[])?;
     broker.create_topic(TOPIC, 1, &[TIERED, SHORT_INTERVAL])?;
     load::touch_memory((1 << 30) / scale.divisor)?;
@@ -126,7 +129,8 @@ pub fn outage(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading
     minio.stop()?;
     let down = ack_p99_ms(&broker, minute)?;
     minio.restart()?;
-    let (restarted, end) = (Instant::now(), broker.probe()?.list_offset(TOPIC, 0, -1)?);
+    let restarted = Instant::now();
+    let end = broker.probe()?.list_offset(TOPIC, 0, -1)?;
     wait_for_offsets(&broker, TOPIC, OffsetSpec::LatestTiered, end.unsigned_abs() - 1)?;
     let caught_up = restarted.elapsed();
     store.remove([broker])?;
@@ -147,7 +151,9 @@ fn ack_p99_ms(broker: &Broker, duration: Duration) -> Result<f64> {
 fn ack_p99_ms_until(broker: &Broker, is_done: impl Fn() -> bool) -> Result<f64> {
     const INTERVAL: Duration = Duration::from_millis(2);
     let batch = batch::batch(crate::harness::cluster::now_ms()?, &[&[7; RECORD_BYTES as usize][..]; 16]);
-    let (mut probe, started, mut latencies) = (broker.probe()?, Instant::now(), Vec::new());
+    let mut probe = broker.probe()?;
+    let started = Instant::now();
+    let mut latencies = Vec::new();
     while latencies.is_empty() || !is_done() {
         let due = started + INTERVAL * latencies.len() as u32;
         std::thread::sleep(due.saturating_duration_since(Instant::now()));

@@ -51,8 +51,10 @@ pub fn lock_waits(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
 
 /// Writes a record and fetches it in a session, again and again. Returns the number of requests.
 fn load(broker: &Broker, partition: i32, deadline: Instant) -> Result<u64> {
-    let (mut probe, record) = (broker.probe()?, batch::batch(0, &[&[0; 100]]));
-    let (mut session, mut epoch) = (0, 0);
+    let mut probe = broker.probe()?;
+    let record = batch::batch(0, &[&[0; 100]]);
+    let mut session = 0;
+    let mut epoch = 0;
     while epoch == 0 || Instant::now() < deadline {
         let offset = probe.produce(TOPIC, partition, &record)?;
         let response = probe.request(FETCH, 7, &fetch_body([session, epoch], partition, offset))?;
@@ -67,7 +69,8 @@ fn load(broker: &Broker, partition: i32, deadline: Instant) -> Result<u64> {
 /// Fetch v7 of one partition, without a wait.
 fn fetch_body(session: [i32; 2], partition: i32, offset: i64) -> Vec<u8> {
     let ints = |values: &[i32]| values.iter().flat_map(|value| value.to_be_bytes()).collect::<Vec<u8>>();
-    let (limits, isolation) = (ints(&[-1, 0, 0, 1 << 20]), vec![0]);
+    let limits = ints(&[-1, 0, 0, 1 << 20]);
+    let isolation = vec![0];
     let topic =
         [&ints(&[1])[..], &(TOPIC.len() as i16).to_be_bytes(), TOPIC.as_bytes(), &ints(&[1, partition])]
             .concat();

@@ -87,7 +87,8 @@ impl Volume {
 
     /// Rewrites `server.properties`.
     pub fn configure(&self, overrides: &[(&str, &str)]) -> Result<()> {
-        let (broker, controller) = (self.broker_port.number(), self.controller_port.number());
+        let broker = self.broker_port.number();
+        let controller = self.controller_port.number();
         let mut properties: BTreeMap<&str, String> = [
             ("process.roles", "broker,controller".to_owned()),
             ("node.id", "1".to_owned()),

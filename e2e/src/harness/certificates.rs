@@ -19,7 +19,8 @@ impl Certificates {
         ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = KeyPair::generate()?;
         let truststore = ca.self_signed(&key)?.pem();
-        let (issuer, key) = (Issuer::new(ca, key), KeyPair::generate()?);
+        let issuer = Issuer::new(ca, key);
+        let key = KeyPair::generate()?;
         let node = CertificateParams::default().signed_by(&key, &issuer)?;
         Ok(Certificates { keystore: key.serialize_pem() + &node.pem(), truststore })
     }

@@ -272,7 +272,8 @@ fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -
 }
 
 fn check_exclusions(list: &List, score: &Score, checks: &mut Checks) {
-    let (excluded, all) = (list.exclusions.len(), list.exclusions.len() + score.passed + score.failed);
+    let excluded = list.exclusions.len();
+    let all = list.exclusions.len() + score.passed + score.failed;
     checks.that(
         "at most a tenth is excluded",
         excluded * 100 <= all * EXCLUDED_PERCENT_MAX,

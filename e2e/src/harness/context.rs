@@ -50,7 +50,8 @@ impl Context {
         process::remove_on_signal(scratch.path());
         let bin = scratch.path().join("bin");
         std::fs::create_dir(&bin)?;
-        let (depth, broker_kind) = (Depth::Standard, Kind::Ottla);
+        let depth = Depth::Standard;
+        let broker_kind = Kind::Ottla;
         Ok(Context {
             root,
             scratch,

@@ -66,9 +66,11 @@ impl Kdc {
     /// Creates the realm, and serves it on a free port of `ip`. Clients must pre-authenticate, as in Active Directory.
     pub fn start(context: &Context, realm: &str, ip: IpAddr) -> Result<Kdc> {
         install()?;
-        let (dir, port) = (context.scratch("kdc")?, Port::reserve()?);
+        let dir = context.scratch("kdc")?;
+        let port = Port::reserve()?;
         let mut kdc = Kdc { realm: realm.to_owned(), dir, ip, port, process: None };
-        let (address, dir) = (kdc.address(), kdc.dir.display());
+        let address = kdc.address();
+        let dir = kdc.dir.display();
         let types = AES_TYPES.map(|name| format!("{name}:normal")).join(" ");
         let profile = format!(
             "[kdcdefaults]\nkdc_listen = {address}\nkdc_tcp_listen = {address}\n\
@@ -172,7 +174,8 @@ impl Kdc {
     /// A new file with which `ottla` logs in as `name` at a listener without TLS.
     pub fn client_properties(&self, name: &str) -> Result<PathBuf> {
         let keytab = self.keytab(&[name])?;
-        let (file, entry) = (keytab.with_extension("properties"), jaas_entry(&keytab, &self.principal(name)));
+        let file = keytab.with_extension("properties");
+        let entry = jaas_entry(&keytab, &self.principal(name));
         let properties = format!(
             "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=GSSAPI\nsasl.kerberos.service.name=kafka\n\
              sasl.jaas.config={} ottla.kdcs=\"{}\";\n",

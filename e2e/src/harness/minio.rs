@@ -159,7 +159,8 @@ impl Minio {
 
     /// Inverts the bytes of an object. A second call repairs it.
     pub fn invert(&self, key: &str) -> Result<()> {
-        let (file, path) = (tempfile::NamedTempFile::new()?, format!("{BUCKET}/{key}"));
+        let file = tempfile::NamedTempFile::new()?;
+        let path = format!("{BUCKET}/{key}");
         let name = file.path().display().to_string();
         self.request("s3", &path, &["-H", UNSIGNED, "-o", &name])?;
         std::fs::write(&name, std::fs::read(&name)?.iter().map(|byte| !byte).collect::<Vec<_>>())?;

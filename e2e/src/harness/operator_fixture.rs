@@ -152,7 +152,8 @@ impl Fixture {
             Ok(pod.filter(|pod| pod["metadata"]["deletionTimestamp"].is_null()).map(drop))
         })
         .with_context(|| self.events())?;
-        let (secret, own) = (format!("{cluster}-certificates"), self.certificates_patch());
+        let secret = format!("{cluster}-certificates");
+        let own = self.certificates_patch();
         let arguments = ["-n", NAMESPACE, "patch", "secret", &secret, "--type=merge", "-p", &own];
         self.kubernetes.kubectl(&arguments)?.success("kubectl patch")?;
         self.set_status(&name, &running_pod_status(self.broker.pod_address()))?;
@@ -191,7 +192,8 @@ impl Fixture {
         let waited = process::wait_for_slowly(&format!("the cluster to be {kind}"), LIMIT, || {
             let cluster = self.kubernetes.get(&["-n", NAMESPACE, "kafkacluster", CLUSTER])?;
             seen = cluster.context("no cluster")?;
-            let (status, generation) = (&seen["status"], &seen["metadata"]["generation"]);
+            let status = &seen["status"];
+            let generation = &seen["metadata"]["generation"];
             let conditions = status["conditions"].as_array().map(Vec::as_slice).unwrap_or_default();
             let found = conditions.iter().find(|one| one["type"] == kind && one["status"] == "True");
             let field = |name: &str| found.and_then(|one| Some(one[name].as_str()?.to_owned()));
@@ -218,7 +220,8 @@ impl Fixture {
 
     /// The value of a dynamic cluster-wide broker config.
     pub fn broker_default(&self, key: &str) -> Result<Option<String>> {
-        let (bootstrap, key) = (vec![self.bootstrap()], key.to_owned());
+        let bootstrap = vec![self.bootstrap()];
+        let key = key.to_owned();
         env::machine::run(1, |machine| async move {
             let client = Client::new(machine, ClientConfig { bootstrap, ..ClientConfig::default() })?;
             let mut found = None;
@@ -338,7 +341,9 @@ impl PodBroker {
     fn start_with(context: &Context, certificates: &Path, setup: &Setup) -> Result<PodBroker> {
         let slot = Port::reserve()?;
         let volume = Volume::new(context, &[])?;
-        let (clients, controller, pod) = (volume.address(), volume.controller_address(), pod_address(&slot));
+        let clients = volume.address();
+        let controller = volume.controller_address();
+        let pod = pod_address(&slot);
         let mut listeners =
             format!("PLAINTEXT://{clients},CONTROLLER://{controller},REPLICATION://{pod}:9091");
         let mut protocols = "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,REPLICATION:SSL".to_owned();

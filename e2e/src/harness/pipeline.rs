@@ -34,7 +34,8 @@ pub fn files(dir: &Path) -> Result<Vec<PathBuf>> {
 
 /// A copy of the example, in which it can be built and run.
 pub fn copy(context: &Context) -> Result<PathBuf> {
-    let (from, to) = (example(context), context.scratch("pipeline")?);
+    let from = example(context);
+    let to = context.scratch("pipeline")?;
     for file in files(&from)? {
         let copy = to.join(file.strip_prefix(&from)?);
         std::fs::create_dir_all(copy.parent().context("a file has no directory")?)?;

@@ -36,7 +36,8 @@ impl Authority {
 
     /// Atomically writes a broker's key store in PKCS#12, protected by [`PASSWORD`].
     pub fn write_pkcs12(&self, path: &Path) -> Result<()> {
-        let (pem, new) = (path.with_extension("source"), path.with_extension("new"));
+        let pem = path.with_extension("source");
+        let new = path.with_extension("new");
         std::fs::write(&pem, self.issue("broker")?)?;
         let mut openssl = Command::new("openssl");
         openssl.args(["pkcs12", "-export", "-passout", &format!("pass:{PASSWORD}"), "-in"]).arg(pem);

@@ -74,7 +74,8 @@ impl Acl {
 
     /// Allows an operation on a literal name, from any host.
     pub fn allow(user: &str, operation: i8, resource_type: i8, name: &str) -> Acl {
-        let (user, name) = (user.to_owned(), name.to_owned());
+        let user = user.to_owned();
+        let name = name.to_owned();
         Acl { user, host: "*", resource_type, name, is_prefix: false, operation, is_allowed: true }
     }
 }
@@ -279,7 +280,9 @@ impl Probe {
         let topics = read.array(|read| {
             read.string()?;
             read.array(|read| {
-                let (partition, error, high_watermark) = (read.i32()?, read.i16()?, read.i64()?);
+                let partition = read.i32()?;
+                let error = read.i16()?;
+                let high_watermark = read.i64()?;
                 read.i64()?; // last stable offset
                 read.array(|read| Ok((read.i64()?, read.i64()?)))?;
                 Ok((partition, Fetched { error, high_watermark, records: read.bytes()? }))

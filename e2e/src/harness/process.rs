@@ -92,7 +92,8 @@ impl Process {
     ) -> Result<(Process, ChildStdin, ChildStdout)> {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(File::create(log)?);
         let mut child = spawn(name, command)?;
-        let (stdin, stdout) = (child.stdin.take().expect("piped"), child.stdout.take().expect("piped"));
+        let stdin = child.stdin.take().expect("piped");
+        let stdout = child.stdout.take().expect("piped");
         Ok((Process { name: name.to_owned(), child, log: log.to_owned(), status: None }, stdin, stdout))
     }
 
@@ -186,7 +187,8 @@ pub fn run_with_input(name: &str, command: &mut Command, input: Stdio, limit: Du
     kill_group(child.id());
     let status = child.wait()?;
     forget(child.id());
-    let (stdout, stderr) = (join(stdout), join(stderr));
+    let stdout = join(stdout);
+    let stderr = join(stderr);
     match exit {
         Some(_) => Ok(Output { status, stdout, stderr }),
         None => bail!("{name} did not exit within {limit:?}:\n{}", tail(&format!("{stdout}{stderr}"), 30)),

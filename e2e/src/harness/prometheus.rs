@@ -24,7 +24,8 @@ pub struct Prometheus {
 impl Prometheus {
     /// Starts a server with this configuration file, and waits until it is ready.
     pub fn start(context: &Context, config: &Path) -> Result<Prometheus> {
-        let (dir, port) = (context.scratch("prometheus")?, Port::reserve()?);
+        let dir = context.scratch("prometheus")?;
+        let port = Port::reserve()?;
         let mut command = Command::new("prometheus");
         command.arg("--config.file").arg(config).arg("--storage.tsdb.path").arg(dir.join("data"));
         command.arg(format!("--web.listen-address=127.0.0.1:{}", port.number()));

@@ -114,7 +114,8 @@ impl Queue {
     /// Accepts records until the group's start offsets are `ends`. These must be the only deliveries, in any order.
     pub fn drains(&mut self, member: &str, expected: &str, ends: &[i64]) -> Result<()> {
         let finished: Vec<[i64; 2]> = ends.iter().map(|end| [*end, 0]).collect();
-        let (mut accepted, mut positions) = (Vec::new(), Ok(()));
+        let mut accepted = Vec::new();
+        let mut positions = Ok(());
         process::wait_for(&format!("the start offsets {ends:?}"), LIMIT, || {
             let deliveries = self.poll(member)?;
             match &self.try_acknowledge(member, &json!({}))?[..] {

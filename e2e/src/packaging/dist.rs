@@ -65,7 +65,8 @@ pub fn tarball_directory() -> String {
 }
 
 fn write_tarball(context: &Context, to: &Path) -> Result<()> {
-    let (mut archive, dir) = (Archive::default(), tarball_directory());
+    let mut archive = Archive::default();
+    let dir = tarball_directory();
     archive.add(&format!("{dir}/LICENSE"), 0o644, &read(&context.root().join("LICENSE"))?)?;
     for program in image::stripped(context, &context.programs()?)? {
         archive.add(&format!("{dir}/{}", file_name(&program)?), 0o755, &read(&program)?)?;

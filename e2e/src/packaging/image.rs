@@ -133,7 +133,9 @@ fn is_static(elf: &[u8]) -> bool {
         let field = elf.get(at..at + bytes).unwrap_or_default();
         field.iter().rev().fold(0, |number, byte| number << 8 | usize::from(*byte))
     };
-    let (start, size, count) = (number(32, 8), number(54, 2), number(56, 2));
+    let start = number(32, 8);
+    let size = number(54, 2);
+    let count = number(56, 2);
     count > 0 && (0..count).all(|index| number(start + index * size, 4) != INTERPRETER)
 }
 

@@ -230,7 +230,8 @@ mod tests {
     use crate::harness::oci::{Image, gzip};
 
     fn archive(dir: &Path, architecture: &str, version: &str) -> PathBuf {
-        let (program, to) = (dir.join("ottla"), dir.join(format!("{architecture}-{version}.tar")));
+        let program = dir.join("ottla");
+        let to = dir.join(format!("{architecture}-{version}.tar"));
         fs::write(&program, architecture).unwrap();
         let image = Image {
             reference: "example.com/ottla:1",
@@ -261,7 +262,8 @@ mod tests {
     #[test]
     fn bad_input_is_refused_and_nothing_is_written() {
         let dir = tempfile::tempdir().unwrap();
-        let (amd, to) = (archive(dir.path(), "amd64", "1"), dir.path().join("out"));
+        let amd = archive(dir.path(), "amd64", "1");
+        let to = dir.path().join("out");
         let good = fs::read(archive(dir.path(), "arm64", "1")).unwrap();
         let mut flipped = good.clone();
         flipped[530] ^= 1;

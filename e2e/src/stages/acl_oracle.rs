@@ -44,7 +44,8 @@ pub fn run(context: &Context) -> Result<Tally> {
 
     let mut requests = read("admin")?;
     requests.extend(read("handshake")?);
-    let (kafka, other) = (Node::create(context, Kind::Kafka, &names)?, Node::create(context, kind, &names)?);
+    let kafka = Node::create(context, Kind::Kafka, &names)?;
+    let other = Node::create(context, kind, &names)?;
     let addresses = || [kafka.addresses(), other.addresses()];
     answers_oracle::check(context, &requests, addresses(), &mut checks)?;
 
@@ -59,9 +60,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     requests.extend(matrix);
     answers_oracle::check(context, &requests, addresses(), &mut checks)?;
 
-    let (of_kafka, of_other) = (kafka.stop()?, other.stop()?);
-    let (kafka, other) =
-        (Node::start(context, Kind::Kafka, of_other)?, Node::start(context, kind, of_kafka)?);
+    let of_kafka = kafka.stop()?;
+    let of_other = other.stop()?;
+    let kafka = Node::start(context, Kind::Kafka, of_other)?;
+    let other = Node::start(context, kind, of_kafka)?;
     answers_oracle::check(context, &read("stored")?, [kafka.addresses(), other.addresses()], &mut checks)?;
     kafka.broker.kill()?;
     checks.check("the broker's log", other.stop().map(drop));

@@ -84,7 +84,8 @@ impl Pod {
 
     /// Writes an annotation with `changes` to its usual fields.
     fn annotate(&self, name: &str, changes: &Value) -> Result<()> {
-        let (listener, controller) = (self.listener.number(), self.controller.number());
+        let listener = self.listener.number();
+        let controller = self.controller.number();
         let mut value = match name {
             "node-spec" => json!({
                 "version": 1,
@@ -287,7 +288,8 @@ fn metrics(pod: &Pod) -> Result<()> {
     let value = |name: &str| series.get(name).copied().with_context(|| format!("no {name} in {page}"));
     ensure!(value("ottla_agent_up")? == 1.0 && value("ottla_agent_broker_ready")? == 1.0, "{page}");
     let bytes = |what: &str| value(&format!(r#"ottla_agent_volume_{what}_bytes{{volume="data"}}"#));
-    let (size, available) = (bytes("size")?, bytes("available")?);
+    let size = bytes("size")?;
+    let available = bytes("available")?;
     ensure!(0.0 < available && available <= size, "{page}");
     Ok(())
 }
@@ -481,7 +483,8 @@ fn refuse(context: &Context, refusal: &Refusal) -> Result<()> {
     (refusal.prepare)(context, &pod)?;
     let before = files(&pod.dir.join("volume"))?;
     let refused = process::run("ottla-agent", &mut pod.agent(context)?, LIMIT)?;
-    let (code, text) = (refused.status.code(), refused.stderr.trim_end());
+    let code = refused.status.code();
+    let text = refused.stderr.trim_end();
     ensure!(code == Some(refusal.code), "the process exited with {}: {text}", refused.status);
     ensure!(text.lines().count() == 1, "expected one line, got: {text}");
     for part in refusal.says {

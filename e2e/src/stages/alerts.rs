@@ -48,11 +48,13 @@ pub fn cases(context: &Context) -> Result<BTreeMap<String, Vec<Case>>> {
 }
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let (file, mut checks) = (context.root().join(RULES), Checks::new());
+    let file = context.root().join(RULES);
+    let mut checks = Checks::new();
     checks.check("promtool accepts the rules", promtool("check", &file));
     let groups: Value = serde_yaml::from_str(&fs::read_to_string(&file)?)?;
     let groups = groups["groups"].as_array().context("the rules file has no groups")?;
-    let (mut cases, runbook) = (cases(context)?, fs::read_to_string(context.root().join(RUNBOOK))?);
+    let mut cases = cases(context)?;
+    let runbook = fs::read_to_string(context.root().join(RUNBOOK))?;
     let mut entries: BTreeSet<&str> = runbook.lines().filter_map(|line| line.strip_prefix("### ")).collect();
     for group in groups {
         let rules = group["rules"].as_array().context("a group has no rules")?;
@@ -66,8 +68,8 @@ pub fn run(context: &Context) -> Result<Tally> {
                 format_args!("{name} fires only when it should"),
                 test(context, rule, &needed, &cases),
             );
-            let (url, wanted) =
-                (&rule["annotations"]["runbook_url"], format!("{RUNBOOK}#{}", name.to_lowercase()));
+            let url = &rule["annotations"]["runbook_url"];
+            let wanted = format!("{RUNBOOK}#{}", name.to_lowercase());
             checks.that(
                 format_args!("{name} links to its runbook entry"),
                 entries.remove(name) && *url == wanted,

@@ -75,7 +75,8 @@ pub fn run(context: &Context) -> Result<Tally> {
             lab,
             Kafka::fetch("connect-jars", &context.root().join("e2e/connect/pom.xml"))?.directory(),
         )?;
-        let (minio, shell) = (start_minio(lab)?, Shell::new(lab, context.root())?);
+        let minio = start_minio(lab)?;
+        let shell = Shell::new(lab, context.root())?;
         let mut scenario = Scenario {
             lab,
             minio,
@@ -176,7 +177,8 @@ fn created(scenario: &mut Scenario) -> Result<()> {
     scenario.early_orders = scenario.applications()?.ordering.finished()?;
     eventually("orders to leave the disks", || {
         let sizes = &scenario.describe_orders()?["tiered"];
-        let (local, remote) = (sizes["localBytes"].as_u64(), sizes["remoteBytes"].as_u64());
+        let local = sizes["localBytes"].as_u64();
+        let remote = sizes["remoteBytes"].as_u64();
         ensure!(local.is_some() && local < remote, "the sizes are {sizes}");
         Ok(())
     })
@@ -216,7 +218,8 @@ fn scaled_up(scenario: &mut Scenario) -> Result<()> {
 }
 
 fn volume_lost(scenario: &mut Scenario) -> Result<()> {
-    let (lab, pvc) = (scenario.lab, "pvc/data-main-nodes-1");
+    let lab = scenario.lab;
+    let pvc = "pvc/data-main-nodes-1";
     let volume = lab.get(pvc)?["spec"]["volumeName"].take();
     lab.kubectl(&["delete", pvc, "--wait=false"])?;
     lab.kill(&lab.get("pod/main-nodes-1")?, "broker")?;
@@ -242,7 +245,8 @@ fn on_standby(scenario: &mut Scenario) -> Result<()> {
 }
 
 fn linked_back(scenario: &mut Scenario) -> Result<()> {
-    let (lab, mut reverse) = (scenario.lab, Command::new(scenario.lab.context.cli()?));
+    let lab = scenario.lab;
+    let mut reverse = Command::new(scenario.lab.context.cli()?);
     reverse.args(["mirror", "reverse", "-f", "-", "--name", "back"]);
     let link = process::input(&lab.get(LINK)?.to_string())?;
     lab.apply(
@@ -275,7 +279,8 @@ fn linked_back(scenario: &mut Scenario) -> Result<()> {
 }
 
 fn failed_back(scenario: &mut Scenario) -> Result<()> {
-    let (lab, applications) = (scenario.lab, scenario.applications()?);
+    let lab = scenario.lab;
+    let applications = scenario.applications()?;
     applications.billing.stop().and(applications.shipping.stop())?;
     patch(lab, LINK_BACK, &json!({"state": "Promoted"}))?;
     lab.wait(LINK_BACK, "condition=Promoted")?;
@@ -295,7 +300,8 @@ fn restored(scenario: &mut Scenario) -> Result<()> {
     apply(lab, "KafkaCluster", "drill", &spec)?;
     lab.wait_ready("kafkacluster/drill")?;
     for topic in [ORDERS, INVOICES, TICKS, "_schemas"] {
-        let (original, restored) = (records(lab, MAIN, topic)?, records(lab, "drill", topic)?);
+        let original = records(lab, MAIN, topic)?;
+        let restored = records(lab, "drill", topic)?;
         ensure!(
             restored == original,
             "{topic}: its {} records differ from the original's {}",

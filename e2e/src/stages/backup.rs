@@ -49,7 +49,8 @@ const ON_MINIO: &[Scenario] =
     &[("a copy needs no permission to delete, and follows a takeover", copies::least_permissions)];
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let (mut checks, mut clients) = (Checks::new(), Clients::start(context)?);
+    let mut checks = Checks::new();
+    let mut clients = Clients::start(context)?;
     let mut run_on = |name: &str, minio: Option<&Minio>, scenarios: &[&[Scenario]]| {
         for (index, (what, scenario)) in scenarios.concat().into_iter().enumerate() {
             let outcome =

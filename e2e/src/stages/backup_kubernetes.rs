@@ -35,10 +35,14 @@ const RELEASED: &str = "kafkatopic/released";
 pub fn run(context: &Context) -> Result<Tally> {
     runner::in_lab(context, Version::selected()?, |lab, checks| {
         super::scenarios::installs(lab)?;
-        let (minio, started) = (&start_minio(lab)?, Instant::now());
+        let minio = &start_minio(lab)?;
+        let started = Instant::now();
         let [shop, rescue, team, other] =
             ["shop", "rescue", "team", "other"].map(|name| namespace(lab, name));
-        let (shop, rescue, team, other) = (&shop?, &rescue?, &team?, &other?);
+        let shop = &shop?;
+        let rescue = &rescue?;
+        let team = &team?;
+        let other = &other?;
         let mut check = |name: &str, result: Result<()>| {
             println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
             checks.check(name, result);
@@ -71,7 +75,8 @@ pub fn run(context: &Context) -> Result<Tally> {
         check("spec.restore changes no existing cluster", ignored(shop));
         check("a drill beside the original brings a deleted topic back", drill(shop, minio));
 
-        let (object, password) = (first_object(shop, minio)?, secret(shop, "app", "password")?);
+        let object = first_object(shop, minio)?;
+        let password = secret(shop, "app", "password")?;
         let workload = Workload::start(shop, "main")?;
         next_point(shop, MAIN)?;
         destroy(shop)?;
@@ -100,7 +105,8 @@ pub fn run(context: &Context) -> Result<Tally> {
 /// The resources are older than the backup.
 fn original(shop: &Lab, team: &Lab, minio: &Minio) -> Result<()> {
     let mut spec = cluster(minio, 2, Value::Null);
-    (spec["remoteStorage"]["backup"], spec["config"]["log.retention.hours"]) = (false.into(), 1000.into());
+    spec["remoteStorage"]["backup"] = false.into();
+    spec["config"]["log.retention.hours"] = 1000.into();
     apply(shop, "KafkaCluster", "main", &spec)?;
     apply_git(shop, "main")?;
     apply_all(shop, ("shop", "main"), &[RELEASED])?;
@@ -124,7 +130,8 @@ fn ignored(shop: &Lab) -> Result<()> {
 }
 
 fn drill(shop: &Lab, minio: &Minio) -> Result<()> {
-    let (drill, link) = ("kafkacluster/drill", "kafkamirrorlink/undelete");
+    let drill = "kafkacluster/drill";
+    let link = "kafkamirrorlink/undelete";
     let point = next_point(shop, MAIN)?;
     shop.ottla("main", &["topics", "delete", "deleted", "--yes"], "")?;
     apply(shop, "KafkaCluster", "drill", &cluster(minio, 1, json!({"point": point, "topics": ["deleted"]})))?;
@@ -219,7 +226,8 @@ fn owners(rescue: &Lab, other: &Lab, old_password: &str) -> Result<()> {
 
 /// Restores the backup of the restored cluster, under the original's name.
 fn late_takeover(rescue: &Lab, team: &Lab, minio: &Minio) -> Result<()> {
-    let (shop, password) = (&namespace(rescue, "shop")?, secret(team, "team.survivor", "password")?);
+    let shop = &namespace(rescue, "shop")?;
+    let password = secret(team, "team.survivor", "password")?;
     next_point(rescue, SECOND)?;
     apply(shop, "KafkaCluster", "main", &cluster(minio, 1, json!({})))?;
     shop.wait_reason(MAIN, "Restored", "RestoreDrill")?;

@@ -17,7 +17,8 @@ const LIMIT: Duration = Duration::from_secs(60);
 const PARTITION_COUNT: i32 = 9;
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let (mut checks, dir) = (Checks::new(), context.scratch("balancing")?);
+    let mut checks = Checks::new();
+    let dir = context.scratch("balancing")?;
     let up = Up::start(context, &context.root().join("examples/three-brokers.yaml"), &dir.join("up"))?;
     let ottla = |words: &str, input: &str| up.ottla(context, &Vec::from_iter(words.split(' ')), input);
     // Each broker leads as many partitions.

@@ -154,7 +154,8 @@ fn check_batches(broker: &Broker, topic: &str, scenario: &Scenario) -> Result<()
         let mut stored = Vec::new();
         for (base_offset, bytes) in batch::split(&log) {
             // The low bits of the attributes, and the sign of the producer id.
-            let (codec, is_idempotent) = (bytes[22] & 0x07, bytes[43] & 0x80 == 0);
+            let codec = bytes[22] & 0x07;
+            let is_idempotent = bytes[43] & 0x80 == 0;
             stored.extend((base_offset..batch::next_offset(bytes)).map(|_| (codec, is_idempotent)));
         }
         let expected: Vec<_> =

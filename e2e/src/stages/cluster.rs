@@ -19,7 +19,8 @@ use crate::harness::tally::{Checks, Tally};
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let (dynamic_quorum, static_quorum) = (Voters::Dynamic, Voters::Static);
+    let dynamic_quorum = Voters::Dynamic;
+    let static_quorum = Voters::Static;
     for (what, kind, voters, has_node_tls, faults) in [
         ("three nodes", Kind::Ottla, dynamic_quorum, true, FAULTS.to_vec()),
         ("voters that are added and removed", Kind::Ottla, dynamic_quorum, false, QUORUM_CHANGES.to_vec()),
@@ -54,11 +55,13 @@ pub fn run_with_faults(
     let workload = Workload::start(context, &cluster.network, &cluster.bootstrap())?;
     workload.wait_for_progress()?;
     for (what, fault) in faults {
-        let (started, since) = (Instant::now(), now_ms()?);
+        let started = Instant::now();
+        let since = now_ms()?;
         let outcome = fault(&mut cluster, context)
             .and_then(|()| cluster.wait_until_in_sync())
             .and_then(|()| workload.wait_for_progress());
-        let (took, gap) = (started.elapsed(), workload.acknowledged()?.longest_gap(since));
+        let took = started.elapsed();
+        let gap = workload.acknowledged()?.longest_gap(since);
         println!(
             "  {what}: {:.1} s, longest gap between acknowledgements {:.1} s",
             took.as_secs_f64(),

@@ -65,7 +65,8 @@ pub fn compare(context: &Context, seed: u64) -> Result<Report> {
     let dir = context.scratch("oracle-codec")?;
     let path = |name: &str| dir.join(name).display().to_string();
     let each = if context.full() { EACH_FULL } else { EACH };
-    let (seed, each) = (seed.to_string(), each.to_string());
+    let seed = seed.to_string();
+    let each = each.to_string();
 
     ours(context, &["messages", &path("messages")])?;
     kafka(context, &["make", &path("messages"), &path("made"), &seed, &each])?;
@@ -74,7 +75,8 @@ pub fn compare(context: &Context, seed: u64) -> Result<Report> {
         let prefix = format!("{word}\t");
         generated.lines().filter_map(|line| line.strip_prefix(&prefix)).map(str::to_owned).collect()
     };
-    let (unproven, missing) = (named("unproven"), named("missing"));
+    let unproven = named("unproven");
+    let missing = named("missing");
 
     let is_instance = |line: &&str| line.split('\t').count() == 4;
     let theirs: Vec<&str> = generated.lines().filter(is_instance).collect();

@@ -60,7 +60,8 @@ fn start(context: &Context, testbed: &Testbed) -> Result<Application> {
     let mut instances = Vec::new();
     for address in WORKERS {
         let dir = context.scratch("connect")?;
-        let (file, bootstrap) = (dir.join("worker.properties"), testbed.cluster.bootstrap());
+        let file = dir.join("worker.properties");
+        let bootstrap = testbed.cluster.bootstrap();
         let own = format!("bootstrap.servers={bootstrap}\ngroup.id={GROUP}\nlisteners=http://{address}\n");
         std::fs::write(&file, own + WORKER_SETTINGS)?;
         let mut command = testbed.cluster.network.wrap(&java);

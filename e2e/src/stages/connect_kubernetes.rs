@@ -177,7 +177,8 @@ fn task_session(shop: &Shop) -> Result<u32> {
 }
 
 fn upgraded_and_scaled(shop: &Shop) -> Result<()> {
-    let (workers, session) = (shop.running(WORKERS)?, task_session(shop)?);
+    let workers = shop.running(WORKERS)?;
+    let session = task_session(shop)?;
     upgrades::upgrade_operator(shop.lab)?;
     // A new generation shows that the new operator has reconciled the connector.
     shop.lab.kubectl(&["patch", CONNECTOR, "--type=merge", "--patch", r#"{"spec": {"adopt": true}}"#])?;

@@ -191,7 +191,8 @@ fn without_resources(lab: &Lab) -> Result<()> {
 
 /// Runs `ottla console` on this machine.
 fn start<'a>(lab: &'a Lab, arguments: &[&str]) -> Result<(Process, Browser<'a>)> {
-    let (log, kubectl) = (lab.context.scratch("console")?.join("log"), lab.kubernetes.kubectl_path());
+    let log = lab.context.scratch("console")?.join("log");
+    let kubectl = lab.kubernetes.kubectl_path();
     let mut command = Command::new(lab.context.cli()?);
     command.args(["console", "--listen=127.0.0.1:0", "--output=json"]).args(arguments);
     command

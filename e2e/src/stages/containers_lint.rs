@@ -13,7 +13,8 @@ use crate::harness::{checkstyle, conda, process};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let (root, mut checks) = (context.root(), Checks::new());
+    let root = context.root();
+    let mut checks = Checks::new();
     let examples = root.join("examples/containers");
     let mut actionlint =
         Command::new(conda::install("actionlint", &["actionlint=1.7.12"])?.join("actionlint"));

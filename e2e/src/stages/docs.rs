@@ -28,7 +28,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     let own_kinds = own_kinds(&root)?;
     for file in &files {
         let bytes = std::fs::read(file).with_context(|| file.display().to_string())?;
-        let (text, name) = (String::from_utf8_lossy(&bytes), file.strip_prefix(&root)?.display());
+        let text = String::from_utf8_lossy(&bytes);
+        let name = file.strip_prefix(&root)?.display();
         for target in named_pages(&text) {
             checks.check(
                 format_args!("{name} names {target}"),
@@ -86,7 +87,8 @@ pub(super) fn text_files(dir: &Path, is_searched: &dyn Fn(&Path) -> bool) -> Res
     let mut files = BTreeSet::new();
     for entry in std::fs::read_dir(dir).with_context(|| dir.display().to_string())? {
         let entry = entry?;
-        let (path, kind) = (entry.path(), entry.file_type()?);
+        let path = entry.path();
+        let kind = entry.file_type()?;
         if kind.is_dir() && is_searched(&path) {
             files.extend(text_files(&path, &|folder| {
                 !folder.ends_with("target") && !folder.ends_with("node_modules")

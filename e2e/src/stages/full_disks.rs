@@ -64,7 +64,8 @@ const STEPS: &[(&str, Step)] = &[
     }),
     ("a lower retention frees them", |lab| {
         lab.cluster.with_client(|client| async move {
-            let (name, value) = ("retention.ms".to_owned(), Some("1000".to_owned()));
+            let name = "retention.ms".to_owned();
+            let value = Some("1000".to_owned());
             let changes = vec![AlterConfig { name, op: AlterConfigOp::Set, value }];
             let configs = [(ConfigResource::topic(HOG), changes)].into();
             Ok(client.incremental_alter_configs(&configs, false).await.remove(0).1?)
@@ -94,7 +95,8 @@ const STEPS: &[(&str, Step)] = &[
 
 pub fn run(context: &Context) -> Result<Tally> {
     let settings = format!("{SETTINGS}ottla.http.listener=0.0.0.0:{HTTP_PORT}\n");
-    let (kind, voters) = (Kind::Ottla, Voters::Dynamic);
+    let kind = Kind::Ottla;
+    let voters = Voters::Dynamic;
     let plan = Plan { kind, settings: &settings, voters, has_node_tls: false, disk_bytes: DISK_BYTES };
     let cluster = Cluster::start(context, &plan)?;
     let rotations: [&[i32]; 3] = [&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]];
@@ -203,7 +205,8 @@ impl Lab<'_> {
             ensure!(self.writer.status()?.is_none(), "the producer has exited: {}", log());
             let Ok(text) = std::fs::read_to_string(self.dir.join("acknowledged")) else { return Ok(None) };
             let (acknowledged, sent) = text.split_once(' ').context("two numbers")?;
-            let (acknowledged, sent): (u64, u64) = (acknowledged.parse()?, sent.parse()?);
+            let acknowledged: u64 = acknowledged.parse()?;
+            let sent: u64 = sent.parse()?;
             // A partition that takes no writes would leave a sixth of the records unacknowledged.
             let new_count = sent - *sent_before.get_or_insert(sent);
             Ok((new_count >= 200 && sent - acknowledged < new_count / 12).then_some(()))

@@ -86,7 +86,8 @@ fn build(context: &Context) -> Result<PathBuf> {
 /// Runs one target and returns its statistics. An error contains the failing input.
 fn fuzz(context: &Context, program: &Path, target: &str, seconds: u64) -> Result<String> {
     let dir = context.scratch(&format!("fuzz-{target}"))?;
-    let (corpus, failures) = (dir.join("corpus"), dir.join("failures"));
+    let corpus = dir.join("corpus");
+    let failures = dir.join("failures");
     std::fs::create_dir(&corpus)?;
     std::fs::create_dir(&failures)?;
     let mut fuzzer = Command::new(program);

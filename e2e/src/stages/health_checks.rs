@@ -68,7 +68,8 @@ fn outages(context: &Context, checks: &mut Checks) -> Result<()> {
                 Some("Available") => available,
                 _ => continue,
             };
-            (condition["status"], condition["reason"]) = ("False".into(), reason.into());
+            condition["status"] = "False".into();
+            condition["reason"] = reason.into();
         }
         if !has_been_ready {
             object["status"]["image"].take();

@@ -333,7 +333,8 @@ fn stop_reading(broker: &Broker) -> Result<()> {
             break;
         }
     }
-    let (local, remote) = (stream.local_addr()?.port(), broker.address().port());
+    let local = stream.local_addr()?.port();
+    let remote = broker.address().port();
     process::wait_for("the connection to be closed", Duration::from_secs(120), || {
         Ok((!established(local, remote)?).then_some(()))
     })
@@ -343,10 +344,13 @@ fn stop_reading(broker: &Broker) -> Result<()> {
 fn established(local: u16, remote: u16) -> Result<bool> {
     const ESTABLISHED: &str = "01";
     let table = std::fs::read_to_string("/proc/net/tcp")?;
-    let (local, remote) = (format!(":{local:04X}"), format!(":{remote:04X}"));
+    let local = format!(":{local:04X}");
+    let remote = format!(":{remote:04X}");
     Ok(table.lines().any(|line| {
         let mut fields = line.split_whitespace().skip(1);
-        let (from, to, state) = (fields.next(), fields.next(), fields.next());
+        let from = fields.next();
+        let to = fields.next();
+        let state = fields.next();
         from.is_some_and(|from| from.ends_with(&local))
             && to.is_some_and(|to| to.ends_with(&remote))
             && state == Some(ESTABLISHED)

@@ -25,7 +25,8 @@ pub fn run(context: &Context) -> Result<Tally> {
 }
 
 pub fn from_tarball(context: &Context) -> Result<()> {
-    let (downloads, installed) = (context.scratch("downloads")?, context.scratch("installed")?);
+    let downloads = context.scratch("downloads")?;
+    let installed = context.scratch("installed")?;
     let release = dist::write(context, &downloads)?;
     let mut sha256sum = Command::new("sha256sum");
     sha256sum.current_dir(&downloads).args(["--check", "--strict", dist::CHECKSUMS]);
@@ -58,7 +59,8 @@ fn chart_names_its_own_image(context: &Context, release: &dist::Release) -> Resu
 
 /// Runs the README's command in a new clone, from nothing. Uncommitted changes are not part of it.
 fn from_clone(context: &Context) -> Result<()> {
-    let (clone, installed) = (context.scratch("clone")?, context.scratch("installed")?);
+    let clone = context.scratch("clone")?;
+    let installed = context.scratch("installed")?;
     let mut git = Command::new("git");
     process::run("git clone", git.arg("clone").arg(context.root()).arg(&clone), LIMIT)?
         .success("git clone")?;

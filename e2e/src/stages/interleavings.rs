@@ -52,8 +52,8 @@ struct Summary {
 
 /// Every seed is a check, and so is each minimum count.
 pub fn run(context: &Context) -> Result<Tally> {
-    let (size, program) =
-        (context.by_depth(SHORT, FULL, SOAK), Build::Dev.run(context, &[PROGRAM])?.join(PROGRAM));
+    let size = context.by_depth(SHORT, FULL, SOAK);
+    let program = Build::Dev.run(context, &[PROGRAM])?.join(PROGRAM);
     let mut checks = Checks::new();
     let (first, summary) = seeds(&mut checks, &mut Command::new(&program), size.seeds)?;
     println!("  {:?}", summary.counts);
@@ -75,7 +75,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     let (again, summary) = seeds(&mut checks, &mut replay, size.replayed_seeds)?;
     let count = summary.counts.get("replayed calls").context("no run was replayed")?;
     println!("  a real API server and the model agreed on {count} calls");
-    let (first, again) = (hashes(&first), hashes(&again));
+    let first = hashes(&first);
+    let again = hashes(&again);
     let is_same = again.iter().all(|(seed, hash)| first.get(seed) == Some(hash));
     checks.that("a seed is deterministic across processes", is_same, format_args!("{again:?} differ"));
     Ok(checks.tally())

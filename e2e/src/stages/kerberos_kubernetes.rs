@@ -97,7 +97,8 @@ fn keytab_is_completed(lab: &Lab, kdc: &Kdc) -> Result<()> {
     lab.apply(MANIFEST)?;
     lab.wait(CLUSTER, "jsonpath={.status.nodes}=2/2")?;
     lab.wait_reason(CLUSTER, "KeytabsComplete", "SecretNotFound")?;
-    let (before, needed) = (containers(lab)?, principals(lab, "servicePrincipals")?);
+    let before = containers(lab)?;
+    let needed = principals(lab, "servicePrincipals")?;
     let names: Vec<&str> = needed.iter().map(String::as_str).collect();
     ensure!(names.contains(&"kafka/main-bootstrap.kafka.svc@EXAMPLE.TEST"), "the status lists {names:?}");
     names.iter().try_for_each(|name| kdc.add_principal(name, &[]))?;

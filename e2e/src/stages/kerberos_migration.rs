@@ -25,7 +25,8 @@ const SERVICE: &str = "kafka/127.0.0.1";
 const TOPIC: &str = "payments";
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let (mut site, mut checks) = (Site::new(context)?, Checks::new());
+    let mut site = Site::new(context)?;
+    let mut checks = Checks::new();
     let up = site.start("Mirroring")?;
     checks.check("the link copies from Apache Kafka", explain(&up, site.copies(&up)));
     checks.check("it logs in again when its tickets expire", explain(&up, site.logs_in_again(&up)));
@@ -73,7 +74,8 @@ impl<'a> Site<'a> {
         let settings = [("connections.max.reauth.ms", "5000"), ("sasl.kerberos.service.name", "kafka")];
         listeners.configure(&volume, &settings)?;
         volume.format(context, Kind::Ottla)?.success("storage format")?;
-        let (source, mut clients) = (volume.start(context, Kind::Kafka)?, Clients::start(context)?);
+        let source = volume.start(context, Kind::Kafka)?;
+        let mut clients = Clients::start(context)?;
         clients.create(&source.bootstrap(), TOPIC, 2, json!({}))?;
         clients.produce_transactions(&source.bootstrap(), TOPIC)?;
         clients.commit(&source.bootstrap(), "billing", TOPIC, 3)?;
@@ -83,8 +85,10 @@ impl<'a> Site<'a> {
     /// Starts Ottla and the link with the KDC's current keys.
     fn start(&self, state: &str) -> Result<Up> {
         let keytab = |name| anyhow::Ok(BASE64_STANDARD.encode(std::fs::read(self.kdc.keytab(&[name])?)?));
-        let (of_brokers, of_link) = (keytab(SERVICE)?, keytab("mirror")?);
-        let (source, kdc) = (self.listeners.address("TICKETS"), self.kdc.address());
+        let of_brokers = keytab(SERVICE)?;
+        let of_link = keytab("mirror")?;
+        let source = self.listeners.address("TICKETS");
+        let kdc = self.kdc.address();
         let is_promoted = state == "Promoted";
         let manifest = format!(
             "apiVersion: ottla.dev/v1alpha1
@@ -163,7 +167,8 @@ data: {{keytab: '{of_link}'}}
 
     fn is_promoted(&mut self, up: &Up) -> Result<()> {
         self.kdc.add_principal("shop", &[])?;
-        let (file, address) = (self.kdc.client_properties("shop")?, up.text("/listeners/1/bootstrap")?);
+        let file = self.kdc.client_properties("shop")?;
+        let address = up.text("/listeners/1/bootstrap")?;
         let produce = ["produce", TOPIC, "-b", &address, "--command-config", &file.display().to_string()];
         eventually("the promotion", || up.ottla(self.context, &produce, "moved\n"))?;
         let target = up.text("/bootstrap")?;

@@ -17,7 +17,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut clients = Clients::start(context)?;
     let source = start_broker(context, Kind::Kafka, crate::harness::broker::CLUSTER_ID)?;
     let target = start_broker(context, Kind::Ottla, TARGET_CLUSTER_ID)?;
-    let (from, to) = (source.bootstrap(), target.bootstrap());
+    let from = source.bootstrap();
+    let to = target.bootstrap();
     let formats = formats::run(context, &mut clients, &from, &to);
     checks.check("MirrorMaker 2's classes read what a link writes", formats);
     let kills = context.by_depth(0, 3, 30);

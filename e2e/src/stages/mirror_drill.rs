@@ -37,7 +37,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     let main = start_broker(context, Kind::Ottla, CLUSTER_ID)?;
     let standby = start_broker(context, Kind::Ottla, TARGET_CLUSTER_ID)?;
     [INPUT, OUTPUT].iter().try_for_each(|topic| main.create_topic(topic, PARTITION_COUNT, &[]))?;
-    let (a, b) = (&main.bootstrap(), &standby.bootstrap());
+    let a = &main.bootstrap();
+    let b = &standby.bootstrap();
     let mut drill = Drill { context, clients: BTreeMap::new(), line_count: 0, lost_count: 0 };
     let _ = checks.check("promote", drill.promote("dr", a, b, false))
         && checks.check("go back after a promotion", drill.promote("back", b, a, false))
@@ -119,7 +120,8 @@ impl Drill<'_> {
     }
 
     fn start(&mut self, cluster: &str) -> Result<Process> {
-        let (mut java, dir) = (program(self.context, "WordCount")?, self.context.scratch("streams")?);
+        let mut java = program(self.context, "WordCount")?;
+        let dir = self.context.scratch("streams")?;
         java.args([cluster, APPLICATION]).arg(&dir).env("ROCKSDB_SHAREDLIB_DIR", &dir);
         let application = Process::spawn("Kafka Streams", &mut java, &dir.join("log"))?;
         self.feed_until_purge(cluster)?;
@@ -138,7 +140,8 @@ impl Drill<'_> {
 
     /// The application stops with input left, which it must process on the target.
     fn promote(&mut self, name: &str, source: &str, target: &str, has_diverged: bool) -> Result<()> {
-        let (mut application, mut file) = (self.start(source)?, link(name, source, target));
+        let mut application = self.start(source)?;
+        let mut file = link(name, source, target);
         let worker = Worker::start(self.context, &file)?;
         if has_diverged {
             let is_offered = |report: &Value| {

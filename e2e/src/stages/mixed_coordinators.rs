@@ -99,7 +99,8 @@ fn run_moves(context: &Context, testbed: &mut Testbed, checks: &mut Checks) -> R
         transactions.use_version(testbed, level)?;
         placement::elect(testbed, Coordinators { transactions: OTTLA, groups: OTTLA })?;
         for step in moves {
-            let (name, started) = (format!("transaction.version {level}, {step}"), Instant::now());
+            let name = format!("transaction.version {level}, {step}");
+            let started = Instant::now();
             if !checks.check(&name, hand_over(context, testbed, &mut transactions, &mut group, step)) {
                 return Ok(());
             }

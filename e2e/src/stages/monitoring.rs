@@ -237,7 +237,8 @@ fn missing_inputs(lab: &Lab, prometheus: &Prometheus) -> Result<Vec<String>> {
 }
 
 fn crashed(lab: &Lab) -> Result<()> {
-    let (prometheus, shop) = (scrape::start(lab)?, lab.in_namespace(SHOP));
+    let prometheus = scrape::start(lab)?;
+    let shop = lab.in_namespace(SHOP);
     shop.kill(&shop.get("pod/standby-nodes-0")?, "broker")?;
     prometheus.wait(
         r#"ALERTS{alertname="KafkaContainerRestarted", alertstate="firing", kafka_cluster="standby"}"#,

@@ -19,7 +19,8 @@ use crate::harness::tally::{Checks, Tally};
 
 pub fn run(context: &Context) -> Result<Tally> {
     context.broker()?;
-    let (dir, mut checks) = (pipeline::copy(context)?, Checks::new());
+    let dir = pipeline::copy(context)?;
+    let mut checks = Checks::new();
     let mut script = Command::new(dir.join("run.sh"));
     let programs = context.cli()?.parent().context("ottla has no directory")?.to_owned();
     script.env("PATH", format!("{}:{}", programs.display(), std::env::var("PATH")?));
@@ -75,7 +76,8 @@ fn flink(context: &Context, dir: &Path, bootstrap: &str) -> Result<()> {
         Ok(count_edits(&events, |edit| edit["user"].as_str().unwrap_or_default().to_owned()))
     };
     ottla(&["topics", "create", "wiki.edits-by-user", "--config", "cleanup.policy=compact"])?;
-    let (query, sources) = (dir.join("query.sql"), dir.join("flink"));
+    let query = dir.join("query.sql");
+    let sources = dir.join("flink");
     std::fs::write(
         &query,
         std::fs::read_to_string(sources.join("edits-by-user.sql"))?.replace("127.0.0.1:9092", bootstrap),
@@ -83,7 +85,8 @@ fn flink(context: &Context, dir: &Path, bootstrap: &str) -> Result<()> {
     let mut java = Kafka::fetch("flink-jars", &sources.join("pom.xml"))?.program("RunSql", &sources)?;
     java.arg(query)
         .env("JAVA_TOOL_OPTIONS", format!("-Djava.io.tmpdir={}", context.scratch("flink")?.display()));
-    let (before, flink) = (by_user()?, Part::start(context, "flink", java)?);
+    let before = by_user()?;
+    let flink = Part::start(context, "flink", java)?;
     let counted = eventually("Flink's counts", || {
         let counted: BTreeMap<_, _> = consume("wiki.edits-by-user")?.into_iter().collect();
         ensure!(

@@ -76,7 +76,8 @@ fn connect(lab: &Lab) -> Result<()> {
 
 /// The patch that replaces the image `apache/kafka`.
 fn with_local_java(lab: &Lab) -> Result<Value> {
-    let (home, jars) = (lab.context.scratch("kafka")?, exactly_once::jars(lab.context)?.class_path());
+    let home = lab.context.scratch("kafka")?;
+    let jars = exactly_once::jars(lab.context)?.class_path();
     let java = require::find("java").context("java is not on the PATH")?.canonicalize()?;
     let script = format!(
         "#!/bin/sh\nexec {} $KAFKA_HEAP_OPTS -cp '/opt/kafka/libs/*' org.apache.kafka.connect.cli.ConnectDistributed \"$@\"\n",

@@ -151,7 +151,8 @@ fn defaults(lab: &Lab) -> Result<()> {
 
     // Admission checks the operator's pod without starting a second operator.
     let mut spec = lab.operator()?["spec"].clone();
-    (spec["serviceAccountName"], spec["serviceAccount"]) = (json!("c"), json!("c"));
+    spec["serviceAccountName"] = json!("c");
+    spec["serviceAccount"] = json!("c");
     let file = lab.context.scratch("operator-pod")?.join("pod.json");
     std::fs::write(
         &file,

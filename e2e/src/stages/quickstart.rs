@@ -15,7 +15,8 @@ const PACKAGES: &str = "e2e/demo/packages.txt";
 
 pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
-    let (count, mut demo) = (context.by_depth(100_000, 1_000_000, 10_000_000), Command::new(context.cli()?));
+    let count = context.by_depth(100_000, 1_000_000, 10_000_000);
+    let mut demo = Command::new(context.cli()?);
     context.broker()?;
     demo.args(["demo", "--records", &count.to_string()]);
     checks.check("the demo produces and consumes its records", round_trip(&mut demo, count));
@@ -48,7 +49,8 @@ fn packages(context: &Context) -> Result<()> {
     let built: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
     let listed = std::fs::read_to_string(context.root().join(PACKAGES))?;
     let listed: BTreeSet<&str> = listed.split_whitespace().collect();
-    let (new, unused) = (&built - &listed, &listed - &built);
+    let new = &built - &listed;
+    let unused = &listed - &built;
     ensure!(
         new.is_empty(),
         "put {new:?} behind a feature of ottla-cli, or into {PACKAGES} if the demo needs them"

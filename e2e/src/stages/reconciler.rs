@@ -317,7 +317,8 @@ fn features(lab: &mut Lab) -> Result<()> {
 }
 
 fn restart(lab: &mut Lab) -> Result<()> {
-    let (uid, since) = (lab.pod_uid()?, lab.current_version()?);
+    let uid = lab.pod_uid()?;
+    let since = lab.current_version()?;
     lab.apply("  config: {auto.create.topics.enable: \"false\"}")?;
     let announced = lab.wait_change(OTTLA_API, "kafkaclusters", since, |event| {
         !event["object"]["status"]["plan"]["restarts"][0].is_null()
@@ -525,7 +526,8 @@ fn killed(lab: &mut Lab) -> Result<()> {
     for round in 0..KILLS {
         let deletion = lab.kubectl(&["delete", "kafkacluster", CLUSTER]);
         deletion.and_then(|_| lab.apply(""))?;
-        let (started, moment) = (Instant::now(), Duration::from_millis(round * 15));
+        let started = Instant::now();
+        let moment = Duration::from_millis(round * 15);
         process::wait_for("a moment", LIMIT, || Ok((started.elapsed() >= moment).then_some(())))?;
         lab.fixture.kill_operator()?;
         lab.fixture.start_operator()?;
@@ -555,7 +557,8 @@ fn leader_election(lab: &mut Lab) -> Result<()> {
     // The leader is killed without releasing its lease, so the other operator waits until it expires.
     lab.fixture.start_operator()?;
     second.kill()?;
-    let (started, first) = (Instant::now(), lab.fixture.operator_http()?);
+    let started = Instant::now();
+    let first = lab.fixture.operator_http()?;
     process::wait_for("the first operator to lead again", LIMIT, || {
         Ok((metric(first, "ottla_operator_leading")? == 1.0).then_some(()))
     })?;

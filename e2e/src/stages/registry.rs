@@ -22,7 +22,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     let suite = Suite::new(context)?;
     let mut checks = Checks::new();
     checks.check("ruff", finish("ruff", suite.python().args(["-m", "ruff", "check", "--no-cache", "."])));
-    let (example, dir) = (context.root().join("examples/schema-registry.yaml"), context.scratch("registry")?);
+    let example = context.root().join("examples/schema-registry.yaml");
+    let dir = context.scratch("registry")?;
     let up = Up::start(context, &example, &dir.join("plain"))?;
     let url = up.text("/schemaRegistry/url")?;
     for step in &Step::read(&suite.sources.join("cli.yaml"))? {
@@ -96,7 +97,8 @@ impl<'a> Suite<'a> {
 
     /// Mirrors, and starts again with the link in `state`.
     fn switches(&self, state: &str) -> Result<()> {
-        let (dir, manifest) = (self.context.scratch("standby")?, self.sources.join("standby.yaml"));
+        let dir = self.context.scratch("standby")?;
+        let manifest = self.sources.join("standby.yaml");
         let phase = |file: &Path, test: &str| {
             let up = Up::start(self.context, file, &dir.join("data"))?;
             self.pytest(&up, test)?;

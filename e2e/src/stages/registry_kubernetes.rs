@@ -100,7 +100,8 @@ fn exposed(lab: &Lab) -> Result<()> {
         })
     };
     let url = change(json!({"service": {"type": "NodePort"}}), |url| !url.contains(NAME))?;
-    let (dir, mut curl) = (lab.context.scratch("partner")?, Command::new("curl"));
+    let dir = lab.context.scratch("partner")?;
+    let mut curl = Command::new("curl");
     curl.args(["--silent", "--show-error", "--noproxy", "*", &format!("{url}{VERSIONS}")]);
     for (flag, file) in [("--cacert", "ca.crt"), ("--cert", "user.crt"), ("--key", "user.key")] {
         std::fs::write(dir.join(file), entry(lab, "partner", file)?)?;
@@ -147,7 +148,9 @@ fn renewed(lab: &Lab) -> Result<()> {
         Ok(output)
     };
     let authorities = || entry(lab, "main-certificates", "authorities.pem");
-    let (before, old_ca, old) = (containers()?, authorities()?, presented(&replicas(lab)?[0])?);
+    let before = containers()?;
+    let old_ca = authorities()?;
+    let old = presented(&replicas(lab)?[0])?;
     lab.kubectl(&["annotate", CLUSTER, "ottla.dev/renew-certificates=now"])?;
     process::wait_for_slowly("the old CA of the nodes to be removed", LIMIT * 3, || {
         Ok((!authorities()?.contains(&old_ca)).then_some(()))

@@ -70,7 +70,8 @@ fn read_back(context: &Context, sample: &Path) -> Result<()> {
     let expected: Vec<Expected> = serde_json::from_slice(&fs::read(sample.join(EXPECTED))?)?;
     ensure!(!expected.is_empty(), "{EXPECTED} has no command");
     let check = |Expected { command, output, .. }: &Expected| {
-        let (name, mut ottla) = (command.join(" "), Command::new(context.cli()?));
+        let name = command.join(" ");
+        let mut ottla = Command::new(context.cli()?);
         let printed =
             process::run(&name, ottla.current_dir(sample).args(command), LIMIT)?.success(&name)?.stdout;
         let actual = if output.is_array() { records(&printed)? } else { serde_json::from_str(&printed)? };

@@ -120,7 +120,8 @@ fn beside_original(lab: &Lab) -> Result<()> {
         let left = copy.kubectl(&["get", kinds, "-l", "ottla.dev/cluster", "-o", "name"])?;
         Ok(left.is_empty().then_some(()))
     })?;
-    let (mut resources, mut others) = (Vec::new(), Vec::new());
+    let mut resources = Vec::new();
+    let mut others = Vec::new();
     for item in backup.items()? {
         let name = text(&item, "/metadata/name");
         match text(&item, "/kind") {
@@ -160,8 +161,8 @@ fn beside_original(lab: &Lab) -> Result<()> {
 }
 
 fn moved(lab: &Lab) -> Result<()> {
-    let (backup, copy) =
-        (Backup::of_new_cluster(lab, 3, "", || Ok(()))?, lab.in_namespace("restore-moved-new"));
+    let backup = Backup::of_new_cluster(lab, 3, "", || Ok(()))?;
+    let copy = lab.in_namespace("restore-moved-new");
     backup.lose_namespace()?;
     backup.follow("Restore into another namespace", &copy)?;
     backup.replace(backup.items()?.into_iter().filter(is_claim_or_resource).collect())?;

@@ -199,7 +199,8 @@ pub fn applied_again(lab: &Lab) -> Result<()> {
     let id = |lab: &Lab| -> Result<String> {
         Ok(text(&lab.get(&format!("kafkacluster/{CLUSTER}"))?, "/status/clusterId").to_owned())
     };
-    let (cluster_id, written) = (id(lab)?, lab.consume(CLUSTER, "greetings")?);
+    let cluster_id = id(lab)?;
+    let written = lab.consume(CLUSTER, "greetings")?;
     delete_cluster(lab, CLUSTER)?;
     ensure!(lab.find(&format!("pvc/{CLAIM}"))?.is_some(), "the PVC was deleted");
 
@@ -225,7 +226,8 @@ pub fn upgraded(lab: &Lab) -> Result<()> {
         let columns = crd.pointer("/spec/versions/0/additionalPrinterColumns");
         Ok(columns.and_then(serde_json::Value::as_array).map_or(0, Vec::len))
     };
-    let (pod, all) = (text(&lab.get(POD)?, "/metadata/uid").to_owned(), columns(lab)?);
+    let pod = text(&lab.get(POD)?, "/metadata/uid").to_owned();
+    let all = columns(lab)?;
     let older = lab.context.scratch("older-chart")?.join("ottla");
     let copy = process::run("cp", Command::new("cp").arg("-r").arg(lab.chart()).arg(&older), LIMIT)?;
     copy.success("cp")?;

@@ -57,8 +57,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     let path = context.root().join("e2e/oracle/scripts/steps.yaml");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
     let steps: Vec<Step> = serde_yaml::from_str(&text).with_context(|| path.display().to_string())?;
-    let (mut jvm, scripts) = (Jvm::start(context, None)?, Scripts::install(context)?);
-    let (kafka, ottla) = (Side::start(context)?, Side::start(context)?);
+    let mut jvm = Jvm::start(context, None)?;
+    let scripts = Scripts::install(context)?;
+    let kafka = Side::start(context)?;
+    let ottla = Side::start(context)?;
     let mut checks = Checks::new();
     checks.check("install-scripts creates the links of a release", has_all_links(&scripts));
     for step in steps.iter().filter(|step| step.gate || context.full()) {

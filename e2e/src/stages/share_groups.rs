@@ -49,11 +49,13 @@ pub fn run(context: &Context) -> Result<Tally> {
             scenarios.extend(OTTLA_ONLY);
         }
     }
-    let (mut checks, mut queue) = (Checks::new(), Queue::start(context, None)?);
+    let mut checks = Checks::new();
+    let mut queue = Queue::start(context, None)?;
     let settings = [&SETTINGS[..], &[("log.cleaner.backoff.ms", "100")]].concat();
     let broker = Broker::start(context, context.broker_kind(), &settings)?;
     for (index, (what, scenario)) in scenarios.into_iter().enumerate() {
-        (queue.bootstrap, queue.name) = (broker.bootstrap(), format!("jobs-{index}"));
+        queue.bootstrap = broker.bootstrap();
+        queue.name = format!("jobs-{index}");
         checks.check(what, scenario(context, &mut queue).and(queue.leave()));
     }
     checks.check("the broker's log", broker.stop(&[]).map(drop));

@@ -83,7 +83,8 @@ pub fn run(context: &Context) -> Result<Tally> {
         failed.is_empty() && is_covered,
         format_args!("{:?} after {operations:?}", verdicts(&queue)),
     );
-    let (first, again) = (hashes(&output), hashes(&again));
+    let first = hashes(&output);
+    let again = hashes(&again);
     let differing: Vec<&u64> = again.keys().filter(|seed| first.get(seed) != again.get(seed)).collect();
     checks.that(
         "a seed is deterministic across processes",

@@ -164,7 +164,8 @@ fn check_basic(
         TRANSACTIONAL_MISTAKES.iter().all(|(other, _)| other != *mistake)
             && DIRECTED_MISTAKES.iter().all(|(other, _)| other != *mistake)
     };
-    let (mut count, mut missed) = (0, Vec::new());
+    let mut count = 0;
+    let mut missed = Vec::new();
     for mistake in mistakes.iter().filter(is_basic) {
         count += 1;
         let workload = if mistake.area() == mistakes::Area::ShareAndStreams { "queue" } else { "basic" };

@@ -58,15 +58,19 @@ fn while_stalled(
     node: u8,
     stalled: &[(i32, PathBuf)],
 ) -> Result<()> {
-    let (before, record) = (epochs(cluster)?, batch::batch(0, &[b"record"]));
+    let before = epochs(cluster)?;
+    let record = batch::batch(0, &[b"record"]);
     let dirs: Vec<PathBuf> = stalled.iter().map(|(_, dir)| dir.clone()).collect();
     let stall = Stall::begin(context, cluster.member(node), &dirs, Duration::from_secs(600))?;
     let mut waiting = Vec::new();
     for (partition, _) in stalled.iter().cycle().take(WAITING_CLIENT_COUNT) {
-        let (mut probe, record, partition) = (cluster.probe_first()?, record.clone(), *partition);
+        let mut probe = cluster.probe_first()?;
+        let record = record.clone();
+        let partition = *partition;
         waiting.push(std::thread::spawn(move || probe.produce(TOPIC, partition, &record)));
     }
-    let (mut probe, began) = (cluster.probe_first()?, Instant::now());
+    let mut probe = cluster.probe_first()?;
+    let began = Instant::now();
     while began.elapsed() < STALL_MIN {
         for partition in (0..PARTITION_COUNT).filter(|index| stalled.iter().all(|(it, _)| it != index)) {
             let offset =
@@ -108,7 +112,8 @@ fn while_stalled(
 /// The epoch of the quorum, and the leader epochs of the partitions.
 fn epochs(cluster: &Cluster) -> Result<Vec<i32>> {
     cluster.with_client(|client| async move {
-        let (quorum, topic) = (client.describe_quorum().await?, client.topic(TOPIC).await?);
+        let quorum = client.describe_quorum().await?;
+        let topic = client.topic(TOPIC).await?;
         Ok([quorum.leader_epoch.0]
             .into_iter()
             .chain(topic.partitions.iter().map(|it| it.leader_epoch.0))

@@ -47,12 +47,14 @@ pub fn run(context: &Context) -> Result<Tally> {
 /// it to the first, and Ottla opens them again.
 fn move_logs(context: &Context, ours: Kind) -> Result<()> {
     const TOOL: &str = "org.apache.kafka.tools.reassign.ReassignPartitionsCommand";
-    let (kafka, mut volume) = (context.kafka()?, Volume::new(context, &[])?);
+    let kafka = context.kafka()?;
+    let mut volume = Volume::new(context, &[])?;
     let dirs = [volume.log_dir(), volume.file("more")];
     let named = format!("{},{}", dirs[0].display(), dirs[1].display());
     volume.configure(&[("log.dirs", &named), ("log.segment.bytes", "1048576")])?;
     volume.format(context, ours)?.success("format")?;
-    let (file, mut written) = (volume.file("moves.json").display().to_string(), None::<Vec<Vec<u8>>>);
+    let file = volume.file("moves.json").display().to_string();
+    let mut written = None::<Vec<Vec<u8>>>;
     for (kind, dir) in [(ours, Some(&dirs[1])), (Kind::Kafka, Some(&dirs[0])), (ours, None)] {
         let broker = volume.start(context, kind)?;
         if written.is_none() {
@@ -203,7 +205,8 @@ impl View {
 
     fn begins_with(&self, earlier: &View) -> Result<()> {
         for (partition, (records, earlier)) in self.records.iter().zip(&earlier.records).enumerate() {
-            let (now, before) = (batch::split(records), batch::split(earlier));
+            let now = batch::split(records);
+            let before = batch::split(earlier);
             ensure!(
                 now.len() >= before.len(),
                 "partition {partition}: {} of {} batches",

@@ -43,7 +43,8 @@ const LOCKED_BUCKET: Scenario =
     ("Object Lock and a KMS key apply, through a proxy", uploads::locked_and_encrypted);
 
 pub fn run(context: &Context) -> Result<Tally> {
-    let (mut checks, mut clients) = (Checks::new(), Clients::start(context)?);
+    let mut checks = Checks::new();
+    let mut clients = Clients::start(context)?;
     let mut run_on = |name: &str, mut store: Store, scenarios: &[&[Scenario]]| {
         for (index, (what, scenario)) in scenarios.concat().into_iter().enumerate() {
             let mut lab = Lab {

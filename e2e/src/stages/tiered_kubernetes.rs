@@ -102,7 +102,8 @@ fn records_move(lab: &Lab, _: &mut Minio) -> Result<()> {
 }
 
 fn holds(lab: &Lab, minio: &mut Minio) -> Result<()> {
-    let (before, cluster) = (container(lab)?, lab.get(CLUSTER)?);
+    let before = container(lab)?;
+    let cluster = lab.get(CLUSTER)?;
     let (repository, _) = text(&cluster, "/status/image").rsplit_once(':').context("the image has no tag")?;
     for change in [
         json!({"remoteStorage": null}),
@@ -199,7 +200,8 @@ fn addition(lab: &Lab, minio: &mut Minio) -> Result<()> {
 }
 
 pub(super) fn storage(minio: &Minio, bucket: &str) -> Value {
-    let (url, endpoint) = (format!("s3://{bucket}/main"), format!("http://{}", minio.address()));
+    let url = format!("s3://{bucket}/main");
+    let endpoint = format!("http://{}", minio.address());
     json!({"url": url, "endpoint": endpoint, "credentials": {"secretName": "keys"}})
 }
 

@@ -73,8 +73,8 @@ pub fn run(context: &Context) -> Result<Tally> {
             "'{}' ignores something without a reason, or has a reason and ignores nothing",
             step.name
         );
-        let ((expected, _), (found, of_tool)) =
-            (kafka.run_step(context, step)?, other.run_step(context, step)?);
+        let (expected, _) = kafka.run_step(context, step)?;
+        let (found, of_tool) = other.run_step(context, step)?;
         checks.that(
             &step.name,
             step.normalized(&expected) == step.normalized(&found),

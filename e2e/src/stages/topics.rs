@@ -248,7 +248,8 @@ fn many(lab: &mut Lab<'_>) -> Result<()> {
         Ok(http::get(address, "/metrics").is_ok_and(|page| page.contains(&line)).then_some(()))
     })?;
     let took = started.elapsed();
-    let (memory, cpu) = (usage::memory(lab.fixture.operator())?, usage::cpu(lab.fixture.operator())?);
+    let memory = usage::memory(lab.fixture.operator())?;
+    let cpu = usage::cpu(lab.fixture.operator())?;
     timing::record(&format!("operator: start to {MANY} Ready topics"), took, MANY_TARGET);
     println!(
         "  the operator used {:.1} s of CPU time, and its RSS is {:.1} MiB",
@@ -383,8 +384,10 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
             .iter()
             .flat_map(|before| (TOPICS / 2..TOPICS).map(|number| name(*before, number)))
             .collect();
-        let (started, moment) = (Instant::now(), Duration::from_millis(round as u64 * 40));
-        let (kubernetes, operator) = (lab.fixture.kubernetes(), process_id(lab.fixture.operator())?);
+        let started = Instant::now();
+        let moment = Duration::from_millis(round as u64 * 40);
+        let kubernetes = lab.fixture.kubernetes();
+        let operator = process_id(lab.fixture.operator())?;
         let changes = || -> Result<()> {
             if !gone.is_empty() {
                 let mut delete = vec!["-n", NAMESPACE, "delete", "kafkatopic", "--wait=false"];

@@ -128,7 +128,8 @@ fn connections_exhausted(context: &Context) -> Result<()> {
 /// other, which was removed from the file.
 fn secured(context: &Context) -> Result<()> {
     let dir = context.scratch("secured")?;
-    let (example, data) = (context.root().join("examples/secure.yaml"), dir.join("data"));
+    let example = context.root().join("examples/secure.yaml");
+    let data = dir.join("data");
     let up = Up::start(context, &example, &data)?;
     let [audit, shop] = [up.text("/users/0/clientProperties")?, up.text("/users/1/clientProperties")?];
     let run = |properties: &str, arguments: &[&str]| {
@@ -149,7 +150,8 @@ fn secured(context: &Context) -> Result<()> {
     let password = std::fs::read(data.join("users/shop/password"))?;
     up.stop(Signal::INT)?;
 
-    let (text, file) = (std::fs::read_to_string(&example)?, dir.join("cluster.yaml"));
+    let text = std::fs::read_to_string(&example)?;
+    let file = dir.join("cluster.yaml");
     std::fs::write(&file, text.rsplit_once("---\n").context("no last user")?.0)?;
     let up = Up::start(context, &file, &data)?;
     ensure!(std::fs::read(data.join("users/shop/password"))? == password, "the password has changed");
@@ -175,7 +177,8 @@ fn warns(context: &Context) -> Result<()> {
 /// Each run on one directory has its `spec.features`, and then these levels of `transaction.version` and `group.version`.
 fn follows_features(context: &Context) -> Result<()> {
     let dir = context.scratch("features")?;
-    let (file, data) = (dir.join("cluster.yaml"), dir.join("data"));
+    let file = dir.join("cluster.yaml");
+    let data = dir.join("data");
     let write = |features: &str| -> Result<()> {
         let text =
             quickstart(context)?.replace("  pools: ", &format!("  features: {{{features}}}\n  pools: "));
@@ -289,7 +292,8 @@ fn refuse_directory(context: &Context) -> Result<()> {
 
 /// Expects exit code 1, and one line with `says`.
 fn expect(refused: &Output, says: &str) -> Result<()> {
-    let (code, text) = (refused.status.code(), refused.stderr.trim_end());
+    let code = refused.status.code();
+    let text = refused.stderr.trim_end();
     ensure!(code == Some(1), "the process exited with {}: {text}", refused.status);
     ensure!(text.lines().count() == 1, "expected one line, got: {text}");
     ensure!(text.contains(says), "the output lacks '{says}': {text}");

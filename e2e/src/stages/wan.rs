@@ -45,7 +45,8 @@ pub fn run(context: &Context) -> Result<Tally> {
     let (main_sites, standby_sites) = wan.sites.split_at(3);
     let mut main = Brokers::start(context, context.broker_kind(), main_sites, CLUSTER_ID, "")?;
     let standby = Brokers::start(context, Kind::Ottla, standby_sites, TARGET_CLUSTER_ID, "")?;
-    let (source, target) = (main.bootstrap(), standby.bootstrap());
+    let source = main.bootstrap();
+    let target = standby.bootstrap();
 
     let mut pulling = offset_preserving("pull", &source, &target, TOPIC);
     let mut pushing = mirror_maker2("push", &source, &target, TOPIC);

@@ -13,7 +13,8 @@ fn the_guard_cleans_up_after_a_killed_run() {
     std::fs::create_dir(&dir).unwrap();
     std::fs::create_dir(&kept).unwrap();
     let start = || Command::new("sleep").arg("1000").process_group(0).spawn().unwrap();
-    let (mut left, mut ended) = (start(), start());
+    let mut left = start();
+    let mut ended = start();
 
     let mut guard = Command::new(env!("CARGO_BIN_EXE_ottla-e2e"));
     let mut guard = guard.arg("guard").stdin(Stdio::piped()).spawn().unwrap();

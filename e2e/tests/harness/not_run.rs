@@ -5,7 +5,8 @@ use std::process::Command;
 /// Runs `verify` with only cargo and rustc on the PATH. Returns whether it passed, and its output.
 fn verify_without_go(stages: &[&str], ci: &str) -> (bool, String) {
     let toolchain = std::path::Path::new(env!("CARGO")).parent().unwrap();
-    let (bin, target) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let bin = tempfile::tempdir().unwrap();
+    let target = tempfile::tempdir().unwrap();
     for program in ["cargo", "rustc"] {
         std::os::unix::fs::symlink(toolchain.join(program), bin.path().join(program)).unwrap();
     }

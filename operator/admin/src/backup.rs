@@ -153,7 +153,8 @@ pub fn topic_restore_json(restore: &TopicRestoreState) -> Value {
 
 /// As the command line and the console show it.
 pub fn to_json(recovery: &Recovery) -> Value {
-    let ((state, message), backup) = (state(recovery), &recovery.backup);
+    let (state, message) = state(recovery);
+    let backup = &recovery.backup;
     let restore = |it: &RestoreState| {
         json!({
             "phase": it.phase,

@@ -61,7 +61,8 @@ async fn read<E: Env>(client: &Client<E>, backlogs: Vec<Backlog>, found: &mut Ov
     let mut bytes = 0;
     while !queue.is_empty() && bytes < BYTES_MAX {
         // A fetch names a partition once, although several groups may lag in it.
-        let (mut offsets, mut round) = (BTreeMap::new(), BTreeMap::new());
+        let mut offsets = BTreeMap::new();
+        let mut round = BTreeMap::new();
         queue.retain(|(next, backlog)| {
             let waits = round.len() == FETCH_PARTITIONS_MAX || round.contains_key(&backlog.partition);
             if !waits {

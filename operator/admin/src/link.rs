@@ -86,7 +86,8 @@ impl Link {
             }
         }
         if is_outrun && self.has_ended() {
-            (self.report.problems, self.report.problem_count) = (Vec::new(), 0);
+            self.report.problems = Vec::new();
+            self.report.problem_count = 0;
         }
     }
 
@@ -201,7 +202,8 @@ impl Link {
         if self.stored.values().copied().all(is_switched) {
             return Promotion::NotNeeded;
         }
-        let (report, mut reasons) = (&self.report, Vec::new());
+        let report = &self.report;
+        let mut reasons = Vec::new();
         if !self.has_workers() {
             reasons.push("no worker is running".to_owned());
         } else if !report.is_current {

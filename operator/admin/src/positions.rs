@@ -49,7 +49,8 @@ impl Positions {
 /// A share group's lag in a partition. Deleted records count in the reported lag until the group's next fetch, so it is
 /// limited to the length of a log that starts after the group's offset.
 pub fn share_lag(offsets: &ShareOffsets, at: &TopicPartition, range: LogRange) -> Option<i64> {
-    let (offset, length) = (offsets.get(at)?.as_ref().ok()?, range.end.0 - range.start.0);
+    let offset = offsets.get(at)?.as_ref().ok()?;
+    let length = range.end.0 - range.start.0;
     match offset.start {
         None => (length == 0).then_some(0),
         Some(start) if start < range.start => Some(offset.lag?.min(length)),

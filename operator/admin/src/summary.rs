@@ -9,8 +9,10 @@ const OVERALL: [&str; 3] = ["Ready", "Reconciling", "Stalled"];
 
 /// Summarises one of the clusters of `objects`.
 pub fn of(cluster: &Value, objects: &Objects) -> Value {
-    let (metadata, status) = (&cluster["metadata"], &cluster["status"]);
-    let (namespace, name) = (&metadata["namespace"], &metadata["name"]);
+    let metadata = &cluster["metadata"];
+    let status = &cluster["status"];
+    let namespace = &metadata["namespace"];
+    let name = &metadata["name"];
     let is_own_pod = |pod: &&Value| {
         pod["metadata"]["namespace"] == *namespace
             && pod["metadata"]["labels"][plan::cluster::CLUSTER] == *name
@@ -110,7 +112,8 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
     if !is_observed(cluster) {
         return ("Unknown", "NotObserved", NOT_OBSERVED);
     }
-    let (ready, available) = (condition(cluster, "Ready"), condition(cluster, "Available"));
+    let ready = condition(cluster, "Ready");
+    let available = condition(cluster, "Available");
     let wanted: u64 =
         items(&cluster["status"]["pools"]).iter().filter_map(|pool| pool["replicas"].as_u64()).sum();
     let lacks_pods = nodes

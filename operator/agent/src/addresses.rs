@@ -55,7 +55,8 @@ impl AddressSource {
 
     /// Keeps the addresses in the file `properties` current, forever.
     pub async fn follow(self, mut configuration: Configuration, properties: PathBuf) {
-        let (mut is_written, mut has_failed) = (true, false);
+        let mut is_written = true;
+        let mut has_failed = false;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
             let outcome = self.update(&mut configuration, true).and_then(|has_changed| {
@@ -76,7 +77,8 @@ impl AddressSource {
     /// Takes the addresses that are ready into `configuration`, and returns whether any has changed.
     fn update(&self, configuration: &mut Configuration, needs_certificate: bool) -> Result<bool, Failure> {
         let placement: Placement = configuration::read_placement(&self.placement)?;
-        let (node_id, mut has_changed) = (configuration.facts.node_id, false);
+        let node_id = configuration.facts.node_id;
+        let mut has_changed = false;
         for (name, at) in &placement.listeners {
             let facts = &configuration.facts;
             let Some(current) = facts.listeners.get(name).filter(|current| current.bind.port == at.port)

@@ -38,7 +38,8 @@ impl Configuration {
         };
         let spec_text = read_annotation(node_spec)?;
         let spec = NodeSpec::from_json(&spec_text).map_err(|error| invalid(node_spec, &error))?;
-        let (placement_path, placement) = (placement, read_placement(placement)?);
+        let placement_path = placement;
+        let placement = read_placement(placement)?;
         let mut facts = placement.local_facts(pod).map_err(|error| invalid(placement_path, &error))?;
         if spec.security.delegation_tokens {
             let path = facts.listener_paths.token_key();
@@ -116,7 +117,8 @@ mod tests {
 
     fn read(spec: &str, placement: &str, pod: &str) -> Result<Configuration, Failure> {
         let dir = tempfile::tempdir().unwrap();
-        let (spec_file, placement_file) = (dir.path().join("node-spec"), dir.path().join("placement"));
+        let spec_file = dir.path().join("node-spec");
+        let placement_file = dir.path().join("placement");
         std::fs::write(&spec_file, spec).unwrap();
         std::fs::write(&placement_file, placement).unwrap();
         let certificates = CertificateFiles::of_dir("/certificates");

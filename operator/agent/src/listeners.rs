@@ -58,7 +58,8 @@ mod tests {
     fn only_a_node_port_listener_with_an_issued_certificate_waits() {
         let spec = r#"{"version":2,"clusterName":"demo","roles":["broker"],"listeners":["in","out"],"interBrokerListener":"in","brokerCount":1,"security":{"listeners":{"in":{"tls":true},"out":{"tls":true}}}}"#;
         let placement = r#"{"version":3,"clusterId":"c","domain":"d","controllerPort":9090,"replicationPort":9091,"httpPort":9404,"listeners":{"in":{"port":9092},"out":{"port":9094,"nodePorts":{"0":30000}}},"controllers":["demo-0.d:9090"]}"#;
-        let (spec, host_ip) = (NodeSpec::from_json(spec).unwrap(), "10.0.0.1".parse().unwrap());
+        let spec = NodeSpec::from_json(spec).unwrap();
+        let host_ip = "10.0.0.1".parse().unwrap();
         let pod = Pod {
             name: "demo-0",
             host_ip,

@@ -45,7 +45,8 @@ impl PreStop {
     /// Runs the command.
     pub fn main(self) -> ExitCode {
         let agent = (Ipv4Addr::LOCALHOST, self.port).into();
-        let (started, wait_max) = (Instant::now(), Duration::from_secs(self.wait_seconds));
+        let started = Instant::now();
+        let wait_max = Duration::from_secs(self.wait_seconds);
         // Without a token the agent has not started, or refuses the request; either is reported below.
         let token = stop_token::read(&self.properties).unwrap_or_default();
         let stopped = call(agent, &token, "POST /stopping", STOPPING_TIMEOUT).and_then(|_| {

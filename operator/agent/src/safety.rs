@@ -68,7 +68,9 @@ impl SafetyChecks {
     pub async fn lag_reason(&self) -> Option<String> {
         self.watch(self.watched_port?).await;
         let readiness = Arc::clone(&self.process.lock().readiness);
-        let (client, node, started) = (self.client.clone(), self.node, self.client.env().now());
+        let client = self.client.clone();
+        let node = self.node;
+        let started = self.client.env().now();
         let is_due = readiness.lock().is_check_due(started);
         let recorded = Arc::clone(&readiness);
         let check = async move {

@@ -99,7 +99,8 @@ fn text(value: &Value) -> &str {
 
 #[test]
 fn the_page_is_up_to_date() {
-    let (path, page) = ("../../docs/reference/resources.md", page());
+    let path = "../../docs/reference/resources.md";
+    let page = page();
     if std::fs::read_to_string(path).ok().as_deref() != Some(&page) {
         std::fs::write(path, page).unwrap();
         panic!("{path} was stale and has been regenerated: review and commit it");

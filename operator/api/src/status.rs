@@ -298,7 +298,8 @@ impl PlanStatus {
             .map(|restart| ("restart", format!("{}: {}", restart.pod, restart.reasons.join(", "))));
         let live = self.without_restart.iter().map(|change| ("live", change.clone()));
         let moves = self.moves.iter().filter(|moves| moves.partitions > 0).map(|moves| {
-            let (count, mebibytes) = (moves.partitions, moves.bytes.div_ceil(1 << 20));
+            let count = moves.partitions;
+            let mebibytes = moves.bytes.div_ceil(1 << 20);
             let summary = format!("{mebibytes} MiB of {count} partition(s)");
             (
                 "move",

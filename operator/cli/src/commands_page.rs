@@ -81,7 +81,8 @@ fn row(arg: &Arg) -> String {
 
 #[test]
 fn the_page_is_up_to_date() {
-    let (path, page) = ("../../docs/reference/commands.md", page());
+    let path = "../../docs/reference/commands.md";
+    let page = page();
     if std::fs::read_to_string(path).ok().as_deref() != Some(&page) {
         std::fs::write(path, page).unwrap();
         panic!("{path} was stale and has been regenerated: review and commit it");

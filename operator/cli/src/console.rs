@@ -78,7 +78,8 @@ pub async fn run(env: Machine, args: Console) -> Outcome {
     // A panic fails only its request.
     drop(std::panic::take_hook());
     args.log.start().map_err(|error| Failure::usage(format!("{error:#}"), ""))?;
-    let (listener, tls) = (args.bind().await?, args.tls()?);
+    let listener = args.bind().await?;
+    let tls = args.tls()?;
     let address =
         listener.local_addr().map_err(|error| Failure::new(format!("cannot listen: {error}"), ""))?;
     let is_private = address.ip().is_loopback();

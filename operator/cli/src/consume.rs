@@ -377,7 +377,8 @@ impl ConsumeLoop<'_> {
                 break;
             }
             if let Err(failure) = self.format(&fetched.partition, &mut record, signals, &mut text).await {
-                (next, outcome) = (record.offset, Err(failure));
+                next = record.offset;
+                outcome = Err(failure);
                 break;
             }
             if text.len() >= OUTPUT_BUFFER_BYTES {

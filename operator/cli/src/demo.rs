@@ -72,7 +72,8 @@ pub async fn run(env: Machine, args: Demo) -> Outcome {
 
 async fn report(env: &Machine, ready: &Ready, args: &Demo) -> Outcome {
     let line = |name: &str, value: &str| output::write(&format!("{name:<18} {value}\n"));
-    let (topic, count) = (&ready.topics[0], args.records);
+    let topic = &ready.topics[0];
+    let count = args.records;
     let rate =
         |took: Duration| format!("{count} records, {:.0} per second", f64::from(count) / took.as_secs_f64());
     line("time to ready", &format!("{:.0} ms (cluster and topic)", ready.ready_ms))?;
@@ -101,7 +102,8 @@ fn memory(pid: u32) -> Option<String> {
 
 fn next_steps(ready: &Ready, keep: bool) -> String {
     let program = std::env::args_os().next().unwrap_or_default();
-    let (ottla, topic) = (quote(&program.to_string_lossy()), &ready.topics[0].name);
+    let ottla = quote(&program.to_string_lossy());
+    let topic = &ready.topics[0].name;
     let is_cargo_demo = !cfg!(feature = "commands");
     let mut text = String::new();
     if is_cargo_demo {

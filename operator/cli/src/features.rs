@@ -61,7 +61,8 @@ pub struct Update {
 
 fn level(text: &str) -> Result<(String, i16), String> {
     let (name, level) = text.split_once('=').ok_or("write it as NAME=LEVEL")?;
-    let (name, level) = (name.trim(), level.trim());
+    let name = name.trim();
+    let level = level.trim();
     let level = match level.parse() {
         Ok(level @ 0..) => level,
         _ if name != METADATA_VERSION => return Err("the level must be a number of 0 or more".to_owned()),
@@ -148,7 +149,8 @@ async fn update(env: Machine, args: Update, direction: UpgradeType) -> Outcome {
             name,
         }
     };
-    let (columns, rows) = (&["FEATURE", "LEVEL", "NEW"], levels.into_iter().map(row).collect());
+    let columns = &["FEATURE", "LEVEL", "NEW"];
+    let rows = levels.into_iter().map(row).collect();
     output::print(&View { kind: "FeatureUpdate", columns, wide_columns: &[], rows }, args.output)?;
     note(if args.validate_only {
         "the change is valid; nothing was changed"

@@ -37,7 +37,8 @@ pub fn explain(arguments: &[String]) -> Option<Failure> {
     }
     let is_rpk = routes::is_rpk(&words);
     let is_routed = routes::rewrite(&mut words, &root) | entities::rewrite(&mut words);
-    let (mut path, mut command) = (Vec::new(), &root);
+    let mut path = Vec::new();
+    let mut command = &root;
     while let Some(next) = words.front().and_then(|word| command.find_subcommand(word)) {
         path.push(next.get_name());
         command = next;
@@ -65,8 +66,8 @@ pub fn explain(arguments: &[String]) -> Option<Failure> {
     if !is_converted && (refusal.is_some() || !line.unsupported.is_empty()) {
         return None;
     }
-    let (form, remarks) =
-        (shell::join(&words), line.remarks.iter().flat_map(|remark| ["; ", remark]).collect::<String>());
+    let form = shell::join(&words);
+    let remarks = line.remarks.iter().flat_map(|remark| ["; ", remark]).collect::<String>();
     let refused = |message: String, script: Option<&str>| match script {
         Some(script) => links::with_link(&format!("{message}; {script} takes Kafka's flags"), script),
         None => Failure::usage(message, &help),
@@ -92,7 +93,8 @@ pub fn explain(arguments: &[String]) -> Option<Failure> {
 
 /// Moves the connection flags behind the command, where Ottla expects them.
 fn with_connection_last(arguments: &[String]) -> VecDeque<String> {
-    let (mut words, mut connection) = (VecDeque::new(), Vec::new());
+    let mut words = VecDeque::new();
+    let mut connection = Vec::new();
     let mut arguments = arguments.iter().cloned();
     while let Some(word) = arguments.next() {
         if !is_among(CONNECTION_FLAGS, split_flag(&word).0) {

@@ -71,7 +71,8 @@ impl Kubectl {
         let mut kubectl = self.command(arguments);
         kubectl.stdin(stdin);
         let output = tokio::time::timeout(self.request_timeout, kubectl.output()).await.map_err(|_| {
-            let (verb, limit) = (arguments.first().unwrap_or(&""), self.request_timeout);
+            let verb = arguments.first().unwrap_or(&"");
+            let limit = self.request_timeout;
             let message = format!("kubectl {verb} did not finish within --request-timeout {limit:?}");
             Failure::timeout(message, "kubectl cluster-info")
         })?;

@@ -41,7 +41,8 @@ pub async fn run(args: Plan) -> Outcome {
     let Manifest { documents, skipped, .. } = file.parse().map_err(|errors| manifest_failure(&errors))?;
     skipped.iter().for_each(|skipped| note(&skipped.to_string()));
     dry_run(&args.kubectl, file).await?;
-    let (mut exit, mut found) = (0, false);
+    let mut exit = 0;
+    let mut found = false;
     for document in documents {
         if let AnyResource::KafkaTopic(topic) = &document.resource
             && topic.spec.restore.is_some()

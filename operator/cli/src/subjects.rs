@@ -110,7 +110,8 @@ pub async fn run(command: Schemas) -> Outcome {
 }
 
 async fn list(args: List) -> Outcome {
-    let (registry, prefix) = (args.connect.client()?, args.prefix.as_deref());
+    let registry = args.connect.client()?;
+    let prefix = args.prefix.as_deref();
     let mut live = registry.subjects(prefix, false).await?;
     live.sort();
     let mut all = if args.deleted { registry.subjects(prefix, true).await? } else { live.clone() };
@@ -129,7 +130,8 @@ async fn list(args: List) -> Outcome {
 }
 
 async fn versions(args: Versions) -> Outcome {
-    let (registry, subject) = (args.connect.client()?, args.subject.as_str());
+    let registry = args.connect.client()?;
+    let subject = args.subject.as_str();
     let all = registry.versions(subject, args.deleted).await.map_err(about(subject))?;
     let live = match args.deleted {
         true => registry.versions(subject, false).await.or_else(|error| match error.code() {

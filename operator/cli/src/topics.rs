@@ -474,7 +474,8 @@ async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
     let resource = ConfigResource::topic(&args.name);
     let partitions = |count| [NewPartitions { topic: args.name.clone(), count, assignments: None }];
     if let Some(count) = args.partitions.filter(|_| has_configs && !args.validate_only) {
-        let (topics, changes) = (partitions(count), BTreeMap::from([(resource.clone(), changes.clone())]));
+        let topics = partitions(count);
+        let changes = BTreeMap::from([(resource.clone(), changes.clone())]);
         let (configs, added) = tokio::join!(
             client.incremental_alter_configs(&changes, true),
             client.create_partitions(&topics, true)

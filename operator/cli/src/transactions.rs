@@ -295,7 +295,8 @@ async fn find_hanging(client: Client<Machine>, args: FindHanging) -> Outcome {
         row.cells.push(join(&found.transactional_id));
         row
     };
-    let (columns, rows) = (PRODUCER_COLUMNS, hanging.iter().map(row).collect());
+    let columns = PRODUCER_COLUMNS;
+    let rows = hanging.iter().map(row).collect();
     let wide_columns = &["LAST-SEQUENCE", "COORDINATOR-EPOCH", "TRANSACTIONAL-ID"];
     output::print(&View { kind: "HangingTransaction", columns, wide_columns, rows }, args.output)?;
     if hanging.is_empty() {

@@ -111,7 +111,8 @@ impl Connect {
                 value.ok_or_else(|| Error::Config(format!("the Secret of the REST API has no {key}")))?;
             Ok(String::from_utf8_lossy(value).into_owned())
         };
-        let (trusted, keystore) = (text("ca.crt")?, format!("{}\n{}", text("tls.key")?, text("tls.crt")?));
+        let trusted = text("ca.crt")?;
+        let keystore = format!("{}\n{}", text("tls.key")?, text("tls.crt")?);
         let lookup = |key: &str| match key {
             "ssl.keystore.key" => Some(keystore.clone()),
             "ssl.truststore.certificates" => Some(trusted.clone()),
@@ -134,7 +135,8 @@ impl Connect {
             Ok(Err(error)) => return Err(unreachable(error.to_string())),
             Err(_) => return Err(Error::Timeout { address: self.addresses.join(", "), limit: self.timeout }),
         };
-        let (status, bytes) = (response.status(), response.body().as_slice());
+        let status = response.status();
+        let bytes = response.body().as_slice();
         if status.is_success() {
             // The parser's error could quote a password.
             return serde_json::from_slice(if bytes.is_empty() { b"null" } else { bytes })
@@ -164,7 +166,8 @@ impl Connect {
 
     /// Tries each worker once. Only connecting is repeated, so a request is never sent twice.
     async fn open_any(&self) -> Result<Connection, http::Error> {
-        let (first, count) = (self.preferred.load(Relaxed), self.addresses.len());
+        let first = self.preferred.load(Relaxed);
+        let count = self.addresses.len();
         let tls = self.tls.as_ref().map(|(tls, name)| (&**tls, name.as_str()));
         let mut last = http::Error::Connect(std::io::ErrorKind::TimedOut.into());
         for attempt in 0..count {

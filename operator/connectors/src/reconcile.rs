@@ -25,7 +25,8 @@ impl Connect {
         workers: &Workers,
         clock: impl Fn() -> Timestamp,
     ) -> Outcome {
-        let (mut connector, observed_at) = (connector.clone(), clock());
+        let mut connector = connector.clone();
+        let observed_at = clock();
         let live = match self.observe(&mut connector, listed).await {
             Ok(live) => live,
             Err(error) => {

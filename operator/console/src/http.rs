@@ -62,7 +62,9 @@ pub async fn respond(console: Arc<Console>, request: Request<Incoming>) -> Respo
 
 async fn route(console: &Console, request: Request<Incoming>) -> Result<Response> {
     let (head, body) = request.into_parts();
-    let (path, headers, is_post) = (head.uri.path(), &head.headers, head.method == Method::POST);
+    let path = head.uri.path();
+    let headers = &head.headers;
+    let is_post = head.method == Method::POST;
     console.hosts.check(headers)?;
     if !(is_post || head.method == Method::GET || head.method == Method::HEAD) {
         return Err(Kind::Invalid.error("The console takes only GET and POST."));

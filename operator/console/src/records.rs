@@ -63,12 +63,13 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     }
     let limit_max = if call.text("places").is_empty() { RECORDS_MAX } else { PLACES_MAX };
     let Step { cursor, topic_id, limit } = parse_body(&call.body)?;
-    let (cursor, limit) =
-        (cursor.map(|cursor| cursor.parse()).transpose(), limit.unwrap_or(50).clamp(1, limit_max));
+    let cursor = cursor.map(|cursor| cursor.parse()).transpose();
+    let limit = limit.unwrap_or(50).clamp(1, limit_max);
     let mut cursor: Option<Cursor> = cursor.map_err(|error| Kind::Invalid.error(error))?;
     let mut query = Query::new(call, call.text("topic"))?;
-    let (topic, only, isolation) =
-        (call.current_topic().await?, call.number::<i32>("partition")?, isolation(call));
+    let topic = call.current_topic().await?;
+    let only = call.number::<i32>("partition")?;
+    let isolation = isolation(call);
     let is_recreated = topic_id.is_some_and(|id| id != topic.id.to_string());
     if is_recreated {
         cursor = Some(Cursor::default());
@@ -131,7 +132,7 @@ async fn has_open_transaction(call: &Call<'_>, ranges: &BTreeMap<TopicPartition,
     let partitions: Vec<_> = ranges.keys().cloned().collect();
     let ends = |isolation| snapshot::offsets(&call.client, &partitions, OffsetSpec::Latest, isolation);
     // In this order, new records cannot be mistaken for it.
-    let (all, stable) =
-        (ends(IsolationLevel::ReadUncommitted).await, ends(IsolationLevel::ReadCommitted).await);
+    let all = ends(IsolationLevel::ReadUncommitted).await;
+    let stable = ends(IsolationLevel::ReadCommitted).await;
     stable.iter().any(|(at, stable)| all.get(at).is_some_and(|end| end > stable))
 }

@@ -93,7 +93,8 @@ impl ObjectKind {
         };
         let mut metadata =
             pick(&object["metadata"], &["namespace", "name", "generation", "deletionTimestamp"]);
-        let (spec, status) = (&object["spec"], &object["status"]);
+        let spec = &object["spec"];
+        let status = &object["status"];
         let (spec, status) = match self {
             Self::Cluster => (
                 pick(spec, &["listeners", "topicNamespaces", "userNamespaces", "mirrorNamespaces"]),
@@ -236,7 +237,8 @@ impl Resources {
         }
         let mut objects = Vec::new();
         let listed = self.source.list(kind, &mut |object| objects.push(kind.trim(object))).await;
-        let (kind, unlisted) = (kind.plural(), listed.clone().unwrap_or_default());
+        let kind = kind.plural();
+        let unlisted = listed.clone().unwrap_or_default();
         for (namespace, error) in &unlisted {
             if last.as_ref().is_none_or(|last| !last.unlisted.contains_key(namespace)) {
                 tracing::warn!(

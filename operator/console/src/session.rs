@@ -247,7 +247,8 @@ impl Session {
         match client.refresh().await {
             Ok(_) => {
                 let mut clients = self.clients.lock();
-                (clients.kafka, clients.reading) = (client, None);
+                clients.kafka = client;
+                clients.reading = None;
             }
             Err(error @ ClientError::Authentication { .. }) => {
                 tracing::info!(user = self.user, %error, "ended a session whose credentials the cluster refuses");

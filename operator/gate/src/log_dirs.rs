@@ -36,7 +36,8 @@ pub async fn throttle_relocations<E: Env>(
     client: &Client<E>,
     bytes_per_second: u64,
 ) -> Result<(), ClientError> {
-    let (name, value) = (RELOCATION_RATE.to_owned(), Some(bytes_per_second.to_string()));
+    let name = RELOCATION_RATE.to_owned();
+    let value = Some(bytes_per_second.to_string());
     let rate = AlterConfig { name, op: AlterConfigOp::Set, value };
     alter(client, &[(ConfigResource::broker(None), vec![rate])].into()).await
 }

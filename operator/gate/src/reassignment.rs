@@ -328,7 +328,8 @@ mod tests {
     #[test]
     fn throttles_list_the_leader_and_follower_replicas() {
         let at = |partition| TopicPartition::new("t", PartitionIndex(partition));
-        let (reassigning, reordered) = (at(4), at(5));
+        let reassigning = at(4);
+        let reordered = at(5);
         let ids = [1, 2, 3].map(NodeId);
         let copies = [(&reassigning, (&ids[..2], &ids[1..])), (&reordered, (&ids[..], &ids[..]))]
             .into_iter()

@@ -35,10 +35,8 @@ pub(crate) fn note_cluster(kafka: &Source, inventory: &Inventory<'_>) {
     let is_generated = spec.peek()["clientsCa"]["generateCertificateAuthority"] != false;
     let Some(index) = tls_listener(kafka).filter(|_| is_generated) else { return };
     let field = spec.get("kafka").get("listeners").items()[index].get("authentication").get("type");
-    let (cause, remedy) = (
-        "the cluster gets a new clients CA, so existing client certificates stop working",
-        remedy(kafka.name()),
-    );
+    let cause = "the cluster gets a new clients CA, so existing client certificates stop working";
+    let remedy = remedy(kafka.name());
     // Where a User Operator runs, there may be users that are converted in another run.
     let has_users = !spec.peek()["entityOperator"]["userOperator"].is_null()
         || inventory.users.iter().any(|user| belongs_to(user, kafka));

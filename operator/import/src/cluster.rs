@@ -58,7 +58,8 @@ fn note_identity(source: &Source, listeners: &Value) {
     let uses_cluster_ca =
         listeners.iter().any(|it| it["tls"] == true && it["certificate"]["secretName"].is_null());
     let uses_clients_ca = listeners.iter().any(|it| it["authentication"]["type"] == "tls");
-    let (name, trust) = (source.name(), if uses_cluster_ca { ", and must trust a new CA" } else { "" });
+    let name = source.name();
+    let trust = if uses_cluster_ca { ", and must trust a new CA" } else { "" };
     source.root().get("metadata").get("name").changed(format!(
         "clients connect to {name}-bootstrap instead of {name}-kafka-bootstrap{trust}; pods and Secrets get the same \
          names as Strimzi's, so while those exist, use another namespace or cluster name"
@@ -150,7 +151,8 @@ fn authorization(kafka: &Field<'_>) -> Value {
              the rules as ACLs of KafkaUsers",
         );
     }
-    let (mut super_users, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut super_users = Vec::new();
+    let mut seen = BTreeSet::new();
     for user in field.get("superUsers").items() {
         if user.peek().as_str().is_some_and(|name| name.starts_with("User:")) {
             user.dropped("Strimzi adds the prefix User: itself, so this entry made no client a super user");

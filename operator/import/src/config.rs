@@ -50,7 +50,8 @@ const TIMESTAMP_DIFFERENCE: &str = "message.timestamp.difference.max.ms";
 
 /// The keys that Ottla reads, with integers and strings as values.
 pub(crate) fn convert(config: &Field<'_>, scope: Scope, checks: &dyn Checks) -> Value {
-    let (mut replacements, mut kept) = (Vec::new(), Vec::new());
+    let mut replacements = Vec::new();
+    let mut kept = Vec::new();
     for (key, field) in config.entries().into_iter().filter(|(_, field)| field.exists()) {
         let Some(text) = text(field.peek()) else {
             field.needs_edit(

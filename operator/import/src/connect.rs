@@ -27,7 +27,8 @@ const NAMES: [(&str, &str, &str); 4] = [
 const USES_RESOURCES: &str = "strimzi.io/use-connector-resources";
 
 pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> Value {
-    let (spec, providers) = (source.root().get("spec"), Providers::of(source));
+    let spec = source.root().get("spec");
+    let providers = Providers::of(source);
     let names = object(NAMES.map(|(field, key, default)| {
         let [field_text, key_text] =
             [spec.get(field), spec.get("config").get(key)].map(|it| config::text(&it.take()));

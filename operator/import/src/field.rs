@@ -103,7 +103,8 @@ impl Source {
     pub(crate) fn omissions(&self) -> Option<String> {
         let paths: Vec<String> = self.omitted.take().into_iter().collect();
         let FileError { file, line, .. } = self.error_at("", "");
-        let (kind, name) = (self.kind(), self.name());
+        let kind = self.kind();
+        let name = self.name();
         Some(match paths.first()?.as_str() {
             "" => format!("{file}:{line}: {kind} {name} is not a resource of Strimzi: keep it as it is"),
             _ => format!("{file}:{line}: not needed from {kind} {name}: {}", paths.join(", ")),

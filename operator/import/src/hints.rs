@@ -174,7 +174,8 @@ fn selects_strimzi(value: &Value) -> bool {
 
 /// Notes an object that is not converted.
 pub(crate) fn note_other_kind(source: &Source) {
-    let (kind, name) = (source.kind(), source.name());
+    let kind = source.kind();
+    let name = source.name();
     let advice = match source.strimzi_kind() {
         Some("KafkaRebalance") => "Ottla has no Cruise Control: see spec.rebalance, and 'ottla reassign'",
         Some("KafkaMirrorMaker") => "write a KafkaMirrorLink: see docs/concepts/mirroring.md",

@@ -28,7 +28,8 @@ fn list(value: &Value) -> Vec<String> {
 /// The authentication of a `custom` listener; `None` if it has no GSSAPI, or may refuse clients that Ottla would admit.
 pub(crate) fn listener(field: &Field<'_>) -> Option<Value> {
     let config = field.get("listenerConfig");
-    let (keys, mechanisms) = (config.peek().as_object()?, list(&config.peek()[MECHANISMS]));
+    let keys = config.peek().as_object()?;
+    let mechanisms = list(&config.peek()[MECHANISMS]);
     if field.get("sasl").flag() != Some(true) || !mechanisms.iter().any(|it| it == "GSSAPI") {
         return None;
     }
@@ -68,7 +69,8 @@ pub(crate) fn listener(field: &Field<'_>) -> Option<Value> {
 /// Strimzi mounts each entry of `secrets` at a path that ends with the Secret's name and the key.
 fn keytab(field: &Field<'_>, path: &str) -> Value {
     let mut parts = path.rsplit('/');
-    let (key, name) = (parts.next(), parts.next());
+    let key = parts.next();
+    let name = parts.next();
     let is_keytab =
         |it: &Field<'_>| (it.peek()["key"].as_str(), it.peek()["secretName"].as_str()) == (key, name);
     match field.get("secrets").items().into_iter().find(is_keytab) {

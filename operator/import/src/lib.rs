@@ -169,7 +169,8 @@ fn check_input(files: &[ManifestFile], sources: &[Source]) -> Result<(), FileErr
 
 /// Notes whatever Ottla would refuse in the resources, each of which comes with its source.
 fn validate<'a>(resources: impl Iterator<Item = (&'a Source, &'a Value)>, checks: &dyn Checks) {
-    let (mut origins, mut accepted) = (Vec::new(), Vec::new());
+    let mut origins = Vec::new();
+    let mut accepted = Vec::new();
     for (source, resource) in resources {
         match read_documents("", &yaml::document(resource)) {
             Ok(documents) => {

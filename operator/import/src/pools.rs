@@ -239,7 +239,9 @@ fn legacy_pool<'a>(source: &'a Source, name: &'a str, role: &str, spec: Field<'a
 fn storage<'a>(storage: &Field<'a>, delete_claims: &mut Vec<Field<'a>>) -> Value {
     let is_jbod = storage.get("type").text() == Some("jbod");
     let volumes = if is_jbod { storage.get("volumes").items() } else { vec![storage.clone()] };
-    let (mut sizes, mut classes, mut ephemeral) = (Vec::new(), Vec::new(), Vec::new());
+    let mut sizes = Vec::new();
+    let mut classes = Vec::new();
+    let mut ephemeral = Vec::new();
     for volume in volumes.iter().filter(|volume| volume.exists()) {
         volume.get("id").mark();
         if volume.get("type").text() == Some("ephemeral") {

@@ -67,7 +67,8 @@ impl ApiServer {
     }
 
     fn execute(&mut self, call: &Call, now: Timestamp) -> ApiResult {
-        let (kind, body) = (call.kind, &call.body);
+        let kind = call.kind;
+        let body = &call.body;
         let object = match (call.verb, self.get(kind, &call.name)) {
             (Verb::Watch(_), _) => unreachable!("watches read the history"),
             (Verb::List, _) => self.list(kind, &call.name),
@@ -198,7 +199,8 @@ impl ApiServer {
 
     fn store(&mut self, kind: Kind, event_type: &'static str, mut object: Value) -> Arc<Value> {
         object["metadata"]["resourceVersion"] = json!((self.history.len() + 1).to_string());
-        let (name, object) = (object::name(&object).to_owned(), Arc::new(object));
+        let name = object::name(&object).to_owned();
+        let object = Arc::new(object);
         let objects = self.objects.entry(kind).or_default();
         match event_type {
             "DELETED" => objects.remove(&name),

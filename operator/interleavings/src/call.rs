@@ -99,7 +99,9 @@ impl Call {
     /// Parses an HTTP request. Returns `None` if it concerns none of [`KINDS`].
     pub fn from_http(head: &Parts, body: &[u8]) -> Option<Call> {
         let mut path = head.uri.path().split('/').skip_while(|part| *part != "namespaces").skip(2);
-        let (plural, name, subresource) = (path.next()?, path.next(), path.next());
+        let plural = path.next()?;
+        let name = path.next();
+        let subresource = path.next();
         let kind = KINDS.into_iter().find(|kind| kind.plural == plural)?;
         let query: BTreeMap<_, _> =
             form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).collect();

@@ -20,7 +20,8 @@ pub fn start(harness: &Arc<Harness>) {
 }
 
 fn spawn_controller(harness: &Arc<Harness>, kind: Kind, reconcile: fn(&Arc<Harness>, &Value)) {
-    let (env, harness) = (&harness.env, Arc::clone(harness));
+    let env = &harness.env;
+    let harness = Arc::clone(harness);
     env.spawn(kind.plural, async move {
         loop {
             harness.pause(if harness.one_in(20) { 500..3000 } else { 10..300 }).await;

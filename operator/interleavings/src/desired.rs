@@ -95,7 +95,10 @@ impl DesiredSpec {
 
     /// Reverts every setting that keeps the cluster from becoming ready.
     pub fn unblock(&mut self) {
-        (self.is_broken, self.is_paused, self.is_stopped, self.fenced) = (false, false, false, None);
+        self.is_broken = false;
+        self.is_paused = false;
+        self.is_stopped = false;
+        self.fenced = None;
     }
 
     /// Writes this state to the resources. A resource that is being deleted is recreated by a later call.

@@ -65,7 +65,8 @@ impl InvariantChecker {
     pub fn set_desired(&mut self, pod_inputs: Value, dynamic_value: u64, is_stopped: bool) {
         self.round.reason_count += usize::from(self.pod_inputs != pod_inputs);
         self.round.may_stop |= is_stopped;
-        (self.pod_inputs, self.dynamic_value) = (pod_inputs, dynamic_value);
+        self.pod_inputs = pod_inputs;
+        self.dynamic_value = dynamic_value;
     }
 }
 

@@ -65,7 +65,8 @@ fn main() -> ExitCode {
             .init();
     }
     let seeds = Mutex::new(arguments.first_seed..arguments.first_seed + arguments.seeds);
-    let (sums, failed) = (Mutex::new(Counts::new()), Mutex::new(Vec::new()));
+    let sums = Mutex::new(Counts::new());
+    let failed = Mutex::new(Vec::new());
     let work = || {
         for seed in std::iter::from_fn(|| seeds.lock().next()) {
             let harness = Harness::new(seed);

@@ -59,7 +59,8 @@ pub fn is_ready(object: &Value) -> bool {
 
 /// Whether the selector of a StatefulSet or PDB matches an object.
 pub fn selects(owner: &Value, object: &Value) -> bool {
-    let (selector, labels) = (&owner["spec"]["selector"], &object["metadata"]["labels"]);
+    let selector = &owner["spec"]["selector"];
+    let labels = &object["metadata"]["labels"];
     let holds = |term: &Value| {
         assert_eq!(term["operator"], "DoesNotExist", "the model supports no other selector operator");
         labels[text(&term["key"])].is_null()

@@ -45,7 +45,8 @@ struct Pod {
 /// Runs a pod from creation to deletion, with one log directory per volume.
 pub async fn run(harness: Arc<Harness>, object: Arc<Value>, log_dirs: Vec<String>) {
     let placement = text(&object["metadata"]["annotations"]["ottla.dev/placement"]);
-    let (spec, placement) = (node_spec(&object), Placement::from_json(placement).expect("a placement"));
+    let spec = node_spec(&object);
+    let placement = Placement::from_json(placement).expect("a placement");
     let host = harness.world.host(&format!("{}.{}", name(&object), placement.domain));
     let agent = host.boot();
     let address = agent.net().listen("", 0).await.and_then(|any| any.local_addr()).expect("a free port").ip();
@@ -99,7 +100,8 @@ fn configure(
 impl Pod {
     /// Formats new volumes. The error is the reason that a kubelet reports for a container that does not start.
     async fn prepare(&self, agent: &SimEnv, log_dirs: &[&str]) -> Result<(), &'static str> {
-        let (node_id, placement) = (self.config.node_id, &self.placement);
+        let node_id = self.config.node_id;
+        let placement = &self.placement;
         if image(&self.object) == BROKEN_IMAGE {
             return Err("ImagePullBackOff");
         }
@@ -158,7 +160,9 @@ impl Pod {
     /// Reports the pod's readiness until the node fails, and returns the reason.
     async fn probe(&self, client: &Client<SimEnv>) -> String {
         let id = self.config.node_id;
-        let (mut has_caught_up, mut is_ready, mut has_passed) = (!self.is_broker, false, false);
+        let mut has_caught_up = !self.is_broker;
+        let mut is_ready = false;
+        let mut has_passed = false;
         loop {
             self.harness.pause(1500..2500).await;
             if let Some(reason) = self.harness.nodes.lock()[&id].failed().now_or_never() {

@@ -27,7 +27,8 @@ pub fn send_rare_requests(harness: &Harness) {
     let send = |verb, kind, name: &str, body| drop(harness.handle(&Call::new(verb, kind, name, body)));
     let other = harness.api.lock().history[0].object["metadata"]["resourceVersion"].clone();
     for wrong in [json!({"uid": "another"}), json!({"resourceVersion": other})] {
-        let (patch, options) = (json!({"metadata": wrong, "status": {}}), json!({"preconditions": wrong}));
+        let patch = json!({"metadata": wrong, "status": {}});
+        let options = json!({"preconditions": wrong});
         for kind in [CLUSTER, TOPIC, PVC, POD, STATEFUL_SET] {
             for name in [name(&harness.all(kind)[0]), "missing"] {
                 send(Verb::Merge, kind, name, patch.clone());
@@ -133,7 +134,8 @@ impl RealServer {
         match (expected, self.kube.request::<Value>(call.to_http(&self.namespace)).await) {
             (Err(expected), Err(kube::Error::Api(status))) if status.code == *expected => Ok(()),
             (Ok(expected), Ok(real)) if call.verb == Verb::List => {
-                let (expected, real) = (list(&expected["items"]), list(&real["items"]));
+                let expected = list(&expected["items"]);
+                let real = list(&real["items"]);
                 ensure!(expected.len() == real.len(), "{} items, not {}", real.len(), expected.len());
                 expected
                     .iter()

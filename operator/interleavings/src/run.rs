@@ -59,7 +59,8 @@ pub fn client(harness: &Harness) -> Client<SimEnv> {
 
 async fn run_rounds(harness: &Arc<Harness>) {
     let client = client(harness);
-    let (mut desired, acknowledged) = (DesiredSpec::draw(harness), Acknowledged::default());
+    let mut desired = DesiredSpec::draw(harness);
+    let acknowledged = Acknowledged::default();
     desired.volume_count = harness.choose(&[1, 1, 2]);
     desired.apply(harness);
     if harness.one_in(3) {
@@ -109,7 +110,8 @@ async fn check_missed_event_is_noticed(harness: &Harness) {
 }
 
 fn disturb(harness: &Harness, desired: &mut DesiredSpec) {
-    let (pods, at) = (harness.all(POD), harness.world.now().since_origin());
+    let pods = harness.all(POD);
+    let at = harness.world.now().since_origin();
     let call = match harness.draw(0..10) {
         0 if !pods.is_empty() => {
             let pod = harness.choose(&pods);
@@ -147,7 +149,8 @@ pub async fn settle(harness: &Harness, desired: &mut DesiredSpec, client: &Clien
         harness.pause(1000..3000).await;
     }
     harness.injects_faults.store(false, Ordering::Relaxed);
-    let (began, mut good_since) = (harness.world.now(), harness.world.now());
+    let began = harness.world.now();
+    let mut good_since = harness.world.now();
     tracing::info!(at = ?began.since_origin(), "stopped injecting faults");
     while harness.world.now() < good_since + QUIET {
         harness.pause(1000..3000).await;

@@ -77,7 +77,8 @@ fn a_failing_watch_is_retried_with_backoff() {
 
 /// Deletes an object as an operator without safety checks would, and passes the write to the invariant checker.
 fn delete(harness: &Harness, kind: Kind, name: &str) {
-    let (call, before) = (Call::new(Verb::Delete, kind, name, json!({})), harness.get(kind, name));
+    let call = Call::new(Verb::Delete, kind, name, json!({}));
+    let before = harness.get(kind, name);
     invariants::check_write(harness, &call, before.as_deref(), &harness.handle(&call).unwrap());
 }
 

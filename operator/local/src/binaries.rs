@@ -114,7 +114,8 @@ fn is_of_older_release(file: &Path) -> bool {
 fn printed_version(file: &Path) -> Option<String> {
     let mut command = Command::new(file);
     command.arg("--version").stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
-    let (mut child, started) = (command.spawn().ok()?, Instant::now());
+    let mut child = command.spawn().ok()?;
+    let started = Instant::now();
     while child.try_wait().ok()?.is_none() {
         if started.elapsed() > VERSION_TIMEOUT {
             // This fails only if the process has just exited.
@@ -144,7 +145,8 @@ mod tests {
 
     #[test]
     fn the_first_directory_wins_then_the_built_in_program_and_a_missing_one_is_named() {
-        let (near, far) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let near = tempfile::tempdir().unwrap();
+        let far = tempfile::tempdir().unwrap();
         let dirs = [near.path().to_owned(), far.path().to_owned()];
         let find =
             |name, own: Option<&str>| find(name, &dirs, own.map(PathBuf::from), &|note| panic!("{note}"));

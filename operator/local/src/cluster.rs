@@ -218,7 +218,8 @@ impl LocalCluster {
 
     /// The facts from which the users' files are generated.
     pub(crate) fn facts_for_users(&self) -> ClusterFacts {
-        let (cluster, statuses) = (&self.resources.cluster, self.listener_statuses());
+        let cluster = &self.resources.cluster;
+        let statuses = self.listener_statuses();
         let registry = self.registry_url().map(|url| UserRegistry {
             url,
             certificates: self.security.server_cas.get(REGISTRY_LISTENER).cloned().unwrap_or_default(),

@@ -121,7 +121,8 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
         |name: &str, spec, status| json!({"metadata": {"name": name}, "spec": spec, "status": status});
     let [mut described, mut topics, mut users, mut groups, mut schemas] = [const { Vec::new() }; 5];
     for cluster in clusters {
-        let (resources, name) = (&cluster.resources, cluster.name());
+        let resources = &cluster.resources;
+        let name = cluster.name();
         let registry = cluster
             .facts_for_users()
             .registry

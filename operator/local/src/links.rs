@@ -86,9 +86,11 @@ pub(crate) async fn start(
 ) -> Result<(Vec<ReadyLink>, Vec<Worker>), UpError> {
     remove_obsolete(links, clusters)?;
     let program = || clusters[0].binaries.mirror.clone().expect("it was found because a link has workers");
-    let (mut ready, mut all) = (Vec::new(), Vec::new());
+    let mut ready = Vec::new();
+    let mut all = Vec::new();
     for link in links {
-        let (name, spec) = (&link.resource.name, &link.resource.spec);
+        let name = &link.resource.name;
+        let spec = &link.resource.spec;
         let kubernetes_fields = [
             ("workers.resources", spec.workers.resources.is_some()),
             ("inheritedMetadata", spec.inherited_metadata.is_some()),
@@ -161,7 +163,8 @@ impl Link {
     /// The label of each worker in messages, and its log file.
     pub(crate) fn logs(&self, clusters: &[LocalCluster]) -> Vec<(String, PathBuf)> {
         let count = if self.has_workers() { self.resource.spec.workers.replicas } else { 0 };
-        let (name, directory) = (&self.resource.name, self.directory(clusters));
+        let name = &self.resource.name;
+        let directory = self.directory(clusters);
         let log =
             |index| (format!("link {name}: worker {index}"), directory.join(format!("worker-{index}.log")));
         (0..count).map(log).collect()
@@ -183,8 +186,8 @@ impl Link {
 
     /// Writes the workers' file and the credentials that it names, and returns the path of the file.
     fn write_files(&self, clusters: &[LocalCluster]) -> Result<PathBuf, UpError> {
-        let (source, target) =
-            (self.connection(Side::Source, clusters)?, self.connection(Side::Target, clusters)?);
+        let source = self.connection(Side::Source, clusters)?;
+        let target = self.connection(Side::Target, clusters)?;
         let config = self.resource.worker_config(source.endpoint, target.endpoint);
         let config = config.map_err(|verdict| self.error(&verdict))?;
         let directory = self.directory(clusters);

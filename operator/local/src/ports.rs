@@ -36,7 +36,8 @@ impl Ports {
         use_free_ports: bool,
         held: &mut Vec<TcpListener>,
     ) -> Result<Vec<Self>, UpError> {
-        let (spec, node_count) = (&resources.cluster.spec, resources.cluster.node_count());
+        let spec = &resources.cluster.spec;
+        let node_count = resources.cluster.node_count();
         match use_free_ports {
             true => Self::free(&spec.listeners, spec.is_secured(), node_count, held)
                 .map_err(|error| UpError::other(format!("no free ports: {error}"), "ss -ltn")),

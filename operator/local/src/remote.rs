@@ -146,13 +146,15 @@ pub(crate) async fn check(
     data_dir: &mut DataDir,
     note: impl Fn(String),
 ) -> Result<(), UpError> {
-    let (cluster, mut level) = (&resources.cluster, 0);
+    let cluster = &resources.cluster;
+    let mut level = 0;
     if let Some(storage) = &cluster.spec.remote_storage {
         let warn = |message: &str| {
             note(format!("warning: {}", resources.place.error_at("spec.remoteStorage", message)))
         };
         let wanted = cluster.spec.features.get(RemoteStorage::FEATURE).map(|level| *level > 0);
-        let (env, deadline) = (client.env(), client.env().now() + CHECK_TIME_MAX);
+        let env = client.env();
+        let deadline = client.env().now() + CHECK_TIME_MAX;
         let (is_enabled, bucket) = loop {
             let described = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
             let described = described.into_iter().next().map(|(_, outcome)| outcome).transpose()?;

@@ -107,8 +107,12 @@ impl Declared {
         }
 
         let mut clusters: Vec<(KafkaCluster, Place)> = Vec::new();
-        let (mut topics, mut users, mut links) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut schemas, mut connects, mut connectors) = (Vec::new(), Vec::new(), Vec::new());
+        let mut topics = Vec::new();
+        let mut users = Vec::new();
+        let mut links = Vec::new();
+        let mut schemas = Vec::new();
+        let mut connects = Vec::new();
+        let mut connectors = Vec::new();
         let mut groups = Vec::new();
         let first = manifest.documents.first().map(|document| document.place.clone());
         for Document { resource, place, .. } in manifest.documents {

@@ -39,7 +39,8 @@ pub(crate) fn hold_workers(clusters: &mut [Resources], links: &mut [Link], note:
         for link in &mut *links {
             let spec = &link.resource.spec;
             if [&spec.source, &spec.target].iter().any(|side| side.cluster.as_ref() == Some(&metadata.name)) {
-                (link.is_held, has_workers) = (true, true);
+                link.is_held = true;
+                has_workers = true;
             }
         }
         if has_workers {
@@ -74,7 +75,8 @@ pub(crate) async fn wait(
         }
         return defaults::reconcile(&client, &cluster.resources, data_dir, note).await;
     }
-    let (mut deadline, mut shown) = (env.now() + limit, None::<(RestoreState, Instant)>);
+    let mut deadline = env.now() + limit;
+    let mut shown = None::<(RestoreState, Instant)>;
     loop {
         let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
         let responses: Vec<_> = responses.into_iter().map(|(_, it)| it).collect::<Result<_, _>>()?;

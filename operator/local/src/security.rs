@@ -82,14 +82,16 @@ pub(crate) fn given(
             all.entry(listener.name.clone()).or_default().certificate = Some(certificate);
         }
         if let Some(source) = listener.authentication.as_ref().and_then(|it| it.ca.as_ref()) {
-            let (field, name) = ("authentication.ca.secretName", &source.secret_name);
+            let field = "authentication.ca.secretName";
+            let name = &source.secret_name;
             let cas =
                 pki::ca_bundle(&texts(find(field, name)?), source.key.as_deref().unwrap_or(CA_CERTIFICATE));
             let cas = cas.map_err(|reason| error(field, name, &reason.to_string()))?;
             all.entry(listener.name.clone()).or_default().cas = Some(cas);
         }
         if let Some(source) = listener.keytab() {
-            let (field, name) = ("authentication.keytab.secretName", &source.secret_name);
+            let field = "authentication.keytab.secretName";
+            let name = &source.secret_name;
             let secret = find(field, name)?;
             let keytab = kerberos::listener_keytab(source, secret.data.get(source.key()).map(Vec::as_slice));
             let keytab = keytab.map_err(|reason| error(field, name, &reason))?;
@@ -253,8 +255,8 @@ fn node_certificate(
     let node = ca.issue(&format!("{name} nodes"), Usage::Node, now, VALID_DAYS).map_err(not_issued)?;
     let registry = ca.issue(pki::REGISTRY_COMMON_NAME, Usage::Client, now, VALID_DAYS).map_err(not_issued)?;
     write_private(&dir.join(CertificateFiles::REGISTRY_KEYSTORE), registry.key + &registry.certificate)?;
-    let (files, keystore) =
-        (CertificateFiles::of_dir(&dir.display().to_string()), node.key + &node.certificate);
+    let files = CertificateFiles::of_dir(&dir.display().to_string());
+    let keystore = node.key + &node.certificate;
     write_private(files.keystore.as_ref(), &keystore)?;
     write_private(files.truststore.as_ref(), &ca.certificate)?;
     let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };

@@ -319,11 +319,13 @@ async fn apply(
 /// so that only it is refused.
 fn batches<T>(changes: &[T], records: impl Fn(&T) -> usize) -> Vec<&[T]> {
     let mut batches = Vec::new();
-    let (mut start, mut total) = (0, 0);
+    let mut start = 0;
+    let mut total = 0;
     for (index, change) in changes.iter().enumerate() {
         if index > start && total + records(change) > RECORDS_PER_REQUEST_MAX {
             batches.push(&changes[start..index]);
-            (start, total) = (index, 0);
+            start = index;
+            total = 0;
         }
         total += records(change);
     }

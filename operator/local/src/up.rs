@@ -202,7 +202,8 @@ pub async fn up(
     let supervise = async {
         let mut reconciling =
             std::pin::pin!(reconcile(&env, &clusters, &mut data_dirs, &links, times, ready_nodes, emit));
-        let (mut is_ready, mut workers) = (false, Vec::<Worker>::new());
+        let mut is_ready = false;
+        let mut workers = Vec::<Worker>::new();
         // Brokers and workers are supervised while the links create their copies.
         let mut copying = std::pin::pin!(Fuse::terminated());
         let mut serving = Box::pin(Fuse::terminated());
@@ -344,7 +345,8 @@ async fn prepare(
         registry::take_port(resources, options.free_ports, &mut held)?;
     }
     held.clear();
-    let (mut clusters, mut data_dirs) = (Vec::new(), Vec::new());
+    let mut clusters = Vec::new();
+    let mut data_dirs = Vec::new();
     for (resources, path) in declared.into_iter().zip(&paths) {
         let emit = with_cluster_prefix(resources.cluster.metadata.name.clone(), paths.len(), emit);
         let (cluster, data_dir) =
@@ -372,7 +374,9 @@ async fn reconcile(
         restore::topics::run(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
     }
     times.limit += env.now().saturating_since(times.started);
-    let (mut all, mut workers, deadline) = (Vec::new(), Vec::new(), times.started + times.limit);
+    let mut all = Vec::new();
+    let mut workers = Vec::new();
+    let deadline = times.started + times.limit;
     // A source gets its schemas before its links start, and a target after they have failed over.
     #[cfg(feature = "schemas")]
     let is_target =

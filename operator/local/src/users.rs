@@ -69,7 +69,8 @@ pub(crate) async fn reconcile(
     // Nothing changes unless every user has a plan.
     let catalog = Catalog::read(client).await?;
     let refused = refused::RefusedList::parse(&store.refused()?, now);
-    let (mut plans, mut errors) = (Vec::new(), Vec::new());
+    let mut plans = Vec::new();
+    let mut errors = Vec::new();
     for (id, user) in desired {
         let name = user.resource.principal_name();
         let mut account = catalog.account(client, &name).await?;

@@ -36,7 +36,8 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let mut warnings: Option<Vec<Problem>> = None;
     loop {
         let routes = session.routes().await;
-        let (mut interval, mut problems) = (SYNC_INTERVAL, Vec::new());
+        let mut interval = SYNC_INTERVAL;
+        let mut problems = Vec::new();
         match if routes.is_empty() { Ok(Vec::new()) } else { round(session, &routes, syncs).await } {
             Ok(_) if routes.is_empty() && warnings.is_none() => {}
             Ok(found) => {
@@ -44,7 +45,10 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                 warnings = Some(found);
                 retries::note(link, COMPARING, None);
             }
-            Err(failure) if syncs => (problems, warnings) = (vec![sync_failed(failure)], Some(Vec::new())),
+            Err(failure) if syncs => {
+                problems = vec![sync_failed(failure)];
+                warnings = Some(Vec::new());
+            }
             Err((_, error)) if is_denied(&error) => {
                 let message = "the link may not describe both clusters, so it cannot tell whether the target has the \
                                source's users and ACLs; compare them yourself before a switch";
@@ -189,8 +193,10 @@ async fn round<E: Env>(
     syncs: bool,
 ) -> Result<Vec<Problem>, (Side, ClientError)> {
     let link = session.link;
-    let (on_source, on_target) = (|error| (Side::Source, error), |error| (Side::Target, error));
-    let (mut derived, mut warnings) = (session.acl_sync.lock().await, Vec::new());
+    let on_source = |error| (Side::Source, error);
+    let on_target = |error| (Side::Target, error);
+    let mut derived = session.acl_sync.lock().await;
+    let mut warnings = Vec::new();
     if let Some(source) = acls_of(&link.source).await.map_err(on_source)? {
         let present = acls_of(&link.target).await.map_err(on_target)?.unwrap_or_default();
         let wanted = source.iter().flat_map(|acl| counterparts(link, routes, &present, acl.clone()));

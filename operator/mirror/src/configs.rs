@@ -175,7 +175,8 @@ async fn alter<E: Env>(client: &Client<E>, topic: &str, changes: &[AlterConfig])
 }
 
 async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: &mut Synced) {
-    let (link, Synced { failures, warnings, differences }) = (session.link, synced);
+    let link = session.link;
+    let Synced { failures, warnings, differences } = synced;
     let sources: Vec<String> = routes.iter().map(|route| route.source.clone()).collect();
     let targets: Vec<String> = routes.iter().map(|route| route.target.clone()).collect();
     let (sources, targets) =

@@ -132,7 +132,8 @@ struct Copier<'a, E: Env> {
 /// Copies until `is_draining` is raised and the buffered batches are written, or until a transaction ends the
 /// generation.
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch::Receiver<bool>) {
-    let (link, env) = (session.link, session.link.env());
+    let link = session.link;
+    let env = session.link.env();
     let limit = link.config.max_bytes_per_second.as_ref();
     let bytes_per_second = limit.map(|limit| (limit.bytes() / u64::from(session.rank.count)).max(1));
     let fetch_bytes = link.buffers.fetch_bytes();
@@ -161,7 +162,8 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
     while !copier.transactions.as_ref().is_some_and(|transactions| transactions.has_ended) {
         copier.begin_if_due();
         let begin_at = copier.transactions.as_ref().and_then(Transactions::due_at);
-        let (fetch_at, is_limited) = (copier.fetch_at, copier.fetch_at > env.now());
+        let fetch_at = copier.fetch_at;
+        let is_limited = copier.fetch_at > env.now();
         let buffer_bytes = copier.buffers.total_bytes();
         let may_fetch =
             copier.buffered_bytes < buffer_bytes + copier.stalled_bytes.min(buffer_bytes) && !is_limited;
@@ -305,7 +307,8 @@ impl<'a, E: Env> Copier<'a, E> {
                 && !self.transactions.as_ref().is_some_and(|transactions| transactions.has(at))
             {
                 self.attempts += 1;
-                (slot.phase, slot.attempt) = (Phase::Starting, self.attempts);
+                slot.phase = Phase::Starting;
+                slot.attempt = self.attempts;
                 due[usize::from(slot.failures > 1)]
                     .push(((at.clone(), slot.attempt), Arc::clone(&slot.route)));
             }
@@ -388,7 +391,8 @@ impl<'a, E: Env> Copier<'a, E> {
             }
             Done::Stored(attempts, stored) => {
                 for attempt in attempts {
-                    let (at, is_current) = (&attempt.0, self.is_current(&attempt));
+                    let at = &attempt.0;
+                    let is_current = self.is_current(&attempt);
                     let held =
                         self.copying(at).filter(|_| is_current).and_then(|copying| copying.held.take());
                     match (held, &stored) {
@@ -408,7 +412,8 @@ impl<'a, E: Env> Copier<'a, E> {
 
     fn on_started(&mut self, at: &TopicPartition, started: Started) {
         let Some(slot) = self.slots.get_mut(at) else { return };
-        let (route, next) = (Arc::clone(&slot.route), started.progress.next);
+        let route = Arc::clone(&slot.route);
+        let next = started.progress.next;
         let position = FetchPosition { offset: Offset(next), epoch: started.epoch };
         let is_paused = route.state == LinkState::Paused;
         let target = route.target_of(at);
@@ -434,9 +439,10 @@ impl<'a, E: Env> Copier<'a, E> {
             partition.lag.advance(next);
             partition.lag.inherit(now.monotonic_ms_at(behind_since_ms));
             partition.is_dirty |= !is_paused;
-            (partition.progress, partition.is_copying) = (Some(started.progress), !is_paused);
-            (partition.tombstone_ms, partition.follows_log_start) =
-                (started.tombstone_ms, started.log_starts.is_some());
+            partition.progress = Some(started.progress);
+            partition.is_copying = !is_paused;
+            partition.tombstone_ms = started.tombstone_ms;
+            partition.follows_log_start = started.log_starts.is_some();
             partition.keeps_history = started.keeps_history;
         });
         tombstones::check(self.session, at);

@@ -94,7 +94,8 @@ impl Failback {
         topic: MirrorTopic,
         mut info: Info,
     ) -> Result<Self, Problem> {
-        let (link, store) = (session.link, &session.store);
+        let link = session.link;
+        let store = &session.store;
         let ends = final_ends(&link.target, &topic.mark.link, &topic.name).await;
         let ends = ends.map_err(|error| Side::Target.failed("find the log ends", &error))?;
         let key = format!("cuts/{}/{}", info.copy_id(topic.id), info.attempt);

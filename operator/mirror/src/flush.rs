@@ -32,7 +32,8 @@ pub(crate) fn progress_record<E: Env>(
 /// Stores the progress of the partitions that have changed, and publishes it in MirrorMaker 2's topics.
 pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), ClientError> {
     let _one_at_a_time = session.flushing.lock().await;
-    let (mut records, mut changed) = (Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut changed = Vec::new();
     for (at, partition) in
         session.link.monitor.lock().partitions.iter().filter(|(_, partition)| partition.is_dirty)
     {

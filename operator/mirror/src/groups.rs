@@ -71,7 +71,8 @@ struct Translated {
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     let interval = Duration::from_secs(link.config.settings.groups.interval_seconds.into());
-    let (mut groups, mut was_failing) = (Vec::new(), false);
+    let mut groups = Vec::new();
+    let mut was_failing = false;
     session.routes().await;
     link.env().sleep(interval.min(Duration::from_secs(1))).await;
     loop {
@@ -115,7 +116,8 @@ async fn sync<E: Env>(
     groups: &mut Vec<ListedGroup>,
     is_final: bool,
 ) -> Synced {
-    let (link, mut synced) = (session.link, Synced::default());
+    let link = session.link;
+    let mut synced = Synced::default();
     if routes.is_empty() || link.config.settings.groups.include.is_empty() {
         return synced;
     }
@@ -173,8 +175,11 @@ async fn apply<E: Env>(
     comparisons: &mut Comparisons,
     synced: &mut Synced,
 ) {
-    let (link, Pass { kind, is_final, .. }) = (session.link, pass);
-    let (mut committed, mut active, mut present) = (Vec::new(), Vec::new(), deleted::Partitions::new());
+    let link = session.link;
+    let Pass { kind, is_final, .. } = pass;
+    let mut committed = Vec::new();
+    let mut active = Vec::new();
+    let mut present = deleted::Partitions::new();
     let has_link_back = !session.returning.lock().is_empty();
     for (group, offsets) in fetched {
         match offsets {
@@ -271,7 +276,8 @@ async fn copy<E: Env>(
     for (group, offsets) in &translated {
         commits.push(async move { (*group, commit(session, pass.kind, group, offsets).await) }.boxed());
     }
-    let (mut active, mut failed) = (Vec::new(), BTreeSet::new());
+    let mut active = Vec::new();
+    let mut failed = BTreeSet::new();
     for (group, outcome) in
         stream::iter(commits).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
     {
@@ -327,7 +333,8 @@ async fn note<E: Env>(
         .put(&records)
         .await
         .map_err(|error| failure(Side::Target, "write to the state topic", &error))?;
-    let (mut state, now) = (link.monitor.lock(), Now::read(link.env()).monotonic_ms);
+    let mut state = link.monitor.lock();
+    let now = Now::read(link.env()).monotonic_ms;
     for (group, offset) in offsets {
         state
             .checkpoints

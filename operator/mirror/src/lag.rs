@@ -86,7 +86,10 @@ pub(crate) async fn held_back<E: Env>(
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let link = session.link;
     session.routes().await;
-    let (mut was_failing, mut rounds, mut positions, mut connections) = (false, 0, BTreeMap::new(), None);
+    let mut was_failing = false;
+    let mut rounds = 0;
+    let mut positions = BTreeMap::new();
+    let mut connections = None;
     let mut stalls = Stalls::default();
     loop {
         link.env()

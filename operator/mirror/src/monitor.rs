@@ -86,12 +86,17 @@ impl State {
 
     /// Forgets what belongs to a generation of the group. Lag and counters stay.
     pub(crate) fn end_generation(&mut self) {
-        (self.base.workers, self.base.buffered_bytes, self.base.recopy) = (0, 0, None);
-        (self.is_discovered, self.is_measured) = (false, false);
+        self.base.workers = 0;
+        self.base.buffered_bytes = 0;
+        self.base.recopy = None;
+        self.is_discovered = false;
+        self.is_measured = false;
         self.outcomes.retain(|activity, _| ["group", "failover"].contains(activity));
         self.checkpoints.clear();
         for partition in self.partitions.values_mut() {
-            (partition.progress, partition.is_dirty, partition.is_copying) = (None, false, false);
+            partition.progress = None;
+            partition.is_dirty = false;
+            partition.is_copying = false;
         }
     }
 }
@@ -135,7 +140,8 @@ impl Monitor {
                 target: partition.route.target.clone(),
                 ..Default::default()
             });
-            let (lag, seconds) = (&partition.lag, partition.lag.seconds(now.monotonic_ms));
+            let lag = &partition.lag;
+            let seconds = partition.lag.seconds(now.monotonic_ms);
             topic.partitions += 1;
             topic.source_records += u64::try_from(lag.source_end - lag.source_start).unwrap_or(0);
             topic.lag_records += lag.records();

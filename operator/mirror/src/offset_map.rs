@@ -47,7 +47,8 @@ impl OffsetMap {
         let costs: Vec<f64> = self.runs[..=RUNS_MAX / 2].windows(3).map(cost).collect();
         let mut sorted = costs.clone();
         let limit = *sorted.select_nth_unstable_by(RUNS_MAX / 8, f64::total_cmp).1;
-        let (mut kept, mut has_forgotten) = (Vec::<Run>::with_capacity(RUNS_MAX + 1), false);
+        let mut kept = Vec::<Run>::with_capacity(RUNS_MAX + 1);
+        let mut has_forgotten = false;
         for (index, run) in self.runs.iter().enumerate() {
             let is_cheap = index > 0 && costs.get(index - 1).is_some_and(|cost| *cost <= limit);
             has_forgotten = is_cheap && !has_forgotten;
@@ -108,7 +109,8 @@ impl OffsetMap {
     /// again; `None` if there are none.
     pub(crate) fn truncate(&mut self, end: i64) -> Option<i64> {
         let index = self.runs.iter().position(|run| run.length > 0 && run.target + run.length > end)?;
-        let (run, before) = (self.runs[index], index.checked_sub(1).map(|index| self.runs[index]));
+        let run = self.runs[index];
+        let before = index.checked_sub(1).map(|index| self.runs[index]);
         // An older run may be several that were merged, and what lies between two runs is not known.
         let is_exact = self.runs.len() - index <= RUNS_MAX / 4;
         let (source, target) = match before {

@@ -151,8 +151,9 @@ impl Progress {
         self.rewound_from = self.rewound_from.max(std::mem::replace(&mut self.next, self.map.truncate(end)?));
         self.epochs.retain(|(_, offset)| *offset < self.next);
         self.gaps.retain(|(from, _)| *from < end);
-        (self.gaps_end, self.exact_from, self.rewinds) =
-            (end, Some(self.next), self.rewinds.saturating_add(1));
+        self.gaps_end = end;
+        self.exact_from = Some(self.next);
+        self.rewinds = self.rewinds.saturating_add(1);
         Some(lost)
     }
 
@@ -259,7 +260,8 @@ pub(crate) struct Lag {
 impl Lag {
     /// Notes the source's high watermark.
     pub(crate) fn observe(&mut self, end: i64, now: Now) {
-        (self.source_end, self.measured_at) = (end, now);
+        self.source_end = end;
+        self.measured_at = now;
         let now = now.monotonic_ms;
         self.seen_complete_at.get_or_insert(now);
         self.ends.pop_back_if(|(last, _)| *last >= end);
@@ -305,7 +307,8 @@ impl Lag {
 
     fn settle(&mut self) {
         while let Some((_, at)) = self.ends.pop_front_if(|(end, _)| Some(*end) <= self.copied) {
-            (self.complete_at, self.seen_complete_at) = (Some(at), Some(at));
+            self.complete_at = Some(at);
+            self.seen_complete_at = Some(at);
         }
     }
 

@@ -96,7 +96,9 @@ pub(crate) fn health<E: Env>(session: &Session<'_, E>) -> Option<BTreeMap<String
 
 /// Stores this worker's record whenever it changes, and compares it with the others'.
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
-    let (link, key, settings) = (session.link, key(session.rank.index), settings(session));
+    let link = session.link;
+    let key = key(session.rank.index);
+    let settings = settings(session);
     if session.rank.count == 1 {
         return link.monitor.set("peers", Vec::new(), Vec::new());
     }

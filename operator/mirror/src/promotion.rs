@@ -58,7 +58,8 @@ impl Promotion {
         found: &Discovery,
         round: &Round,
     ) -> bool {
-        let (link, mut problems) = (session.link, Vec::new());
+        let link = session.link;
+        let mut problems = Vec::new();
         let settings = &link.config.settings;
         let mut candidates = self.candidates(session, found, round, &mut problems);
         let mut holding = drain::measure(link, found, &mut candidates).await;
@@ -188,15 +189,17 @@ impl Promotion {
         round: &Round,
         problems: &mut Vec<Problem>,
     ) -> Vec<Candidate> {
-        let (link, mut health) = (session.link, None);
+        let link = session.link;
+        let mut health = None;
         let delay = self.held_since.map(|(since, is_transaction)| {
             let time = link.env().now().saturating_since(since);
             if is_transaction { Delay::Transaction(time) } else { Delay::Failure(time) }
         });
         let candidate = |copy: &MirrorTopic| {
-            let (name, info) =
-                (&copy.name, Info::parse(&copy.mark.info).filter(|info| info.stage == Stage::Mirroring)?);
-            let (route, original) = (round.routes.get(name), source.metadata.topics.get(name));
+            let name = &copy.name;
+            let info = Info::parse(&copy.mark.info).filter(|info| info.stage == Stage::Mirroring)?;
+            let route = round.routes.get(name);
+            let original = source.metadata.topics.get(name);
             let marked = original.filter(|_| source.marks.is_some()).map(|topic| source.marked(topic));
             let is_desired =
                 link.config.settings.state_of(name) == LinkState::Promoted && round.states.contains_key(name);

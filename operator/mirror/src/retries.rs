@@ -36,7 +36,8 @@ pub(crate) async fn repeat_problems<E: Env>(link: &Link<E>) {
         let mut problems = link.monitor.report().problems;
         problems.dedup_by_key(|problem| problem.reason);
         for problem in problems.iter().filter(|problem| earlier.contains(&problem.reason)) {
-            let (reason, topic) = (problem.reason, &problem.topic);
+            let reason = problem.reason;
+            let topic = &problem.topic;
             tracing::warn!(?reason, topic, source_servers, target_servers, "{}", problem.message);
         }
         earlier = problems.iter().map(|problem| problem.reason).collect();

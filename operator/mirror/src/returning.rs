@@ -128,7 +128,8 @@ impl Opposite {
         link: &Link<E>,
         names: &MirrorMaker2Names,
     ) -> Result<Checkpoints, Failure> {
-        let (source, target) = ((&link.source, "source"), (&link.target, "target"));
+        let source = (&link.source, "source");
+        let target = (&link.target, "target");
         let opposite = MirrorMaker2Names {
             source_alias: names.target_alias.clone(),
             target_alias: names.source_alias.clone(),
@@ -153,7 +154,8 @@ impl Opposite {
 }
 
 pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
-    let (link, settings) = (session.link, &session.link.config.settings);
+    let link = session.link;
+    let settings = &session.link.config.settings;
     let is_active = settings.state != LinkState::Paused && !settings.groups.include.is_empty();
     let Some(names) = link.mm2.as_ref().filter(|_| is_active) else { return };
     let interval = Duration::from_secs(settings.groups.interval_seconds.into());
@@ -204,7 +206,8 @@ async fn round<E: Env>(
     groups.retain(|group| link.selects_group(group));
     let fetches: Vec<_> = groups.iter().map(|group| offsets_of(&link.source, &group.id).boxed()).collect();
     let fetched: Vec<_> = stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect().boxed().await;
-    let (mut failures, mut read) = (Vec::new(), Vec::new());
+    let mut failures = Vec::new();
+    let mut read = Vec::new();
     for (group, offsets) in groups.iter().zip(fetched) {
         let offsets = offsets.map_err(needs(format!("Describe on group {} on the source", group.id)));
         for (copy, commit) in offsets.map_err(|failure| failures.push(failure)).unwrap_or_default() {

@@ -89,7 +89,8 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
 
 /// The records as batches.
 pub(crate) fn to_batches<E: Env>(env: &E, pairs: &[Pair]) -> Vec<Bytes> {
-    let (mut batches, mut rest) = (Vec::new(), pairs.iter().peekable());
+    let mut batches = Vec::new();
+    let mut rest = pairs.iter().peekable();
     while rest.peek().is_some() {
         let mut builder = BatchBuilder::new().compression(Compression::Lz4, None);
         while let Some((key, value)) = rest.next_if(|_| builder.size_bytes() < BATCH_BYTES) {
@@ -188,7 +189,8 @@ impl<E: Env> Store<E> {
         let key = format!("{CLAIM}/{}/{}", rank.index, rank.count);
         let claim = append(client, &partition, &[(key.into_bytes(), b"{}".to_vec())]).await?.0;
         let (workers_max, writes, position, entries, staged) = Default::default();
-        let (client, uncontested_until) = (client.clone(), Offset(claim + 1).into());
+        let client = client.clone();
+        let uncontested_until = Offset(claim + 1).into();
         let store = Self {
             client,
             partition,

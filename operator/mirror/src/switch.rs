@@ -47,7 +47,8 @@ pub(crate) async fn all_final_ends<E: Env>(
     link: &str,
     mut topics: Vec<String>,
 ) -> TopicEnds {
-    let (mut ends, mut attempts) = (TopicEnds::new(), PROPAGATION.0);
+    let mut ends = TopicEnds::new();
+    let mut attempts = PROPAGATION.0;
     while !topics.is_empty() {
         let mut all = Vec::new();
         for (name, described) in client.describe_topics(&topics).await {
@@ -103,7 +104,8 @@ pub async fn fail_over<E: Env>(
     link: &str,
     selects: impl Fn(&str) -> bool,
 ) -> Result<Vec<String>, ClientError> {
-    let (mut names, mut attempts) = (Vec::new(), CONFLICTS_MAX);
+    let mut names = Vec::new();
+    let mut attempts = CONFLICTS_MAX;
     loop {
         match try_fail_over(target, link, &selects, &mut names).await {
             // A step of a promotion has changed a mark meanwhile.

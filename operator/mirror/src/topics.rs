@@ -73,7 +73,8 @@ pub(crate) async fn discover<E: Env>(
     session: &Session<'_, E>,
     discovery: &mut Discovery,
 ) -> Result<Round, Problem> {
-    let (link, Discovery { source, target, holds }) = (session.link, discovery);
+    let link = session.link;
+    let Discovery { source, target, holds } = discovery;
     let has_source =
         observe(&link.source, source).await.map_err(|(action, error)| Side::Source.failed(action, &error));
     let has_target =
@@ -114,7 +115,8 @@ pub(crate) async fn discover<E: Env>(
     holds.retain(&source.metadata);
     let stages: Vec<Stage> = copies.iter().map(|copy| copy.stage).collect();
     let scope = Scope::read(session, &stages);
-    let (mut decisions, mut unconfirmed) = (Vec::<(&Topic, Decision)>::new(), Vec::new());
+    let mut decisions = Vec::<(&Topic, Decision)>::new();
+    let mut unconfirmed = Vec::new();
     for topic in selected {
         let mut provenance = holds.assess(&facts, topic, link.env().now());
         unconfirmed.extend(provenance.warning.take().or_else(|| ignored_rival(&facts, topic)));
@@ -135,7 +137,9 @@ pub(crate) async fn discover<E: Env>(
         });
     }
 
-    let (mut routes, mut topics, mut problems) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+    let mut routes = BTreeMap::new();
+    let mut topics = BTreeMap::new();
+    let mut problems = Vec::new();
     for (topic, decision) in &decisions {
         let state = match decision {
             Decision::Ignore | Decision::AfterPromotion => continue,
@@ -198,12 +202,14 @@ pub(crate) async fn discover<E: Env>(
     link.monitor.set("topics", problems, if session.leads() { warnings } else { Vec::new() });
     let states = topics.iter().map(|(name, topic)| (name.clone(), topic.state)).collect();
     let mut state = link.monitor.lock();
-    (state.base.source_cluster_id, state.base.target_cluster_id) =
-        (Some(source.id.clone()), Some(target.id.clone()));
+    state.base.source_cluster_id = Some(source.id.clone());
+    state.base.target_cluster_id = Some(target.id.clone());
     if routes.is_empty() && !is_busy {
         state.awaited.retain(|activity| *activity != "acls");
     }
-    (state.base.topics, state.base.recopy, state.is_discovered) = (topics, recopy, true);
+    state.base.topics = topics;
+    state.base.recopy = recopy;
+    state.is_discovered = true;
     Ok(Round { routes, states, is_busy })
 }
 

@@ -145,7 +145,8 @@ impl<E: Env> Writer<E> {
 impl<E: Env> Current<E> {
     /// Adds the state topic and the partitions that get records to a new transaction.
     async fn begin(&mut self, session: &Session<'_, E>, shares: &[Share]) -> Result<(), Failure> {
-        let (target, state) = (&session.link.target, session.store.partition());
+        let target = &session.link.target;
+        let state = session.store.partition();
         let failed = |error: &ClientError| aborted("begin a transaction", error);
         let state_id = match self.batches.topic_id(state) {
             Some(id) => id,
@@ -197,7 +198,8 @@ impl<E: Env> Current<E> {
         }
         for (share, offsets) in shares.iter_mut().zip(&offsets).filter(|(_, offsets)| !offsets.is_empty()) {
             // The target has put a batch where earlier records were, so it has lost those.
-            let (from, to) = (offsets[0].0, share.progress.map.end());
+            let from = offsets[0].0;
+            let to = share.progress.map.end();
             if (0..to).contains(&from) {
                 let found =
                     finding(MirrorMode::MirrorMaker2, &share.source, Difference::TargetTruncated(from, to));
@@ -221,7 +223,8 @@ impl<E: Env> Current<E> {
         records: &[Pair],
     ) -> Result<Offset, Failure> {
         let batches = to_batches(session.link.env(), records);
-        let (mut remaining, mut offset) = (batches.len(), Offset::UNKNOWN);
+        let mut remaining = batches.len();
+        let mut offset = Offset::UNKNOWN;
         for batch in batches {
             self.batches.produce(session.store.partition(), batch.into(), None);
         }

@@ -118,7 +118,9 @@ async fn fail_over<E: Env>(link: &Link<E>) {
             };
             let mut state = link.monitor.lock();
             state.base.topics = topics.into_iter().map(report).collect();
-            (state.base.workers, state.is_discovered, state.is_measured) = (1, true, true);
+            state.base.workers = 1;
+            state.is_discovered = true;
+            state.is_measured = true;
         }
         link.env().sleep(STORE_INTERVAL).await;
     }
@@ -169,7 +171,8 @@ async fn run_generations<E: Env>(link: &Link<E>, mut is_stopping: watch::Receive
 }
 
 async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watch::Receiver<bool>) {
-    let (link, rank) = (session.link, session.rank);
+    let link = session.link;
+    let rank = session.rank;
     tracing::info!(
         generation = rank.generation,
         rank = rank.index,
@@ -178,8 +181,9 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
     );
     {
         let mut state = link.monitor.lock();
-        (state.base.generation, state.base.rank, state.base.workers) =
-            (rank.generation, rank.index, rank.count);
+        state.base.generation = rank.generation;
+        state.base.rank = rank.index;
+        state.base.workers = rank.count;
         state.partitions.retain(|partition, _| session.owns(partition));
         state.base.earlier_lags = stored_lags(session);
         state.awaited = if session.leads() { vec!["peers", "configs", "acls"] } else { vec!["peers"] };
@@ -253,9 +257,11 @@ async fn copy_while_member<E: Env>(session: &Session<'_, E>, is_draining: watch:
 
 /// Discovers the topics at intervals. After each round, rank 0 takes the next step of their promotions.
 async fn follow_topics<E: Env>(session: &Session<'_, E>) {
-    let (link, mut discovery, mut promotion) =
-        (session.link, topics::Discovery::default(), Promotion::default());
-    let (mut was_failing, mut busy_rounds) = (false, 0);
+    let link = session.link;
+    let mut discovery = topics::Discovery::default();
+    let mut promotion = Promotion::default();
+    let mut was_failing = false;
+    let mut busy_rounds = 0;
     loop {
         let outcome = topics::discover(session, &mut discovery).await;
         // For the time when a topic is no longer measured, as after its deletion on the source.
@@ -303,7 +309,8 @@ fn report_record<E: Env>(session: &Session<'_, E>, report: &Report) -> Pair {
 /// Stores the progress and the report at intervals. It ends if the state topic is gone.
 async fn keep_stored<E: Env>(session: &Session<'_, E>) -> ClientError {
     let link = session.link;
-    let (mut was_failing, mut is_first) = (false, true);
+    let mut was_failing = false;
+    let mut is_first = true;
     loop {
         let report = link.monitor.report();
         let is_worth_storing = report.is_current || !report.problems.is_empty();

@@ -25,7 +25,8 @@ impl Fixture {
     }
 
     fn write(&self, more: &str) {
-        let (source, target) = (self.address(0), self.address(1));
+        let source = self.address(0);
+        let target = self.address(1);
         let text = format!(
             "name: dr\nmode: OffsetPreserving\nsource: {{bootstrapServers: '{source}'}}\n\
              target: {{bootstrapServers: '{target}'}}\n{more}\n"
@@ -68,7 +69,8 @@ impl Worker {
     }
 
     fn get(&self, path: &str) -> String {
-        let (mut stream, mut response) = (TcpStream::connect(&self.http).expect("it listens"), String::new());
+        let mut stream = TcpStream::connect(&self.http).expect("it listens");
+        let mut response = String::new();
         write!(stream, "GET {path} HTTP/1.1\r\nHost: worker\r\n\r\n").expect("the request is sent");
         stream.read_to_string(&mut response).expect("the response is text");
         assert!(response.starts_with("HTTP/1.1 200"), "{response}");

@@ -23,7 +23,8 @@ fn random(seed: (i32, i32), below: u64) -> u64 {
 fn partitions() -> Partitions {
     let all = (0..).flat_map(|topic| {
         let count = [1, 3, 6, 12, 24, 50, 100, 1000][topic as usize % 8];
-        let (start, size) = (random((topic, -1), 100) as i32, 10_u64.pow(6 + random((topic, -2), 4) as u32));
+        let start = random((topic, -1), 100) as i32;
+        let size = 10_u64.pow(6 + random((topic, -2), 4) as u32);
         (0..count).map(move |index| {
             let distance = 1 + RACKS * ((topic + index / BROKERS) % 9);
             let replicas = (0..3).map(|rank| NodeId((start + index + rank * distance) % BROKERS)).collect();
@@ -79,7 +80,8 @@ fn measure(scenario: &str, partitions: &Partitions, ids: Range<i32>, large_count
 
     let started = Instant::now();
     let moves = balance(partitions, &brokers, &options).expect("enough brokers");
-    let (loads, seconds) = (loads(partitions, &brokers, &options, &moves), started.elapsed().as_secs_f64());
+    let loads = loads(partitions, &brokers, &options, &moves);
+    let seconds = started.elapsed().as_secs_f64();
     let bound = bytes_min(&loads, |id| size(id) as f64);
     let ratio = if bound > 0.0 { format!("{:.2}", moves.bytes as f64 / bound) } else { "–".to_owned() };
     let rates = || loads.iter().filter_map(|it| it.after.bytes_per_second);

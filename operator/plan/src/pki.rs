@@ -350,7 +350,8 @@ fn no_certificate() -> PkiError {
 
 /// The contents of the PEM blocks with this label.
 fn blocks(text: &str, label: &str) -> Result<Vec<Vec<u8>>, PkiError> {
-    let (begin, end) = (format!("-----BEGIN {label}-----"), format!("-----END {label}-----"));
+    let begin = format!("-----BEGIN {label}-----");
+    let end = format!("-----END {label}-----");
     let decode = |rest: &str| {
         let body: String = rest.split_once(&end)?.0.split_whitespace().collect();
         BASE64_STANDARD.decode(body).ok()

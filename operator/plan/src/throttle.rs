@@ -95,7 +95,8 @@ impl Throttle {
 
 /// The most bytes that any broker sends or receives, given the bytes for each new replica of each transfer.
 fn busiest_broker_bytes<'a>(transfers: impl Iterator<Item = (&'a Transfer, u64)>) -> u64 {
-    let (mut sent, mut received) = (BTreeMap::<NodeId, u64>::new(), BTreeMap::new());
+    let mut sent = BTreeMap::<NodeId, u64>::new();
+    let mut received = BTreeMap::new();
     for (transfer, bytes) in transfers {
         for to in &transfer.to {
             *sent.entry(transfer.from).or_default() += bytes;

@@ -135,7 +135,8 @@ pub fn partitions(count: i32) -> String {
 /// # Errors
 /// If a change is impossible. The topic must then be left unchanged.
 pub fn changes(wanted: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
-    let (has, wants) = (live.partition_count, wanted.requested_partitions().unwrap_or(live.partition_count));
+    let has = live.partition_count;
+    let wants = wanted.requested_partitions().unwrap_or(live.partition_count);
     if wants < has {
         let message = format!("the topic has {has} partitions, which can grow but not shrink to {wants}");
         return Err(Violation { path: "spec.partitions".to_owned(), message });
@@ -169,7 +170,8 @@ pub fn changes(wanted: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
 fn is_same_value(wanted: &str, live: &str) -> bool {
     let is_boolean = |text: &str| text.eq_ignore_ascii_case("true") || text.eq_ignore_ascii_case("false");
     let is_same = |(wanted, live): (&str, &str)| {
-        let (wanted, live) = (wanted.trim(), live.trim());
+        let wanted = wanted.trim();
+        let live = live.trim();
         let numbers = (wanted.parse::<i64>(), live.parse::<i64>());
         let fractions = (wanted.parse::<f64>(), live.parse::<f64>());
         match (numbers, fractions) {

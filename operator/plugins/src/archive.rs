@@ -100,7 +100,8 @@ fn is_apple_metadata(name: &Path) -> bool {
 
 /// Whether it has classes and no jars, and so is a jar itself.
 fn has_classes(archive: &ZipArchive<FileReader>, buffer: &mut [u8]) -> Result<bool, String> {
-    let (mut entries, mut found) = (archive.entries(buffer), false);
+    let mut entries = archive.entries(buffer);
+    let mut found = false;
     while let Some(entry) = entries.next_entry().map_err(corrupt)? {
         if entry.file_path().as_bytes().ends_with(b".jar") {
             return Ok(false);

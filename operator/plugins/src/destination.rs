@@ -36,7 +36,8 @@ impl Destination {
 
     /// Counts an entry and its bytes against the limits.
     pub(crate) fn charge(&mut self, entries: u64, bytes: u64) -> Result<(), String> {
-        (self.entries, self.bytes) = (self.entries + entries, self.bytes.saturating_add(bytes));
+        self.entries = self.entries + entries;
+        self.bytes = self.bytes.saturating_add(bytes);
         let excess = if self.entries > self.limits.entries {
             format!("{} files and directories", self.limits.entries)
         } else if self.bytes > self.limits.unpacked_bytes {
@@ -59,7 +60,8 @@ impl Destination {
         let path = self.vacate(&confined(name)?)?;
         let mode = if mode & 0o111 == 0 { 0o644 } else { 0o755 };
         let file = File::options().write(true).create_new(true).mode(mode).open(path);
-        let (mut file, mut buffer) = (file.map_err(|error| self.failed(name, &error))?, [0; 32 << 10]);
+        let mut file = file.map_err(|error| self.failed(name, &error))?;
+        let mut buffer = [0; 32 << 10];
         self.has_files = true;
         loop {
             let count = content.read(&mut buffer).map_err(|error| {

@@ -54,7 +54,8 @@ pub(crate) fn fetch_if_present(
         }
     };
     for (checksum, digest) in source.checksums.iter().zip(digests) {
-        let (actual, field) = (hex(digest.finish().as_ref()), checksum.field);
+        let actual = hex(digest.finish().as_ref());
+        let field = checksum.field;
         if actual != checksum.expected {
             return Err(format!(
                 "wrong checksum: the {field} of {} is {actual}, not {}; {}",
@@ -129,7 +130,9 @@ fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> R
     }
     let mut digests: Vec<_> =
         source.checksums.iter().map(|checksum| Context::new(checksum.algorithm)).collect();
-    let (mut body, mut buffer, mut left) = (response.into_body().into_reader(), vec![0; 64 << 10], bytes_max);
+    let mut body = response.into_body().into_reader();
+    let mut buffer = vec![0; 64 << 10];
+    let mut left = bytes_max;
     loop {
         let count = body.read(&mut buffer).map_err(|error| explain(error.into(), field))?;
         if count == 0 {

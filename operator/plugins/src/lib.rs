@@ -101,7 +101,8 @@ async fn exclusively(
 ) -> Result<(), Error> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     let lock = fs::create_dir_all(dir).and_then(|()| File::open(dir));
-    let (lock, dir) = (lock.map_err(|error| Error::new(name, &unwritable(dir, &error)))?, dir.to_owned());
+    let lock = lock.map_err(|error| Error::new(name, &unwritable(dir, &error)))?;
+    let dir = dir.to_owned();
     let thread = std::thread::Builder::new().name("plugins".to_owned()).spawn(move || {
         // Some network filesystems cannot lock a directory.
         let _ = lock.lock();
@@ -123,7 +124,8 @@ fn receipt_name(name: &str) -> String {
 }
 
 fn update(name: &str, entries: &[ConnectPlugin], plugins_dir: &Path) -> Result<(), Error> {
-    let (dir, receipt) = (plugins_dir.join(name), plugins_dir.join(receipt_name(name)));
+    let dir = plugins_dir.join(name);
+    let receipt = plugins_dir.join(receipt_name(name));
     let digests = entries.iter().flat_map(|entry| [&entry.sha256, &entry.sha512]);
     let mut digests =
         digests.map(|digest| digest.as_deref().unwrap_or("-").to_lowercase() + "\n").collect::<String>();

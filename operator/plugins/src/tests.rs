@@ -17,7 +17,8 @@ const SMALL: Limits = Limits { download_bytes: 1 << 20, unpacked_bytes: 2 << 20,
 
 /// Sends each response on a connection of its own, and then stops listening. Returns its address and the requests.
 fn serve(responses: Vec<Vec<u8>>) -> (String, Receiver<String>) {
-    let (listener, (sender, requests)) = (TcpListener::bind("127.0.0.1:0").unwrap(), channel());
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (sender, requests) = channel();
     let address = listener.local_addr().unwrap().to_string();
     std::thread::spawn(move || {
         for response in responses {
@@ -86,7 +87,8 @@ pub(crate) fn zip(name: &str, content: &str) -> Vec<u8> {
 pub(crate) fn files(dir: &Path) -> Vec<String> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir).unwrap().map(Result::unwrap) {
-        let (name, path) = (entry.file_name().into_string().unwrap(), entry.path());
+        let name = entry.file_name().into_string().unwrap();
+        let path = entry.path();
         assert!(!path.is_symlink());
         match path.is_dir() {
             true => found.extend(files(&path).iter().map(|file| format!("{name}/{file}"))),
@@ -100,7 +102,8 @@ pub(crate) fn files(dir: &Path) -> Vec<String> {
 /// The installed files or the error, after checking what holds for every installation.
 pub(crate) fn outcome(plugin: &ConnectPlugin) -> Result<String, String> {
     let dir = tempfile::tempdir().unwrap();
-    let (result, files) = (install_one(plugin, dir.path(), SMALL), files(dir.path()));
+    let result = install_one(plugin, dir.path(), SMALL);
+    let files = files(dir.path());
     assert!(files.iter().all(|file| file.starts_with("p/")), "{files:?}");
     result.map(|()| files.join(" ")).map_err(|Error(line)| {
         assert!(line.starts_with("plugin p: ") && !line.contains('\n') && !line.contains("secret"), "{line}");
@@ -132,7 +135,8 @@ fn links_to_files_inside_are_kept() {
 
 #[test]
 fn bad_archives_are_refused() {
-    let (large, other) = ("x".repeat(3 << 20), tempfile::tempdir().unwrap());
+    let large = "x".repeat(3 << 20);
+    let other = tempfile::tempdir().unwrap();
     let absolute = &other.path().join("a").display().to_string();
     for (content, expected) in [
         (tar(&[(Regular, "a/../../b\n", "")]), "is outside"),
@@ -162,8 +166,10 @@ fn bad_archives_are_refused() {
 
 #[tokio::test]
 async fn a_wrong_checksum_shows_the_actual_one_and_unpacks_nothing() {
-    let (dir, content) = (tempfile::tempdir().unwrap(), zip("a.jar", "a"));
-    let (right, wrong) = (served("a.zip", &content, 2), Some("0".repeat(64)));
+    let dir = tempfile::tempdir().unwrap();
+    let content = zip("a.jar", "a");
+    let right = served("a.zip", &content, 2);
+    let wrong = Some("0".repeat(64));
     for (plugin, algorithm) in [
         (ConnectPlugin { sha256: wrong.clone(), ..right.clone() }, &SHA256),
         (ConnectPlugin { sha512: wrong, ..right }, &SHA512),
@@ -248,7 +254,8 @@ async fn only_what_is_missing_or_incomplete_is_downloaded() {
 #[test]
 fn an_image_is_copied_with_the_targets_of_its_links() {
     let image = tempfile::tempdir().unwrap();
-    let (root, plugins) = (image.path(), &image.path().join("plugins"));
+    let root = image.path();
+    let plugins = &image.path().join("plugins");
     fs::write(root.join("a.zip"), zip("c.jar", "c")).unwrap();
     for (name, target) in [("b.jar", "a.zip"), ("loop", "."), ("dangling", "absent")] {
         symlink(target, root.join(name)).unwrap();

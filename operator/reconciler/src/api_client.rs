@@ -12,7 +12,8 @@ pub fn with_deadline(client: kube::Client, limit: Duration) -> kube::Client {
     let service = tower::service_fn(move |request: Request<Body>| {
         let client = client.clone();
         async move {
-            let (method, uri) = (request.method().clone(), request.uri().clone());
+            let method = request.method().clone();
+            let uri = request.uri().clone();
             let is_watch = uri.query().is_some_and(|query| query.split('&').any(|pair| pair == "watch=true"));
             let exchange = async {
                 let response = client.send(request).await?;
@@ -59,7 +60,8 @@ mod tests {
 
     #[test]
     fn a_response_that_never_starts_or_never_ends_fails_unless_it_is_a_watch() {
-        let (short, long) = (Duration::from_millis(200), Duration::from_secs(120));
+        let short = Duration::from_millis(200);
+        let long = Duration::from_secs(120);
         let unfinished = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{";
         for (path, response) in [("/pods", ""), ("/pods", unfinished), ("/pods?&watch=true", "")] {
             let error = request(path, response, short).unwrap_err();

@@ -87,7 +87,8 @@ impl Applied {
         live: Option<&Object>,
     ) -> kube::Result<Option<Object>> {
         let json = wanted.to_json();
-        let (hash, json) = (hash_of(&json), with_hash(&json));
+        let hash = hash_of(&json);
+        let json = with_hash(&json);
         let live = live.map(Object::to_json);
         let cached = self.clusters.lock().get(cluster).and_then(|written| written.get(id)).copied();
         let is_unchanged = |live: &Value| match cached {
@@ -118,7 +119,8 @@ pub(crate) async fn enforce<T: Manifest>(
     wanted: &T,
     live: Option<&T>,
 ) -> kube::Result<T> {
-    let (json, live_json) = (with_hash(&wanted.to_json()), live.map(T::to_json));
+    let json = with_hash(&wanted.to_json());
+    let live_json = live.map(T::to_json);
     match live.zip(live_json.as_ref()) {
         Some((live, live_json)) if has_fields(live_json, &json) => Ok(live.clone()),
         _ => write(api, PatchParams::apply(FIELD_MANAGER).force(), wanted, json, live_json.as_ref()).await,
@@ -313,7 +315,8 @@ mod tests {
 
     #[test]
     fn a_removed_field_is_detected_without_the_cache() {
-        let (more, less) = (json!({"spec": {"a": 1, "b": 2}}), json!({"spec": {"a": 1}}));
+        let more = json!({"spec": {"a": 1, "b": 2}});
+        let less = json!({"spec": {"a": 1}});
         assert!(
             is_untouched(&with_hash(&more), &with_hash(&more))
                 && !is_untouched(&with_hash(&more), &with_hash(&less))

@@ -123,7 +123,8 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     };
     let env = &context.env;
     let mut triggers = triggers(&context);
-    let (mut clusters, mut replication_factors) = (context.clusters.watch(), BTreeMap::new());
+    let mut clusters = context.clusters.watch();
+    let mut replication_factors = BTreeMap::new();
     let mut health_changes = Box::pin(monitor::changes(&worker));
     let mut queue = Queue::default();
     let mut lists = FirstLists::new(&context.options.namespaces);
@@ -272,7 +273,8 @@ fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static
 
 /// A PDB of another owner may select the pods of any cluster in its namespace. Changes of its status trigger nothing.
 fn budget_triggers<E: Env>(context: &Context<E>) -> BoxStream<'static, Trigger> {
-    let (catalog, mut generations) = (context.clusters.watch(), HashMap::new());
+    let catalog = context.clusters.watch();
+    let mut generations = HashMap::new();
     let mut triggers = move |update: Update<PartialObjectMeta>| {
         let (is_changed, metadata) = match update {
             Update::Event(Event::Apply(PartialObjectMeta { metadata, .. })) => (

@@ -82,7 +82,8 @@ impl Kind for Connects {
 }
 
 async fn reconcile<E: Env>(context: &Context<E>, item: Item<Connects>) -> Report {
-    let (resource, connect) = (item.resource.clone(), &item.resource.object);
+    let resource = item.resource.clone();
+    let connect = &item.resource.object;
     if connect.is_deleting {
         return Report::unchanged(resource, Requeue::Settled);
     }

@@ -50,7 +50,8 @@ impl<E: Env> Context<E> {
     ) -> Arc<Self> {
         let name = options.name.clone();
         let events = Events::new(kube.clone(), name);
-        let (metrics, clusters) = (Metrics::default(), ClusterCatalog::new());
+        let metrics = Metrics::default();
+        let clusters = ClusterCatalog::new();
         let supervisor = Supervisor::new(Duration::from_secs(options.reconcile_timeout_seconds));
         Arc::new(Self { env, with_tls, kube, kube_once, options, metrics, events, clusters, supervisor })
     }

@@ -157,7 +157,8 @@ impl<E: Env> Lease<E> {
             // The holder of a deleted lease may still be acting, and may have renewed it since it was last read.
             (None, _) => {
                 if let Some(seen) = seen.as_mut().filter(|seen| seen.version.is_some()) {
-                    (seen.version, seen.since) = (None, now);
+                    seen.version = None;
+                    seen.since = now;
                 }
             }
         }
@@ -199,7 +200,8 @@ impl<E: Env> Lease<E> {
     pub(crate) async fn renew_until_lost(&self, mut renewed: Instant) -> anyhow::Error {
         let env = &self.context.env;
         loop {
-            let (due, deadline) = (renewed + self.renew_interval, renewed + self.renew_limit);
+            let due = renewed + self.renew_interval;
+            let deadline = renewed + self.renew_limit;
             let mut timer = pin!(env.sleep_until(deadline));
             // After the process was suspended, the clock is ahead of the timers.
             let expired = poll_fn(|context| match env.now() >= deadline {
@@ -225,7 +227,8 @@ impl<E: Env> Lease<E> {
 
     /// Renews the lease once it is `due`, with retries. Returns a time from before the write.
     async fn renew(&self, due: Instant) -> anyhow::Result<Instant> {
-        let (env, name) = (&self.context.env, self.name());
+        let env = &self.context.env;
+        let name = self.name();
         env.sleep_until(due).await;
         loop {
             let tried = env.now();

@@ -46,7 +46,8 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
     let mut clusters = context.clusters.watch();
     clusters.mark_changed();
     let mut batches = FuturesUnordered::new();
-    let (mut schedule, mut recordings) = (owners::Schedule::default(), FuturesUnordered::new());
+    let mut schedule = owners::Schedule::default();
+    let mut recordings = FuturesUnordered::new();
     loop {
         if worker.first_lists.are_settled() {
             let is_complete = worker.first_lists.unlisted().is_empty();
@@ -191,7 +192,8 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
         let now = self.context.env.now();
         let before = std::mem::replace(&mut self.known, known);
         for cluster in self.queue.clusters() {
-            let (old, new) = (before.clusters.get(&cluster), self.known.clusters.get(&cluster));
+            let old = before.clusters.get(&cluster);
+            let new = self.known.clusters.get(&cluster);
             let namespace = &cluster.namespace;
             let is_same = match (old, new) {
                 (Some(old), Some(new)) => Arc::ptr_eq(old, new),
@@ -243,7 +245,8 @@ mod tests {
                 client,
                 outage: None,
             };
-            let (down, up) = (entry(None), entry(Some(Client::new(env, config).unwrap())));
+            let down = entry(None);
+            let up = entry(Some(Client::new(env, config).unwrap()));
             assert!(affects_ready_resources::<_, Users>(&down, &up));
             assert!(!affects_ready_resources::<_, Users>(&up, &up));
         };

@@ -113,7 +113,8 @@ impl Default for Metrics {
         registry.register("blocked_clusters", help, blocked.clone());
         let topics = Family::<State, Gauge>::default();
         registry.register("topics", "KafkaTopic resources, by state", topics.clone());
-        let (users, user_drifts) = (Family::<State, Gauge>::default(), Counter::default());
+        let users = Family::<State, Gauge>::default();
+        let user_drifts = Counter::default();
         registry.register("users", "KafkaUser resources, by state", users.clone());
         let help = "Corrections of users that were changed directly in Kafka";
         registry.register("user_drifts", help, user_drifts.clone());
@@ -125,7 +126,8 @@ impl Default for Metrics {
         registry.register("schemas", "KafkaSchema resources, by state", schemas.clone());
         let connects = Family::<State, Gauge>::default();
         registry.register("connects", "KafkaConnect resources, by state", connects.clone());
-        let (blocked_since, certificates_expire) = (Family::default(), Family::default());
+        let blocked_since = Family::default();
+        let certificates_expire = Family::default();
         let help = "Unix time since which a condition of a cluster has not been True";
         registry.register("blocked_since_timestamp_seconds", help, blocked_since.clone());
         let help = "Unix time at which the node certificates of a cluster expire";

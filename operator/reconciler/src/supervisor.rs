@@ -157,7 +157,8 @@ mod tests {
     #[test]
     fn a_reconciliation_that_is_no_longer_polled_fails_the_health_check() {
         env::machine::run(1, |env| async move {
-            let (supervisor, key) = (Supervisor::new(GRACE * 10), key());
+            let supervisor = Supervisor::new(GRACE * 10);
+            let key = key();
             let mut abandoned = Box::pin(supervisor.run(&env, KIND, &key, Box::pin(pending::<()>())));
             assert_eq!(abandoned.as_mut().now_or_never(), None);
             let later = env.now() + GRACE * 12;

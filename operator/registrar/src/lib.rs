@@ -39,7 +39,8 @@ impl Registrar {
 
     /// Gives the subject the resource's level and text, unless it has them.
     pub async fn update(&self, schema: &KafkaSchema) -> Result<Registered, Failure> {
-        let (registry, subject) = (&self.registry, schema.subject());
+        let registry = &self.registry;
+        let subject = schema.subject();
         let observed = observe(registry, schema, &[]).await.map_err(failure)?;
         let Observed { request, live, .. } =
             observed.map_err(|failure| failure.on_standby(self.link.as_deref()))?;

@@ -21,8 +21,11 @@ pub async fn observe(
     schema: &KafkaSchema,
     planned: &[StoredSchema],
 ) -> Result<Result<Observed, Failure>, Error> {
-    let (spec, subject) = (&schema.spec, schema.subject());
-    let (mut references, mut followed, mut uses_planned) = (Vec::new(), Vec::new(), false);
+    let spec = &schema.spec;
+    let subject = schema.subject();
+    let mut references = Vec::new();
+    let mut followed = Vec::new();
+    let mut uses_planned = false;
     for (index, (used, full_name)) in spec.references.iter().zip(schema.referenced_subjects()).enumerate() {
         let wanted = used.version.map_or(Version::Latest, Version::Number);
         uses_planned |= planned.iter().any(|it| it.is(&full_name, wanted));

@@ -29,7 +29,8 @@ fn file(content: impl AsRef<[u8]>) -> (tempfile::NamedTempFile, String) {
 
 /// A loopback server for one request, whose headers it reports in lower case.
 fn respond_once(status: u16, body: &str) -> (String, mpsc::Receiver<String>) {
-    let (listener, (sender, requests)) = (TcpListener::bind("127.0.0.1:0").unwrap(), mpsc::channel());
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let (sender, requests) = mpsc::channel();
     let endpoint = format!("http://{}", listener.local_addr().unwrap());
     let response = format!(
         "HTTP/1.1 {status} X\r\netag: e\r\nx-goog-generation: 8\r\ncontent-length: {}\r\n\r\n{body}",

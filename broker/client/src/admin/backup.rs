@@ -213,7 +213,9 @@ mod tests {
     use super::*;
 
     fn broker(phase: &str, count: i32) -> BucketState {
-        let (phase, partition_count, restored_partition_count) = (phase.to_owned(), count, count.min(3));
+        let phase = phase.to_owned();
+        let partition_count = count;
+        let restored_partition_count = count.min(3);
         let described =
             DescribedRestore { phase, partition_count, restored_partition_count, ..Default::default() };
         BucketState { restore: Some(RestoreState::of(described)), ..Default::default() }

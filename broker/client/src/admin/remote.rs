@@ -146,7 +146,8 @@ impl<E: Env> Client<E> {
             RemoteSelection::Topics(names) => Some(names.to_vec()),
         };
         let mut request = DescribeRemoteStorageRequest { topics, ..Default::default() };
-        let (mut bucket, mut replicas) = (None, Vec::new());
+        let mut bucket = None;
+        let mut replicas = Vec::new();
         for _ in 0..PAGE_COUNT_MAX {
             let page = match self.call(Route::Broker(broker), i16::MAX, |_| request.clone(), |_| Ok(())).await
             {

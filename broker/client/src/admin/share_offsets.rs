@@ -80,7 +80,8 @@ impl<E: Env> Client<E> {
         if kind == OffsetKind::Committed {
             return self.commit_offsets(group, offsets).await;
         }
-        let (route, keys) = (Route::Coordinator(group, Lane::Shared), offsets.keys().cloned().collect());
+        let route = Route::Coordinator(group, Lane::Shared);
+        let keys = offsets.keys().cloned().collect();
         self.each("AlterShareGroupOffsets", route, keys, |keys: Vec<TopicPartition>, limit| async move {
             let partition = |key: &TopicPartition| AlteredPartition {
                 partition_index: key.partition.0,

@@ -296,7 +296,8 @@ impl<E: Env> BatchFetcher<E> {
                 };
                 let version_max =
                     if self.names.contains_key(&Uuid::ZERO) { NAMED_FETCH_VERSION } else { i16::MAX };
-                let (client, id) = (self.client.clone(), *id);
+                let client = self.client.clone();
+                let id = *id;
                 self.steps.push(Box::pin(async move {
                     Step::Fetched(id, fetch(&client, id, &request, version_max).await)
                 }));

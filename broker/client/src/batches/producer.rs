@@ -266,7 +266,8 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                 }
                 Step::Connected(id, connected) => {
                     let leader = self.leaders.entry(id).or_default();
-                    (leader.is_connecting, leader.connection) = (false, connected.clone().ok());
+                    leader.is_connecting = false;
+                    leader.connection = connected.clone().ok();
                     if let Err(error) = connected {
                         leader.ready.clear();
                         for partition in std::mem::take(&mut leader.is_ready) {
@@ -347,7 +348,10 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         }
         self.retried.insert(partition.clone(), error);
         queue.writes.iter_mut().for_each(|write| write.result = None);
-        (queue.sent, queue.has_error, queue.acknowledged_at, queue.leader) = (0, false, None, None);
+        queue.sent = 0;
+        queue.has_error = false;
+        queue.acknowledged_at = None;
+        queue.leader = None;
         self.wake(&partition);
     }
 
@@ -367,8 +371,10 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         while let Some(Write { tag, result: Some(Ok(offset)), .. }) =
             queue.writes.pop_front_if(|write| matches!(write.result, Some(Ok(_))))
         {
-            (queue.first, queue.sent) = (queue.first + 1, queue.sent - 1);
-            (queue.acknowledged_at, queue.failing_since) = (Some(self.client.env().now()), None);
+            queue.first = queue.first + 1;
+            queue.sent = queue.sent - 1;
+            queue.acknowledged_at = Some(self.client.env().now());
+            queue.failing_since = None;
             events.push((partition.clone(), Ok(Acknowledged { tag, offset })));
         }
         match queue.writes.front().and_then(|write| write.result.clone()) {
@@ -400,7 +406,8 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     break;
                 };
                 let request_bytes = REQUEST_BYTES.min(leader.window.size_bytes() / 2);
-                let (mut parts, mut size_bytes) = (BTreeMap::new(), 0);
+                let mut parts = BTreeMap::new();
+                let mut size_bytes = 0;
                 for _ in 0..leader.ready.len() {
                     let Some(partition) = leader.ready.pop_front_if(|_| size_bytes < request_bytes) else {
                         break;
@@ -460,7 +467,8 @@ impl<T> Queue<T> {
         let Write { bytes, offsets, .. } = self.writes.get(self.sent)?;
         let number = self.first + self.sent as u64;
         let part = Part { number, topic_id: self.topic_id, bytes: bytes.clone(), offsets: *offsets };
-        (self.sent, self.in_flight) = (self.sent + 1, self.in_flight + 1);
+        self.sent = self.sent + 1;
+        self.in_flight = self.in_flight + 1;
         Some((part, self.sent < self.writes.len()))
     }
 }

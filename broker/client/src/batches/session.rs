@@ -46,8 +46,9 @@ impl Session {
 
     /// Makes the next request a full one.
     pub(super) fn reset(&mut self) {
-        (self.abandoned_id, self.id, self.epoch) =
-            (if self.id == 0 { self.abandoned_id } else { self.id }, 0, 0);
+        self.abandoned_id = if self.id == 0 { self.abandoned_id } else { self.id };
+        self.id = 0;
+        self.epoch = 0;
     }
 
     /// Records a response without a session error.
@@ -69,7 +70,8 @@ impl Session {
         }
         let mut request =
             FetchRequest { session_id: self.id, session_epoch: self.epoch, ..Default::default() };
-        let (mut fetched, mut forgotten) = (Vec::new(), Vec::new());
+        let mut fetched = Vec::new();
+        let mut forgotten = Vec::new();
         if self.id == 0 {
             request.session_id = std::mem::take(&mut self.abandoned_id);
             self.sent = self.wanted.iter().map(|(partition, (id, _))| (partition.clone(), *id)).collect();

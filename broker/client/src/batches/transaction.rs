@@ -139,7 +139,8 @@ impl<E: Env> Client<E> {
         producer: &TransactionalProducer,
         commits: bool,
     ) -> Result<Epoch, ClientError> {
-        let (id, sent) = (producer.transactional_id.as_str(), AtomicU32::new(0));
+        let id = producer.transactional_id.as_str();
+        let sent = AtomicU32::new(0);
         let build = |_| {
             sent.fetch_add(1, Ordering::Relaxed);
             EndTxnRequest {

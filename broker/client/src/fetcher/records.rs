@@ -33,7 +33,8 @@ impl FetchedPartition {
     /// How many of the fetched offsets before `end` are transaction markers or aborted records; `None` if no batch
     /// belongs to a transaction. Only the batches' headers are read.
     pub fn transaction_overhead(&self, end: Offset) -> Option<i64> {
-        let (mut aborted, mut count) = (self.aborted.clone(), None);
+        let mut aborted = self.aborted.clone();
+        let mut count = None;
         let headers = records::Batches::new(&self.bytes).map_while(Result::ok).map(|batch| batch.header);
         for header in headers.filter(|header| header.attributes.is_transactional()) {
             let is_own = |(producer, first): &(ProducerId, Offset)| {
@@ -109,7 +110,8 @@ impl FetchedRecords {
     fn next_committed(&mut self) -> Result<Option<Bytes>, records::BatchError> {
         loop {
             let Some(batch) = Batches::new(&self.rest).next().transpose()? else { return Ok(None) };
-            let (header, size) = (batch.header, batch.bytes.len());
+            let header = batch.header;
+            let size = batch.bytes.len();
             let is_abort_marker =
                 header.attributes.is_control() && is_abort(&batch, self.decompressed_bytes_max)?;
             let bytes = self.rest.split_to(size);

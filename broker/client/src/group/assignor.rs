@@ -60,7 +60,8 @@ impl Assignor {
                     if subscribers.is_empty() {
                         continue;
                     }
-                    let (each, more) = (*count / subscribers.len() as i32, *count % subscribers.len() as i32);
+                    let each = *count / subscribers.len() as i32;
+                    let more = *count % subscribers.len() as i32;
                     let mut next = 0;
                     for (index, member) in subscribers.into_iter().enumerate() {
                         let end = next + each + i32::from((index as i32) < more);

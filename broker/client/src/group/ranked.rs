@@ -131,12 +131,14 @@ impl<E: Env> RankedMember<E> {
 
     /// Leaves the group, so that the others need not wait for the session timeout.
     pub async fn leave(&self) -> Result<(), ClientError> {
-        let (group_id, member_id) = (self.group.clone(), std::mem::take(&mut *self.id.lock()));
+        let group_id = self.group.clone();
+        let member_id = std::mem::take(&mut *self.id.lock());
         if member_id.is_empty() {
             return Ok(());
         }
         let build = |version| {
-            let (group_id, member_id) = (group_id.clone(), member_id.clone());
+            let group_id = group_id.clone();
+            let member_id = member_id.clone();
             match version {
                 0..=2 => LeaveGroupRequest { group_id, member_id, ..Default::default() },
                 _ => {

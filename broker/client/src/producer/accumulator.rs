@@ -471,7 +471,10 @@ impl Queue {
         }
         if let Some(own) = &mut self.identity {
             match own.epoch.0.checked_add(1) {
-                Some(epoch) => (own.epoch, own.next_sequence) = (ProducerEpoch(epoch), 0),
+                Some(epoch) => {
+                    own.epoch = ProducerEpoch(epoch);
+                    own.next_sequence = 0;
+                }
                 None => {
                     if identity.is_some_and(|shared| shared.id == own.id) {
                         *identity = None;

@@ -343,8 +343,8 @@ fn outcomes<E: Env>(
         for response in topic.partition_responses {
             let partition = TopicPartition::new(name.clone(), PartitionIndex(response.index));
             if response.current_leader.leader_id >= 0 {
-                let (leader, epoch) =
-                    (response.current_leader.leader_id, response.current_leader.leader_epoch);
+                let leader = response.current_leader.leader_id;
+                let epoch = response.current_leader.leader_epoch;
                 shared.client.update_leader(&name, partition.partition, NodeId(leader), LeaderEpoch(epoch));
             }
             outcomes.insert(partition.clone(), outcome(&partition, response));

@@ -36,7 +36,8 @@ pub(super) struct Membership {
 
 impl Membership {
     pub(super) fn start<E: Env>(client: &Client<E>, group: &str, topics: Vec<String>) -> Self {
-        let (env, client) = (client.env(), client.clone());
+        let env = client.env();
+        let client = client.clone();
         let member =
             Member { group: group.to_owned(), id: Uuid::from_random(|| env.random_u64()).to_string() };
         let (sender, assignment) = watch::channel(Ok(BTreeSet::new()));
@@ -72,7 +73,8 @@ async fn heartbeat_loop<E: Env>(
     assignment: &watch::Sender<Assignment>,
 ) {
     // Partitions are assigned once their state is initialized, so the first heartbeats come sooner.
-    let (mut epoch, mut interval) = (JOIN_EPOCH, INTERVAL_MIN);
+    let mut epoch = JOIN_EPOCH;
+    let mut interval = INTERVAL_MIN;
     loop {
         // A heartbeat with the subscription gets the whole assignment, so a lost response loses nothing.
         match heartbeat(client, member, epoch, Some(topics)).await {
@@ -87,7 +89,8 @@ async fn heartbeat_loop<E: Env>(
                 }
             }
             Err(error) if epoch != JOIN_EPOCH && is_removed(&error) => {
-                (epoch, interval) = (JOIN_EPOCH, INTERVAL_MIN)
+                epoch = JOIN_EPOCH;
+                interval = INTERVAL_MIN;
             }
             Err(error) => return assignment.send_modify(|current| *current = Err(error)),
         }

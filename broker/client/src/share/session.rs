@@ -48,7 +48,8 @@ impl<E: Env> Session<E> {
         wait: Duration,
     ) -> Result<Fetched, ClientError> {
         if self.partitions != *partitions {
-            (self.epoch, self.partitions) = (OPEN_EPOCH, partitions.clone());
+            self.epoch = OPEN_EPOCH;
+            self.partitions = partitions.clone();
         }
         let epoch = std::mem::replace(&mut self.epoch, OPEN_EPOCH);
         let mut added = BTreeMap::<Uuid, Vec<_>>::new();

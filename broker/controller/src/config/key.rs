@@ -269,7 +269,8 @@ fn is_duration(text: &str) -> bool {
         let mut units = units.iter();
         while !text.is_empty() {
             let end = text.find(|c: char| c.is_ascii_alphabetic())?;
-            let (number, unit) = (&text[..end], text[end..].chars().next()?.to_ascii_uppercase());
+            let number = &text[..end];
+            let unit = text[end..].chars().next()?.to_ascii_uppercase();
             units.find(|known| **known == unit)?;
             let seconds = unit == 'S';
             let valid = match number.split_once('.') {

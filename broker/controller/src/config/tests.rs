@@ -34,7 +34,8 @@ fn recorded_node() -> (BTreeMap<String, String>, MetadataImage) {
 }
 
 fn config(resource_type: i8, resource: &str, name: &str, value: Option<&str>) -> wire::MetadataRecord {
-    let (resource_name, name) = (resource.to_owned(), name.to_owned());
+    let resource_name = resource.to_owned();
+    let name = name.to_owned();
     ConfigRecord { resource_type, resource_name, name, value: value.map(str::to_owned) }.into()
 }
 
@@ -286,7 +287,8 @@ fn a_stored_group_config_is_limited_to_the_current_bounds() {
 
 #[test]
 fn groups_stay_within_the_brokers_bounds() {
-    let (file, image) = (BTreeMap::new(), MetadataImage::default());
+    let file = BTreeMap::new();
+    let image = MetadataImage::default();
     let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
     // Kafka 4.3.1's results with the default bounds.
     for (name, value, accepted) in [

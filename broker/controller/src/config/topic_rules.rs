@@ -28,7 +28,8 @@ pub fn validate_topic_configs(
         }
         validate_tiered_topic(&effective)?;
     }
-    let (min, max) = (effective.long("min.compaction.lag.ms"), effective.long("max.compaction.lag.ms"));
+    let min = effective.long("min.compaction.lag.ms");
+    let max = effective.long("max.compaction.lag.ms");
     if min > max {
         return Err(format!("min.compaction.lag.ms ({min}) is larger than max.compaction.lag.ms ({max})"));
     }
@@ -48,7 +49,8 @@ pub(crate) fn validate_tiered_topic(topic: &EffectiveConfig) -> Result<(), Strin
         ("local.retention.bytes", "retention.bytes", "remote.copy.lag.bytes"),
         ("local.retention.ms", "retention.ms", "remote.copy.lag.ms"),
     ] {
-        let (local, total) = (topic.long(local_key), topic.long(total_key));
+        let local = topic.long(local_key);
+        let total = topic.long(total_key);
         if total >= 0 && (local == -1 || local > total) {
             let local = if local == -1 { "-1, no limit".to_owned() } else { local.to_string() };
             return Err(format!("{local_key} ({local}) must not be more than {total_key} ({total})"));

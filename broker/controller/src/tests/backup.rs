@@ -26,8 +26,8 @@ fn restoring() -> World {
 }
 
 fn alter(world: &mut World, phase: &str, request: &AlterBackupStateRequest) -> ErrorCode {
-    let (request, mut random) =
-        (AlterBackupStateRequest { restore_phase: phase.into(), ..request.clone() }, world.random());
+    let request = AlterBackupStateRequest { restore_phase: phase.into(), ..request.clone() };
+    let mut random = world.random();
     let decision = decide_alter_backup_state(&world.context(), &request, &mut random);
     code(world.append(decision).error_code)
 }
@@ -159,8 +159,8 @@ fn topics_are_restored_once_on_the_brokers_that_exist_and_never_into_a_serving_c
         first_partition: 0,
         leader_epochs: vec![70],
     };
-    let (mut world, request) =
-        (restoring(), AlterBackupStateRequest { topics: vec![topic], ..Default::default() });
+    let mut world = restoring();
+    let request = AlterBackupStateRequest { topics: vec![topic], ..Default::default() };
     assert_eq!(alter(&mut world, "Metadata", &request), ErrorCode::None);
     let partition = world.image.topics.partitions().next().unwrap().2.clone();
     assert_eq!(

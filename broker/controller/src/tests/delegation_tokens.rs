@@ -30,7 +30,9 @@ impl World {
         request: &CreateDelegationTokenRequest,
         now: i64,
     ) -> CreateDelegationTokenResponse {
-        let (key, id, user) = (TokenKey::new("key"), Uuid::from_random(self.random()), Principal::user(user));
+        let key = TokenKey::new("key");
+        let id = Uuid::from_random(self.random());
+        let user = Principal::user(user);
         self.append(decide_create_token(&self.context(), request, &user, key.as_ref(), id, TimestampMs(now)))
     }
 
@@ -101,7 +103,8 @@ fn principals_must_be_users_within_the_limits() {
 
 #[test]
 fn only_valid_tokens_count_towards_the_limits_and_expired_ones_are_removed_in_batches() {
-    let (mut world, request) = (World::new(), request("", &[], -1));
+    let mut world = World::new();
+    let request = request("", &[], -1);
     let error = |world: &mut World, user, now| {
         ErrorCode::from_code(world.create_token(user, &request, now).error_code)
     };

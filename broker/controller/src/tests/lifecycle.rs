@@ -158,7 +158,8 @@ fn a_presumed_session_yields_only_to_a_broker_with_its_directories_and_address()
         world.heartbeats = Heartbeats::at_leadership(&world.image, SESSION, world.next_offset, world.now);
     };
     take_over(&mut world);
-    let (mut elsewhere, mut other_disk) = (registration(2, 2), registration(2, 2));
+    let mut elsewhere = registration(2, 2);
+    let mut other_disk = registration(2, 2);
     elsewhere.listeners[0].port += 1;
     other_disk.log_dirs = vec![Uuid([5; 16])];
     for request in [elsewhere, other_disk] {

@@ -24,7 +24,8 @@ fn change(name: &str, expected_link: &str, link: &str) -> AlterMirrorTopic {
 
 impl World {
     fn alter_marks(&mut self, topics: Vec<AlterMirrorTopic>) -> Vec<ErrorCode> {
-        let (request, mut random) = (AlterMirrorTopicsRequest { timeout_ms: 0, topics }, self.random());
+        let request = AlterMirrorTopicsRequest { timeout_ms: 0, topics };
+        let mut random = self.random();
         let decision = decide_alter_mirror_topics(&self.context(), &request, &mut random);
         self.append(decision).topics.iter().map(|topic| code(topic.error_code)).collect()
     }

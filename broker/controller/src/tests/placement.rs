@@ -76,7 +76,8 @@ fn check(image: &MetadataImage, placed: &[Vec<NodeId>], factor: usize, unfenced:
             "racks are used first"
         );
     }
-    let (min, max) = (leaders.values().min().unwrap(), leaders.values().max().unwrap());
+    let min = leaders.values().min().unwrap();
+    let max = leaders.values().max().unwrap();
     assert!(leaders.len() == unfenced.len() && max - min <= 1, "leaders are uneven: {leaders:?}");
 }
 
@@ -96,13 +97,15 @@ fn a_topic_is_spread_evenly_when_it_is_created_and_when_it_grows() {
     let racks = ["a", "b", "c"].map(Some).repeat(3);
     for racks in [&[None; 4][..], &[None; 7], &[None; 12], &racks] {
         for (factor, count) in (1..=3).flat_map(|factor| (1..30).map(move |count| (factor, count))) {
-            let (mut image, topic_id, mut all) =
-                (cluster(racks, &[]), model::Uuid::ONE, Vec::<Vec<NodeId>>::new());
+            let mut image = cluster(racks, &[]);
+            let topic_id = model::Uuid::ONE;
+            let mut all = Vec::<Vec<NodeId>>::new();
             image.apply(&wire::TopicRecord { name: "t".to_owned(), topic_id }.into());
             // A leader that is added later may land on a broker that has enough followers.
             for (added, replica_gap_max) in [(count, 1), (1, 2), (count, 2)] {
                 for replicas in place(&image, "t", added, factor, &mut || 5).unwrap() {
-                    let (partition_id, ids) = (all.len() as i32, replicas.iter().map(|id| id.0).collect());
+                    let partition_id = all.len() as i32;
+                    let ids = replicas.iter().map(|id| id.0).collect();
                     image.apply(
                         &wire::PartitionRecord {
                             topic_id,

@@ -87,11 +87,13 @@ impl History {
     /// One event.
     fn step(&mut self) -> Effect {
         use ErrorCode as E;
-        let (world, draw) = (&mut self.world, &mut self.draw);
+        let world = &mut self.world;
+        let draw = &mut self.draw;
         let mut random = world.random();
         match draw.below(30) {
             0 | 1 => {
-                let (id, is_clean) = (draw.broker(), draw.one_in(2));
+                let id = draw.broker();
+                let is_clean = draw.one_in(2);
                 let is_new = self.restart(id, is_clean);
                 if is_new && !is_clean {
                     return Effect::Lost(NodeId(id));
@@ -220,7 +222,8 @@ impl History {
                 );
             }
             23 if draw.one_in(3) => {
-                let (request, version) = (draw.update_features(), draw.below(3) as i16);
+                let request = draw.update_features();
+                let version = draw.below(3) as i16;
                 let response = world.decide(|context, _| decide_update_features(context, &request, version));
                 assert_errors_among(&response, &[E::InvalidUpdateVersion]);
             }

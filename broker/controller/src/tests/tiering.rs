@@ -74,7 +74,8 @@ fn every_node_needs_a_bucket() {
     assert_refused(set_level(&mut World::with_broker(), 1), REMOTE_URL_KEY);
     let mut without = registration(2, 1);
     without.features.retain(|feature| feature.name != REMOTE_FEATURE);
-    let (mut before, mut after) = (with_bucket(0), with_bucket(1));
+    let mut before = with_bucket(0);
+    let mut after = with_bucket(1);
     before.register_as(&without);
     assert_refused(set_level(&mut before, 1), "broker 2");
     assert_eq!(code(after.register_as(&without).error_code), ErrorCode::UnsupportedVersion);
@@ -96,7 +97,8 @@ fn the_rules_apply_only_to_tiered_topics() {
         ("", "log.cleanup.policy=compact", "tiered topic a"),
         ("1", "log.retention.ms=999", "tiered topic a"),
     ] {
-        let (mut plain, mut tiered) = (with_bucket(1), with_bucket(1));
+        let mut plain = with_bucket(1);
+        let mut tiered = with_bucket(1);
         change(&mut plain, "a", "local.retention.ms=1000").unwrap();
         change(&mut tiered, "a", "local.retention.ms=1000 remote.storage.enable=TRUE").unwrap();
         change(&mut plain, name, changes).unwrap();

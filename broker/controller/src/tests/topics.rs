@@ -232,7 +232,8 @@ fn topics_are_deleted_by_name_and_by_id_but_not_twice() {
     let mut world = World::with_broker();
     world.create(["a", "b", "c", "d"].map(|name| topic(name, 1, 1)).to_vec(), false);
     let id = |world: &World, name: &str| world.image.topic(name).unwrap().id;
-    let (b, c) = (id(&world, "b"), id(&world, "c"));
+    let b = id(&world, "b");
+    let c = id(&world, "c");
     let unknown = Uuid([3; 16]);
     let none = Uuid::ZERO;
     let mut results = world.delete(

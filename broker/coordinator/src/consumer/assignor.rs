@@ -93,7 +93,8 @@ fn range(input: &Input, pools: &[Pool]) -> Vec<Vec<Slot>> {
         for &topic in &pool.topics {
             let mut indexes = 0..input.partition_counts[topic];
             let count = indexes.len();
-            let (quota, extra) = (count / pool.members.len(), count % pool.members.len());
+            let quota = count / pool.members.len();
+            let extra = count % pool.members.len();
             for (rank, member) in pool.members.iter().enumerate().take(count) {
                 let share = indexes.by_ref().take(quota + usize::from(rank < extra));
                 assigned[*member].extend(share.map(|index| (topic, index)));

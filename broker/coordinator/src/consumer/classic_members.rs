@@ -94,7 +94,8 @@ impl ConsumerTransition<'_> {
                 protocols: copy_protocols(&request.protocols),
             }),
         };
-        let (topics, settings) = (context.cluster.topics(), context.cluster.group_settings(&self.group_id));
+        let topics = context.cluster.topics();
+        let settings = context.cluster.group_settings(&self.group_id);
         let owned = subscription.owned_partitions.iter().map(|topic| (&topic.topic, &topic.partitions));
         let member =
             self.advance(member, metadata, Some(&partitions_by_name(owned, topics)), topics, &settings);

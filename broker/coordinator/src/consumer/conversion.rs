@@ -120,7 +120,8 @@ impl ConsumerTransition<'_> {
                 is_settled = false;
             }
         }
-        let (epoch, hash) = (epoch.max(INITIAL_EPOCH), self.hash_topics(topics));
+        let epoch = epoch.max(INITIAL_EPOCH);
+        let hash = self.hash_topics(topics);
         let group_epoch = epoch.saturating_add(i32::from(!is_settled));
         self.write(ConsumerRecord::group_epoch(&group_id, Some((group_epoch, hash))));
         self.write(ConsumerRecord::assignment_epoch(&group_id, Some((epoch, 0))));

@@ -149,7 +149,8 @@ impl ConsumerGroup {
     pub(crate) fn apply(&mut self, record: &ConsumerRecord) {
         match (&record.key, &record.value) {
             (_, Some(Value::ConsumerGroupMetadata(value))) => {
-                (self.epoch, self.metadata_hash) = (value.epoch, value.metadata_hash);
+                self.epoch = value.epoch;
+                self.metadata_hash = value.metadata_hash;
             }
             (_, Some(Value::ConsumerGroupTargetAssignmentMetadata(value))) => {
                 self.assignment_epoch = value.assignment_epoch;

@@ -126,7 +126,8 @@ fn assign(assignor: Assignor, group: &ConsumerGroup, topics: &TopicsImage) -> Ve
 impl ConsumerTransition<'_> {
     /// Computes a new target assignment or starts a job for it, if one is needed and `interval` has passed since the last.
     pub(super) fn update_target(&mut self, topics: &TopicsImage, interval: Duration) {
-        let (group, now) = (&self.group, self.now);
+        let group = &self.group;
+        let now = self.now;
         let is_recent = self.assignment_age() < interval;
         let is_running = group.soft.assigning_since.is_some_and(|since| now.instant < since + JOB_TIMEOUT);
         if !group.needs_assignment() || is_recent || is_running {
@@ -135,7 +136,8 @@ impl ConsumerTransition<'_> {
         let assignor = group.assignor(&self.config.consumer.assignors);
         let size = group.soft.partition_count + group.member_count() * group.soft.topic_count.max(1);
         if size <= INLINE_ASSIGNMENT_SIZE_MAX {
-            let (epoch, targets) = (group.epoch, assign(assignor, group, topics));
+            let epoch = group.epoch;
+            let targets = assign(assignor, group, topics);
             self.set_targets(epoch, &targets);
         } else {
             self.start_job(topics, Work::Assign(assignor, Box::new(self.group.clone())));
@@ -169,7 +171,8 @@ impl ConsumerTransition<'_> {
     }
 
     fn start_job(&mut self, topics: &TopicsImage, work: Work) {
-        let (group_id, started) = (self.group_id.clone(), self.now.instant);
+        let group_id = self.group_id.clone();
+        let started = self.now.instant;
         self.decision.jobs.push(Job { group_id, started, topics: topics.clone(), work });
     }
 

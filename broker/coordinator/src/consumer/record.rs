@@ -77,7 +77,8 @@ impl ConsumerRecord {
     }
 
     pub(super) fn member(group_id: &str, member_id: &str, value: Option<&MemberMetadata>) -> Self {
-        let (group_id, member_id) = (group_id.to_owned(), member_id.to_owned());
+        let group_id = group_id.to_owned();
+        let member_id = member_id.to_owned();
         Self {
             key: wire::ConsumerGroupMemberMetadataKey { group_id, member_id }.into(),
             value: value.map(|metadata| Value::ConsumerGroupMemberMetadata(metadata.to_record())),
@@ -85,7 +86,8 @@ impl ConsumerRecord {
     }
 
     pub(super) fn target(group_id: &str, member_id: &str, value: Option<&Partitions>) -> Self {
-        let (group_id, member_id) = (group_id.to_owned(), member_id.to_owned());
+        let group_id = group_id.to_owned();
+        let member_id = member_id.to_owned();
         let value = value.map(|target| wire::ConsumerGroupTargetAssignmentMemberValue {
             topic_partitions: (by_topic(target).into_iter())
                 .map(|(topic_id, partitions)| TopicPartition { topic_id, partitions })
@@ -98,7 +100,8 @@ impl ConsumerRecord {
     }
 
     pub(super) fn current(group_id: &str, member_id: &str, value: Option<&CurrentAssignment>) -> Self {
-        let (group_id, member_id) = (group_id.to_owned(), member_id.to_owned());
+        let group_id = group_id.to_owned();
+        let member_id = member_id.to_owned();
         Self {
             key: wire::ConsumerGroupCurrentMemberAssignmentKey { group_id, member_id }.into(),
             value: value.map(|current| Value::ConsumerGroupCurrentMemberAssignment(current.to_record())),
@@ -110,7 +113,8 @@ impl ConsumerRecord {
         regex: &str,
         value: Option<wire::ConsumerGroupRegularExpressionValue>,
     ) -> Self {
-        let (group_id, regular_expression) = (group_id.to_owned(), regex.to_owned());
+        let group_id = group_id.to_owned();
+        let regular_expression = regex.to_owned();
         Self {
             key: wire::ConsumerGroupRegularExpressionKey { group_id, regular_expression }.into(),
             value: value.map(Value::ConsumerGroupRegularExpression),

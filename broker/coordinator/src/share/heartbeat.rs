@@ -49,7 +49,8 @@ impl GroupCoordinator {
         now: Now,
     ) -> Result<Decision, Rejection> {
         validate(request)?;
-        let (id, epoch) = (&*request.member_id, request.member_epoch);
+        let id = &*request.member_id;
+        let epoch = request.member_epoch;
         let mut draft = self.draft::<ShareGroup>(&request.group_id, epoch == JOIN_EPOCH, now)?;
         let settings = context.cluster.kind_settings(GroupKind::Share, &request.group_id);
         let current = draft.group.currents.get(id).cloned().unwrap_or_default();
@@ -68,7 +69,8 @@ impl GroupCoordinator {
             draft.remove_member(id, "it left the group");
             return Ok(draft.respond(context, GroupResponse::ShareGroupHeartbeat(response)));
         }
-        let (topics, is_resubscribed) = (context.cluster.topics(), draft.update_member(context, request));
+        let topics = context.cluster.topics();
+        let is_resubscribed = draft.update_member(context, request);
         draft.update_partitions(topics, is_resubscribed);
         draft.update_targets(topics, &settings);
         if is_resubscribed || current.member_epoch != draft.group.assignment_epoch {
@@ -96,7 +98,8 @@ impl GroupCoordinator {
 impl Draft<ShareGroup> {
     /// The keys of a member's assignment, target and metadata. Kafka's loader needs their tombstones in this order.
     fn keys(&self, member_id: &str) -> [Key; 3] {
-        let (group_id, member_id) = (self.group_id.to_string(), member_id.to_owned());
+        let group_id = self.group_id.to_string();
+        let member_id = member_id.to_owned();
         [
             wire::ShareGroupCurrentMemberAssignmentKey {
                 group_id: group_id.clone(),
@@ -167,8 +170,8 @@ impl Draft<ShareGroup> {
         }
         let names =
             BTreeSet::from_iter(self.group.members.values().flat_map(|it| &it.subscribed_topic_names));
-        let (subscribed, known) =
-            (Vec::from_iter(names.into_iter().filter_map(|name| topics.topic(name))), &self.group.partitions);
+        let subscribed = Vec::from_iter(names.into_iter().filter_map(|name| topics.topic(name)));
+        let known = &self.group.partitions;
         let count = |id| (in_topic(&known.initialized, id).count() as u32).to_be_bytes();
         let hash = fnv(subscribed.iter().flat_map(|topic| topic.id.0.into_iter().chain(count(topic.id))));
         let change = StateChange {
@@ -203,8 +206,8 @@ impl Draft<ShareGroup> {
                 .into_iter()
                 .map(|(topic_id, partitions)| TopicPartition { topic_id, partitions })
                 .collect();
-            let ([_, key, _], value) =
-                (self.keys(id), wire::ShareGroupTargetAssignmentMemberValue { topic_partitions });
+            let [_, key, _] = self.keys(id);
+            let value = wire::ShareGroupTargetAssignmentMemberValue { topic_partitions };
             self.write(key, Some(Value::ShareGroupTargetAssignmentMember(value)));
         }
         // An empty assignment does not delay the first real one.

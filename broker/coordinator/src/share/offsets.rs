@@ -57,11 +57,14 @@ impl GroupCoordinator {
         request: &AlterShareGroupOffsetsRequest,
         now: Now,
     ) -> Result<Decision, Rejection> {
-        let (mut draft, topics) =
-            (self.idle_share_group(&request.group_id, true, now)?, context.cluster.topics());
-        let (mut change, mut responses, mut seen) = (StateChange::default(), Vec::new(), BTreeSet::new());
+        let mut draft = self.idle_share_group(&request.group_id, true, now)?;
+        let topics = context.cluster.topics();
+        let mut change = StateChange::default();
+        let mut responses = Vec::new();
+        let mut seen = BTreeSet::new();
         for requested in &request.topics {
-            let (topic, mut partitions) = (topics.topic(&requested.topic_name), Vec::new());
+            let topic = topics.topic(&requested.topic_name);
+            let mut partitions = Vec::new();
             for it in &requested.partitions {
                 let error = match topic
                     .filter(|topic| (0..topic.partitions.len() as i32).contains(&it.partition_index))
@@ -86,8 +89,8 @@ impl GroupCoordinator {
                     error_message,
                 });
             }
-            let (topic_name, topic_id) =
-                (requested.topic_name.clone(), topic.map(|it| it.id).unwrap_or_default());
+            let topic_name = requested.topic_name.clone();
+            let topic_id = topic.map(|it| it.id).unwrap_or_default();
             responses.push(AlterShareGroupOffsetsResponseTopic { topic_name, topic_id, partitions });
         }
         let response = GroupResponse::AlterShareGroupOffsets(wire::AlterShareGroupOffsetsResponse {
@@ -107,16 +110,18 @@ impl GroupCoordinator {
         request: &DeleteShareGroupOffsetsRequest,
         now: Now,
     ) -> Result<Decision, Rejection> {
-        let (mut draft, topics) =
-            (self.idle_share_group(&request.group_id, false, now)?, context.cluster.topics());
-        let (mut change, mut responses) = (StateChange::default(), Vec::new());
+        let mut draft = self.idle_share_group(&request.group_id, false, now)?;
+        let topics = context.cluster.topics();
+        let mut change = StateChange::default();
+        let mut responses = Vec::new();
         for name in BTreeSet::from_iter(request.topics.iter().map(|it| &it.topic_name)) {
             let topic =
                 topics.topic(name).filter(|topic| draft.group.partitions.names.contains_key(&topic.id));
             change.deleted.extend(topic.into_iter().flat_map(|topic| all_of(topic)));
             let (error_code, error_message) =
                 fields(topic.is_none().then_some((UNKNOWN.0, "The group has no offsets for such a topic.")));
-            let (topic_name, topic_id) = (name.clone(), topic.map(|it| it.id).unwrap_or_default());
+            let topic_name = name.clone();
+            let topic_id = topic.map(|it| it.id).unwrap_or_default();
             responses.push(DeleteShareGroupOffsetsResponseTopic {
                 topic_name,
                 topic_id,
@@ -143,7 +148,8 @@ impl GroupCoordinator {
         success: GroupResponse,
         now: Now,
     ) -> Result<Decision, Rejection> {
-        let (mut draft, topics) = (self.idle_share_group(group_id, false, now)?, context.cluster.topics());
+        let mut draft = self.idle_share_group(group_id, false, now)?;
+        let topics = context.cluster.topics();
         let deleted = draft
             .group
             .partitions

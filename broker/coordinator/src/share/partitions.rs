@@ -115,7 +115,8 @@ impl Draft<ShareGroup> {
             partitions.retain(|(topic_id, _)| !next.deleting.contains(topic_id));
         }
         self.write_partitions(&next);
-        let (group_id, state_epoch) = (Arc::clone(&self.group_id), self.group.epoch);
+        let group_id = Arc::clone(&self.group_id);
+        let state_epoch = self.group.epoch;
         self.group.changing = Some((state_epoch, self.now.instant + CHANGE_TIMEOUT));
         self.decision.state_change = Some(StateChange { group_id, state_epoch, ..change });
     }
@@ -163,10 +164,8 @@ impl GroupCoordinator {
         let is_deleted = |(id, name): (&Uuid, &String)| topics.get(name) == Some(id);
         let (group_id, group) =
             self.share_groups.iter().find(|(_, group)| group.partitions.names.iter().any(is_deleted))?;
-        let (mut draft, mut next) = (
-            self.draft_of(group_id, ShareGroup::clone(group), now),
-            StatePartitions::clone(&group.partitions),
-        );
+        let mut draft = self.draft_of(group_id, ShareGroup::clone(group), now);
+        let mut next = StatePartitions::clone(&group.partitions);
         next.names.retain(|id, name| !is_deleted((id, name)));
         draft.write_partitions(&next);
         Some(draft.finish())

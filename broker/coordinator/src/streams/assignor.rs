@@ -43,8 +43,8 @@ impl StreamsGroup {
         let wishes = || held.iter().map(|&(.., task, member)| (task, member)).chain(on_disk.iter().copied());
         let active = spread(tasks.len(), members.len(), wishes());
 
-        let (mut copies, mut loads) =
-            (Vec::from_iter(active.iter().map(|member| vec![*member])), vec![0; members.len()]);
+        let mut copies = Vec::from_iter(active.iter().map(|member| vec![*member]));
+        let mut loads = vec![0; members.len()];
         active.iter().for_each(|member| loads[*member] += 1);
         let copy_count = |task: usize| {
             if layout.stateful.contains(tasks[task].0) {

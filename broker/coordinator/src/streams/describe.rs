@@ -25,7 +25,8 @@ impl GroupCoordinator {
             }
         };
         let members = group.members.iter().map(|(id, member)| {
-            let (member, current) = ((**member).clone(), group.current(id));
+            let member = (**member).clone();
+            let current = group.current(id);
             let offsets = group.soft.task_offsets.get(id).cloned().unwrap_or_default();
             Member {
                 member_id: id.to_string(),

@@ -32,7 +32,9 @@ impl GroupCoordinator {
         request: &Request,
         now: Now,
     ) -> Result<Decision, Rejection> {
-        let (topology, id, epoch) = (validate(request)?, &*request.member_id, request.member_epoch);
+        let topology = validate(request)?;
+        let id = &*request.member_id;
+        let epoch = request.member_epoch;
         let mut draft = self.streams_draft(&request.group_id, epoch == JOIN_EPOCH, now)?;
         let settings = context.cluster.kind_settings(GroupKind::Streams, &request.group_id);
         let streams_settings = context.cluster.streams_settings(&request.group_id);
@@ -92,13 +94,14 @@ impl GroupCoordinator {
                 subtopology_id,
                 partitions,
             });
-            (response.active_tasks, response.standby_tasks, response.warmup_tasks) =
-                (Some(active), Some(standby), Some(Vec::new()));
+            response.active_tasks = Some(active);
+            response.standby_tasks = Some(standby);
+            response.warmup_tasks = Some(Vec::new());
         }
         // A client derives from the interval how long it waits for missing topics.
         let is_waiting = layout.problem.is_none() && !current.is_stable_at(draft.group.metadata.epoch);
-        (response.member_epoch, response.heartbeat_interval_ms) =
-            (current.epoch, settings.heartbeat_interval_ms(is_waiting));
+        response.member_epoch = current.epoch;
+        response.heartbeat_interval_ms = settings.heartbeat_interval_ms(is_waiting);
         response.task_offset_interval_ms = streams_settings.task_offset_interval_ms;
         response.acceptable_recovery_lag = streams_settings.acceptable_recovery_lag;
 
@@ -134,7 +137,8 @@ impl GroupCoordinator {
 impl Draft<StreamsGroup> {
     /// The keys of a member's assignment, target and metadata. Kafka's loader needs their tombstones in this order.
     pub(super) fn keys(&self, member_id: &str) -> [Key; 3] {
-        let (group_id, member_id) = (self.group_id.to_string(), member_id.to_owned());
+        let group_id = self.group_id.to_string();
+        let member_id = member_id.to_owned();
         [
             wire::StreamsGroupCurrentMemberAssignmentKey {
                 group_id: group_id.clone(),

@@ -88,10 +88,8 @@ impl Layout {
         let mut layout =
             Self { hash: fnv(counts.values().flat_map(|count| count.to_be_bytes())), ..Self::default() };
         for it in all {
-            let (id, task_count) = (
-                Arc::<str>::from(&*it.subtopology_id),
-                sources(it).map(|name| counts[name]).max().unwrap_or(0),
-            );
+            let id = Arc::<str>::from(&*it.subtopology_id);
+            let task_count = sources(it).map(|name| counts[name]).max().unwrap_or(0);
             layout.stateful.extend((!it.state_changelog_topics.is_empty()).then(|| Arc::clone(&id)));
             layout.task_counts.insert(id, task_count);
             let repartitions = it.repartition_source_topics.iter().map(|topic| (topic, counts[&*topic.name]));
@@ -140,8 +138,8 @@ fn derive_repartitions<'a>(all: &'a [Subtopology], counts: &mut Counts<'a>) -> R
         sources(it).for_each(|name| readers.entry(name).or_default().push(index));
     }
     // From the highest count down, so that each subtopology is visited once.
-    let (mut known, mut visited) =
-        (Vec::from_iter(counts.iter().map(|(name, count)| (*count, *name))), BTreeSet::new());
+    let mut known = Vec::from_iter(counts.iter().map(|(name, count)| (*count, *name)));
+    let mut visited = BTreeSet::new();
     known.sort();
     while let Some((count, name)) = known.pop() {
         for index in readers.remove(name).into_iter().flatten().filter(|index| visited.insert(*index)) {

@@ -151,8 +151,8 @@ impl StreamsGroup {
         if current.is_stable_at(self.assignment_epoch) || may_own_any(&current.revoking) {
             return None;
         }
-        let (target, previous_epoch) =
-            (self.targets.get(member_id).cloned().unwrap_or_default(), current.epoch);
+        let target = self.targets.get(member_id).cloned().unwrap_or_default();
+        let previous_epoch = current.epoch;
         let (mut assigned, revoking): (HeldTasks, HeldTasks) =
             current.assigned.clone().into_iter().partition(|(task, _)| target.contains(task));
         if may_own_any(&revoking) {

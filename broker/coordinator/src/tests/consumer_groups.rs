@@ -119,7 +119,8 @@ impl Harness {
 #[test]
 fn a_partition_moves_only_after_its_owner_has_revoked_it() {
     let mut harness = Harness::new();
-    let (mut a, mut b) = (Consumer::new("a", &["t"]), Consumer::new("b", &["t"]));
+    let mut a = Consumer::new("a", &["t"]);
+    let mut b = Consumer::new("b", &["t"]);
     a.beat(&mut harness);
     assert_eq!((a.epoch, a.owned.len()), (2, 2));
     let waiting = harness.consumer_heartbeat(b.request());
@@ -141,7 +142,8 @@ fn a_partition_moves_only_after_its_owner_has_revoked_it() {
 #[test]
 fn members_are_removed_after_their_session_or_rebalance_timeout() {
     let mut harness = Harness::new();
-    let (mut a, mut b) = (Consumer::new("a", &["t"]), Consumer::new("b", &["t"]));
+    let mut a = Consumer::new("a", &["t"]);
+    let mut b = Consumer::new("b", &["t"]);
     a.beat(&mut harness);
     b.beat(&mut harness);
     // This member keeps sending heartbeats, but never revokes.
@@ -178,7 +180,9 @@ fn only_the_current_epoch_or_a_missed_response_is_accepted() {
 fn a_static_member_gets_its_partitions_back_without_a_rebalance() {
     let mut harness = Harness::new();
     let instance = |id| Consumer { instance_id: Some("i".to_owned()), ..Consumer::new(id, &["u"]) };
-    let (mut old, mut new, mut other) = (instance("old"), instance("new"), Consumer::new("other", &["u"]));
+    let mut old = instance("old");
+    let mut new = instance("new");
+    let mut other = Consumer::new("other", &["u"]);
     harness.converge(&mut [&mut old, &mut other]);
     assert_eq!(new.beat(&mut harness), ErrorCode::UnreleasedInstanceId);
     old.leave(&mut harness, -2);
@@ -213,7 +217,8 @@ fn a_regular_expression_follows_the_topics_that_its_client_may_see() {
 #[test]
 fn commits_are_checked_against_the_epoch_in_which_a_partition_was_assigned() {
     let mut harness = Harness::new();
-    let (mut a, mut b) = (Consumer::new("a", &["t"]), Consumer::new("b", &["t"]));
+    let mut a = Consumer::new("a", &["t"]);
+    let mut b = Consumer::new("b", &["t"]);
     harness.converge(&mut [&mut a, &mut b]);
     assert_eq!(a.owned, [(topic("t").id, 0)].into());
     assert_eq!(a.commit(&mut harness, 3, 0), ErrorCode::None);
@@ -345,7 +350,8 @@ fn a_heartbeat_from_the_previous_epoch_does_not_confirm_a_revocation() {
 #[test]
 fn a_member_loses_an_unsubscribed_topic_while_it_still_revokes_another_partition() {
     let mut harness = Harness::new();
-    let (mut a, mut b) = (Consumer::new("a", &["t", "u"]), Consumer::new("b", &["t", "u"]));
+    let mut a = Consumer::new("a", &["t", "u"]);
+    let mut b = Consumer::new("b", &["t", "u"]);
     a.beat(&mut harness);
     b.beat(&mut harness);
     harness.consumer_heartbeat(a.request());

@@ -29,8 +29,9 @@ impl Harness {
 
     /// Joins or rejoins, and returns the partitions of `t`.
     fn share(&mut self, member: &str) -> (Vec<i32>, Option<StateChange>) {
-        let (group_id, member_id, subscribed_topic_names) =
-            ("g".into(), member.into(), Some(vec!["t".into()]));
+        let group_id = "g".into();
+        let member_id = member.into();
+        let subscribed_topic_names = Some(vec!["t".into()]);
         let request = wire::ShareGroupHeartbeatRequest {
             group_id,
             member_id,
@@ -124,7 +125,8 @@ fn join_topology() -> [Subtopology; 2] {
 
 #[test]
 fn a_classic_group_becomes_a_streams_group_and_back() {
-    let (mut harness, topology) = (Harness::new(), join_topology());
+    let mut harness = Harness::new();
+    let topology = join_topology();
     harness.commit(9, "g", (-1, ""), ("t", 0, 5));
     harness.cluster.put_topic("t", 4);
     harness.cluster.delete_topic("u");
@@ -162,11 +164,13 @@ fn an_invalid_topology_writes_nothing() {
         |it| it[0].source_topics = vec!["__consumer_offsets".into()],
         |it| it[1].copartition_groups[0].source_topics = vec![-1],
         |it| {
-            (it[1].repartition_source_topics[0].partitions, it[1].copartition_groups) = (i32::MAX, Vec::new())
+            it[1].repartition_source_topics[0].partitions = i32::MAX;
+            it[1].copartition_groups = Vec::new();
         },
     ];
     for fault in faults {
-        let (mut harness, mut topology) = (Harness::new(), join_topology());
+        let mut harness = Harness::new();
+        let mut topology = join_topology();
         fault(&mut topology);
         assert_eq!(
             (harness.streams("a", &topology).0.error_code, harness.log.len()),

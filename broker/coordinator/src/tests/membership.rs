@@ -169,7 +169,8 @@ fn members_vote_for_the_protocol() {
 fn members_that_do_not_rejoin_are_left_out() {
     let mut harness = Harness::new();
     let members = harness.stable_group("g", 2);
-    let (leader, other) = (&members[0].member_id, &members[1].member_id);
+    let leader = &members[0].member_id;
+    let other = &members[1].member_id;
     let (_, newcomer) = harness.start_dynamic(Join::new("g").timeouts(30_000, 20_000));
     assert_eq!(harness.heartbeat("g", 1, leader), ErrorCode::RebalanceInProgress);
     let again = harness.start_join(Join::new("g").member(leader));
@@ -323,7 +324,8 @@ fn a_heartbeat_is_checked() {
 fn rejoining_rebalances_only_when_something_changed() {
     let mut harness = Harness::new();
     let members = harness.stable_group("g", 2);
-    let (leader, other) = (&members[0].member_id, &members[1].member_id);
+    let leader = &members[0].member_id;
+    let other = &members[1].member_id;
     let same = harness.join(Join::new("g").member(other));
     assert_eq!((same.generation_id, same.members.len()), (1, 0));
     assert_eq!(harness.state("g"), Some(GroupState::Stable));
@@ -423,7 +425,8 @@ fn pending_members_are_bounded() {
 fn leaving_starts_a_rebalance_and_the_last_member_empties_the_group() {
     let mut harness = Harness::new();
     let members = harness.stable_group("g", 2);
-    let (leader, other) = (members[0].member_id.as_str(), members[1].member_id.as_str());
+    let leader = members[0].member_id.as_str();
+    let other = members[1].member_id.as_str();
     assert_eq!(
         harness.leave("g", &[(leader, None), ("who", None)]),
         [ErrorCode::None, ErrorCode::UnknownMemberId]

@@ -120,21 +120,27 @@ impl Run {
         match protocol {
             Protocol::Consumer { assigned, must_report } => {
                 if self.fault(40) {
-                    (state.names, *must_report) = (self.subscription(), true);
+                    state.names = self.subscription();
+                    *must_report = true;
                 }
                 if let Some(assigned) = assigned.take_if(|_| !self.fault(2)) {
-                    (state.owned, *must_report) = (assigned, true);
+                    state.owned = assigned;
+                    *must_report = true;
                 }
                 let mut request = state.request();
                 if !*must_report {
-                    (request.topic_partitions, request.subscribed_topic_names) = (None, None);
+                    request.topic_partitions = None;
+                    request.subscribed_topic_names = None;
                 }
                 let response = self.harness.consumer_heartbeat(request);
                 *must_report = self.fault(10);
                 if *must_report {
                     // The response was lost.
                 } else if response.error_code != 0 {
-                    (state.epoch, state.owned, *assigned, *must_report) = (0, Owned::new(), None, true);
+                    state.epoch = 0;
+                    state.owned = Owned::new();
+                    *assigned = None;
+                    *must_report = true;
                 } else {
                     state.epoch = response.member_epoch;
                     if let Some(new) = assignment_of(&response) {
@@ -156,7 +162,8 @@ impl Run {
         let error = match pending.map(|token| self.harness.take_response(token)) {
             Some(None) => return,
             Some(Some(GroupResponse::JoinGroup(joined))) if joined.error_code == 0 => {
-                (state.id, state.epoch) = (joined.member_id.clone(), joined.generation_id);
+                state.id = joined.member_id.clone();
+                state.epoch = joined.generation_id;
                 let sync = SyncGroupRequest {
                     group_id: "g".to_owned(),
                     generation_id: state.epoch,
@@ -188,7 +195,8 @@ impl Run {
             }
             None => self.harness.heartbeat("g", state.epoch, &state.id).code(),
         };
-        (*pending, *must_join) = (None, error != 0);
+        *pending = None;
+        *must_join = error != 0;
         if error == ErrorCode::UnknownMemberId.code() {
             state.id.clear();
         }
@@ -231,9 +239,11 @@ impl Run {
 
 #[test]
 fn no_partition_has_two_owners() {
-    let (mut upgrades, mut downgrades) = (0, 0);
+    let mut upgrades = 0;
+    let mut downgrades = 0;
     for seed in 0..40 {
-        let (harness, random) = (Harness::new(), Random::new(seed));
+        let harness = Harness::new();
+        let random = Random::new(seed);
         let mut run = Run { harness, random, clients: Default::default(), has_faults: true, seed };
         run.harness.cluster.settings.assignment_interval = Duration::from_secs(seed % 3);
         if seed.is_multiple_of(20) {

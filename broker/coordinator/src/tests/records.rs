@@ -102,7 +102,8 @@ fn corrupt_and_unknown_records_give_different_errors() {
 /// Corrupt bytes decode to an error or to a consistent group.
 #[test]
 fn flipped_bits_never_load_an_inconsistent_group() {
-    let (key, value) = (hex(KAFKA_GROUP_KEY), hex(KAFKA_STABLE_GROUP));
+    let key = hex(KAFKA_GROUP_KEY);
+    let value = hex(KAFKA_STABLE_GROUP);
     let mut groups = 0;
     for at in 0..value.len() {
         for bit in 0..8 {

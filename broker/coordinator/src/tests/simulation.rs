@@ -115,7 +115,9 @@ impl World {
     /// The client restarts and loses its state.
     fn restart(&mut self, client: usize) {
         let client = &mut self.clients[client];
-        (client.member_id, client.generation, client.phase) = (String::new(), -1, Phase::Out);
+        client.member_id = String::new();
+        client.generation = -1;
+        client.phase = Phase::Out;
         client.subscription_version += 1;
     }
 
@@ -195,7 +197,8 @@ impl World {
 
     fn commit_offset(&mut self, index: usize) {
         let client = &self.clients[index];
-        let (partition, offset) = (self.random.below(2) as i32, self.random.below(1_000) as i64);
+        let partition = self.random.below(2) as i32;
+        let offset = self.random.below(1_000) as i64;
         let mut request =
             commit_request(GROUP, (client.generation, &client.member_id), ("t", partition, offset));
         request.group_instance_id = client.instance_id.map(str::to_owned);
@@ -351,7 +354,9 @@ impl World {
             | ErrorCode::NotCoordinator
             | ErrorCode::CoordinatorNotAvailable => client.phase = Phase::Out,
             ErrorCode::UnknownMemberId | ErrorCode::FencedInstanceId => {
-                (client.member_id, client.generation, client.phase) = (String::new(), -1, Phase::Out);
+                client.member_id = String::new();
+                client.generation = -1;
+                client.phase = Phase::Out;
             }
             other => panic!("unexpected error {other}"),
         }
@@ -376,7 +381,8 @@ impl World {
 
     /// Checks that another node would load the same state.
     fn check_rebuilt(&self) {
-        let (ours, rebuilt) = (&self.harness.coordinator, self.harness.rebuilt());
+        let ours = &self.harness.coordinator;
+        let rebuilt = self.harness.rebuilt();
         assert_eq!(ours.offsets(), rebuilt.offsets());
         for (group_id, group) in ours.groups() {
             match (group.state, rebuilt.group(group_id)) {
@@ -439,7 +445,8 @@ fn run(seed: u64, steps: usize) -> World {
 
 #[test]
 fn random_clients_and_failing_coordinators() {
-    let (mut stable_seen, mut fail_overs) = (0, 0);
+    let mut stable_seen = 0;
+    let mut fail_overs = 0;
     for seed in 0..100 {
         let world = run(seed, 1_500);
         stable_seen += world.stable_seen;

@@ -125,7 +125,8 @@ fn an_absent_static_member_stays() {
     let tokens = ["i1", "i2"].map(|instance_id| harness.start_join(join(instance_id)));
     harness.advance_ms(6_000);
     let members = harness.complete("g", tokens.to_vec());
-    let (leader, absent) = (members[0].member_id.clone(), members[1].member_id.clone());
+    let leader = members[0].member_id.clone();
+    let absent = members[1].member_id.clone();
     assert!(leader.starts_with("i1-"));
     let again = harness.start_join(join("i1").member(&leader));
     harness.advance_ms(10_000);

@@ -76,7 +76,8 @@ fn a_producer_is_fenced_like_its_consumer() {
     };
     assert_eq!(send(&mut harness, &of("member", 1)), [ErrorCode::IllegalGeneration], "no such group");
     let member = harness.stable_group("g", 1).remove(0);
-    let (id, generation) = (member.member_id.as_str(), member.generation_id);
+    let id = member.member_id.as_str();
+    let generation = member.generation_id;
     assert_eq!(send(&mut harness, &of("other", generation)), [ErrorCode::UnknownMemberId]);
     assert_eq!(send(&mut harness, &of(id, generation + 1)), [ErrorCode::IllegalGeneration]);
     assert!(!harness.coordinator.offsets().is_pending("g", "t", 0));

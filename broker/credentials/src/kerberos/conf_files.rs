@@ -37,7 +37,8 @@ pub(super) fn of_process() -> Result<Krb5Conf, String> {
 }
 
 pub(super) fn read(paths: &[PathBuf]) -> Result<Krb5Conf, String> {
-    let (mut conf, mut seen) = (Krb5Conf::default(), Vec::new());
+    let mut conf = Krb5Conf::default();
+    let mut seen = Vec::new();
     paths.iter().try_for_each(|path| add(&mut conf, path, &mut seen))?;
     Ok(conf)
 }

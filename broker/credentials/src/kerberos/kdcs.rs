@@ -64,8 +64,9 @@ impl Kdcs {
         }
         entries.sort_by_key(|entry| **entry != self.preferred);
         let frame = [&(request.message().len() as u32).to_be_bytes(), request.message()].concat();
-        let (mut untried, mut running, mut causes) =
-            (entries.into_iter(), FuturesUnordered::new(), Vec::new());
+        let mut untried = entries.into_iter();
+        let mut running = FuturesUnordered::new();
+        let mut causes = Vec::new();
         loop {
             if let Some(entry) = untried.next() {
                 running.push(attempt(entry, &frame));

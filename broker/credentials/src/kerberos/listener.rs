@@ -39,7 +39,8 @@ impl ListenerKeytab {
             return Err(incomplete());
         }
         let options = Options::read(entry)?;
-        let (path, named) = (options.keytab().ok_or_else(incomplete)?, options.service_name(lookup)?);
+        let path = options.keytab().ok_or_else(incomplete)?;
+        let named = options.service_name(lookup)?;
         let is_optional = options.principal.is_none() || options.is_true(OPTIONAL_KEYTAB_OPTION);
         let Options { conf, principal, .. } = options;
         // In Active Directory, the principal may be an account, whose name says nothing about the service.

@@ -21,8 +21,8 @@ fn write_keytab(path: &Path, principal: &str) {
 async fn every_kdc_is_tried_and_named() {
     let keytab = tempfile::NamedTempFile::new().unwrap().into_temp_path();
     write_keytab(&keytab, "app@A");
-    let (silent, web) =
-        (TcpListener::bind("127.0.0.1:0").await.unwrap(), TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let web = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let kdcs: Vec<_> = [&silent, &web].map(|listener| listener.local_addr().unwrap().to_string()).into();
     tokio::spawn(async move {
         let (mut stream, _) = web.accept().await.unwrap();

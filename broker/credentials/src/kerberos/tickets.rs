@@ -135,7 +135,8 @@ impl Fetcher {
 
     async fn ticket(&mut self, host: &str) -> Result<Ticket, KdcError> {
         let granting = self.granting_ticket().await?;
-        let (own, mapped) = (granting.client.realm(), self.conf.realm_of_host(host).map(str::to_owned));
+        let own = granting.client.realm();
+        let mapped = self.conf.realm_of_host(host).map(str::to_owned);
         let default = self.conf.default_realm.clone().filter(|realm| mapped.is_none() && realm != own);
         let mut outcome = self.ticket_in(mapped.as_deref().unwrap_or(own), host, &granting).await;
         if let (Err(KdcError::Refused(_)), Some(realm)) = (&outcome, default) {

@@ -55,7 +55,8 @@ impl MachineDisk {
         work: impl FnOnce(PathBuf) -> io::Result<T> + Clone + Send + 'static,
     ) -> io::Result<T> {
         let attempt = move || {
-            let (owned, work) = (path.to_path_buf(), work.clone());
+            let owned = path.to_path_buf();
+            let work = work.clone();
             self.volume(path).blocking(move || work(owned))
         };
         wait_for_descriptors(attempt).await
@@ -68,7 +69,8 @@ impl MachineDisk {
         work: impl FnOnce(PathBuf) -> io::Result<()> + Clone + Send + 'static,
     ) -> io::Result<()> {
         let attempt = move || {
-            let (owned, work) = (path.to_path_buf(), work.clone());
+            let owned = path.to_path_buf();
+            let work = work.clone();
             self.volume(path).syncing(move || work(owned))
         };
         wait_for_descriptors(attempt).await
@@ -357,7 +359,8 @@ impl File for MachineFile {
             self.volume.write_backs.fetch_sub(1, Ordering::Relaxed);
             return;
         }
-        let (file, volume) = (Arc::clone(&self.file), Arc::clone(&self.volume));
+        let file = Arc::clone(&self.file);
+        let volume = Arc::clone(&self.volume);
         drop(self.volume.pool.spawn_blocking(move || {
             sync_file_range(&file, position, size_bytes);
             volume.write_backs.fetch_sub(1, Ordering::Relaxed);

@@ -266,7 +266,8 @@ impl ConnWriter<MachineFile> for MachineWriter {
             match part {
                 Part::Bytes(bytes) => gathered.push(bytes),
                 Part::File { file, position, size_bytes } if size_bytes < SENDFILE_BYTES_MIN || is_tls => {
-                    let (mut at, end) = (position, position + size_bytes);
+                    let mut at = position;
+                    let end = position + size_bytes;
                     while at < end {
                         let size_bytes = (end - at).min(gathered_bytes_max - gathered_from_files);
                         gathered.push(read_range(&file, at, size_bytes as usize).await?);

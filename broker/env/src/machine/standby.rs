@@ -81,7 +81,8 @@ impl Standby {
         if STANDBY_COUNT.load(Ordering::Relaxed) >= STANDBY_COUNT_MAX {
             return None;
         }
-        let (pool, watch) = (blocking_pool("ottla", 1).ok()?, Arc::<Watch>::default());
+        let pool = blocking_pool("ottla", 1).ok()?;
+        let watch = Arc::<Watch>::default();
         STANDBY_COUNT.fetch_add(1, Ordering::Relaxed);
         let watching = Arc::clone(&watch);
         drop(pool.spawn_blocking(move || watching.wait_for_stall()));
@@ -123,7 +124,8 @@ impl Watch {
     fn begin(&self, stalls: Option<&StallCount>) {
         let mut state = self.state();
         state.call_count += 1;
-        (state.running, state.is_released) = (stalls.cloned(), stalls.is_none());
+        state.running = stalls.cloned();
+        state.is_released = stalls.is_none();
         if std::mem::take(&mut state.is_sleeping) || state.is_released {
             drop(state);
             self.changed.notify_one();
@@ -140,11 +142,13 @@ impl Watch {
     }
 
     fn wait_for_stall(&self) {
-        let (mut state, mut idle_count) = (self.state(), 0);
+        let mut state = self.state();
+        let mut idle_count = 0;
         while !state.is_released {
             let seen = state.call_count;
             if idle_count == IDLE_CHECK_COUNT_MAX {
-                (state.is_sleeping, idle_count) = (true, 0);
+                state.is_sleeping = true;
+                idle_count = 0;
                 let is_idle = |state: &mut State| state.is_sleeping && !state.is_released;
                 state = self.changed.wait_while(state, is_idle).unwrap_or_else(PoisonError::into_inner);
                 continue;
@@ -177,7 +181,8 @@ mod tests {
             let stalls = StallCount::default();
             for round in 0..6 {
                 (0..round * 100).for_each(|_| guarded(&stalls, || ()));
-                let ((sender, receiver), counted) = (mpsc::channel(), Arc::clone(&stalls));
+                let (sender, receiver) = mpsc::channel();
+                let counted = Arc::clone(&stalls);
                 tokio::spawn(async move {
                     tokio::time::sleep(Duration::from_millis(1)).await;
                     sender.send(counted.load(Ordering::Relaxed))
@@ -214,7 +219,8 @@ mod tests {
     #[test]
     fn calls_that_return_at_once_stay_on_their_thread() {
         let test = |_| async {
-            let (stalls, mut threads) = (StallCount::default(), std::collections::HashSet::new());
+            let stalls = StallCount::default();
+            let mut threads = std::collections::HashSet::new();
             for _ in 0..10_000 {
                 threads.insert(guarded(&stalls, || std::thread::current().id()));
                 tokio::task::yield_now().await;

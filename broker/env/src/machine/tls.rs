@@ -316,9 +316,11 @@ impl OpenReader {
     }
 
     async fn read(&mut self, buffer: &mut BytesMut) -> io::Result<usize> {
-        let (expected_bytes, low_water, mut raised) =
-            (std::mem::take(&mut self.expected_bytes), &self.low_water, None);
-        let (wait_max, mut timer) = (self.wait_max, None);
+        let expected_bytes = std::mem::take(&mut self.expected_bytes);
+        let low_water = &self.low_water;
+        let mut raised = None;
+        let wait_max = self.wait_max;
+        let mut timer = None;
         let mut read = std::pin::pin!(self.half.read_buf(buffer));
         std::future::poll_fn(|context| {
             // Lowered before the read, so that whatever arrives after that is reported.

@@ -140,7 +140,9 @@ impl<T: Entry> Queue<T> {
 
     /// The oldest entries that fit into one request. After `None`, the calling task must end.
     fn next_batch(&mut self) -> Option<Batch<T>> {
-        let (mut entries, mut senders, mut partition_count) = (Vec::<T>::new(), Vec::new(), 0);
+        let mut entries = Vec::<T>::new();
+        let mut senders = Vec::new();
+        let mut partition_count = 0;
         while entries.len() < ENTRY_COUNT_MAX
             && partition_count < PARTITION_COUNT_MAX
             && let Some((entry, sender)) = self.waiting.pop_front()
@@ -170,7 +172,8 @@ mod tests {
     #[test]
     fn waiting_entries_share_a_request_unless_they_have_the_same_key() {
         let mut queue = Queue::<WritableTxnMarker>::new();
-        let (mut receivers, mut task_count) = (Vec::new(), 0);
+        let mut receivers = Vec::new();
+        let mut task_count = 0;
         for producer_id in [1, 2, 3, 4, 2, 5] {
             let (sender, receiver) = oneshot::channel();
             let marker = WritableTxnMarker { producer_id, ..Default::default() };

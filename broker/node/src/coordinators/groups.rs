@@ -88,14 +88,16 @@ impl<E: Env> Groups<E> {
     ) -> GroupResponse {
         let env = &self.node.env;
         let random = u128::from(env.random_u64()) << 64 | u128::from(env.random_u64());
-        let (mut jobs, mut change) = (Vec::new(), None);
+        let mut jobs = Vec::new();
+        let mut change = None;
         let written = self.runtime.write(shard, |coordinator, token, now| {
             let Caller { version, client_id, client_host, .. } = caller;
             let cluster = &self.cluster(image);
             let context =
                 RequestContext { token, version: *version, client_id, client_host, random, cluster };
             let mut decision = coordinator.decide(&context, &request, now, &ImageTopics(image));
-            (jobs, change) = (decision.take_jobs(), decision.take_state_change());
+            jobs = decision.take_jobs();
+            change = decision.take_state_change();
             decision
         });
         let pending = match written.await {
@@ -131,7 +133,9 @@ impl<E: Env> Groups<E> {
         shard: &Arc<Shard<E, GroupCoordinator>>,
         change: StateChange,
     ) -> futures::future::BoxFuture<'static, Result<(), String>> {
-        let (store, runtime, shard) = (Arc::clone(&self.store), Arc::clone(&self.runtime), Arc::clone(shard));
+        let store = Arc::clone(&self.store);
+        let runtime = Arc::clone(&self.runtime);
+        let shard = Arc::clone(shard);
         Box::pin(self.node.spawn_with_output("share-state-change", async move {
             let is_awaited = || runtime.read(&shard, |coordinator| coordinator.awaits_change(&change));
             let unrecorded = || Err(format!("failed to write to {OFFSETS_TOPIC}"));
@@ -156,7 +160,9 @@ impl<E: Env> Groups<E> {
 
     /// Runs a job outside the shard's lock, and records its result. If that fails, a later heartbeat starts it again.
     fn start_job(&self, shard: &Arc<Shard<E, GroupCoordinator>>, job: Job, may_describe: TopicFilter) {
-        let (env, runtime, shard) = (self.node.env.clone(), Arc::clone(&self.runtime), Arc::clone(shard));
+        let env = self.node.env.clone();
+        let runtime = Arc::clone(&self.runtime);
+        let shard = Arc::clone(shard);
         self.node.spawn("group-job", async move {
             let mut result = Some(env.compute(move || job.run(may_describe)).await);
             let record =
@@ -209,8 +215,9 @@ impl<E: Env> Groups<E> {
     pub(crate) fn on_topics_deleted(&self, topics: BTreeMap<String, Uuid>, applying: &Applying) {
         let topics = Arc::new(topics);
         for shard in self.runtime.shards() {
-            let (runtime, topics, applying) =
-                (Arc::clone(&self.runtime), Arc::clone(&topics), applying.clone());
+            let runtime = Arc::clone(&self.runtime);
+            let topics = Arc::clone(&topics);
+            let applying = applying.clone();
             self.node.spawn("delete-offsets", async move {
                 let next = |coordinator: &GroupCoordinator, now| {
                     Some(coordinator.on_topics_deleted(&topics))

@@ -52,8 +52,11 @@ impl<E: Env> LagReader<E> {
 
     /// The offsets are read first, so that none is beyond the end of its partition.
     pub(crate) async fn read(&self, coordinators: &Groups<E>) -> GroupPositions {
-        let (env, image) = (&self.node.env, self.metadata.image());
-        let (mut groups, mut share_groups, mut keys) = (Vec::new(), BTreeMap::new(), Vec::new());
+        let env = &self.node.env;
+        let image = self.metadata.image();
+        let mut groups = Vec::new();
+        let mut share_groups = BTreeMap::new();
+        let mut keys = Vec::new();
         let visit = coordinators.runtime.for_each_until(env.now() + WAIT_MAX, |coordinator| {
             groups.extend(coordinator.offsets_view());
             for (id, member_count, partitions) in coordinator.share_groups_from("") {
@@ -89,7 +92,8 @@ impl<E: Env> LagReader<E> {
 
     /// The high watermarks of those partitions that other brokers lead, as far as they respond.
     pub(crate) async fn remote_ends(&self, keys: BTreeSet<Key>) -> BTreeMap<Key, i64> {
-        let (image, mut by_leader) = (self.metadata.image(), BTreeMap::<NodeId, Vec<Key>>::new());
+        let image = self.metadata.image();
+        let mut by_leader = BTreeMap::<NodeId, Vec<Key>>::new();
         for (topic, index) in keys {
             let partition =
                 image.topic(&topic).and_then(|topic| topic.partitions.get(&PartitionIndex(index)));
@@ -104,7 +108,8 @@ impl<E: Env> LagReader<E> {
     }
 
     async fn ends(&self, leader: NodeId, keys: Vec<Key>, deadline: Instant) -> Vec<(Key, i64)> {
-        let (env, mut ends) = (&self.node.env, Vec::new());
+        let env = &self.node.env;
+        let mut ends = Vec::new();
         for keys in keys.chunks(REQUEST_PARTITIONS_MAX) {
             let response = self.brokers.request(leader, |_| request(keys));
             let Some(Ok(response)) = env::timeout(env, deadline.saturating_since(env.now()), response).await

@@ -173,7 +173,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     /// Lists the groups or transactional ids of all partitions that this broker leads, in order of partition. If one cannot
     /// be read, the error is the one on which all clients retry.
     pub(super) async fn read_all<R>(&self, read: impl Fn(&S) -> R) -> Result<Vec<R>, ErrorCode> {
-        let (image, env) = (self.metadata.image(), &self.node.env);
+        let image = self.metadata.image();
+        let env = &self.node.env;
         if self.node.is_restoring(&image) {
             return Err(ErrorCode::CoordinatorLoadInProgress);
         }
@@ -315,7 +316,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if is_committed(partition, end) {
             return self.respond(S::responses(held, Ok(())));
         }
-        let (runtime, partition) = (Arc::clone(self), Arc::clone(partition));
+        let runtime = Arc::clone(self);
+        let partition = Arc::clone(partition);
         self.node.env.spawn("coordinator-responses", async move {
             let committed = runtime.committed(&partition, end).await;
             mistakes::inject!(FailedGroupWriteIsConfirmed => let committed = Ok(()));

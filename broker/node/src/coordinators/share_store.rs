@@ -49,7 +49,8 @@ impl<E: Env> ShareStore<E> {
 
     pub(super) fn on_elected(self: &Arc<Self>, partition: &Arc<Partition<E>>) {
         self.runtime.on_elected(partition, |shard| {
-            let (this, shard) = (Arc::clone(self), Arc::downgrade(&shard));
+            let this = Arc::clone(self);
+            let shard = Arc::downgrade(&shard);
             async move {
                 let interval_ms = this.node.setting(&this.metadata.image(), "share.coordinator.state.topic.prune.interval.ms");
                 loop {
@@ -106,8 +107,8 @@ impl<E: Env> ShareStore<E> {
             record.is_some().then_some(Decision { record, reply: None })
         };
         self.runtime.write_each(shard, next).await;
-        let (start, partition) =
-            (self.runtime.read(shard, ShareCoordinator::needed_from).await?, shard.partition());
+        let start = self.runtime.read(shard, ShareCoordinator::needed_from).await?;
+        let partition = shard.partition();
         if partition.try_with(|log| log.log_start_offset() < start) == Some(true) {
             // A power loss must not take the new snapshots once the old ones are gone.
             self.logs.flush_all(partition).await.map_err(|_| ErrorCode::KafkaStorageError)?;

@@ -31,7 +31,8 @@ impl<E: Env> Coordinators<E> {
             return Err(ErrorCode::InvalidGroupId);
         }
         let shard = self.groups.runtime.shard_of(&request.group_id, image).await?;
-        let (id, epoch) = (ProducerId(request.producer_id), ProducerEpoch(request.producer_epoch));
+        let id = ProducerId(request.producer_id);
+        let epoch = ProducerEpoch(request.producer_epoch);
         let write = TransactionalWrite {
             transactional_id: request.transactional_id.clone(),
             producer: (id, epoch),

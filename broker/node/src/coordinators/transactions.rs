@@ -69,7 +69,8 @@ impl<E: Env> Transactions<E> {
         let shard = self.shard_of(id).await?;
         let mut unused_producer_id = None;
         loop {
-            let (mut needs_producer_id, mut completing) = (false, None);
+            let mut needs_producer_id = false;
+            let mut completing = None;
             let written = self.runtime.write(&shard, |state, token, now| {
                 let cluster_version = state.cluster_version();
                 let context = Context { now: now.wall, cluster_version, unused_producer_id };

@@ -36,7 +36,8 @@ async fn validated<E: Env>(
     call: &Call<E>,
     request: ConsumerGroupHeartbeatRequest,
 ) -> (ConsumerGroupHeartbeatRequest, Result<(), ConsumerGroupHeartbeatResponse>) {
-    let (config, version) = (&call.node().config.groups, call.version());
+    let config = &call.node().config.groups;
+    let version = call.version();
     if request.subscribed_topic_regex.as_ref().is_none_or(String::is_empty) {
         let result = validate_consumer_heartbeat(config, &request, version);
         return (request, result);
@@ -79,7 +80,8 @@ pub(crate) async fn describe<E: Env>(
     call: Call<E>,
     request: ConsumerGroupDescribeRequest,
 ) -> ConsumerGroupDescribeResponse {
-    let (image, disabled) = (call.image(), why_disabled(&call));
+    let image = call.image();
+    let disabled = why_disabled(&call);
     let mut groups = Vec::with_capacity(request.group_ids.len());
     let group_ids = at_most_twice(request.group_ids, |id| Some(id));
     let mut reads = GroupReads::new(&call.memory, group_ids.len());

@@ -59,7 +59,8 @@ async fn try_create<E: Env>(
     request: &CreateDelegationTokenRequest,
 ) -> Result<CreateDelegationTokenResponse, ErrorCode> {
     check_login(call)?;
-    let (env, requester) = (&call.node().env, call.requester.principal());
+    let env = &call.node().env;
+    let requester = call.requester.principal();
     let owner = controller::token_owner(request, requester);
     let is_allowed = owner == *requester
         || call
@@ -77,7 +78,9 @@ async fn try_create<E: Env>(
     };
     let response = call.decide(request, decide).await.map_err(|error| error.code())?;
     if response.error_code == ErrorCode::None.code() && !call.is_forwarded {
-        let (token_id, owner, requester) = (&response.token_id, owner.as_str(), requester.as_str());
+        let token_id = &response.token_id;
+        let owner = owner.as_str();
+        let requester = requester.as_str();
         tracing::info!(token_id, owner, requester, "created a delegation token");
     }
     Ok(response)
@@ -121,7 +124,8 @@ async fn change<E: Env, R: Request>(
     // The published image may lack a token that the controller has just created.
     let id = controller::find_token(&call.raft().local_image(), key(call), hmac);
     let decide = |context: &Context<'_>| {
-        let (requester, now) = (call.requester.principal(), call.node().env.wall_clock());
+        let requester = call.requester.principal();
+        let now = call.node().env.wall_clock();
         match id.and_then(|id| controller::decide_change_token(context, &id, change, requester, now)) {
             Ok(Decision { records, response: expiry }) => {
                 Decision { records, response: respond(ErrorCode::None.code(), expiry.0) }

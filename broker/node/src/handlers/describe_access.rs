@@ -46,7 +46,8 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: DescribeAccessRequest
             );
         }
         Err(reasons) => {
-            let (checked_for, reason) = (call.requester.principal().as_str(), reasons.join("; "));
+            let checked_for = call.requester.principal().as_str();
+            let reason = reasons.join("; ");
             tracing::info!(peer = %call.peer.address, checked_for, reason, "authentication failed");
             node.metrics.failed_authentications.add(1);
             let message = format!(
@@ -102,7 +103,9 @@ fn listeners<E: Env>(call: &Call<E>, has_sasl: bool) -> Vec<(&str, &ListenerSecu
 }
 
 fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified {
-    let (env, mut reasons, mut tried) = (&call.node().env, Vec::new(), Vec::new());
+    let env = &call.node().env;
+    let mut reasons = Vec::new();
+    let mut tried = Vec::new();
     for (name, security) in listeners(call, true) {
         let context = ServerContext {
             config: &security.sasl,
@@ -129,7 +132,8 @@ fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified
 }
 
 fn by_token<E: Env>(call: &Call<E>, token: &str) -> Identified {
-    let (mut reasons, mut without_key) = (Vec::new(), Vec::new());
+    let mut reasons = Vec::new();
+    let mut without_key = Vec::new();
     for (name, security) in listeners(call, true) {
         let is_enabled = security.sasl.mechanisms.contains(&Mechanism::OAuthBearer);
         let Some(validator) = security.sasl.oauth.as_ref().filter(|_| is_enabled) else { continue };

@@ -12,7 +12,8 @@ const PROTOCOLS: &str = "group.coordinator.rebalance.protocols";
 
 /// The message of UNSUPPORTED_VERSION, if such groups are disabled.
 pub(super) fn why_disabled<E: Env>(call: &Call<E>, kind: GroupKind) -> Option<String> {
-    let (image, name) = (call.image(), kind.name());
+    let image = call.image();
+    let name = kind.name();
     let is_listed = || matches!(call.node().configs(&image).effective_broker(PROTOCOLS), Some(ConfigValue::List(all)) if all.iter().any(|it| it.eq_ignore_ascii_case(name)));
     let reason = if image.features.level(&format!("{name}.version")) < 1 {
         format!("raise the feature {name}.version to 1")

@@ -69,7 +69,9 @@ pub(crate) async fn handle<E: Env>(
         let mut partitions = Vec::with_capacity(topic.partitions.len());
         let distinct =
             topic.partitions.into_iter().filter_map(|it| Some((count.remove(&it.partition_index)?, it)));
-        let (replicas, call, name) = (&*replicas, &call, &*topic.name);
+        let replicas = &*replicas;
+        let call = &call;
+        let name = &*topic.name;
         let lookups = futures::stream::iter(distinct).map(|(count, requested)| async move {
             let found = match count {
                 1 => find(replicas, call, name, &requested, isolation, deadline).await,

@@ -43,7 +43,8 @@ pub(super) fn alter<E: Env>(
         return (error.code.code(), Some(error.message));
     }
     for change in configs.iter().filter(|_| !validate_only) {
-        let (logger, peer) = (&change.name, call.peer.address);
+        let logger = &change.name;
+        let peer = call.peer.address;
         tracing::info!(logger, new_level = change.value, %peer, "changed the level of a logger");
     }
     (ErrorCode::None.code(), None)

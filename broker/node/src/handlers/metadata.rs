@@ -51,7 +51,8 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> M
         );
     } else {
         let may_create = version < ALLOWS_CREATION_VERSION || request.allow_auto_topic_creation;
-        let (mut requested, mut is_first) = (request.topics.unwrap_or_default(), at_most(1));
+        let mut requested = request.topics.unwrap_or_default();
+        let mut is_first = at_most(1);
         // Each topic once, as in Kafka. With an id, the name is ignored.
         requested.retain(move |topic| {
             is_first((topic.topic_id, topic.name.clone().filter(|_| topic.topic_id == Uuid::ZERO)))

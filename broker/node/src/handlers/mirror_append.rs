@@ -49,7 +49,8 @@ pub(crate) fn handle<E: Env>(
     let all_appended = Arc::new(AtomicBool::new(false));
     let appended = Arc::clone(&all_appended);
     let outcome = dispatch::start(async move {
-        let (replicas, link) = (&*replicas, request.link.as_str());
+        let replicas = &*replicas;
+        let link = request.link.as_str();
         create_logs(replicas, &request).await;
         let mut begun = Vec::new();
         for topic in &request.topics {
@@ -64,7 +65,8 @@ pub(crate) fn handle<E: Env>(
             .flat_map(|data| &mut data.records)
             .for_each(|records| *records = Records::Bytes(Bytes::new()));
         call.memory.keep_at_most(begun.len() * RESULT_BYTES);
-        let (mut begun, mut topics) = (begun.into_iter(), Vec::new());
+        let mut begun = begun.into_iter();
+        let mut topics = Vec::new();
         for topic in &request.topics {
             let mut partitions = Vec::with_capacity(topic.partitions.len());
             for (data, begun) in topic.partitions.iter().zip(&mut begun) {

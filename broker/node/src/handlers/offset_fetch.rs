@@ -46,7 +46,8 @@ pub(crate) async fn handle<E: Env>(
 /// Each mention of a partition would repeat the metadata of its offset.
 fn limit_repeated_partitions(groups: &mut [OffsetFetchRequestGroup]) {
     // Names can be long, so the key of a partition has numbers for its group and topic.
-    let (mut group_numbers, mut topic_numbers) = (HashMap::new(), HashMap::new());
+    let mut group_numbers = HashMap::new();
+    let mut topic_numbers = HashMap::new();
     let mut is_within_limit = at_most(REPEAT_COUNT_MAX);
     for OffsetFetchRequestGroup { group_id, topics, .. } in groups {
         let next = group_numbers.len();

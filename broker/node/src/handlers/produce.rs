@@ -281,7 +281,8 @@ async fn validate_waiting<E: Env>(
     appended: &mut Appended<E>,
 ) {
     let Appended::ToValidate(partition, records, index) = appended else { return };
-    let (partition, index) = (Arc::clone(partition), *index);
+    let partition = Arc::clone(partition);
+    let index = *index;
     if let Err(error) = partition.writable(&replicas.node.env).await {
         *appended = refused(replicas, head, &partition, index, error);
         return;
@@ -305,7 +306,8 @@ async fn append_waiting<E: Env>(
     policy: AckPolicy,
 ) {
     let Appended::ToAppend(partition, batch, index) = appended else { return };
-    let (partition, index) = (Arc::clone(partition), *index);
+    let partition = Arc::clone(partition);
+    let index = *index;
     *appended = match partition.append_waiting(&replicas.node.env, batch, policy.needs_all).await {
         Ok(written) => self::appended(replicas, partition, batch, index, written, policy),
         Err(error) => refused(replicas, head, &partition, index, error),

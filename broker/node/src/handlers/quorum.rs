@@ -137,7 +137,8 @@ pub(crate) async fn begin_epoch<E: Env>(
     let checked = check(&call, request.cluster_id.as_deref(), partition.is_some());
     let replied = match (checked, partition) {
         (Ok(()), Some(requested)) => {
-            let (epoch, leader) = (LeaderEpoch(requested.leader_epoch), NodeId(requested.leader_id));
+            let epoch = LeaderEpoch(requested.leader_epoch);
+            let leader = NodeId(requested.leader_id);
             let replied = submit(&call, Request::BeginEpoch { epoch, leader }).await;
             // Do not trust the endpoint in a rejected request.
             if replied.as_ref().is_ok_and(|reply| reply.error.is_none())
@@ -170,7 +171,8 @@ pub(crate) async fn end_epoch<E: Env>(
         (Ok(()), Some(requested)) => {
             let candidates = requested.preferred_candidates.iter().map(|candidate| candidate.candidate_id);
             let successors = candidates.chain(requested.preferred_successors).map(NodeId).collect();
-            let (epoch, leader) = (LeaderEpoch(requested.leader_epoch), NodeId(requested.leader_id));
+            let epoch = LeaderEpoch(requested.leader_epoch);
+            let leader = NodeId(requested.leader_id);
             submit(&call, Request::EndEpoch { epoch, leader, successors }).await
         }
         (checked, _) => Err(checked.err().unwrap_or(ErrorCode::InvalidRequest)),

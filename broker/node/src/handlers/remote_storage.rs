@@ -40,7 +40,8 @@ pub(crate) async fn describe<E: Env>(
         response.topic_restores.retain(|it| may_describe(&it.topic) && may_describe(&it.source));
 
         let status = remote.status();
-        (response.url, response.is_checked) = (Some(status.url), status.is_checked);
+        response.url = Some(status.url);
+        response.is_checked = status.is_checked;
         response.generation = status.generation.map_or(-1, i64::from);
         (response.reason, response.detail) = fields(status.problem.as_ref());
     }
@@ -59,8 +60,8 @@ pub(crate) async fn describe<E: Env>(
             response.partition_problem_count += 1;
             if response.partition_reason.is_empty() && is_visible() {
                 let (reason, detail) = fields(view.problem.as_ref());
-                (response.partition_reason, response.partition_detail) =
-                    (reason, format!("partition {at}: {detail}"));
+                response.partition_reason = reason;
+                response.partition_detail = format!("partition {at}: {detail}");
             }
         }
         if is_listed && response.replicas.len() == PAGE_REPLICA_COUNT_MAX {

@@ -97,7 +97,9 @@ async fn store<E: Env>(
     all: ByPartition<Acknowledgements>,
     limits: &Limits,
 ) -> ByPartition<()> {
-    let (access, mut outcomes, mut storing) = (call.access(), ByPartition::new(), FuturesUnordered::new());
+    let access = call.access();
+    let mut outcomes = ByPartition::new();
+    let mut storing = FuturesUnordered::new();
     for (id, parsed) in all {
         match (parsed, check_read(&access, id)) {
             (Ok(parsed), _) if parsed.is_empty() => outcomes.extend([(id, Ok(()))]),
@@ -125,7 +127,8 @@ pub(crate) async fn acknowledge<E: Env>(
     mut request: ShareAcknowledgeRequest,
 ) -> ShareAcknowledgeResponse {
     use wire::share_acknowledge_response::{NodeEndpoint, PartitionData, ShareAcknowledgeTopicResponse};
-    let (epoch, mut response) = (request.share_session_epoch, ShareAcknowledgeResponse::default());
+    let epoch = request.share_session_epoch;
+    let mut response = ShareAcknowledgeResponse::default();
     let member = member(&call, request.group_id.as_deref(), request.member_id.as_deref()).and_then(
         |member| match epoch {
             INITIAL_EPOCH => {
@@ -144,7 +147,8 @@ pub(crate) async fn acknowledge<E: Env>(
             };
         }
     };
-    let (limits, mut leaders) = (shares.limits(&member.group_id), Leaders::new(&shares.replicas));
+    let limits = shares.limits(&member.group_id);
+    let mut leaders = Leaders::new(&shares.replicas);
     for ((topic_id, partition_index), outcome) in
         store(&shares, &call, (&member, epoch), acknowledgements!(request), &limits).await
     {
@@ -175,10 +179,8 @@ fn begin<E: Env>(
     request: &ShareFetchRequest,
     named: &ByPartition<Acknowledgements>,
 ) -> Result<ShareFetch, Failure> {
-    let (member, session_epoch) = (
-        member(call, request.group_id.as_deref(), request.member_id.as_deref())?,
-        request.share_session_epoch,
-    );
+    let member = member(call, request.group_id.as_deref(), request.member_id.as_deref())?;
+    let session_epoch = request.share_session_epoch;
     let invalid = |message| Err(owned((ErrorCode::InvalidRequest, message)));
     if request.is_renew_ack
         && [request.max_bytes, request.min_bytes, request.max_records, request.max_wait_ms] != [0; 4]
@@ -216,7 +218,8 @@ fn begin<E: Env>(
         is_exact: request.share_acquire_mode == RECORD_LIMIT_MODE,
         range_size: request.batch_size.into(),
     };
-    let (bytes_min, bytes_max) = (request.min_bytes.clamp(0, bytes_max) as u64, bytes_max as u64);
+    let bytes_min = request.min_bytes.clamp(0, bytes_max) as u64;
+    let bytes_max = bytes_max as u64;
     Ok(ShareFetch {
         limits: shares.limits(&member.group_id),
         member,
@@ -239,7 +242,8 @@ pub(crate) async fn fetch<E: Env>(
     mut request: ShareFetchRequest,
     mut reply: Reply<ShareFetchRequest, E>,
 ) -> Option<EncodedResponse<E>> {
-    let (named, mut response) = (acknowledgements!(request), ShareFetchResponse::default());
+    let named = acknowledgements!(request);
+    let mut response = ShareFetchResponse::default();
     let mut begun = begin(&shares, &call, &request, &named);
     if matches!(begun, Err((ErrorCode::ShareSessionLimitReached, _))) {
         // The client would retry at once.
@@ -262,14 +266,17 @@ pub(crate) async fn fetch<E: Env>(
         }
     };
     response.acquisition_lock_timeout_ms = fetch.limits.lock_duration.as_millis() as i32;
-    let (mut partitions, mut files) = (BTreeMap::<PartitionId, PartitionData>::new(), Vec::new());
+    let mut partitions = BTreeMap::<PartitionId, PartitionData>::new();
+    let mut files = Vec::new();
     for (id, outcome) in
         store(&shares, &call, (&fetch.member, fetch.session_epoch), named, &fetch.limits).await
     {
         let data = partitions.entry(id).or_default();
         (data.acknowledge_error_code, data.acknowledge_error_message) = fields(outcome);
     }
-    let (access, mut results, mut total_bytes) = (call.access(), Vec::new(), 0);
+    let access = call.access();
+    let mut results = Vec::new();
+    let mut total_bytes = 0;
     if fetch.bytes_max > 0 && fetch.demand.record_count > 0 {
         fetch.partitions.retain(|id| {
             check_read(&access, *id).map_err(|refusal| results.push((*id, Err(refusal)))).is_ok()

@@ -46,8 +46,10 @@ pub(crate) async fn state<E: Env, R: StateApi>(
     call: Call<E>,
     request: R,
 ) -> R::Response {
-    let (store, is_allowed) = (&coordinators.groups.store, call.may_replicate());
-    let (mut operations, mut is_within_limit) = (request.operations(), at_most(REPEAT_COUNT_MAX));
+    let store = &coordinators.groups.store;
+    let is_allowed = call.may_replicate();
+    let mut operations = request.operations();
+    let mut is_within_limit = at_most(REPEAT_COUNT_MAX);
     operations.retain(|(key, _)| !key.group_id.is_empty() && is_within_limit((key.topic_id, key.partition)));
     let outcomes = futures::stream::iter(operations).map(|(key, operation)| async move {
         let outcome = if is_allowed {

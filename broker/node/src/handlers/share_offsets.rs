@@ -28,8 +28,8 @@ pub(crate) async fn describe<E: Env>(
     call: Call<E>,
     request: DescribeShareGroupOffsetsRequest,
 ) -> DescribeShareGroupOffsetsResponse {
-    let (disabled, mut response) =
-        (why_disabled(&call, GroupKind::Share), DescribeShareGroupOffsetsResponse::default());
+    let disabled = why_disabled(&call, GroupKind::Share);
+    let mut response = DescribeShareGroupOffsetsResponse::default();
     for requested in at_most_twice(request.groups, |it| Some(&it.group_id)) {
         let described = if disabled.is_some() {
             Err(ErrorCode::UnsupportedVersion)
@@ -51,11 +51,14 @@ async fn topics<E: Env>(
     call: &Call<E>,
     requested: &Requested,
 ) -> Result<Vec<Topic>, ErrorCode> {
-    let (image, access, group_id) = (call.image(), call.access(), Arc::<str>::from(&*requested.group_id));
+    let image = call.image();
+    let access = call.access();
+    let group_id = Arc::<str>::from(&*requested.group_id);
     let known = parts.coordinators.groups.with_coordinator(&group_id, &image, |coordinator| {
         coordinator.share_groups_from(&group_id).next().filter(|it| *it.0 == group_id).map(|it| it.2.clone())
     });
-    let (known, mut wanted) = (known.await?.unwrap_or_default(), BTreeMap::<&str, BTreeSet<i32>>::new());
+    let known = known.await?.unwrap_or_default();
+    let mut wanted = BTreeMap::<&str, BTreeSet<i32>>::new();
     for topic in requested.topics.iter().flatten() {
         wanted.entry(&topic.topic_name).or_default().extend(&topic.partitions);
     }
@@ -80,7 +83,8 @@ async fn topics<E: Env>(
         let topic_id = image.topic(name).filter(|_| denial.is_none()).map_or(Uuid::ZERO, |topic| topic.id);
         Topic { topic_name: name.to_owned(), topic_id, partitions: partitions.collect() }
     }));
-    let (mut keys, mut results) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
+    let mut results = Vec::new();
     for Topic { topic_name, topic_id, partitions } in &mut topics {
         let name = Arc::<str>::from(&**topic_name);
         for result in partitions.iter_mut().filter(|it| known.contains(&(*topic_id, it.partition_index))) {
@@ -104,11 +108,13 @@ async fn topics<E: Env>(
                 .try_with(|log| log.high_watermark().0)
         };
         let lag = state.and_then(|state| {
-            (result.start_offset, result.leader_epoch) = (state.start_offset, state.leader_epoch);
+            result.start_offset = state.start_offset;
+            result.leader_epoch = state.leader_epoch;
             let Some(position) = state.position() else { return Ok(-1) };
             Ok(0.max(ends.get(&at).copied().or_else(local).ok_or(ErrorCode::LeaderNotAvailable)? - position))
         });
-        (result.lag, result.error_code) = (lag.unwrap_or(-1), lag.err().map_or(0, |error| error.code()));
+        result.lag = lag.unwrap_or(-1);
+        result.error_code = lag.err().map_or(0, |error| error.code());
     }
     Ok(topics)
 }

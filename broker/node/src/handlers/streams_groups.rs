@@ -69,8 +69,8 @@ pub(crate) async fn heartbeat<E: Env>(
     call: Call<E>,
     request: StreamsGroupHeartbeatRequest,
 ) -> StreamsGroupHeartbeatResponse {
-    let (group_id, request) =
-        (request.group_id.clone(), GroupRequest::StreamsGroupHeartbeat(Box::new(request)));
+    let group_id = request.group_id.clone();
+    let request = GroupRequest::StreamsGroupHeartbeat(Box::new(request));
     let GroupResponse::StreamsGroupHeartbeat(mut response, topics) =
         send(&coordinators, &call, GroupKind::Streams, group_id, request).await
     else {
@@ -90,15 +90,16 @@ pub(crate) async fn heartbeat<E: Env>(
 
 /// Creates internal topics as if the client had requested it, with its rights and quota.
 async fn create<E: Env>(mut call: Call<E>, mut topics: Vec<CreatableTopic>) -> Result<(), String> {
-    (call.context.head.api_key, call.context.head.api_version) =
-        (ApiKey::CreateTopics, CREATE_TOPICS_VERSION);
+    call.context.head.api_key = ApiKey::CreateTopics;
+    call.context.head.api_version = CREATE_TOPICS_VERSION;
     if let Some(topic) =
         call.access().and_then(|access| topics.iter().find(|it| !access.check_topic_creation(&it.name)))
     {
         return Err(format!("{}: the client needs CREATE on that topic.", topic.name));
     }
     topics.truncate(CREATED_COUNT_MAX);
-    let (env, request) = (call.node().env.clone(), CreateTopicsRequest { topics, ..Default::default() });
+    let env = call.node().env.clone();
+    let request = CreateTopicsRequest { topics, ..Default::default() };
     let response = env::timeout(&env, CREATION_LIMIT, super::topics::create(call, request)).await;
     response.ok_or("them: the controller does not respond.")?.topics.into_iter().try_for_each(|it| {
         match ErrorCode::from_code(it.error_code) {

@@ -56,7 +56,8 @@ impl<'a> RequestedPartitions<'a> {
         refusal: impl Fn(&str) -> Option<ErrorCode>,
     ) -> Vec<AddPartitionsToTxnTopicResult> {
         let of_topic = |(name, indexes): (&&str, &BTreeSet<i32>)| {
-            let (refusal, topic) = (refusal(name), image.topic(name));
+            let refusal = refusal(name);
+            let topic = image.topic(name);
             topic_result(name, indexes, |index| {
                 let exists = topic.is_some_and(|topic| topic.partitions.contains_key(&PartitionIndex(index)));
                 let error = if exists {
@@ -110,7 +111,8 @@ pub(crate) async fn add_partitions<E: Env>(
         return response;
     }
     let added = request.transactions.iter().map(|transaction| async {
-        let (id, verify_only) = (&transaction.transactional_id, transaction.verify_only);
+        let id = &transaction.transactional_id;
+        let verify_only = transaction.verify_only;
         let producer = Producer::new(transaction.producer_id, transaction.producer_epoch);
         let topic_results = add(&coordinators, &call, id, producer, &transaction.topics, verify_only);
         AddPartitionsToTxnResult { transactional_id: id.clone(), topic_results: topic_results.await }
@@ -127,7 +129,9 @@ async fn add<E: Env>(
     topics: &[AddPartitionsToTxnTopic],
     verify_only: bool,
 ) -> Vec<AddPartitionsToTxnTopicResult> {
-    let (requested, image, version) = (RequestedPartitions::of(topics), call.image(), call.version());
+    let requested = RequestedPartitions::of(topics);
+    let image = call.image();
+    let version = call.version();
     let Some(partitions) = requested.existing(&image) else { return requested.refused(&image, |_| None) };
     let added = TransactionPartitions { transactional_id, producer, partitions: &partitions, verify_only };
     // A broker adds partitions only for clients of transaction version 2.
@@ -184,7 +188,8 @@ pub(crate) async fn describe<E: Env>(
     _: Call<E>,
     request: DescribeTransactionsRequest,
 ) -> DescribeTransactionsResponse {
-    let (mut response, mut seen) = (DescribeTransactionsResponse::default(), BTreeSet::new());
+    let mut response = DescribeTransactionsResponse::default();
+    let mut seen = BTreeSet::new();
     // Each id once, so that a small request cannot demand a huge response.
     for id in request.transactional_ids.iter().filter(|id| seen.insert(*id)).collect::<Vec<_>>() {
         let described = coordinators.transactions.describe(id).await;

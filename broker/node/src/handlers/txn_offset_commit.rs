@@ -18,7 +18,8 @@ pub(crate) async fn handle<E: Env>(
     call: Call<E>,
     request: TxnOffsetCommitRequest,
 ) -> TxnOffsetCommitResponse {
-    let (version, image) = (call.version(), call.image());
+    let version = call.version();
+    let image = call.image();
     coordinators.commit_transactional_offsets(&request, version, &image).await.unwrap_or_else(|error| {
         let error = match error {
             ErrorCode::CoordinatorLoadInProgress if version < LOADING_VERSION => {

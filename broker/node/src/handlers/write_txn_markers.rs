@@ -32,7 +32,9 @@ fn split(request: WriteTxnMarkersRequest, count_max: usize) -> Vec<WriteTxnMarke
     if topics.map(|topic| topic.partition_indexes.len()).sum::<usize>() <= count_max {
         return vec![request];
     }
-    let (mut parts, mut markers, mut count) = (Vec::new(), Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut markers = Vec::new();
+    let mut count = 0;
     for mut marker in request.markers {
         for topic in std::mem::take(&mut marker.topics) {
             for indexes in topic.partition_indexes.chunks(count_max) {

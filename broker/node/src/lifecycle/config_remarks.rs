@@ -27,7 +27,8 @@ pub(super) fn log_unused_bucket(configs: &NodeConfigs<'_>) {
 pub(super) fn log(before: &NodeConfigs<'_>, now: &NodeConfigs<'_>, delta: &MetadataDelta) {
     let mut ignored = BTreeSet::new();
     for resource in &delta.configs {
-        let (kind, name) = (resource.kind, &resource.name);
+        let kind = resource.kind;
+        let name = &resource.name;
         if kind == ConfigResourceType::Topic
             && now.is_tiered_by_kafka(name)
             && !before.is_tiered_by_kafka(name)
@@ -41,7 +42,8 @@ pub(super) fn log(before: &NodeConfigs<'_>, now: &NodeConfigs<'_>, delta: &Metad
         if kind == ConfigResourceType::Topic && is_fsync_durability(now.file) {
             log_conflicts_with_durability(now, name);
         }
-        let (earlier, is_broker) = (before.image.config(resource), kind == ConfigResourceType::Broker);
+        let earlier = before.image.config(resource);
+        let is_broker = kind == ConfigResourceType::Broker;
         let has_no_effect =
             |key: &str| is_ignored(kind, key) || is_broker && broker_key_of_name(key).is_none();
         let set = now.image.configs.get(resource).into_iter().flatten();

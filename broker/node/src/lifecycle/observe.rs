@@ -244,7 +244,9 @@ impl<E: Env> Node<E> {
             })
         });
         let brokers = &image.cluster.brokers;
-        let (mut global, mut offline, mut imbalanced) = (0, 0, 0);
+        let mut global = 0;
+        let mut offline = 0;
+        let mut imbalanced = 0;
         for (.., partition) in image.topics.partitions() {
             global += 1;
             offline += usize::from(!partition.is_available());

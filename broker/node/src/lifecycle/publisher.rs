@@ -36,8 +36,9 @@ impl<E: Env> Publisher<E> {
     /// Makes logins follow this node's own metadata log until the first image is published. ACLs do not: one that was revoked
     /// while the node was down would let its principal vote and read the metadata, and nodes are super users anyway.
     pub(super) fn start_provisional_credentials(&self, raft: &Arc<MetadataLog<E>>, bootstrap: &Records) {
-        let (credentials, raft, bootstrap) =
-            (Arc::clone(&self.credentials), Arc::clone(raft), bootstrap.clone());
+        let credentials = Arc::clone(&self.credentials);
+        let raft = Arc::clone(raft);
+        let bootstrap = bootstrap.clone();
         let mut log_end = raft.log_end();
         credentials.set_provisional(&raft.local_image(), &bootstrap);
         self.node.spawn("provisional-credentials", async move {
@@ -49,10 +50,12 @@ impl<E: Env> Publisher<E> {
 
     /// Runs the metadata log, and publishes each committed image. The first one opens the logs that `shutdown_state` describes.
     pub(super) async fn run(self, raft: Arc<MetadataLog<E>>, shutdown_state: ShutdownState) {
-        let (publisher, mut shutdown_state) = (Arc::new(self), Some(Arc::new(shutdown_state)));
+        let publisher = Arc::new(self);
+        let mut shutdown_state = Some(Arc::new(shutdown_state));
         let mut is_refused = false;
         raft.run(move |image, applying| {
-            let (publisher, shutdown_state) = (Arc::clone(&publisher), shutdown_state.take());
+            let publisher = Arc::clone(&publisher);
+            let shutdown_state = shutdown_state.take();
             // The start fails on this image, and no log is opened.
             if shutdown_state.is_some() && publisher.lacks_remote_records(&image) {
                 publisher.set_image(&image);

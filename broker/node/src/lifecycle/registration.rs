@@ -94,7 +94,8 @@ impl<E: Env> Membership<E> {
         &self,
         previous_epoch: Option<BrokerEpoch>,
     ) -> Result<(), StartError> {
-        let (image, log_dirs) = (self.metadata.image(), self.logs.dirs.ids());
+        let image = self.metadata.image();
+        let log_dirs = self.logs.dirs.ids();
         // A missing directory makes the shutdown unclean: it may have held replicas that the metadata places elsewhere.
         let mut before =
             image.cluster.brokers.get(&self.node.config.node_id).into_iter().flat_map(|own| &own.log_dirs);
@@ -150,7 +151,8 @@ impl<E: Env> Membership<E> {
                 wanted.iter().find(|config| config.name == endpoint.listener).zip(bound)
             {
                 let listener = BoundListener::new(config, bound.port);
-                (endpoint.host, endpoint.port) = (listener.advertised_host, listener.advertised_port);
+                endpoint.host = listener.advertised_host;
+                endpoint.port = listener.advertised_port;
             }
         }
         if endpoints == own.listeners {

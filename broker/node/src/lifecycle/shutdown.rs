@@ -54,7 +54,8 @@ impl<E: Env> Node<E> {
     }
 
     fn has_replicas(&self) -> bool {
-        let (image, own_id) = (self.metadata.image(), self.context.config.node_id);
+        let image = self.metadata.image();
+        let own_id = self.context.config.node_id;
         image.topics.partitions().any(|(.., partition)| partition.replicas.contains(&own_id))
     }
 

@@ -139,7 +139,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let file = dir.checkpoints.files.iter().find(|(kind, _)| *kind == which);
         let (_, file) = file.expect("every kind of checkpoint has a file");
         loop {
-            let (mut file, mut turn) = (file.lock().await, Turn::default());
+            let mut file = file.lock().await;
+            let mut turn = Turn::default();
             for key in file.visits.take_due(&self.changed, self.node.env.wall_clock()) {
                 turn.step().await;
                 let Some(partition) = self.table.by_id(key.0, key.1) else { continue };

@@ -72,8 +72,10 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
 
     pub(super) async fn run(mut self) {
         let node = Arc::clone(&self.logs.node);
-        let (env, mut configs) = (&node.env, node.dynamic.subscribe());
-        let (mut checked_at, mut has_cleaned) = (env.now(), false);
+        let env = &node.env;
+        let mut configs = node.dynamic.subscribe();
+        let mut checked_at = env.now();
+        let mut has_cleaned = false;
         loop {
             let config = configs.borrow_and_update().clone();
             let interval = config.cleaner_interval.max(CHECK_INTERVAL_MIN);
@@ -110,8 +112,10 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
     /// Updates the list of logs that are due for cleaning and are not being moved.
     async fn find_due_logs(&mut self) {
         let Self { logs, visits, due, running, .. } = self;
-        let (env, mut turn) = (&logs.node.env, Turn::default());
-        let (since, now) = (env.now(), env.wall_clock());
+        let env = &logs.node.env;
+        let mut turn = Turn::default();
+        let since = env.now();
+        let now = env.wall_clock();
         due.retain(|key, _| logs.table.by_id(key.0, key.1).is_some());
         for key in visits.take_due(&logs.changed, now) {
             turn.step().await;
@@ -155,7 +159,8 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
 
     /// Starts passes until `count` run, and divides the limits of `config` among them.
     fn start_passes(&mut self, config: CleanerConfig, count: usize) {
-        let (now, mut stalled_count) = (self.logs.node.env.now(), 0);
+        let now = self.logs.node.env.now();
+        let mut stalled_count = 0;
         for Running { pace, progress } in self.running.values_mut() {
             if pace.step_count() != progress.0 {
                 *progress = (pace.step_count(), now);
@@ -177,10 +182,8 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
                 due.backoff_end = now + SUPERVISION_INTERVAL;
                 continue;
             };
-            let (pace, key_bytes_max) = (
-                CleanerPace::new(config.io_bytes_per_second_max),
-                config.key_bytes_max / count.max(1) as u64,
-            );
+            let pace = CleanerPace::new(config.io_bytes_per_second_max);
+            let key_bytes_max = config.key_bytes_max / count.max(1) as u64;
             let pass = Arc::clone(&self.logs).clean(
                 Arc::clone(&self.raft),
                 partition,

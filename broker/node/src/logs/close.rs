@@ -33,7 +33,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         self.flusher.clear();
         let partitions = self.table.all();
         self.table.clear();
-        let (count, has_stalled) = (partitions.len(), AtomicBool::new(false));
+        let count = partitions.len();
+        let has_stalled = AtomicBool::new(false);
         let closing =
             futures::stream::iter(partitions).map(|partition| self.close_log(partition, &has_stalled));
         let closed: Vec<_> = closing.buffer_unordered(CLOSE_CONCURRENCY).collect().await;
@@ -59,7 +60,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     /// `None` for a stalled log, which keeps its last checkpoint. Once one was given up, others are not awaited for long.
     async fn close_log(&self, mut partition: Arc<P>, has_stalled: &AtomicBool) -> Option<Closed> {
-        let (env, at) = (&self.node.env, partition.at().clone());
+        let env = &self.node.env;
+        let at = partition.at().clone();
         let ready = async {
             while partition.try_with(|log| is_directory_stalled(log)) != Some(false) {
                 env.sleep(RELEASE_WAIT).await;

@@ -28,7 +28,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         // Each request continues after the previous one, so that rejected partitions do not block the others.
         let mut cursor = None;
         loop {
-            let (image, insert_count) = (self.metadata.image(), self.table.insert_count());
+            let image = self.metadata.image();
+            let insert_count = self.table.insert_count();
             let (misplaced, is_complete) = self.misplaced_replicas(&image, cursor.as_ref()).await;
             cursor = (misplaced.len() == PARTITION_COUNT_MAX)
                 .then(|| misplaced[PARTITION_COUNT_MAX - 1].0.at().clone());
@@ -71,7 +72,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         if versions.is_none_or(|versions| versions.partition_change == 0) {
             return (Vec::new(), false);
         }
-        let (mut misplaced, mut is_complete, mut turn) = (Vec::new(), after.is_none(), Turn::default());
+        let mut misplaced = Vec::new();
+        let mut is_complete = after.is_none();
+        let mut turn = Turn::default();
         for partition in self.table.all() {
             turn.step().await;
             if misplaced.len() == PARTITION_COUNT_MAX || after.is_some_and(|after| partition.at() <= after) {

@@ -15,7 +15,8 @@ use crate::raft::{ControllerChannel, MetadataLog};
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Starts the background tasks.
     pub(crate) fn start(self: &Arc<Self>, raft: Arc<MetadataLog<E>>, channel: Arc<ControllerChannel<E>>) {
-        let (node, config) = (&self.node, &self.node.config);
+        let node = &self.node;
+        let config = &self.node.config;
         node.spawn("flusher", Arc::clone(self).flush_loop());
         node.spawn("stalls", Arc::clone(self).report_stalls());
         node.spawn("directories", Arc::clone(self).report_directories(channel));
@@ -49,8 +50,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 
     async fn flush_on_time(self: Arc<Self>) {
-        let (env, interval) = (&self.node.env, self.node.config.flush_check_interval);
-        let (mut visits, mut turn) = (Visits::default(), Turn::default());
+        let env = &self.node.env;
+        let interval = self.node.config.flush_check_interval;
+        let mut visits = Visits::default();
+        let mut turn = Turn::default();
         loop {
             env.sleep(interval).await;
             if !self.has_timed_flushes.load(Ordering::Relaxed) {

@@ -41,7 +41,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     /// The next log to move, and its destination. Drops the requests that are fulfilled or whose topic was deleted.
     fn next_move(&self) -> Option<(Arc<P>, usize)> {
-        let (image, mut next) = (self.metadata.image(), None);
+        let image = self.metadata.image();
+        let mut next = None;
         self.dirs.requested_dirs.lock().retain(|(topic_id, index), to| {
             let Some(partition) = self.table.by_id(*topic_id, *index) else {
                 // The replica may be assigned to this broker later.
@@ -59,7 +60,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Moves a log, unless the move is cancelled meanwhile.
     async fn move_log(self: &Arc<Self>, partition: &Arc<P>, to: usize) -> Result<(), LogError> {
         super::responsive(&self.node.env, &**partition).await;
-        let (from, dir) = (partition.with(|log| self.dirs.of(log).index), &self.dirs.all[to]);
+        let from = partition.with(|log| self.dirs.of(log).index);
+        let dir = &self.dirs.all[to];
         if from == to {
             // It was stalled when it was chosen.
             return Ok(());
@@ -77,7 +79,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             relocation.catch_up(&**partition, throttle).await
         };
         let caught_up = caught_up.await;
-        let (logs, partition) = (Arc::clone(self), Arc::clone(partition));
+        let logs = Arc::clone(self);
+        let partition = Arc::clone(partition);
         spawn_detached(&self.node.env, "move-log", async move {
             let dirs = (&logs.dirs.all[from].log_dir, &logs.dirs.all[to].log_dir);
             let may_finish = || logs.is_requested_in(&partition, to) && !logs.node.is_stopping();

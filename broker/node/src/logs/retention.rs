@@ -17,8 +17,10 @@ const VISIT_INTERVAL_MS_MAX: i64 = 24 * 3_600_000;
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     pub(super) async fn retention_loop(self: Arc<Self>) {
-        let (env, interval) = (&self.node.env, self.node.config.retention_check_interval);
-        let (mut visits, mut turn) = (Visits::default(), Turn::default());
+        let env = &self.node.env;
+        let interval = self.node.config.retention_check_interval;
+        let mut visits = Visits::default();
+        let mut turn = Turn::default();
         let mut delay = self.node.config.first_retention_delay;
         loop {
             if env::timeout(env, delay.take().unwrap_or(interval), self.dirs.retention_due.notified())
@@ -66,7 +68,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             Ok(removal) if removal.is_empty() => !removal.is_postponed,
             Ok(removal) => {
                 let delay = Duration::from_millis(removal.delay_ms.max(0) as u64);
-                let (logs, dir) = (Arc::clone(&self), partition.with(|log| self.dirs.of(log).index));
+                let logs = Arc::clone(&self);
+                let dir = partition.with(|log| self.dirs.of(log).index);
                 self.node.spawn("remove-segments", async move {
                     let _deleting = logs.delay_deletion(dir, delay).await;
                     if let Err(error) = removal.purge(logs.node.env.disk()).await {

@@ -45,7 +45,8 @@ fn fit_metadata_log(config: &mut NodeConfig, reserve_bytes: u64) {
     let segment_bytes = limit("metadata.log.segment.bytes", reserve_bytes / 12);
     let snapshot_bytes = limit("metadata.log.max.record.bytes.between.snapshots", reserve_bytes / 12);
     let retention_bytes = limit("metadata.max.retention.bytes", reserve_bytes / 5 * 2);
-    let (snapshot, retention) = (&mut config.metadata_snapshot, &mut config.metadata_retention);
+    let snapshot = &mut config.metadata_snapshot;
+    let retention = &mut config.metadata_retention;
     snapshot.record_bytes_max = snapshot.record_bytes_max.min(snapshot_bytes);
     retention.bytes_max = retention.bytes_max.map(|bytes| bytes.min(retention_bytes));
     config.metadata_segment_bytes = segment_bytes.min(config.metadata_segment_bytes.into()) as u32;
@@ -65,11 +66,14 @@ async fn measure<E: Env>(env: &E, log_dir: &LogDir<E>, config: &NodeConfig) -> S
 
 /// Applies a measurement, and logs when the directory becomes full or stops being full.
 fn update<E: Env>(log_dir: &LogDir<E>, measured: &SpaceMeasurement) {
-    let (space, dir, free_bytes) = (log_dir.space(), log_dir.path().display(), measured.usage.usable_bytes);
+    let space = log_dir.space();
+    let dir = log_dir.path().display();
+    let free_bytes = measured.usage.usable_bytes;
     let was_full = space.is_full();
     space.update(measured);
     if space.is_full() && !was_full {
-        let (reserve_bytes, resume_bytes) = (measured.reserve_bytes, measured.resume_bytes());
+        let reserve_bytes = measured.reserve_bytes;
+        let resume_bytes = measured.resume_bytes();
         tracing::warn!(%dir, free_bytes, reserve_bytes, resume_bytes,
             "log directory is full; rejecting produce requests and handing partitions over to other brokers until \
             resume_bytes are free. Delete topics, lower their retention or enlarge the volume");
@@ -97,7 +101,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 
     async fn measure_loop(self: Arc<Self>, index: usize) {
-        let (env, config, dir) = (&self.node.env, &self.node.config, &self.dirs.all[index]);
+        let env = &self.node.env;
+        let config = &self.node.config;
+        let dir = &self.dirs.all[index];
         // Unknown at first: the previous process may have left one.
         let mut has_ballast = None;
         loop {

@@ -35,7 +35,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         loop {
             self.node.env.sleep(CHECK_INTERVAL).await;
             for (dir, seen_count) in self.dirs.all.iter().zip(&mut seen_counts) {
-                let (path, before) = (dir.log_dir.path(), *seen_count);
+                let path = dir.log_dir.path();
+                let before = *seen_count;
                 let calls = self.node.env.disk().stalled_call_count(path);
                 *seen_count = if calls > 0 { before.saturating_add(1) } else { 0 };
                 match (before, *seen_count) {

@@ -28,7 +28,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             Some(ConfigValue::Long(ms)) => ms,
             _ => LogConfig::default().producer_id_expiration_ms,
         };
-        let (validation, link) = (self.node.config.produce_validation, image.mirror_mark(topic).link);
+        let validation = self.node.config.produce_validation;
+        let link = image.mirror_mark(topic).link;
         let memory = self.node.config.memory.logs.with_producers(&self.producers);
         let effective = configs.topic(topic);
         let mut config = log_config(&effective, producer_id_expiration_ms, validation, memory, link);

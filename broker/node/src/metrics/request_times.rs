@@ -48,7 +48,8 @@ impl RequestTimes {
         let phases = self.phases.get_or_init(Box::default);
         self.count.fetch_add(1, Ordering::Relaxed);
         for (phase, time) in times {
-            let (histogram, micros) = (&phases[*phase as usize], time.as_micros() as u64);
+            let histogram = &phases[*phase as usize];
+            let micros = time.as_micros() as u64;
             if micros > 0 {
                 let bucket = (micros.ilog2() as usize + 1).min(BUCKET_COUNT - 1);
                 histogram.buckets[bucket].fetch_add(1, Ordering::Relaxed);

@@ -70,7 +70,8 @@ pub(crate) async fn accept<E: Env>(
 
 /// The delay that `max.connection.creation.rate` of the broker and of the listener require, if one is set.
 fn accept_delay<E: Env>(server: &SocketServer<E>, listener: &str, is_for_nodes: bool) -> Option<Duration> {
-    let (config, quotas) = (server.node.dynamic.borrow(), &server.client_quotas);
+    let config = server.node.dynamic.borrow();
+    let quotas = &server.client_quotas;
     let of_broker =
         config.connections.rate_max.filter(|_| !is_for_nodes).map(|rate| quotas.accept_delay(rate, None));
     let of_listener = config.listener_connections[listener].rate_max;
@@ -86,7 +87,8 @@ fn expects_brokers<E: Env>(server: &SocketServer<E>, listener: &BoundListener) -
 
 /// Keeps the addresses of `max.connections.per.ip.overrides` up to date.
 pub(super) async fn resolve_overrides<E: Env>(server: Arc<SocketServer<E>>) {
-    let (mut configs, mut overrides) = (server.node.dynamic.subscribe(), Vec::new());
+    let mut configs = server.node.dynamic.subscribe();
+    let mut overrides = Vec::new();
     loop {
         match configs.wait_for(|config| config.connection_overrides != overrides).await {
             Ok(config) => overrides = config.connection_overrides.clone(),
@@ -137,7 +139,8 @@ impl<E: Env> ConnectionSlot<E> {
             return None;
         }
         if let Some(address) = address {
-            let (all, count_max) = (server.node.metrics.connections.get(), config.connections.count_max);
+            let all = server.node.metrics.connections.get();
+            let count_max = config.connections.count_max;
             if by_address.get(&address).unwrap_or(&0)
                 >= overrides.get(&address).unwrap_or(&config.connection_count_per_ip_max)
                 || all >= count_max as i64 && !evict_unauthenticated(server, count_max)

@@ -42,7 +42,8 @@ pub(crate) struct ExcessConnection {
 
 impl<E: Env> ClientQuotas<E> {
     pub(crate) fn new(node: &Arc<NodeContext<E>>) -> Self {
-        let (windows, seed) = (&node.config.security.quota_windows, node.env.random_u64());
+        let windows = &node.config.security.quota_windows;
+        let seed = node.env.random_u64();
         let usage = |burst| Mutex::new(Usage::new(burst, seed, node.env.now()));
         Self {
             node: Arc::clone(node),

@@ -272,7 +272,8 @@ impl<E: Env> Connection<E> {
     /// Before its first node request, a connection may be a node's if it has the rights of one, and is on a listener for
     /// nodes or has a broker's client id on the inter-broker listener.
     fn budget_of(&self) -> BudgetOf {
-        let (server, peer) = (Arc::clone(&self.server), Arc::clone(&self.peer));
+        let server = Arc::clone(&self.server);
+        let peer = Arc::clone(&self.peer);
         // Re-authentication cannot change the principal.
         let requester = Arc::clone(&self.session.requester);
         let is_for_nodes = peer.listener.is_for_nodes(&server.node.config);
@@ -418,10 +419,8 @@ impl<E: Env> Connection<E> {
                     (ResponseState::Ready(response), false)
                 }
                 Admission::Fail(response, reason) => {
-                    let (env, delay) = (
-                        self.server.node.env.clone(),
-                        self.server.node.config.security.failed_authentication_delay,
-                    );
+                    let env = self.server.node.env.clone();
+                    let delay = self.server.node.config.security.failed_authentication_delay;
                     let close =
                         if response.is_empty() { CloseReason::Authentication } else { CloseReason::Refused };
                     let response = Box::pin(async move {
@@ -466,7 +465,8 @@ impl<E: Env> Connection<E> {
         let sending = self.server.node.env.now();
         self.write(parts).await?;
         drop(charges);
-        let (sent, muted_until) = (self.server.node.env.now(), *self.peer.muted_until.lock());
+        let sent = self.server.node.env.now();
+        let muted_until = *self.peer.muted_until.lock();
         for timeline in timelines.iter().flatten() {
             timeline.record(&self.server.node.metrics, sending, sent, muted_until);
         }

@@ -116,7 +116,8 @@ impl RequestContext {
 
     /// Whether the API and its version are served on the listener that the request came in on.
     pub(crate) fn is_served(&self) -> bool {
-        let (role, key) = (self.peer.listener.role, self.head.api_key);
+        let role = self.peer.listener.role;
+        let key = self.head.api_key;
         is_served(role, key) && frame::is_accepted(wire_listener(role), key, self.version())
     }
 }
@@ -253,7 +254,8 @@ pub(super) fn handle<E: Env>(
         Ok(request) => request,
         Err(error) => return (Outcome::Malformed(error.to_string()), None),
     };
-    let (key, version) = (head.api_key, head.api_version);
+    let key = head.api_key;
+    let version = head.api_version;
     let listener = wire_listener(peer.listener.role);
     if head.is_unsupported_api_versions(listener) {
         let response = frame::unsupported_api_versions(listener);

@@ -143,14 +143,16 @@ impl Progress {
     /// Fails if too little has arrived since the last check and others wait for this frame's memory.
     fn check(&mut self, now: Instant, received: usize, is_wanted: bool) -> Result<(), FrameError> {
         let (since, received_before) = self.last_check;
-        let (within, arrived) = (now.saturating_since(since), received - received_before);
+        let within = now.saturating_since(since);
+        let arrived = received - received_before;
         if within < self.rate_min.within {
             return Ok(());
         }
         if arrived < self.rate_min.bytes && is_wanted {
             return Err(FrameError::TooSlow { arrived, frame_size: self.frame_size, within });
         }
-        (self.last_check, self.rate_min) = ((now, received), RATE_MIN);
+        self.last_check = (now, received);
+        self.rate_min = RATE_MIN;
         Ok(())
     }
 }
@@ -333,8 +335,8 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
 
     /// Whether a client's incomplete frame is to be read ahead. Otherwise it has its memory, or is queued for it.
     fn reserve_or_read_ahead(&mut self, frame_size: usize) -> bool {
-        let (pool, allowance) =
-            (self.memory.for_frame(Budget::Clients, frame_size), self.memory.allowance(frame_size));
+        let pool = self.memory.for_frame(Budget::Clients, frame_size);
+        let allowance = self.memory.allowance(frame_size);
         let bytes = self.held_bytes(frame_size).unwrap_or(0);
         if let Some(allowed) = allowance.try_take(bytes)
             && let Some(mut share) = pool.try_take(bytes)
@@ -349,7 +351,8 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         if ahead.make_room(&mut self.buffer, self.memory.for_arriving(), now) {
             return true;
         }
-        let (pool, allowance) = (Arc::clone(pool), Arc::clone(allowance));
+        let pool = Arc::clone(pool);
+        let allowance = Arc::clone(allowance);
         self.admission = Admission::Waiting(Box::pin(async move {
             let allowed = allowance.wait_for(bytes).await;
             let mut share = pool.wait_for(bytes).await;

@@ -112,7 +112,8 @@ impl RequestMemory {
             let pools = self.pools(budget);
             let sum = |of: fn(&Pool) -> usize| pools.of_frames().chain([&*pools.responses]).map(of).sum();
             let bytes_max: usize = sum(Pool::size_bytes);
-            let (free_bytes, waiting_count) = (sum(Pool::free_bytes), sum(Pool::waiting_count));
+            let free_bytes = sum(Pool::free_bytes);
+            let waiting_count = sum(Pool::waiting_count);
             MemoryPoolView {
                 name: budget.name(),
                 bytes_max,

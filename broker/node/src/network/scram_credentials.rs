@@ -83,7 +83,8 @@ impl ScramCredentials {
 
     fn replace(&self, state: &mut State, image: &MetadataImage) {
         let State { stored, created_in, tokens, derived, has_caught_up } = state;
-        let (version, mut has_changed) = (self.version() + 1, false);
+        let version = self.version() + 1;
+        let mut has_changed = false;
         for change in stored.diff(&image.scram) {
             has_changed = true;
             match change {
@@ -118,7 +119,8 @@ impl ScramCredentials {
     pub(crate) fn token(&self, token_key: &TokenKey, mechanism: ScramMechanism, id: &str) -> TokenLookup {
         let state = self.state.lock();
         let Some(token) = state.tokens.get(id) else { return TokenLookup::Unknown };
-        let (owner, expires_at) = (token.owner.clone(), token.valid_until());
+        let owner = token.owner.clone();
+        let expires_at = token.valid_until();
         let cached = state.derived.get(&key(mechanism, id)).cloned();
         // Other logins do not wait for the derivation.
         drop(state);

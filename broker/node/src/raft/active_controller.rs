@@ -42,7 +42,8 @@ impl<E: Env> ActiveController<E> {
         let session_timeout = node.config.cluster.broker_session_timeout;
         let heartbeats =
             Heartbeats::at_leadership(&MetadataImage::default(), session_timeout, Offset(0), node.env.now());
-        let (heartbeats, reachable_brokers) = (Mutex::new(heartbeats), ReachableBrokers::default());
+        let heartbeats = Mutex::new(heartbeats);
+        let reachable_brokers = ReachableBrokers::default();
         Self { node, raft, metadata, heartbeats, reachable_brokers, on_storage_error }
     }
 
@@ -83,7 +84,8 @@ impl<E: Env> ActiveController<E> {
         next_offset: Offset,
         decide: impl FnOnce(&Context<'_>) -> Decision<R>,
     ) -> (Records, R) {
-        let (node, file) = (self.node.config.node_id, &self.node.config.static_config);
+        let node = self.node.config.node_id;
+        let file = &self.node.config.static_config;
         let decision = decide(&Context { node, image, file, next_offset, now: self.node.env.now() });
         self.node.metrics.count_elections(image, &decision.records);
         (decision.records, decision.response)

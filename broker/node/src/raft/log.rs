@@ -163,7 +163,8 @@ impl<E: Env> MetadataLog<E> {
     /// This node's role in the quorum and its log offsets.
     pub(crate) fn quorum_state(&self, node_id: NodeId) -> QuorumState {
         let state = self.state.lock();
-        let (quorum, election) = (&state.quorum, state.quorum.election());
+        let quorum = &state.quorum;
+        let election = state.quorum.election();
         let voted = election.voted.map(|candidate| candidate.id);
         let role = match quorum.leader() {
             Some(leader) if leader == node_id => QuorumRole::Leader,
@@ -267,7 +268,8 @@ impl<E: Env> MetadataLog<E> {
     /// Waits until a decision is committed. Returns `false` if the epoch changes first: the next leader may
     /// or may not have kept the records.
     pub(crate) async fn committed(&self, Recorded { epoch, end }: Recorded) -> bool {
-        let (mut committed, mut leader) = (self.committed.subscribe(), self.leader.subscribe());
+        let mut committed = self.committed.subscribe();
+        let mut leader = self.leader.subscribe();
         mistakes::inject!(DecisionIsAnsweredBeforeItsCommit => let end = Offset(0));
         mistakes::inject!(AnotherLeadersCommitConfirms => return committed.wait_for(|at| *at >= end).await.is_ok());
         let is_committed = tokio::select! {
@@ -369,7 +371,8 @@ impl<E: Env> State<E> {
                 self.snapshot_due_at = Some(self.log.log_end_offset());
             }
         }
-        let (end, image) = (self.log.log_end_offset(), self.speculative.clone());
+        let end = self.log.log_end_offset();
+        let image = self.speculative.clone();
         self.pending.push(end, image);
     }
 

@@ -82,7 +82,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         epoch: LeaderEpoch,
         tail: &Tail,
     ) -> Result<(), RemoteError> {
-        let (source, kept) = (tail.log.folder.as_str(), &tail.ending.kept);
+        let source = tail.log.folder.as_str();
+        let kept = &tail.ending.kept;
         let writer = Writer { generation: self.owned_generation().ok_or_else(|| self.not_owned())?, epoch };
 
         let mut own =
@@ -120,7 +121,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
     /// The copy has this leader in its name, so no former leader's sweep deletes it.
     async fn copy_object(&self, source: &str, object: Entry) -> Result<Entry, RemoteError> {
-        let (remote, store) = (self.remote, &self.remote.store);
+        let remote = self.remote;
+        let store = &self.remote.store;
         let size_bytes = object.snapshot_range().end;
 
         let upload_quota = || remote.setting("remote.log.manager.copy.max.bytes.per.second");

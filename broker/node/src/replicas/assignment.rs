@@ -103,7 +103,9 @@ impl<E: Env> Assigner<E> {
         before: &MetadataImage,
         delta: &MetadataDelta,
     ) {
-        let (replicas, image, mut turn) = (&self.replicas, Arc::clone(&changes.image), Turn::default());
+        let replicas = &self.replicas;
+        let image = Arc::clone(&changes.image);
+        let mut turn = Turn::default();
         replicas.fetchers.resize(&image);
         for topic in &delta.topics {
             let changed: Vec<_> = match &topic.change {
@@ -148,8 +150,8 @@ impl<E: Env> Assigner<E> {
             if node.is_stopping() {
                 return;
             }
-            let (mut changes, postponed) =
-                (self.current_changes(None), std::mem::take(&mut *self.postponed.lock()));
+            let mut changes = self.current_changes(None);
+            let postponed = std::mem::take(&mut *self.postponed.lock());
             for partition in postponed.into_iter().filter_map(|key| logs.table.by_id(key.0, key.1)) {
                 self.assign(&mut changes, &partition.at);
                 self.reconfigure(&mut changes, &partition);
@@ -192,7 +194,8 @@ impl<E: Env> Assigner<E> {
 
     /// Makes the replica with this name what the metadata says, or begins to.
     fn assign(&self, changes: &mut Changes<E>, at: &TopicPartition) {
-        let (logs, assigned) = (&self.replicas.logs, self.assigned(&changes.image, at));
+        let logs = &self.replicas.logs;
+        let assigned = self.assigned(&changes.image, at);
         self.remove_unless(changes, at, assigned.as_ref().map(|(topic, _)| topic.id));
         let Some((topic, registration)) = assigned.filter(|_| !logs.unopened.is_busy(at)) else { return };
         if let Some(partition) = logs.table.at(at) {
@@ -201,7 +204,8 @@ impl<E: Env> Assigner<E> {
             }
             return;
         }
-        let (index, (config, _)) = (at.partition, self.config_of(changes, topic.id, &topic.name));
+        let index = at.partition;
+        let (config, _) = self.config_of(changes, topic.id, &topic.name);
         let shutdown_state = logs
             .unopened
             .shutdown_state_of(&topic, index)
@@ -212,7 +216,8 @@ impl<E: Env> Assigner<E> {
 
     /// Takes the replica with this name out of service, unless it belongs to the topic `kept`.
     fn remove_unless(&self, changes: &mut Changes<E>, at: &TopicPartition, kept: Option<Uuid>) {
-        let (logs, partition) = (&self.replicas.logs, self.replicas.logs.table.at(at));
+        let logs = &self.replicas.logs;
+        let partition = self.replicas.logs.table.at(at);
         let topic_id = partition.as_ref().map(|it| it.topic_id).or_else(|| logs.unopened.topic_id_of(at));
         if topic_id.is_none() || topic_id == kept || logs.unopened.is_busy(at) {
             return;
@@ -236,7 +241,9 @@ impl<E: Env> Assigner<E> {
         if !self.apply_cut(image, partition, registration) {
             return false;
         }
-        let (replicas, node, topic) = (&self.replicas, &self.replicas.node, &partition.at.topic);
+        let replicas = &self.replicas;
+        let node = &self.replicas.node;
+        let topic = &partition.at.topic;
         let own_id = node.config.node_id;
         // Its first local offset must not reach other brokers as the log start offset.
         let leader =
@@ -285,7 +292,8 @@ impl<E: Env> Assigner<E> {
 
     /// Runs a change after which this broker does not lead, even if the change returns `false`.
     fn stop_leading(&self, partition: &Partition<E>, change: impl FnOnce() -> bool) -> bool {
-        let (was_leader, is_done) = (partition.leader_epoch().is_some(), change());
+        let was_leader = partition.leader_epoch().is_some();
+        let is_done = change();
         mistakes::inject!(FormerCoordinatorGoesOn => return is_done);
         if was_leader {
             self.replicas.deposed_count.fetch_add(u64::from(!is_done), Ordering::Release);

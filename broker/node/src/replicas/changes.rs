@@ -12,7 +12,9 @@ pub(super) fn log_changes(
 ) {
     let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<_>>();
     if before.leader != now.leader {
-        let (from, to, leader_epoch) = (before.leader.0, now.leader.0, now.leader_epoch.0);
+        let from = before.leader.0;
+        let to = now.leader.0;
+        let leader_epoch = now.leader_epoch.0;
         tracing::info!(%partition, from, to, leader_epoch, "partition leader changed");
     }
     if now.leader != own_id {
@@ -25,7 +27,8 @@ pub(super) fn log_changes(
         tracing::info!(%partition, from = ?ids(&before.isr), to = ?ids(&now.isr), "ISR expanded");
     }
     if now.is_reassigning() && !before.is_reassigning() {
-        let (adding, removing) = (ids(&now.adding_replicas), ids(&now.removing_replicas));
+        let adding = ids(&now.adding_replicas);
+        let removing = ids(&now.removing_replicas);
         tracing::info!(%partition, ?adding, ?removing, "partition reassignment started");
     } else if !now.is_reassigning() && (before.is_reassigning() || before.replicas != now.replicas) {
         tracing::info!(%partition, replicas = ?ids(&now.replicas), "partition reassignment ended");

@@ -196,7 +196,8 @@ pub(crate) struct FetchSessions {
 
 impl FetchSessions {
     pub(crate) fn new(slot_count_max: usize, size_bytes_max: usize) -> Self {
-        let (shards, [count, size_bytes]) = (Shards::new(slot_count_max), Default::default());
+        let shards = Shards::new(slot_count_max);
+        let [count, size_bytes] = Default::default();
         Self { slot_count_max, size_bytes_max, shards, count, size_bytes, admission: Mutex::default() }
     }
 
@@ -248,9 +249,11 @@ impl FetchSessions {
             session.active = session.order.keys().copied().collect();
         }
         session.activate_changed(Weak::new(), now);
-        let (size_now, positions) = (session.size_bytes, Vec::from_iter(session.active.iter().copied()));
+        let size_now = session.size_bytes;
+        let positions = Vec::from_iter(session.active.iter().copied());
         let partitions = positions.iter().map(|position| session.order[position].0.clone()).collect();
-        let (changes, has_idle) = (Arc::clone(&session.changes), positions.len() < session.order.len());
+        let changes = Arc::clone(&session.changes);
+        let has_idle = positions.len() < session.order.len();
         let incremental = Incremental { id: request.id, epoch: session.epoch, positions, changes, has_idle };
         if size_now != size_before {
             // The difference wraps if the session has shrunk.

@@ -115,7 +115,8 @@ impl<E: Env> FetcherManager<E> {
     /// Starts fetching a partition from the leader that it now [follows](Partition::follow). The previous fetcher drops
     /// it by itself.
     pub(crate) fn fetch(self: &Arc<Self>, partition: &Arc<Partition<E>>, leader: NodeId) {
-        let (image, key) = (self.metadata.image(), partition.key());
+        let image = self.metadata.image();
+        let key = partition.key();
         let Generation { count_per_leader, fetchers, tasks, earlier_tasks } = &mut *self.generation.lock();
         let index = (u32::from(key.0.0[0]) + key.1.unsigned_abs()) % *count_per_leader;
         let fetcher = fetchers.entry((leader, index)).or_insert_with(|| {
@@ -124,7 +125,8 @@ impl<E: Env> FetcherManager<E> {
             let fetcher =
                 Arc::new(ReplicaFetcher { leader, index, added, changed, broker_epoch, restarted, retired });
             let rounds = Rounds::new(Arc::clone(self), Arc::clone(&fetcher), tasks.subscribe());
-            let (earlier_tasks, own) = (earlier_tasks.clone(), Arc::clone(&fetcher));
+            let earlier_tasks = earlier_tasks.clone();
+            let own = Arc::clone(&fetcher);
             self.node.spawn("follow", async move {
                 tokio::select! {
                     biased;
@@ -158,7 +160,8 @@ impl<E: Env> FetcherManager<E> {
             for fetcher in std::mem::take(&mut generation.fetchers).into_values() {
                 fetcher.retired.notify_one();
             }
-            let (retired, held) = (std::mem::take(&mut generation.tasks), generation.tasks.subscribe());
+            let retired = std::mem::take(&mut generation.tasks);
+            let held = generation.tasks.subscribe();
             generation.earlier_tasks = retired.clone();
             // The next generation waits for these tasks too, even if this one starts none.
             self.node.spawn("retire-fetchers", async move { retired.closed().map(|()| drop(held)).await });

@@ -58,7 +58,8 @@ impl<E: Env> IsrUpdater<E> {
 
     /// Runs until the node stops.
     pub(super) async fn run(self: Arc<Self>) {
-        let (mut unsettled, mut undelivered) = (BTreeSet::new(), Undelivered::new());
+        let mut unsettled = BTreeSet::new();
+        let mut undelivered = Undelivered::new();
         loop {
             env::timeout(&self.node.env, CHECK_INTERVAL, self.due.notified()).await;
             undelivered.retain(|_, (partition, outcome)| !partition.isr_not_changed(&**outcome));
@@ -155,7 +156,8 @@ impl<E: Env> IsrUpdater<E> {
         unsettled: &mut BTreeSet<PartitionKey>,
         undelivered: &Undelivered<E>,
     ) -> Vec<IsrChange<E>> {
-        let (lag_max, now) = (self.node.config.cluster.replica_lag_max, self.node.env.now());
+        let lag_max = self.node.config.cluster.replica_lag_max;
+        let now = self.node.env.now();
         let image = self.metadata.image();
         unsettled.extend(self.changes.take().into_iter().map(|(key, _)| key));
         if self.logs.dirs.is_any_full() {

@@ -97,7 +97,8 @@ impl<E: Env> LogComparison<E> {
     /// Reports the longest log to the controller, for each partition whose replicas have all responded. The result
     /// arrives with the metadata. Returns the brokers that were queried.
     async fn compare_logs(self: &Arc<Self>) -> BTreeSet<NodeId> {
-        let (image, own_id) = (self.metadata.image(), self.node.config.node_id);
+        let image = self.metadata.image();
+        let own_id = self.node.config.node_id;
         let others: BTreeSet<NodeId> = (image.topics.partitions())
             .filter(|(.., partition)| self.must_compare(partition))
             .flat_map(|(.., partition)| partition.last_known_elr.iter().copied())

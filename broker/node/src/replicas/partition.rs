@@ -434,7 +434,8 @@ impl<E: Env> Partition<E> {
         node: &NodeContext<E>,
         read: impl FnOnce(Arc<Self>) -> F,
     ) -> T {
-        let (read, partition) = (Box::pin(read(Arc::clone(self))), Arc::clone(self));
+        let read = Box::pin(read(Arc::clone(self)));
+        let partition = Arc::clone(self);
         if self.lasting_read_count.fetch_add(1, Ordering::Relaxed) >= LASTING_READ_COUNT_MAX {
             self.lasting_read_count.fetch_sub(1, Ordering::Relaxed);
             return read.await;

@@ -136,7 +136,8 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     let _waiting = WaitingFetch::count(&replicas.node.metrics);
     loop {
         // Register before the next read, so that no later append is missed.
-        let (waiter, known_count) = (FetchWaiter::new(limits.bytes_min.max(1)), context.partitions.len());
+        let waiter = FetchWaiter::new(limits.bytes_min.max(1));
+        let known_count = context.partitions.len();
         replicas.fetch_sessions.add_changed(context, &waiter, replicas.node.env.now());
         denials.extend(deny(&context.partitions[known_count..]));
         for partition in &context.partitions {
@@ -182,12 +183,13 @@ fn deny_unknown<E: Env>(
     denials: &mut Vec<Option<ErrorCode>>,
 ) {
     for (index, read) in reads.iter_mut().enumerate().filter(|(_, read)| read.partition.is_none()) {
-        let (image, PartitionFetch { topic, partition, .. }) =
-            (replicas.metadata.image(), &partitions[index]);
+        let image = replicas.metadata.image();
+        let PartitionFetch { topic, partition, .. } = &partitions[index];
         if topic.find(&image).is_none_or(|topic| !topic.partitions.contains_key(&PartitionIndex(*partition)))
         {
             denials.resize(partitions.len(), None);
-            (denials[index], read.ends_wait) = (Some(read.error), false);
+            denials[index] = Some(read.error);
+            read.ends_wait = false;
         }
     }
 }
@@ -221,7 +223,8 @@ async fn read_all<E: Env>(
             reads.push(PartitionRead::denied(*error));
             continue;
         }
-        let (conditions, watcher) = (&limits.conditions, context.watcher(index));
+        let conditions = &limits.conditions;
+        let watcher = context.watcher(index);
         let read =
             PartitionQuery { replicas, fetch, conditions, watcher, bytes_left, at_least_one, peeks: false }
                 .read()

@@ -50,7 +50,8 @@ mod tests {
 
     #[test]
     fn only_fetches_that_seek_or_retry_are_verified() {
-        let (mut positions, mut now) = (ReadPositions::default(), sim::World::new(1).now());
+        let mut positions = ReadPositions::default();
+        let mut now = sim::World::new(1).now();
         let mut fetch = |offset: i64, pause_ms| {
             now = now + Duration::from_millis(pause_ms);
             positions.record(Offset(offset), Offset(offset + 10), 1 << 20, now)

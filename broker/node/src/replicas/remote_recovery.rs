@@ -131,7 +131,8 @@ impl<E: Env> RemoteRecovery<E> {
         log: &Log<E>,
         registration: &PartitionRegistration,
     ) -> Option<Election> {
-        let (configs, topic) = (self.node.configs(image), &partition.at.topic);
+        let configs = self.node.configs(image);
+        let topic = &partition.at.topic;
         let epoch = registration.leader_epoch;
         if image.is_hidden(partition.topic_id) {
             return Some(Election { epoch, cut: None, restore: Some(Restoring::Topic), deadline: None });
@@ -170,7 +171,8 @@ impl<E: Env> RemoteRecovery<E> {
     }
 
     async fn run(self: Arc<Self>, partition: Arc<Partition<E>>, election: Election) {
-        let (env, epoch) = (&self.node.env, election.epoch);
+        let env = &self.node.env;
+        let epoch = election.epoch;
         while self.is_elected(&partition, epoch) {
             let recovered = match election.restore {
                 Some(Restoring::Topic) => Box::pin(self.restore_topic(&partition, election)).await,
@@ -237,7 +239,8 @@ impl<E: Env> RemoteRecovery<E> {
         election: Election,
         adoption: Adoption,
     ) -> Result<(), Failure> {
-        let (env, epoch) = (&self.node.env, election.epoch);
+        let env = &self.node.env;
+        let epoch = election.epoch;
         let (from, has_epochs) =
             partition.with(|log| (log.log_end_offset(), log.leader_epochs().latest().is_some()));
         let (start, history, head) = match adoption {
@@ -277,7 +280,8 @@ impl<E: Env> RemoteRecovery<E> {
         restart: Restart,
     ) -> Result<(), Failure> {
         let truncation = Truncation::begin(partition);
-        let (this, own) = (Arc::clone(self), Arc::clone(partition));
+        let this = Arc::clone(self);
+        let own = Arc::clone(partition);
         let truncate = async move {
             let is_allowed = || this.is_elected(&own, epoch);
             match restart {
@@ -314,7 +318,9 @@ impl<E: Env> RemoteRecovery<E> {
         recovery: Recovery,
         tail: Option<Tail>,
     ) -> Result<(), Failure> {
-        let (env, failures, epoch) = (&self.node.env, &self.logs.failures, election.epoch);
+        let env = &self.node.env;
+        let failures = &self.logs.failures;
+        let epoch = election.epoch;
         if let Some(adoption) = recovery.adopted {
             self.adopt(partition, election, adoption).await?;
         }

@@ -87,7 +87,8 @@ impl<E: Env> ReplicationThrottle<E> {
 
     /// Whether replication to node `to` is throttled.
     pub(crate) fn applies_to(&self, partition: &Partition<E>, to: NodeId) -> bool {
-        let (image, at) = (self.metadata.image(), &partition.at);
+        let image = self.metadata.image();
+        let at = &partition.at;
         let registration = image.partition(partition.topic_id, at.partition);
         if registration.is_none_or(|registration| registration.isr.contains(&to)) {
             return false;

@@ -21,7 +21,8 @@ pub(crate) async fn by_time<E: Env>(
     deadline: Instant,
 ) -> Result<Option<TimestampedOffset>, ErrorCode> {
     // The disk comes first, so that a segment that is deleted meanwhile is then searched in the bucket.
-    let (env, local) = (&replicas.node.env, local_by_time(replicas, partition, timestamp).await?);
+    let env = &replicas.node.env;
+    let local = local_by_time(replicas, partition, timestamp).await?;
     let Some(remote) = &replicas.remote else { return Ok(local) };
     let query = timestamp
         .map_or(TimeQuery::Largest(local.map_or(TimestampMs(0), |it| it.timestamp)), TimeQuery::From);

@@ -71,7 +71,8 @@ impl<E: Env> Truncation<E> {
 
     /// Logs a truncation, and returns its partition.
     fn announce(&self, following: FollowedLeader, offset: Offset, message: &str) -> Arc<Partition<E>> {
-        let (from, to) = (self.0.with(|log| log.log_end_offset()).0, offset.0);
+        let from = self.0.with(|log| log.log_end_offset()).0;
+        let to = offset.0;
         tracing::info!(partition = %self.0.at, leader = following.leader.0, from, to, "{message}");
         Arc::clone(&self.0)
     }

@@ -62,7 +62,8 @@ impl Changes {
     /// Like [`Changes::take`], for a fetch at `now`. The next change wakes `waiter`.
     pub(super) fn take_for_fetch(&self, waiter: Weak<FetchWaiter>, now: Instant) -> Vec<(PartitionKey, u64)> {
         let mut list = self.0.lock();
-        (list.waiter, list.fetched_at) = (waiter, now);
+        list.waiter = waiter;
+        list.fetched_at = now;
         std::mem::take(&mut list.changed)
     }
 
@@ -148,8 +149,9 @@ mod tests {
 
     #[test]
     fn a_follower_is_woken_by_an_append_after_a_commit_that_did_not_wake_it() {
-        let (mut watches, changes, waiter) =
-            (Watches::default(), Arc::<Changes>::default(), FetchWaiter::new(1));
+        let mut watches = Watches::default();
+        let changes = Arc::<Changes>::default();
+        let waiter = FetchWaiter::new(1);
         changes.take_for_fetch(Arc::downgrade(&waiter), Instant::default());
         watches.add(&changes, Interest::Follower(NodeId(2)), 6);
         watches.add(&changes, Interest::Follower(NodeId(2)), 7);
@@ -163,7 +165,8 @@ mod tests {
 
     #[test]
     fn a_consumer_is_not_woken_by_records_that_it_may_not_read() {
-        let (mut watches, changes) = (Watches::default(), Arc::<Changes>::default());
+        let mut watches = Watches::default();
+        let changes = Arc::<Changes>::default();
         watches.add(&changes, Interest::Consumer, 7);
         let appended = Position { log_end: Offset(1), ..Position::default() };
         watches.report(KEY, &Position::default(), &appended);

@@ -47,8 +47,11 @@ impl<F: File> Batches<F> {
             Part::Bytes(bytes) => bytes.len() as u64,
             Part::File { size_bytes, .. } => *size_bytes,
         };
-        let (mut this, mut window) = (Self { part, batches: Vec::new(), bytes: Vec::new() }, Bytes::new());
-        let (mut position, mut size_bytes, mut next_offset) = (0, u64::MAX, i64::MIN);
+        let mut this = Self { part, batches: Vec::new(), bytes: Vec::new() };
+        let mut window = Bytes::new();
+        let mut position = 0;
+        let mut size_bytes = u64::MAX;
+        let mut next_offset = i64::MIN;
         while position < part_bytes && next_offset < end {
             if window.len() < BATCH_HEADER_SIZE_BYTES {
                 let count = if size_bytes < SMALL_BATCH_BYTES {
@@ -74,8 +77,8 @@ impl<F: File> Batches<F> {
             let is_skipped = is_aborted || header.attributes.is_control() || header.record_count == 0;
             this.batches.push(Batch { offsets: header.base_offset.0..next_offset, is_skipped });
             this.bytes.push(position..position + size_bytes);
-            (position, window) =
-                (position + size_bytes, window.slice(window.len().min(size_bytes as usize)..));
+            position = position + size_bytes;
+            window = window.slice(window.len().min(size_bytes as usize)..);
         }
         Ok(this)
     }

@@ -47,11 +47,14 @@ impl<E: Env> Shares<E> {
         mut fetch: ShareFetch,
         memory_wanted: impl Fn() -> F,
     ) -> Results<E> {
-        let (env, reads_committed) = (self.env(), self.reads_committed(&fetch.member.group_id));
+        let env = self.env();
+        let reads_committed = self.reads_committed(&fetch.member.group_id);
         let mut deadline = env.now() + fetch.wait_max;
         loop {
-            let (waiter, mut results, mut opened, now) =
-                (FetchWaiter::new(1), Results::new(), Vec::new(), env.now());
+            let waiter = FetchWaiter::new(1);
+            let mut results = Results::new();
+            let mut opened = Vec::new();
+            let now = env.now();
             for id in &fetch.partitions {
                 match self.open(fetch.member.key(*id)) {
                     Ok(shared) => {

@@ -74,8 +74,9 @@ impl<E: Env> SharePartition<E> {
     pub(super) fn change<R>(&self, change: impl FnOnce(&mut Delivery) -> R) -> Option<R> {
         let (delivery, charge) = &mut *self.state.lock();
         let delivery = delivery.as_mut()?;
-        let (needed, stored, start) =
-            (delivery.needed_write(), delivery.stored_write(), delivery.offsets().start);
+        let needed = delivery.needed_write();
+        let stored = delivery.stored_write();
+        let start = delivery.offsets().start;
         let result = change(delivery);
         charge.set(SIZE_BYTES + self.key.group_id.len() + delivery.size_bytes());
         if delivery.needed_write() > needed {

@@ -45,13 +45,18 @@ impl<E: Env> Shares<E> {
     }
 
     async fn run(&self, shared: &SharePartition<E>) {
-        let (env, mut is_loaded, mut has_warned) = (self.env(), false, false);
+        let env = self.env();
+        let mut is_loaded = false;
+        let mut has_warned = false;
         let is_unused = || env.now() >= *shared.used_at.lock() + UNUSED_MAX;
         while shared.is_current() && (is_loaded || !is_unused()) {
             let outcome =
                 if is_loaded { self.store_changes(shared).await } else { Box::pin(self.load(shared)).await };
             match outcome {
-                Ok(()) => (is_loaded, has_warned) = (true, false),
+                Ok(()) => {
+                    is_loaded = true;
+                    has_warned = false;
+                }
                 // There is a new leader, or the group's offsets were reset or deleted.
                 Err(
                     ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch | ErrorCode::InvalidRequest,
@@ -94,11 +99,13 @@ impl<E: Env> Shares<E> {
     }
 
     async fn load(&self, shared: &SharePartition<E>) -> Result<(), ErrorCode> {
-        let (key, leader_epoch) = (&shared.key, shared.epoch.0);
+        let key = &shared.key;
+        let leader_epoch = shared.epoch.0;
         loop {
             let state = self.store.call(key, &Operation::Read { leader_epoch }, REQUEST_LIMIT).await?;
             let end = shared.log.try_with(|log| log.log_end_offset().0).filter(|_| shared.is_current());
-            let (end, delivery) = (end.ok_or(ErrorCode::NotLeaderOrFollower)?, Delivery::new(&state));
+            let end = end.ok_or(ErrorCode::NotLeaderOrFollower)?;
+            let delivery = Delivery::new(&state);
             let operation = if state.start_offset < 0 {
                 // It is stored before any delivery, or the next leader would choose a later one.
                 Operation::Write(ShareState {
@@ -125,7 +132,8 @@ impl<E: Env> Shares<E> {
 
     /// Applies `share.auto.offset.reset`.
     async fn first_offset(&self, shared: &SharePartition<E>) -> Result<i64, ErrorCode> {
-        let (group_id, env) = (&shared.key.group_id, self.env());
+        let group_id = &shared.key.group_id;
+        let env = self.env();
         let ends = shared
             .log
             .try_with(|log| (log.log_start_offset(), log.last_stable_offset(), log.high_watermark()));

@@ -174,7 +174,8 @@ fn a_read_committed_fetch_lists_aborted_transactions() {
 #[test]
 fn the_cleaner_follows_its_dynamic_configs_and_reports_an_overdue_log() {
     let world = World::new(1);
-    let (host, client) = (world.host(HOST), client_of(&world));
+    let host = world.host(HOST);
+    let client = client_of(&world);
     world.block_on(async {
         format(&host).await;
         let config = NodeConfig { cleaner_interval: Duration::from_secs(86_400), ..config() };
@@ -203,7 +204,9 @@ fn the_cleaner_follows_its_dynamic_configs_and_reports_an_overdue_log() {
 fn a_derivation_outlives_the_fetch_that_started_it() {
     const COUNT: i64 = 200;
     let world = World::new(1);
-    let (host, client, consumer) = (world.host(HOST), client_of(&world), world.host("consumer").boot());
+    let host = world.host(HOST);
+    let client = client_of(&world);
+    let consumer = world.host("consumer").boot();
     world.block_on(async {
         format(&host).await;
         start(&host);

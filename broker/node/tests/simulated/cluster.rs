@@ -591,7 +591,8 @@ fn a_copy_of_a_compacted_log_has_the_same_epochs() {
             let path = path.clone();
             async move { String::from_utf8(env.disk().read(&path).await.unwrap().to_vec()).unwrap() }
         };
-        let (original, copy) = (epochs(&hosts[1]).await, epochs(&hosts[2]).await);
+        let original = epochs(&hosts[1]).await;
+        let copy = epochs(&hosts[2]).await;
         assert!(original.lines().count() > 5, "{original}");
         assert_eq!(copy, original);
     });

@@ -26,7 +26,9 @@ async fn served_count(world: &World, env: &SimEnv) -> usize {
 #[test]
 fn connection_limits_apply_without_a_restart() {
     let world = World::new(1);
-    let (host, client, other) = (world.host(HOST), client_of(&world), world.host("other").boot());
+    let host = world.host(HOST);
+    let client = client_of(&world);
+    let other = world.host("other").boot();
     world.block_on(async {
         format(&host).await;
         let node = Node::start(host.boot(), config()).await.unwrap();
@@ -58,7 +60,8 @@ fn connection_limits_apply_without_a_restart() {
 #[test]
 fn the_documentation_of_a_key_says_whether_it_has_no_effect() {
     let world = World::new(1);
-    let (host, client) = (world.host(HOST), client_of(&world));
+    let host = world.host(HOST);
+    let client = client_of(&world);
     world.block_on(async {
         format(&host).await;
         let _node = Node::start(host.boot(), config()).await.unwrap();
@@ -83,7 +86,8 @@ fn the_decompressed_size_limits_each_record_of_a_compressed_batch() {
     use records::Compression;
 
     let world = World::new(1);
-    let (host, client) = (world.host(HOST), client_of(&world));
+    let host = world.host(HOST);
+    let client = client_of(&world);
     world.block_on(async {
         format(&host).await;
         start(&host);

@@ -68,7 +68,8 @@ async fn set(client: &Client<SimEnv>, name: &str, value: &str) {
 
 /// The paths of the topic's partition directories in both log directories, whatever their suffix.
 async fn on_disk(host: &Host) -> Vec<String> {
-    let (env, mut names) = (host.boot(), Vec::new());
+    let env = host.boot();
+    let mut names = Vec::new();
     for dir in [DIR, OTHER] {
         let entries = env.disk().list(Path::new(dir)).await.unwrap().into_iter();
         names.extend(
@@ -88,7 +89,8 @@ async fn fill(client: &Client<SimEnv>, count: usize) {
 
 /// Produces until the node stops, and counts the acknowledged records.
 fn keep_writing(world: &World, client: &Client<SimEnv>) -> Arc<AtomicI64> {
-    let (count, client) = (Arc::new(AtomicI64::new(0)), client.clone());
+    let count = Arc::new(AtomicI64::new(0));
+    let client = client.clone();
     let counted = Arc::clone(&count);
     world.host("client").boot().spawn("write", async move {
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();

@@ -49,7 +49,8 @@ fn assert_others_are_not_blocked(send: impl AsyncFnOnce(&Connection<SimEnv>, &Wo
             group_initial_rebalance_delay: Duration::from_secs(100_000),
             ..Default::default()
         };
-        let (request_memory_bytes, request_bytes_max) = (REQUEST_MEMORY_BYTES, REQUEST_MEMORY_BYTES);
+        let request_memory_bytes = REQUEST_MEMORY_BYTES;
+        let request_bytes_max = REQUEST_MEMORY_BYTES;
         start_with(&host, NodeConfig { request_memory_bytes, request_bytes_max, groups, ..config() });
         let client = client_of(&world);
         create_flushed_topic(&client).await;

@@ -12,7 +12,8 @@ const ENTRY_COUNT: usize = 30_000;
 
 fn with_socket(test: impl AsyncFnOnce(&World, &Client<SimEnv>, &mut Socket)) {
     let world = World::new(1);
-    let (host, client) = (world.host(HOST), client_of(&world));
+    let host = world.host(HOST);
+    let client = client_of(&world);
     world.block_on(async {
         format(&host).await;
         let _node = Node::start(host.boot(), config()).await.unwrap();

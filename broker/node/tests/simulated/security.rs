@@ -149,8 +149,11 @@ async fn format(host: &Host, node: i32, controllers: InitialControllers, users: 
         let salted = MECHANISM.salt_password(user, b"salt", 4096);
         let Credential { salt, iterations, stored_key, server_key } =
             Credential::new(MECHANISM, &salted, b"salt", 4096);
-        let (salt, stored_key, server_key) = (salt.into(), stored_key.into(), server_key.into());
-        let (name, mechanism) = ((*user).to_owned(), MECHANISM.code());
+        let salt = salt.into();
+        let stored_key = stored_key.into();
+        let server_key = server_key.into();
+        let name = (*user).to_owned();
+        let mechanism = MECHANISM.code();
         UserScramCredentialRecord { name, mechanism, salt, stored_key, server_key, iterations }.into()
     };
     let format = Format {

@@ -29,17 +29,16 @@ fn a_group_needs_a_usable_id_and_is_described_after_a_downgrade() {
         format(&host).await;
         start(&host);
         set_level(&world, 1, UpgradeType::Upgrade).await;
-        let (client, long) = (client_of(&world), "é".repeat(16_380));
+        let client = client_of(&world);
+        let long = "é".repeat(16_380);
         // The message quotes the id, and so exceeds the longest string.
         assert_eq!(
             client.describe_any_group(&long).await.unwrap_err().code(),
             Some(ErrorCode::GroupIdNotFound)
         );
         create_flushed_topic(&client).await;
-        let (starts, invalid) = (
-            [(TopicPartition::new(TOPIC, PartitionIndex(0)), Offset(0).into())].into(),
-            Err(Some(ErrorCode::InvalidGroupId)),
-        );
+        let starts = [(TopicPartition::new(TOPIC, PartitionIndex(0)), Offset(0).into())].into();
+        let invalid = Err(Some(ErrorCode::InvalidGroupId));
         for (id, expected) in [(" ", invalid), (&long, invalid), ("g", Ok(()))] {
             let (_, outcome) = client.set_group_offsets(OffsetKind::Share, id, &starts).await.remove(0);
             assert_eq!(outcome.map_err(|error| error.code()), expected);
@@ -57,7 +56,8 @@ fn a_deleted_state_topic_is_created_again() {
         format(&host).await;
         start(&host);
         set_level(&world, 1, UpgradeType::Upgrade).await;
-        let (client, partition) = (client_of(&world), TopicPartition::new(TOPIC, PartitionIndex(0)));
+        let client = client_of(&world);
+        let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         create_flushed_topic(&client).await;
         let starts = [(partition.clone(), Offset(0).into())].into();
         for _ in 0..2 {
@@ -77,7 +77,8 @@ fn a_deleted_state_topic_is_created_again() {
 #[test]
 fn sessions_are_refused_while_the_pool_is_full() {
     let world = World::new(1);
-    let (host, mut config) = (world.host(HOST), config());
+    let host = world.host(HOST);
+    let mut config = config();
     config.memory.share_group_bytes = POOL_BYTES;
     world.block_on(async {
         format(&host).await;
@@ -88,7 +89,8 @@ fn sessions_are_refused_while_the_pool_is_full() {
         let client = client_of(&world);
         let connection = client.broker(NodeId(1), Lane::Fetch).await.unwrap();
         let send = async |member: usize, share_session_epoch| {
-            let (group_id, member_id) = (Some("workers".to_owned()), Some(member.to_string()));
+            let group_id = Some("workers".to_owned());
+            let member_id = Some(member.to_string());
             let request =
                 ShareFetchRequest { group_id, member_id, share_session_epoch, ..Default::default() };
             connection.send(&request, 1).unwrap().wait().await.unwrap().error_code

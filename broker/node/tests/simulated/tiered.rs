@@ -103,7 +103,8 @@ impl Cluster {
         };
         change(&mut remote);
 
-        let (env, bootstrap) = (world.host("client").boot(), vec![format!("{name}-1:9092,{name}-2:9092")]);
+        let env = world.host("client").boot();
+        let bootstrap = vec![format!("{name}-1:9092,{name}-2:9092")];
         let client = Client::new(env.clone(), ClientConfig { bootstrap, ..Default::default() }).unwrap();
         let cluster = Self {
             world: world.clone(),
@@ -231,7 +232,8 @@ impl Cluster {
 
     #[track_caller]
     fn until(&self, holds: impl AsyncFn() -> bool) -> impl Future<Output = ()> {
-        let (caller, deadline) = (std::panic::Location::caller(), self.world.now() + 90 * SECOND);
+        let caller = std::panic::Location::caller();
+        let deadline = self.world.now() + 90 * SECOND;
         async move {
             while !holds().await {
                 assert!(
@@ -270,11 +272,12 @@ impl Cluster {
 
     /// The offsets of all committed records, whose values it checks.
     async fn read(&self) -> Vec<i64> {
-        let (start, end) =
-            (self.offset(OffsetSpec::Earliest).await.unwrap(), self.offset(OffsetSpec::Latest).await);
+        let start = self.offset(OffsetSpec::Earliest).await.unwrap();
+        let end = self.offset(OffsetSpec::Latest).await;
         let config =
             FetcherConfig { isolation: IsolationLevel::ReadCommitted, reset: None, ..Default::default() };
-        let (mut fetcher, mut offsets) = (Fetcher::new(self.client.clone(), config), Vec::new());
+        let mut fetcher = Fetcher::new(self.client.clone(), config);
+        let mut offsets = Vec::new();
         fetcher.assign(partition(), Offset(start));
         while fetcher.position(&partition()) < end.map(Offset) {
             let fetched = fetcher.poll(SECOND).await;

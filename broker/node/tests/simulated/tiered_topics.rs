@@ -14,9 +14,12 @@ fn a_node_refuses_to_serve_and_opens_no_log() {
         let host = world.host(HOST);
         world.block_on(async {
             format(&host).await;
-            let (env, dir, topic_id) = (host.boot(), Path::new(DIR), model::Uuid([7; 16]));
+            let env = host.boot();
+            let dir = Path::new(DIR);
+            let topic_id = model::Uuid([7; 16]);
             let mut records = storage::read_bootstrap(&env, dir).await.unwrap().unwrap();
-            let (resource_name, name) = (TOPIC.to_owned(), "remote.storage.enable".to_owned());
+            let resource_name = TOPIC.to_owned();
+            let name = "remote.storage.enable".to_owned();
             records.extend([
                 TopicRecord { name: TOPIC.to_owned(), topic_id }.into(),
                 PartitionRecord {

@@ -156,7 +156,8 @@ impl Quorum {
     }
 
     pub(super) fn request_to(&mut self, to: NodeId, now: Instant) -> Option<Request> {
-        let (epoch, own) = (self.election.epoch, self.config.replica);
+        let epoch = self.election.epoch;
+        let own = self.config.replica;
         let change = self.needed_change();
         if let (Role::Follower(follower), Some(change)) = (&mut self.role, change)
             && now >= follower.check_entry_at

@@ -163,7 +163,8 @@ impl Quorum {
 
     /// Advances the election once the pre-vote or the vote is decided.
     pub(super) fn count_votes(&mut self, now: Instant, actions: &mut Vec<Action>) -> Result<(), QuorumError> {
-        let (majority, count) = (self.voters().majority(), self.voters().len());
+        let majority = self.voters().majority();
+        let count = self.voters().len();
         mistakes::inject!(ElectionIsWonOneVoteShort => let majority = majority - 1);
         if let Role::Prospective(ballot) = &self.role
             && ballot.granted.len() >= majority

@@ -145,7 +145,9 @@ impl Quorum {
 
     /// The change that this node needs to its own entry in the voter set.
     pub(super) fn needed_change(&self) -> Option<VoterChange> {
-        let (own, voters, config) = (self.config.replica, self.voters(), &self.config);
+        let own = self.config.replica;
+        let voters = self.voters();
+        let config = &self.config;
         if voters.kraft_version() < KRAFT_VERSION_DYNAMIC || config.endpoints.is_empty() {
             return None;
         }

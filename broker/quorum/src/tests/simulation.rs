@@ -159,7 +159,8 @@ fn invariants_hold_under_crashes_partitions_and_lost_messages() {
         None => 0..number("OTTLA_SEED_COUNT").unwrap_or(300),
     };
     let count = seeds.end - seeds.start;
-    let (mut elections, mut changes) = (0, 0);
+    let mut elections = 0;
+    let mut changes = 0;
     for seed in seeds {
         println!("OTTLA_SEED={seed}");
         let mut world = World::new(seed);
@@ -441,7 +442,8 @@ impl World {
     }
 
     fn flush_soon(&mut self, at: usize) -> Offset {
-        let (end, incarnation) = (self.nodes[at].disk.records.len(), self.nodes[at].incarnation);
+        let end = self.nodes[at].disk.records.len();
+        let incarnation = self.nodes[at].incarnation;
         let delay = self.rng.ms(6);
         self.post(delay, Message::Flushed { node: at, incarnation, end });
         Offset(end as i64)
@@ -534,7 +536,8 @@ impl World {
     fn step(&mut self, at: usize, event: Event) {
         let mut events = VecDeque::from([event]);
         while let Some(event) = events.pop_front() {
-            let (crashes, writes_first) = (self.is_failing && self.rng.one_in(60), self.rng.one_in(2));
+            let crashes = self.is_failing && self.rng.one_in(60);
+            let writes_first = self.rng.one_in(2);
             let Node { disk, process: Some(process), .. } = &mut self.nodes[at] else { return };
             let step = process.quorum.step(event, self.now);
             let actions = match step.unwrap_or_else(|error| panic!("node {at}: {error}")) {
@@ -620,7 +623,8 @@ impl World {
                 let base = disk.records.len() as i64;
                 let batches =
                     (base..).map(Offset).zip(&records).map(|(offset, record)| (record.epoch, offset));
-                let (batches, size_bytes) = (batches.collect(), records.len() as u64);
+                let batches = batches.collect();
+                let size_bytes = records.len() as u64;
                 disk.records.extend(records);
                 let voters = disk.voters_from(base as usize);
                 let end = self.flush_soon(at);
@@ -647,8 +651,10 @@ impl World {
                 let log_start = LogEnd { epoch: id.epoch, offset: id.end_offset };
                 let flushed = records.len();
                 let disk = &mut node.disk;
-                (disk.records, disk.flushed, disk.log_start, disk.snapshot) =
-                    (records, flushed, log_start, Some(id));
+                disk.records = records;
+                disk.flushed = flushed;
+                disk.log_start = log_start;
+                disk.snapshot = Some(id);
                 events.push_back(Event::SnapshotInstalled(id, disk.voters_at(flushed).clone()));
                 self.commit(at, flushed);
             }

@@ -123,7 +123,8 @@ fn a_removed_voter_can_lead_until_its_removal_is_replicated() {
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
     step(&mut quorum, Event::Start, 0);
     // Every vote is granted.
-    let (mut granted, mut ms) = (0, 0);
+    let mut granted = 0;
+    let mut ms = 0;
     let mut sent = Vec::new();
     while quorum.leader().is_none() && ms < 3000 {
         let event = match sent.pop() {
@@ -151,7 +152,8 @@ fn a_vote_counts_though_it_names_the_old_leader() {
     let election = ElectionState { epoch: LeaderEpoch(5), leader: Some(failed.id), voted: None };
     let boot = RecoveredState { voters: VoterHistory::new(voters), election: Some(election), ..boot() };
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
-    let (mut ms, mut sent) = (0, step(&mut quorum, Event::Start, 0));
+    let mut ms = 0;
+    let mut sent = step(&mut quorum, Event::Start, 0);
     while quorum.leader() != Some(key().id) {
         let event = match sent.pop() {
             Some(Action::SendRequest { to, id, request: Request::Vote { epoch, is_pre_vote, .. } })

@@ -35,7 +35,8 @@ impl Read for Reader<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let Some(context) = &mut self.context else { return Ok(0) };
         while !(buffer.is_empty() || self.is_between_frames && self.input.is_empty()) {
-            let (mut input, mut output) = (InBuffer::around(self.input), OutBuffer::around(&mut *buffer));
+            let mut input = InBuffer::around(self.input);
+            let mut output = OutBuffer::around(&mut *buffer);
             self.is_between_frames = context.decompress_stream(&mut output, &mut input).map_err(error)? == 0;
             self.input = &self.input[input.pos()..];
             if output.pos() > 0 {

@@ -31,22 +31,26 @@ pub async fn count(State(app): State<Arc<App>>, request: Request, next: Next) ->
     let response = next.run(request).await;
     let mut requests = app.requests.0.lock();
     let (count, time) = requests.entry((route, response.status().as_u16())).or_default();
-    (*count, *time) = (*count + 1, *time + started.elapsed());
+    *count = *count + 1;
+    *time = *time + started.elapsed();
     response
 }
 
 impl App {
     /// Loads the topic, and then follows it while there are no requests.
     pub async fn follow(&self) {
-        let (started, mut is_loaded, mut is_failing) = (Instant::now(), false, false);
+        let started = Instant::now();
+        let mut is_loaded = false;
+        let mut is_failing = false;
         let mut streak = FailureStreak::default();
         loop {
             match self.log.read().await {
                 Ok(view) if !is_loaded => {
-                    let ((subjects, versions), load_ms) =
-                        (view.state.counts(), started.elapsed().as_millis() as u64);
+                    let (subjects, versions) = view.state.counts();
+                    let load_ms = started.elapsed().as_millis() as u64;
                     tracing::info!(subjects, versions, skipped = view.skipped_count, load_ms, "ready");
-                    (is_loaded, is_failing) = (true, false);
+                    is_loaded = true;
+                    is_failing = false;
                 }
                 Ok(_) if is_failing => {
                     tracing::info!(topic = self.log.topic(), "reading the topic again");
@@ -85,7 +89,8 @@ impl App {
     }
 
     fn metrics(&self) -> String {
-        let (mut page, view) = (Text::default(), self.log.last_view().unwrap_or_default());
+        let mut page = Text::default();
+        let view = self.log.last_view().unwrap_or_default();
         let (subjects, versions) = view.state.counts();
         let is_readable = self.is_topic_readable.load(Ordering::Relaxed);
         page.gauge(

@@ -92,7 +92,9 @@ impl Call {
         else {
             return Ok(None);
         };
-        let (format, subject, content) = (format.to_owned(), subject.to_owned(), Arc::clone(content));
+        let format = format.to_owned();
+        let subject = subject.to_owned();
+        let content = Arc::clone(content);
         let work = move |state: &_| {
             Ok(rules::parse(state, &subject, content.kind, &content.text, &content.references)?
                 .formatted(&format))

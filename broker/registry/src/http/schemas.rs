@@ -104,7 +104,8 @@ async fn content(call: &Call, found: &Found) -> Reply {
     let version = Version { content: Arc::clone(&found.content), ..*version };
     let mut body = call.version_reply(subject, &version);
     body.schema = formatted.as_deref().unwrap_or(body.schema);
-    (body.id, body.version) = (None, named.and(body.version));
+    body.id = None;
+    body.version = named.and(body.version);
     // It tells the client the context of the references.
     body.subject =
         (named.is_some() || (call.accepts_unknown && found.context != DEFAULT_CONTEXT)).then_some(subject);
@@ -182,7 +183,8 @@ pub async fn versions(call: Call) -> Reply {
 
 pub async fn list(call: Call) -> Reply {
     let view = call.app.log.read().await?;
-    let (with_deleted, prefix) = (call.flag("deleted"), super::subjects::prefix(&call));
+    let with_deleted = call.flag("deleted");
+    let prefix = super::subjects::prefix(&call);
     let subjects =
         view.state.subjects().filter(|(subject, _)| subject::has_prefix(subject, &prefix)).collect();
     let subjects = call.readable(subjects, |(subject, _)| subject).await?;

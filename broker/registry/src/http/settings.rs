@@ -20,7 +20,8 @@ async fn scope(call: &Call, right: Right) -> Result<Scope> {
 }
 
 async fn read<T>(call: &Call, get: fn(&State, &Settings, &Scope, bool) -> Result<T>) -> Result<T> {
-    let (scope, view) = (scope(call, Right::ReadSettings).await?, call.app.log.read().await?);
+    let scope = scope(call, Right::ReadSettings).await?;
+    let view = call.app.log.read().await?;
     get(&view.state, &call.app.settings(&view.state, scope.as_deref()), &scope, call.flag("defaultToGlobal"))
 }
 
@@ -28,7 +29,8 @@ async fn write<T: Send + 'static>(
     call: &Call,
     decide: impl Fn(&State, &Settings, &Scope) -> Decision<T> + Send + Sync + 'static,
 ) -> Result<T> {
-    let (scope, app) = (scope(call, Right::Configure).await?, Arc::clone(&call.app));
+    let scope = scope(call, Right::Configure).await?;
+    let app = Arc::clone(&call.app);
     call.app.log.write(move |state| decide(state, &app.settings(state, scope.as_deref()), &scope)).await
 }
 
@@ -54,7 +56,8 @@ pub async fn mode(call: Call) -> Reply {
 }
 
 pub async fn set_mode(call: Call) -> Reply {
-    let (request, is_forced): (Config, _) = (call.body()?, call.flag("force"));
+    let request: Config = call.body()?;
+    let is_forced = call.flag("force");
     let mode = write(&call, move |state, current, scope| {
         settings::set_mode(state, current, scope, &request, is_forced)
     })
@@ -65,7 +68,8 @@ pub async fn set_mode(call: Call) -> Reply {
 pub async fn delete_mode(call: Call) -> Reply {
     let mut below = None;
     if call.flag("recursive") {
-        let (scope, view) = (scope(&call, Right::Configure).await?, call.app.log.read().await?);
+        let scope = scope(&call, Right::Configure).await?;
+        let view = call.app.log.read().await?;
         for subject in below.insert(settings::modes_below(&view.state, &scope)) {
             call.require(Right::Configure, subject.as_deref()).await?;
         }

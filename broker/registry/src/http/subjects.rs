@@ -25,8 +25,9 @@ pub fn prefix(call: &Call) -> String {
 
 pub async fn list(call: Call) -> Reply {
     let view = call.app.log.read().await?;
-    let (prefix, with_deleted, only_deleted) =
-        (prefix(&call), call.flag("deleted"), call.flag("deletedOnly"));
+    let prefix = prefix(&call);
+    let with_deleted = call.flag("deleted");
+    let only_deleted = call.flag("deletedOnly");
     let subjects = view.state.subjects().filter(|(subject, versions)| {
         let is_deleted = versions.iter().all(|version| version.is_deleted);
         subject::has_prefix(subject, &prefix)
@@ -38,7 +39,8 @@ pub async fn list(call: Call) -> Reply {
 
 pub async fn versions(call: Call) -> Reply {
     let (view, subject) = call.subject(Right::Read).await?;
-    let (only_deleted, as_negative) = (call.flag("deletedOnly"), call.flag("deletedAsNegative"));
+    let only_deleted = call.flag("deletedOnly");
+    let as_negative = call.flag("deletedAsNegative");
     let mut versions = rules::versions(&view.state, &subject, only_deleted || call.flag("deleted"))?;
     if as_negative {
         versions = view.state.versions(&subject).iter().collect();
@@ -123,8 +125,10 @@ async fn schema_request(call: &Call, subject: &str) -> Result<SchemaRequest> {
 pub async fn look_up(call: Call) -> Reply {
     let (view, subject) = call.subject(Right::Read).await?;
     let request = schema_request(&call, &subject).await?;
-    let (settings, name) = (call.app.settings(&view.state, Some(&subject)), subject.clone());
-    let (normalize, with_deleted) = (call.flag("normalize"), call.flag("deleted"));
+    let settings = call.app.settings(&view.state, Some(&subject));
+    let name = subject.clone();
+    let normalize = call.flag("normalize");
+    let with_deleted = call.flag("deleted");
     let found = call
         .app
         .log
@@ -144,7 +148,9 @@ pub async fn register(call: Call) -> Reply {
     }
     // A client may cache the response in place of the descriptor that it sent.
     let format = call.query("format").or(request.is_descriptor().then_some("serialized"));
-    let (app, name, normalize) = (Arc::clone(&call.app), subject.clone(), call.flag("normalize"));
+    let app = Arc::clone(&call.app);
+    let name = subject.clone();
+    let normalize = call.flag("normalize");
     let decide = move |state: &_| {
         rules::register::register(state, &app.settings(state, Some(&name)), &name, &request, normalize)
     };
@@ -156,7 +162,8 @@ pub async fn register(call: Call) -> Reply {
     let view = call.app.log.last_view().unwrap_or(view);
     let formatted = call.formatted_as(format, &view, &subject, &version.content).await?;
     let mut body = call.version_reply(&subject, &version);
-    (body.subject, body.schema) = (None, formatted.as_deref().unwrap_or(body.schema));
+    body.subject = None;
+    body.schema = formatted.as_deref().unwrap_or(body.schema);
     reply(&body)
 }
 
@@ -164,7 +171,8 @@ pub async fn compatibility(call: Call) -> Reply {
     let (view, subject) = call.subject(Right::Read).await?;
     let against = call.path("version").map(VersionId::parse).transpose()?;
     let request = schema_request(&call, &subject).await?;
-    let (settings, normalize) = (call.app.settings(&view.state, Some(&subject)), call.flag("normalize"));
+    let settings = call.app.settings(&view.state, Some(&subject));
+    let normalize = call.flag("normalize");
     let check =
         move |state: &_| compatibility::check(state, &settings, &subject, against, &request, normalize);
     let problems = match call.app.log.compute(&view, check).await {
@@ -179,7 +187,8 @@ pub async fn compatibility(call: Call) -> Reply {
 
 pub async fn delete(call: Call) -> Reply {
     let (_, subject) = call.subject(Right::Delete).await?;
-    let (app, is_permanent) = (Arc::clone(&call.app), call.flag("permanent"));
+    let app = Arc::clone(&call.app);
+    let is_permanent = call.flag("permanent");
     reply(
         &call
             .app
@@ -193,7 +202,9 @@ pub async fn delete(call: Call) -> Reply {
 
 pub async fn delete_version(call: Call) -> Reply {
     let (_, subject) = call.subject(Right::Delete).await?;
-    let (app, id, is_permanent) = (Arc::clone(&call.app), call.version()?, call.flag("permanent"));
+    let app = Arc::clone(&call.app);
+    let id = call.version()?;
+    let is_permanent = call.flag("permanent");
     reply(
         &call
             .app

@@ -111,7 +111,8 @@ impl<E: Env> Log<E> {
     }
 
     fn apply_batch(&self, view: &mut View, batch: &Bytes) {
-        let (mut offset, mut is_by_ottla) = (view.position, false);
+        let mut offset = view.position;
+        let mut is_by_ottla = false;
         if let Ok(header) = BatchHeader::parse(batch) {
             offset = header.base_offset;
             is_by_ottla = header.producer_id == PRODUCER_ID;

@@ -29,7 +29,8 @@ impl<E: Env> Log<E> {
     /// Only a write creates the topic, and a standby's registry leaves that to the mirror link.
     pub(super) async fn create_topic(&self) -> Result<()> {
         if let Some(copy) = self.read_only_copies().await?.pop() {
-            let (topic, link) = (self.topic(), copy.mark.link);
+            let topic = self.topic();
+            let link = copy.mark.link;
             return Err(ApiError::not_permitted(format!(
                 "The registry is in read-only mode, because this cluster is a standby of mirror link {link}, which may \
                  still copy topic {topic}; write to the registry of the active cluster. To give this cluster schemas of \
@@ -68,7 +69,8 @@ impl<E: Env> Log<E> {
 
     /// Fails if retention would delete schemas, or if other readers would see them in another order.
     pub(super) async fn check_topic(&self) -> Result<()> {
-        let (name, failed) = (self.topic(), |error: ClientError| self.failure("describe", &error));
+        let name = self.topic();
+        let failed = |error: ClientError| self.failure("describe", &error);
         let partition_count = self.client().topic(name).await.map_err(failed)?.partitions.len();
         if partition_count != 1 {
             let message = format!(

@@ -63,7 +63,9 @@ impl<E: Env> Log<E> {
         }
         let written = async {
             let mut writer = self.0.writing.lock().await;
-            let (mut is_checked, mut is_refreshed, mut refusals) = (false, false, 0);
+            let mut is_checked = false;
+            let mut is_refreshed = false;
+            let mut refusals = 0;
             loop {
                 let view = self.read().await?;
                 let (changes, result) = match decided.take() {

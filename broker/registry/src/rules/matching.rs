@@ -77,7 +77,8 @@ impl Candidate {
                 .copied()
                 .find(|version| is_it(&version.content) && !self.schema.is_misread_by(&version.content.text))
         };
-        let (shortened, own_hash) = (LazyCell::new(|| self.shortened()), LazyCell::new(|| hash(&self.text)));
+        let shortened = LazyCell::new(|| self.shortened());
+        let own_hash = LazyCell::new(|| hash(&self.text));
         let take = |Step { rewrite, is_normalized, applies_to }| {
             let own = LazyCell::new(|| match rewrite {
                 Some(rewrite) => self.schema.rewritten(rewrite, is_normalized).as_deref().map(hash),

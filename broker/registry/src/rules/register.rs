@@ -28,8 +28,8 @@ pub fn register(
             "The registry does not edit the tags of a schema; write them into its text",
         ));
     }
-    let (given_id, given_number) =
-        (request.id.filter(|id| *id >= 0), request.version.filter(|number| *number > 0));
+    let given_id = request.id.filter(|id| *id >= 0);
+    let given_number = request.version.filter(|number| *number > 0);
     let is_import = settings.mode == Mode::Import;
     let live: Vec<&Version> = state.versions(subject).iter().filter(|version| !version.is_deleted).collect();
     let previous = live.last().map(|version| &*version.content);

@@ -122,7 +122,8 @@ impl State {
             self.duplicates.remove(&(Arc::from(subject), number));
         }
         let Some(version) = self.version(subject, number).cloned() else { return };
-        let (context, user): (_, VersionKey) = (subject::split(subject).0, (subject.into(), number));
+        let context = subject::split(subject).0;
+        let user: VersionKey = (subject.into(), number);
         match self.subjects.get_mut(subject).filter(|versions| versions.len() > 1) {
             Some(versions) => Arc::make_mut(versions).retain(|other| other.number != number),
             None => drop(self.subjects.remove(subject)),

@@ -44,7 +44,8 @@ pub(super) fn of(
         let rule_set: RuleSet = rule_set.read().unwrap_or_default();
         add(&[1]);
         for rule in rule_set.rules() {
-            let (kind, mode) = (string(Json::of(&rule.kind)), string(Json::of(&rule.mode)));
+            let kind = string(Json::of(&rule.kind));
+            let mode = string(Json::of(&rule.mode));
             let head = [&rule.name, &rule.doc, &kind, &mode, &rule.r#type].into_iter().chain(&rule.tags);
             let params = rule.params.iter().flat_map(|(name, value)| [name, value]);
             head.chain(params)

@@ -10,7 +10,9 @@ use crate::{rules, subject};
 impl State {
     /// Fails, and reserves the version's number, if its id belongs to another schema.
     pub(super) fn check_id(&mut self, subject: &str, version: &Version) -> Result<(), String> {
-        let (context, id, number) = (subject::split(subject).0, version.id, version.number);
+        let context = subject::split(subject).0;
+        let id = version.id;
+        let number = version.number;
         if self.schema(context, id).is_none_or(|known| self.mean_the_same(subject, known, &version.content)) {
             return Ok(());
         }

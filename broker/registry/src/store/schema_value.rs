@@ -56,8 +56,8 @@ pub(super) fn decode(number: i32, bytes: &[u8], written: Written) -> Result<Vers
             digest::of(&content.text, &content.references, value.metadata.as_ref(), content.rule_set.as_ref())
         }
     };
-    let (content, is_deleted) =
-        (Arc::new(Content { guid, origin, ..content }), value.deleted.unwrap_or(false));
+    let content = Arc::new(Content { guid, origin, ..content });
+    let is_deleted = value.deleted.unwrap_or(false);
     Ok(Version { number, id: value.id, is_deleted, timestamp: written.timestamp, content })
 }
 

@@ -177,7 +177,8 @@ fn an_avro_schema_is_found_with_its_references_written_out() {
 
 #[test]
 fn an_id_keeps_its_first_schema_also_after_compaction() {
-    let (first, second) = (json!({"schema": "\"string\""}), json!({"schema": "\"long\""}));
+    let first = json!({"schema": "\"string\""});
+    let second = json!({"schema": "\"long\""});
     for subject in ["first", "s"] {
         let mut registry = Registry::default();
         registry.stored(Writer::Confluent, "first", (7, 1), &first).unwrap();
@@ -237,7 +238,8 @@ fn groups_keep_their_indexes() {
         (&format!("message E {{ {entry} optional group X = 1 {{}} }}"), ["message AEntry", " X "]),
     ] {
         for normalize in [false, true] {
-            let (mut registry, (_, descriptor)) = (Registry::default(), proto2(body));
+            let mut registry = Registry::default();
+            let (_, descriptor) = proto2(body);
             if body.contains(entry) {
                 registry.ids(&proto2(&body.replace(entry, "map<int32, int32> a = 3;")).0, normalize);
             }
@@ -255,7 +257,8 @@ fn a_descriptor_finds_its_file_although_the_compiler_rounds_defaults_and_reorder
     let float = |digits| proto2(&format!("message M {{ optional float f = 1 [default = {digits}]; }}"));
     registry.ids(&float("3.14159265358979").0, false);
     assert_eq!(registry.ids(&float("3.14159274").1, false).0, Some(1));
-    let (mut registry, file) = (Registry::default(), marked(" [(mark) = 1.5, deprecated = true]"));
+    let mut registry = Registry::default();
+    let file = marked(" [(mark) = 1.5, deprecated = true]");
     registry.ids(&proto(&file), false);
     assert_eq!(registry.ids(&descriptor(&file), false), (Some(1), 1));
 }

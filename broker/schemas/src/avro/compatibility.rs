@@ -19,7 +19,8 @@ impl Rules for Resolution<'_> {
     const ROOT: &'static str = "/";
 
     fn check(&self, comparison: &mut Comparison<'_, Self>, reader_id: TypeId, writer_id: TypeId) {
-        let (reader, writer) = (&self.reader.types[reader_id], &self.writer.types[writer_id]);
+        let reader = &self.reader.types[reader_id];
+        let writer = &self.writer.types[writer_id];
         if reader.keyword() == writer.keyword() && !names_match(comparison, reader, writer) {
             let description =
                 "The name at {path} differs, and {reader} has no alias for the name in {writer}";
@@ -46,7 +47,8 @@ impl Rules for Resolution<'_> {
             _ => {
                 let description = "The type at {path} in {reader} cannot read the type in {writer}";
                 comparison.fail_with("TYPE_MISMATCH", description, || {
-                    let (reader, writer) = (reader.keyword().to_uppercase(), writer.keyword().to_uppercase());
+                    let reader = reader.keyword().to_uppercase();
+                    let writer = writer.keyword().to_uppercase();
                     Some(format!("reader type: {reader} not compatible with writer type: {writer}"))
                 });
             }

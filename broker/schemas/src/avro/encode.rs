@@ -21,7 +21,8 @@ impl Avro {
         // Only in a second pass, so that a union of a time and a string takes a string as a string.
         if result.is_err() && self.types.iter().any(|current| Temporal::of(current).is_some()) {
             writer.out.truncate(start);
-            (writer.steps, writer.reads_times) = (0, true);
+            writer.steps = 0;
+            writer.reads_times = true;
             result = writer.value(self.root, value, 1);
         }
         check_size(writer.out.len())?;

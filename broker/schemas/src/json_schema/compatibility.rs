@@ -103,7 +103,8 @@ impl<'a> Subset<'a> {
 
     /// Whether two schemas of different kinds are compatible nevertheless.
     fn has_matching_branch(&self, check: &mut Check<'_, 'a>, reader: Place, writer: Place) -> bool {
-        let (new, old) = (self.node(reader), self.node(writer));
+        let new = self.node(reader);
+        let old = self.node(writer);
         if new.is_connect_bytes && old.is_connect_bytes {
             return true;
         }

@@ -58,7 +58,8 @@ pub(super) fn load(documents: &[Document]) -> Result<(Vec<Node>, Option<Invalid>
                 "the schema has more than {NODES_MAX} subschemas; simplify it"
             )));
         }
-        (loader.document, loader.path) = (document, path);
+        loader.document = document;
+        loader.path = path;
         loader.is_modern = is_modern(&documents[0].json) || is_modern(&documents[document].json);
         loader.nodes[id] = loader.node(json);
     }

@@ -6,7 +6,8 @@ type Checked<T> = Result<T, &'static str>;
 /// Fails with what is wrong.
 pub(super) fn check(pattern: &str) -> Checked<()> {
     let mut rest = Rest(pattern);
-    let (mut depth, mut has_operand) = (0_usize, false);
+    let mut depth = 0_usize;
+    let mut has_operand = false;
     // Quoting changes what all other characters mean.
     if pattern.contains("\\Q") {
         return Ok(());
@@ -85,7 +86,9 @@ impl<'a> Rest<'a> {
     }
 
     fn class(&mut self) -> Checked<()> {
-        let (mut depth, mut is_first, mut previous) = (1, true, None);
+        let mut depth = 1;
+        let mut is_first = true;
+        let mut previous = None;
         self.take("^");
         while depth > 0 {
             let character = self.next().ok_or("a [ is not closed")?;

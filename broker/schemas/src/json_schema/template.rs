@@ -139,8 +139,9 @@ impl<'a> Writer<'a> {
         let properties: Vec<_> = rules.all("properties").filter_map(Json::as_object).collect();
         let required = || rules.all("required").filter_map(Json::as_array).flatten().filter_map(Json::as_str);
         walk.spend(required().map(|name| 1 + name.len()).sum())?;
-        let (needed, mut seen, mut members) =
-            (required().collect::<HashSet<_>>(), HashSet::new(), Vec::new());
+        let needed = required().collect::<HashSet<_>>();
+        let mut seen = HashSet::new();
+        let mut members = Vec::new();
         for name in properties.iter().flat_map(|all| all.iter().map(|(name, _)| name)).chain(required()) {
             walk.spend(1 + name.len())?;
             if !seen.insert(name) || !(needed.contains(name) || walk.shows_optional()) {

@@ -44,11 +44,13 @@ impl Rules for Files<'_> {
 
     fn check(&self, check: &mut Comparison<'_, Self>, reader: Self::Node, writer: Self::Node) {
         let (Some(reader), Some(writer)) = (reader, writer) else {
-            let (new, old) = (self.reader.root(), self.writer.root());
+            let new = self.reader.root();
+            let old = self.writer.root();
             if new.package() != old.package() {
                 check.fail("PACKAGE_CHANGED", "The package at {path} differs between {reader} and {writer}");
             }
-            let (reader, writer) = (self.reader.symbols.package(new), self.writer.symbols.package(old));
+            let reader = self.reader.symbols.package(new);
+            let writer = self.writer.symbols.package(old);
             return self.check_messages(check, (reader, &new.message_type), (writer, &old.message_type));
         };
         let (Some((new, _)), Some((old, _))) = (self.reader.message(reader), self.writer.message(writer))
@@ -76,8 +78,8 @@ impl<'a> Files<'a> {
         let names: HashSet<_> = new.iter().map(DescriptorProto::name).collect();
         for name in old.iter().filter(|message| !is_map_entry(message)).map(DescriptorProto::name) {
             if names.contains(name) {
-                let (reader, writer) =
-                    (self.reader.symbols.inner(reader, name), self.writer.symbols.inner(writer, name));
+                let reader = self.reader.symbols.inner(reader, name);
+                let writer = self.writer.symbols.inner(writer, name);
                 check.require_at(name, Some(reader), Some(writer));
             } else {
                 check.fail_at(

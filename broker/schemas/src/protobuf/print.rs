@@ -72,7 +72,8 @@ struct Printer<'a> {
 impl<'a> Printer<'a> {
     fn new(schema: &'a Protobuf, form: Form) -> Self {
         let normalizes = matches!(form, Form::Normalized | Form::NormalizedWithoutEntries);
-        let (normalizer, package) = (Normalizer::new(schema), schema.symbols.package(schema.root()));
+        let normalizer = Normalizer::new(schema);
+        let package = schema.symbols.package(schema.root());
         let keeps_json_names = form == Form::Descriptor;
         Self {
             schema,

@@ -47,7 +47,8 @@ impl Protobuf {
 
     /// The file with Java's reading of escapes. `rounds` leaves three decimals in options, but not in defaults.
     fn read_by_java(&self, rounds: bool) -> Option<FileDescriptorProto> {
-        let (mut text, mut is_default) = (String::new(), false);
+        let mut text = String::new();
+        let mut is_default = false;
         for token in tokens::split(&self.canonical()) {
             match tokens::float(token) {
                 Some(value) if rounds && !is_default => text.push_str(&format!("{value:.3}")),
@@ -101,7 +102,10 @@ impl Protobuf {
             groups_as_messages(message);
             (message.options, message.extension, message.extension_range) = Default::default();
             message.enum_type.iter_mut().for_each(strip_enum);
-            message.field.iter_mut().for_each(|field| (field.options, field.json_name) = (None, None));
+            message.field.iter_mut().for_each(|field| {
+                field.options = None;
+                field.json_name = None;
+            });
         });
         let options = &mut file.options.get_or_insert_default().uninterpreted_option;
         options.retain(|option| option.aggregate_value.is_none());

@@ -39,9 +39,12 @@ fn move_map_entries_last(message: &mut DescriptorProto) {
 fn without_comments(text: &str) -> Result<String, Invalid> {
     let mut out = String::with_capacity(text.len());
     let mut rest = text.trim_start_matches('\u{feff}');
-    let (mut depth, mut is_in_reserved, mut is_in_bytes) = (0_usize, false, false);
+    let mut depth = 0_usize;
+    let mut is_in_reserved = false;
+    let mut is_in_bytes = false;
     // The first token of the statement, and the last three tokens.
-    let (mut statement, mut before) = ("", [""; 3]);
+    let mut statement = "";
+    let mut before = [""; 3];
     while !rest.is_empty() {
         let token;
         (token, rest) = rest.split_at(tokens::length(rest));
@@ -61,7 +64,10 @@ fn without_comments(text: &str) -> Result<String, Invalid> {
                 is_in_reserved = is_string(next()) || next().starts_with(|first: char| first.is_ascii_digit())
             }
             "=" if before[1] == "bytes" => is_in_bytes = true,
-            ";" => (is_in_reserved, is_in_bytes) = (false, false),
+            ";" => {
+                is_in_reserved = false;
+                is_in_bytes = false;
+            }
             _ => {}
         }
         let respelled = match (before, token) {

@@ -24,7 +24,8 @@ fn message(described: &MessageDescriptor, walk: &mut Walk<MessageDescriptor>) ->
 }
 
 fn fields(described: &MessageDescriptor, walk: &mut Walk<MessageDescriptor>) -> Option<String> {
-    let (mut members, mut chosen) = (Vec::new(), std::collections::HashSet::new());
+    let mut members = Vec::new();
+    let mut chosen = std::collections::HashSet::new();
     for field in described.fields() {
         walk.spend(1)?;
         let oneof = field.containing_oneof().map(|oneof| oneof.name().to_owned());

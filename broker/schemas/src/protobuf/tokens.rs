@@ -94,7 +94,8 @@ pub(super) enum Escapes {
 /// The bytes of a literal. An unknown escape stands for its character, as in other registries.
 pub(super) fn unquote(literal: &str, escapes: Escapes) -> Option<Vec<u8>> {
     let (mark, rest) = literal.split_at_checked(1)?;
-    let (mut rest, mut out) = (rest.strip_suffix(mark)?, Vec::new());
+    let mut rest = rest.strip_suffix(mark)?;
+    let mut out = Vec::new();
     while let Some((before, after)) = rest.split_once('\\') {
         out.extend(before.bytes());
         let first = after.chars().next()?;

@@ -64,7 +64,8 @@ fn types_have_their_api_names() {
 
 #[test]
 fn different_languages_are_incompatible() {
-    let (avro, json) = (valid(SchemaType::Avro, "\"string\"", &[]), valid(SchemaType::Json, "{}", &[]));
+    let avro = valid(SchemaType::Avro, "\"string\"", &[]);
+    let json = valid(SchemaType::Json, "{}", &[]);
     assert_eq!(
         json.incompatibilities(&avro, false),
         [

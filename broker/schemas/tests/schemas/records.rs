@@ -229,8 +229,8 @@ fn avro_dates_and_times_are_readable_and_encoded_from_both_forms() {
         assert_eq!(encode(Avro, &schema, &[], text).unwrap(), body);
         assert!(encode(Avro, &schema, &[], lossy).is_err(), "{lossy}");
         assert_eq!(decode(Avro, &schema, &body).unwrap(), number);
-        let (decoder, data) =
-            (Decoder::new(valid(Avro, &schema, &[])).unwrap(), [&PREFIX, &body[..]].concat());
+        let decoder = Decoder::new(valid(Avro, &schema, &[])).unwrap();
+        let data = [&PREFIX, &body[..]].concat();
         assert_eq!(decoder.decode_readable(&Framed::new(&data, None).unwrap()).unwrap(), json(text));
     }
     let union = json("[{'type':'long','logicalType':'timestamp-millis'},'string']");

@@ -9,7 +9,8 @@ use super::*;
 use crate::{Principal, Requester};
 
 fn acl(permission: Permission, operation: Operation, pattern_type: PatternType, name: &str) -> Acl {
-    let (principal, host) = ("User:alice".to_owned(), WILDCARD.to_owned());
+    let principal = "User:alice".to_owned();
+    let host = WILDCARD.to_owned();
     Acl {
         resource_type: Topic,
         resource_name: name.to_owned(),

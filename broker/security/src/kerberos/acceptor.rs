@@ -118,7 +118,8 @@ impl Acceptor {
             .ok_or(MALFORMED)?;
         let sealed = Kind::Ticket.decode::<SealedTicket>(&messages::encode(&request.ticket));
         let ticket = self.open(&sealed.filter(|ticket| ticket.version == VERSION).ok_or(MALFORMED)?)?;
-        let (client, session_key) = (ticket.client.in_realm(&ticket.realm), ticket.key.key()?);
+        let client = ticket.client.in_realm(&ticket.realm);
+        let session_key = ticket.key.key()?;
         self.check_type(session_key.kind())?;
         let authenticator = (request.authenticator.open(&session_key, Usage::Authenticator))
             .and_then(|plain| Kind::Authenticator.decode::<Authenticator>(&plain))
@@ -157,7 +158,8 @@ impl Acceptor {
     }
 
     fn open(&self, ticket: &SealedTicket) -> Result<TicketPart, String> {
-        let (name, kind) = (ticket.service.in_realm(&ticket.realm), EncryptionType(ticket.part.kind));
+        let name = ticket.service.in_realm(&ticket.realm);
+        let kind = EncryptionType(ticket.part.kind);
         let AcceptorSettings { service, principal, .. } = &self.settings;
         if !self.serves(&name) {
             let realm = principal.as_ref().map(|own| format!("@{}", own.realm)).unwrap_or_default();

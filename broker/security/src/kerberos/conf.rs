@@ -46,7 +46,9 @@ impl Krb5Conf {
         text: &str,
         include: &mut dyn FnMut(&mut Self, Include<'_>) -> Result<(), String>,
     ) -> Result<(), String> {
-        let (mut section, mut groups, mut last_key) = ("", Vec::new(), "");
+        let mut section = "";
+        let mut groups = Vec::new();
+        let mut last_key = "";
         for (line, number) in text.lines().flat_map(|line| line.split('\r')).map(str::trim).zip(1..) {
             let in_line = |reason: &str| format!("line {number}: {reason}");
             let setting = line.split_once('=').map(|(key, value)| (key.trim(), value.trim()));

@@ -142,7 +142,8 @@ impl Key {
     /// `plain` must not be empty.
     pub(super) fn encrypt(&self, usage: Usage, plain: &[u8], random: Random<'_>) -> Vec<u8> {
         let confounded = [&random_bytes(BLOCK, random), plain].concat();
-        let (mut cipher, key) = (confounded.clone(), self.derive(usage, FOR_ENCRYPTION));
+        let mut cipher = confounded.clone();
+        let key = self.derive(usage, FOR_ENCRYPTION);
         match key.len() {
             16 => stealing::<CbcCs3<Aes128>>(&key).encrypt(&mut cipher),
             _ => stealing::<CbcCs3<Aes256>>(&key).encrypt(&mut cipher),
@@ -156,7 +157,8 @@ impl Key {
     pub(super) fn decrypt(&self, usage: Usage, message: &[u8]) -> Option<Vec<u8>> {
         let length = message.len().checked_sub(self.kind.mac().1).filter(|length| *length > BLOCK)?;
         let (cipher, mac) = message.split_at(length);
-        let (mut confounded, key) = (cipher.to_vec(), self.derive(usage, FOR_ENCRYPTION));
+        let mut confounded = cipher.to_vec();
+        let key = self.derive(usage, FOR_ENCRYPTION);
         match key.len() {
             16 => stealing::<CbcCs3<Aes128>>(&key).decrypt(&mut confounded),
             _ => stealing::<CbcCs3<Aes256>>(&key).decrypt(&mut confounded),
@@ -192,7 +194,8 @@ impl Key {
 
     /// `DK` of RFC 3961.
     fn derive_with_aes(&self, label: &[u8]) -> Vec<u8> {
-        let (mut block, mut key) = (aes::Block::from(fold(label)), Vec::new());
+        let mut block = aes::Block::from(fold(label));
+        let mut key = Vec::new();
         while key.len() < self.bytes.len() {
             match self.bytes.len() {
                 16 => Aes128::new_from_slice(&self.bytes).expect(LENGTH_IS_CHECKED).encrypt_block(&mut block),

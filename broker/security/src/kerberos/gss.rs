@@ -72,7 +72,8 @@ impl Context {
     /// Whether the token allows a connection without a security layer; `None` if it is not authentic.
     pub(super) fn allows_no_layer(&self, sender: Side, token: &[u8]) -> Option<bool> {
         let (header, body) = token.split_first_chunk::<HEADER_BYTES>()?;
-        let (mut header, mut body) = (*header, body.to_vec());
+        let mut header = *header;
+        let mut body = body.to_vec();
         if header[..2] != [5, 4] || header[2] & 1 != sender as u8 {
             return None;
         }

@@ -63,7 +63,8 @@ impl Issuer {
             addresses: None,
             authorization: Any::new(Tag::Sequence, messages::encode(&groups)).ok(),
         });
-        let (client, service) = (client.clone(), self.service.clone());
+        let client = client.clone();
+        let service = self.service.clone();
         Ticket { client, service, expires_at: validity.end, key, sealed: self.seal(&part, random) }
     }
 

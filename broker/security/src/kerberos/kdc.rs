@@ -186,7 +186,8 @@ impl KdcRequest {
         // Some KDCs use the second tag for both.
         let part = Kind::AsReplyPart.decode(&plain).or_else(|| Kind::TgsReplyPart.decode(&plain));
         let part = part.filter(|part: &ReplyPart| part.nonce == self.nonce).ok_or_else(invalid)?;
-        let (client, service) = (reply.client.in_realm(&reply.realm), part.service.in_realm(&part.realm));
+        let client = reply.client.in_realm(&reply.realm);
+        let service = part.service.in_realm(&part.realm);
         if !service.matches(&self.service) {
             return Err(KdcError::Refused(format!(
                 "the KDC refers to {service} for {}, and referrals are not followed; map the broker's host to its \

@@ -43,7 +43,8 @@ impl Keytab {
             }
             .to_owned());
         };
-        let (mut file, mut entries) = (Fields(rest), Vec::new());
+        let mut file = Fields(rest);
+        let mut entries = Vec::new();
         while !file.0.trim_ascii_start().is_empty() {
             let position = bytes.len() - file.0.len();
             let corrupt = || {

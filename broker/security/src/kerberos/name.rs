@@ -21,7 +21,9 @@ impl PrincipalName {
     pub fn parse(text: &str, default_realm: Option<&str>) -> Result<Self, String> {
         let malformed =
             || format!("{text:?} is not a Kerberos principal; write name@REALM or name/host@REALM");
-        let (mut components, mut current, mut has_realm) = (Vec::new(), String::new(), false);
+        let mut components = Vec::new();
+        let mut current = String::new();
+        let mut has_realm = false;
         let mut characters = text.trim().chars();
         while let Some(character) = characters.next() {
             match character {

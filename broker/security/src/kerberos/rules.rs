@@ -92,9 +92,11 @@ impl Format {
         let (count, rest) =
             rule.strip_prefix("RULE:[").and_then(|rest| rest.split_once(':')).ok_or_else(malformed)?;
         let (format, mut rest) = rest.split_once(']').ok_or_else(malformed)?;
-        let (mut filter, mut substitution) = (None, None);
+        let mut filter = None;
+        let mut substitution = None;
         if let Some((pattern, after)) = rest.strip_prefix('(').and_then(|inner| inner.split_once(')')) {
-            (filter, rest) = (Some(compile(pattern, number)?.whole), after);
+            filter = Some(compile(pattern, number)?.whole);
+            rest = after;
         }
         if let ["s", from, to, after] = rest.splitn(4, '/').collect::<Vec<_>>()[..] {
             let count = if after.starts_with('g') { usize::MAX } else { 1 };

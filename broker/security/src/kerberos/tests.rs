@@ -94,13 +94,17 @@ fn times_are_checked_with_the_allowed_skew() {
 
 #[test]
 fn only_the_services_own_keys_open_a_ticket() {
-    let (own, previous, bootstrap) =
-        (issuer("kafka/b0", 300), issuer("kafka/b0", 299), issuer("kafka/lb", 1));
-    let (mut http, foreign) = (issuer("HTTP/b0", 300), issuer("kafka/b0@B.COM", 1));
+    let own = issuer("kafka/b0", 300);
+    let previous = issuer("kafka/b0", 299);
+    let bootstrap = issuer("kafka/lb", 1);
+    let mut http = issuer("HTTP/b0", 300);
+    let foreign = issuer("kafka/b0@B.COM", 1);
     let acceptor = acceptor_with("", &[&previous, &own, &bootstrap, &http, &foreign]);
     let attempt = |issuer: &Issuer| log_in(&acceptor, &ticket(issuer, "app"), NOW);
-    let (mut alias, mut misnumbered) = (own.clone(), own.clone());
-    (alias.service, misnumbered.version) = (name("kafka/alias"), 7);
+    let mut alias = own.clone();
+    let mut misnumbered = own.clone();
+    alias.service = name("kafka/alias");
+    misnumbered.version = 7;
     for issuer in [&own, &previous, &bootstrap, &alias, &misnumbered] {
         attempt(issuer).unwrap();
     }
@@ -189,7 +193,8 @@ fn mutual_authentication_adds_a_round_and_only_the_clients_token_ends_it() {
 
 #[test]
 fn a_full_replay_cache_admits_no_replay_and_locks_out_no_other_client() {
-    let (cache, busy) = (ReplayCache::default(), name("busy"));
+    let cache = ReplayCache::default();
+    let busy = name("busy");
     assert!(cache.admit(&name("app"), b"first", 5, 0));
     assert!((0..replay::ENTRIES_MAX as i64 + 9).all(|index| cache.admit(&busy, b"any", 1000 + index, 0)));
     assert_eq!(cache.len(), replay::ENTRIES_MAX);

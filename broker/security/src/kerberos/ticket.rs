@@ -47,7 +47,8 @@ impl Ticket {
             file.counted(2).ok_or_else(corrupt)?;
         }
         let owner = cached_principal(&mut file).ok_or_else(corrupt)?;
-        let (mut tickets, mut unusable) = (Vec::new(), None);
+        let mut tickets = Vec::new();
+        let mut unusable = None;
         while !file.0.is_empty() {
             let CacheEntry { client, service, key, expires_at, sealed } =
                 CacheEntry::read(&mut file, *format).ok_or_else(corrupt)?;
@@ -128,7 +129,8 @@ fn cached_principal(file: &mut Fields<'_>) -> Option<PrincipalName> {
 
 impl<'a> CacheEntry<'a> {
     fn read(file: &mut Fields<'a>, format: u8) -> Option<Self> {
-        let (client, service) = (cached_principal(file)?, cached_principal(file)?);
+        let client = cached_principal(file)?;
+        let service = cached_principal(file)?;
         // Format 3 has the encryption type twice.
         file.take(if format == 3 { 2 } else { 0 })?;
         let key = Key::new(EncryptionType(file.number(2)?.cast_signed()), file.counted(4)?);
@@ -143,7 +145,8 @@ impl<'a> CacheEntry<'a> {
                 file.counted(4)?;
             }
         }
-        let (sealed, _second_ticket) = (file.counted(4)?, file.counted(4)?);
+        let sealed = file.counted(4)?;
+        let _second_ticket = file.counted(4)?;
         Some(Self { client, service, key, expires_at, sealed })
     }
 }

@@ -23,7 +23,8 @@ pub(super) struct Unencrypted {
 }
 
 pub(super) fn unencrypted_certificates(store: &[u8]) -> der::Result<Unencrypted> {
-    let (mut certificates, mut is_whole) = (Vec::new(), true);
+    let mut certificates = Vec::new();
+    let mut is_whole = true;
     for safe in Vec::<ContentInfo>::from_der(Pfx::from_der(store)?.auth_safe.content.value())? {
         if safe.content_type != DATA {
             is_whole = false;

@@ -5,7 +5,8 @@ use super::*;
 #[test]
 fn every_form_of_a_store_gives_the_same_pem() {
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
-    let (key, certificate) = (made.signing_key.serialize_der(), made.cert.der().to_vec());
+    let key = made.signing_key.serialize_der();
+    let certificate = made.cert.der().to_vec();
     let trusted = pem(CERTIFICATE, &certificate);
     let expected = pem(PRIVATE_KEY, &key) + &trusted;
     let mut store = KeyStore::new();

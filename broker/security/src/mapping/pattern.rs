@@ -18,8 +18,10 @@ struct Flags {
 }
 
 pub(super) fn translate(java: &str) -> String {
-    let (mut pattern, mut rest) = (String::new(), java);
-    let (mut flags, mut outer_flags) = (Flags::default(), Vec::new());
+    let mut pattern = String::new();
+    let mut rest = java;
+    let mut flags = Flags::default();
+    let mut outer_flags = Vec::new();
     while let Some(character) = rest.chars().next() {
         if let Some(quoted) = rest.strip_prefix(r"\Q") {
             let (text, after) = quoted.split_once(r"\E").unwrap_or((quoted, ""));
@@ -61,7 +63,8 @@ fn token_length(text: &str) -> usize {
         [b'\\', ..] => characters(2),
         [b'(', b'?', ..] => until(&[':', ')', '>', '=', '!']),
         [b'[', ..] => {
-            let (mut depth, mut is_escaped) = (0, false);
+            let mut depth = 0;
+            let mut is_escaped = false;
             for (index, byte) in text.bytes().enumerate() {
                 let is_first = text[..text.floor_char_boundary(index)].trim_end_matches('^') == "[";
                 match byte {
@@ -88,7 +91,10 @@ fn open_group(token: &str, flags: &mut Flags) -> String {
             'i' => flags.ignores_case = is_on,
             's' => flags.dot_matches_all = is_on,
             'u' => flags.has_unicode_case = is_on,
-            'U' => (flags.has_unicode_classes, flags.has_unicode_case) = (is_on, is_on),
+            'U' => {
+                flags.has_unicode_classes = is_on;
+                flags.has_unicode_case = is_on;
+            }
             _ => {}
         }
     }
@@ -98,7 +104,8 @@ fn open_group(token: &str, flags: &mut Flags) -> String {
 }
 
 fn class(token: &str, flags: Flags) -> String {
-    let (mut class, mut rest) = (String::new(), token);
+    let mut class = String::new();
+    let mut rest = token;
     while let Some(start) = rest.find('\\') {
         let (escaped, after) = rest[start..].split_at(token_length(&rest[start..]));
         let _ =

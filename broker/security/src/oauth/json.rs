@@ -22,7 +22,10 @@ pub(super) fn object(json: &[u8]) -> Option<Claims> {
 
 /// Counts the colons of a valid object that are outside its strings and values.
 fn member_count(json: &str) -> usize {
-    let (mut count, mut depth, mut is_quoted, mut is_escaped) = (0, 0, false, false);
+    let mut count = 0;
+    let mut depth = 0;
+    let mut is_quoted = false;
+    let mut is_escaped = false;
     for byte in json.bytes() {
         match byte {
             b'"' if !is_escaped => is_quoted = !is_quoted,

@@ -37,7 +37,8 @@ fn only_a_signed_current_token_for_this_audience_is_accepted() {
     let document = json!({"keys": [{"kty": "oct", "k": "AA"}, {"kty": "EC", "crv": "P-256", "kid": "a", "x": x, "y": y}]});
     let keys = KeySet::parse(document.to_string().as_bytes()).unwrap();
     let validate = |token: &str| validator().validate(token, &keys, NOW).map_err(|error| error.to_string());
-    let (header, unchanged) = (json!({"alg": "ES256", "kid": "a"}), json!({}));
+    let header = json!({"alg": "ES256", "kid": "a"});
+    let unchanged = json!({});
     let good = token(&key, &header, &unchanged);
     assert_eq!(
         validate(&good),

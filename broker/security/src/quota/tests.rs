@@ -19,7 +19,9 @@ fn at(seconds: u64) -> Instant {
 
 #[test]
 fn the_most_specific_level_sets_the_rate_and_who_shares_it() {
-    let (user, client, default) = (Some("alice"), Some("app"), Some(""));
+    let user = Some("alice");
+    let client = Some("app");
+    let default = Some("");
     let least_specific_first = [
         (None, default, (None, client)),
         (None, client, (None, client)),

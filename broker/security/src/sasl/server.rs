@@ -85,7 +85,8 @@ impl ServerContext<'_> {
         let against_scram = |mechanisms: &[ScramMechanism]| {
             let stored = mechanisms.iter().find_map(|it| Some((*it, (self.credential)(*it, user)?)));
             let decoy = || (mechanisms[0], self.decoy(mechanisms[0], user));
-            let (is_known, (mechanism, credential)) = (stored.is_some(), stored.unwrap_or_else(decoy));
+            let is_known = stored.is_some();
+            let (mechanism, credential) = stored.unwrap_or_else(decoy);
             (is_known, credential.verifies(mechanism, password), Some(mechanism))
         };
         let (is_known, is_valid, credential) = match (mechanism, self.config.plain_users.get(user)) {

@@ -102,7 +102,8 @@ pub(super) fn static_voters(
 pub(super) fn cluster(entries: &Entries<'_>) -> Result<ClusterConfig, ConfigError> {
     // Earlier releases ignored these keys, so values that cannot work are adjusted instead of refused.
     let positive = |key| Duration::from_millis(entries.long(key).max(1).unsigned_abs());
-    let (second, replica_lag_max) = (Duration::from_secs(1), entries.millis("replica.lag.time.max.ms")?);
+    let second = Duration::from_secs(1);
+    let replica_lag_max = entries.millis("replica.lag.time.max.ms")?;
     let wait_max = positive("replica.fetch.wait.max.ms").min(positive("replica.lag.time.max.ms") / 2);
     Ok(ClusterConfig {
         joins_quorum: entries.boolean("controller.quorum.auto.join.enable"),

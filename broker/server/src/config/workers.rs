@@ -9,7 +9,8 @@ impl Settings {
     /// of them recover a log and process a large batch, unless a key or the memory limit says otherwise.
     pub fn divide_work(&mut self, cpu_count: usize, given: Option<usize>) -> usize {
         let limit = |of: fn(MemoryBudget) -> usize| self.memory.map_or(usize::MAX, of);
-        let (affordable, node) = (limit(MemoryBudget::worker_threads_max), &mut self.node);
+        let affordable = limit(MemoryBudget::worker_threads_max);
+        let node = &mut self.node;
         let worker_count = given.unwrap_or(cpu_count.min(affordable));
         node.memory.large_batch_count = worker_count.min(limit(MemoryBudget::large_batch_count));
         node.recovery_concurrency *= node.log_dirs.len().max(1);

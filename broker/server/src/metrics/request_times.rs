@@ -87,7 +87,9 @@ mod tests {
 
     #[test]
     fn quantiles_forget_old_requests_and_sums_do_not() {
-        let (recent, metrics, start) = (RecentTimes::default(), Metrics::default(), Instant::now());
+        let recent = RecentTimes::default();
+        let metrics = Metrics::default();
+        let start = Instant::now();
         let scrape = |seconds| {
             let mut text = Text::default();
             recent.write(&mut text, &metrics, &[ApiKey::Produce], start + Duration::from_secs(seconds));

@@ -126,7 +126,8 @@ async fn consume(client: &Client<Machine>, topic: &str, count: usize) -> Vec<usi
     while values.len() < count {
         let fetched = consumer.poll(Duration::from_secs(5)).await.unwrap();
         for partition in fetched.partitions {
-            let (at, mut next) = (partition.partition.clone(), None);
+            let at = partition.partition.clone();
+            let mut next = None;
             for record in partition.records() {
                 let record = record.unwrap();
                 next = Some(record.offset.plus(1));
@@ -202,8 +203,9 @@ impl Pipe {
     /// Sends a request with any version and body, under the header that this version has.
     fn send(&mut self, api_key: ApiKey, version: i16, correlation_id: i32, body: &[u8]) {
         let tagged_fields: &[u8] = if api_key.request_header_version(version) >= 2 { &[0] } else { &[] };
-        let (key, version, id) =
-            (api_key.key().to_be_bytes(), version.to_be_bytes(), correlation_id.to_be_bytes());
+        let key = api_key.key().to_be_bytes();
+        let version = version.to_be_bytes();
+        let id = correlation_id.to_be_bytes();
         let frame = [&key[..], &version, &id, b"\0\x04pipe", tagged_fields, body].concat();
         self.0.write_all(&[&(frame.len() as u32).to_be_bytes()[..], &frame].concat()).unwrap();
     }
@@ -274,7 +276,8 @@ fn pipelined_requests_make_progress_while_the_first_one_waits() {
         let port = ports["PLAINTEXT"];
         let (ended, end) = tokio::sync::oneshot::channel();
         std::thread::spawn(move || {
-            let (mut left, mut right) = (Pipe::connect(port), Pipe::connect(port));
+            let mut left = Pipe::connect(port);
+            let mut right = Pipe::connect(port);
             for _ in 0..50 {
                 left.produce("numbers", &[0, 1]);
                 right.produce("numbers", &[3, 2]);

@@ -489,7 +489,8 @@ fn connections_leave_file_descriptors_for_logs() {
 fn the_node_survives_running_out_of_file_descriptors() {
     let place = Place::formatted();
     let broker = place.start(&[]);
-    let (pid, port) = (broker.pid(), broker.ports["PLAINTEXT"]);
+    let pid = broker.pid();
+    let port = broker.ports["PLAINTEXT"];
     let produce = move |client: Client<machine::Machine>| async move {
         let topic = CreateTopic {
             name: "starved".to_owned(),

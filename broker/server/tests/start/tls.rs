@@ -60,7 +60,8 @@ fn certificates_give_principals_until_their_serial_numbers_are_refused() {
     );
     fs::write(place.properties(), fs::read_to_string(place.properties()).unwrap() + &lines).unwrap();
     let mut broker = place.start(&[]);
-    let (nodes, apps) = (broker.ports["NODES"], broker.ports["APPS"]);
+    let nodes = broker.ports["NODES"];
+    let apps = broker.ports["APPS"];
     machine::run(2, |env| async move {
         let rights =
             async |port, keystore: &str| is_super_user(&connect(&env, port, keystore, &node.0).await?).await;

@@ -57,8 +57,9 @@ impl Delivery {
         limits: &Limits,
         now: Instant,
     ) -> Vec<Acquired> {
-        let (mut acquired, mut left, mut is_exact) =
-            (Vec::<Acquired>::new(), demand.record_count, demand.is_exact);
+        let mut acquired = Vec::<Acquired>::new();
+        let mut left = demand.record_count;
+        let mut is_exact = demand.is_exact;
         // The delivery count of records that have failed often. They are delivered apart from all others.
         let mut suspects = None;
         'batches: for Batch { offsets, is_skipped } in batches {
@@ -79,7 +80,9 @@ impl Delivery {
             for (mut range, span) in self.available(offsets.start..end) {
                 let reduced = reduced_size(&span, limits);
                 if let Some(size) = reduced.filter(|_| acquired.is_empty()) {
-                    (left, is_exact, suspects) = (left.min(size), true, Some(span.delivery_count));
+                    left = left.min(size);
+                    is_exact = true;
+                    suspects = Some(span.delivery_count);
                 }
                 if reduced.map(|_| span.delivery_count) != suspects || is_exact && left <= 0 {
                     break 'batches;

@@ -112,7 +112,8 @@ fn a_power_loss_leaves_synced_or_newer_entries() {
         let mut states = vec![tree(&files, "")];
         for _ in 0..rng.range(1..40) {
             let mut path = || format!("/{}/{}", rng.choose(&["a", "b"]), rng.below(4));
-            let (one, other) = (path(), path());
+            let one = path();
+            let other = path();
             match rng.below(5) {
                 0 | 1 => {
                     let id = files.open(Path::new(&one), OpenMode::Create).unwrap();

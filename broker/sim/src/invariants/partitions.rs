@@ -61,7 +61,8 @@ impl Partitions {
             Some(logs) => logs,
             None => self.logs.entry(name.to_owned()).or_insert(Logs::named(name)),
         };
-        let (end, last) = (log.log_end_offset(), log.recovery_point().plus(-1));
+        let end = log.log_end_offset();
+        let last = log.recovery_point().plus(-1);
         let flushed =
             Some(last).filter(|last| *last >= log.log_start_offset()).zip(log.leader_epochs().epoch_of(last));
         let has_just_rolled = log.segment_base_offsets().last() > Some(log.recovery_point());

@@ -56,7 +56,9 @@ pub(super) fn member(client: &Client<SimEnv>, group: &str, topic: &SharedTopic) 
 /// Commits increasing offsets while another client fetches them. Neither may see an offset before it is replicated.
 pub(crate) async fn commit_and_peek(context: WorkloadContext, topic: SharedTopic) {
     const GROUP: &str = "counter";
-    let (mut rng, committer, peeker) = (context.rng(), context.client(), context.client());
+    let mut rng = context.rng();
+    let committer = context.client();
+    let peeker = context.client();
     let at = topic.any_partition(&mut rng);
     let count = |context: &WorkloadContext| context.committed_count(|at| model::is_internal_topic(&at.topic));
     for offset in (1..).map(Offset).take_while(|_| context.is_running()) {
@@ -64,7 +66,8 @@ pub(crate) async fn commit_and_peek(context: WorkloadContext, topic: SharedTopic
         let assert_committed = move |context: &WorkloadContext| {
             assert!(count(context) > before, "acknowledged before commit: offset {offset} of group {GROUP}")
         };
-        let (other, peeker) = (context.clone(), peeker.clone());
+        let other = context.clone();
+        let peeker = peeker.clone();
         context.env.spawn("peek", async move {
             let offsets = peeker.fetch_offsets(GROUP, None).await.unwrap_or_default();
             if offsets.values().any(|commit| commit.offset == offset) {

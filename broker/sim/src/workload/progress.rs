@@ -60,7 +60,8 @@ pub(crate) async fn check_progress(context: &WorkloadContext, cluster: &Cluster,
 impl Check<'_> {
     /// Reconfigures and deletes a topic that is stalled on the active controller, if that is a broker too.
     async fn stall_delays_nothing_else(&self, topic: &str, cluster: &Cluster, plan: &Plan) {
-        let (env, stalled) = (&self.context.env, format!("{topic}-stalled"));
+        let env = &self.context.env;
+        let stalled = format!("{topic}-stalled");
         for partition in self.create(&stalled, plan.brokers_count).await {
             self.write(&partition).await;
         }
@@ -96,7 +97,8 @@ impl Check<'_> {
 
     /// Retention has a segment to delete during every pass. All records have one key, so a pass shrinks the log.
     async fn cleaner_finishes_beside_retention(&self, topic: &str) {
-        let (env, rate) = (&self.context.env, (FILLED_BYTES / THROTTLED_SECONDS).to_string());
+        let env = &self.context.env;
+        let rate = (FILLED_BYTES / THROTTLED_SECONDS).to_string();
         self.configure(ConfigResource::broker(None), &[("log.cleaner.backoff.ms", "300")]).await;
         let (partition, replicas) = self.fill(topic).await;
         self.configure(ConfigResource::broker(None), &[("log.cleaner.io.max.bytes.per.second", &rate)]).await;
@@ -108,7 +110,8 @@ impl Check<'_> {
         ];
         self.configure(ConfigResource::topic(topic), &[("retention.bytes", &FILLED_BYTES.to_string())]).await;
         self.configure(ConfigResource::topic(topic), &configs).await;
-        let (began, limit) = (env.now(), THROTTLED * 8);
+        let began = env.now();
+        let limit = THROTTLED * 8;
         while self.size_bytes(replicas[0], topic).await > i64::from(FILLED_BYTES / 2) {
             assert!(
                 env.now() < began + limit,
@@ -122,7 +125,8 @@ impl Check<'_> {
 
     /// Adds a replica under the leader's throttle, the follower's, or both.
     async fn throttle_is_a_rate(&self, topic: &str, plan: &Plan) {
-        let (env, rate) = (&self.context.env, (FILLED_BYTES / THROTTLED_SECONDS).to_string());
+        let env = &self.context.env;
+        let rate = (FILLED_BYTES / THROTTLED_SECONDS).to_string();
         let (partition, replicas) = self.fill(topic).await;
         let sides = *self.context.rng().choose(&[&["leader"][..], &["follower"], &["leader", "follower"]]);
         for side in sides {

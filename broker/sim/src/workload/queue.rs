@@ -76,9 +76,11 @@ impl Queue {
     }
 
     async fn run(self, member_id: String) {
-        let (context, mut rng, client) = (&self.context, self.context.rng(), self.context.client());
-        let (mut coordinator, subscribed_topic_names) =
-            (Coordinator::of_group(context, &client, GROUP), Some(vec![self.topic.name.clone()]));
+        let context = &self.context;
+        let mut rng = self.context.rng();
+        let client = self.context.client();
+        let mut coordinator = Coordinator::of_group(context, &client, GROUP);
+        let subscribed_topic_names = Some(vec![self.topic.name.clone()]);
         let mut heartbeat = ShareGroupHeartbeatRequest {
             group_id: GROUP.to_owned(),
             member_id,
@@ -107,11 +109,14 @@ impl Queue {
 
     /// One session, with one fetch and its acknowledgement. Returns `None` unless that succeeds.
     async fn consume(&self, client: &Client<SimEnv>, member_id: &str, index: i32) -> Option<()> {
-        let (context, env, mut rng) = (&self.context, &self.context.env, self.context.rng());
-        let (topic, at) =
-            (client.topic(&self.topic.name).await.ok()?, self.topic.partitions().nth(index as usize)?);
+        let context = &self.context;
+        let env = &self.context.env;
+        let mut rng = self.context.rng();
+        let topic = client.topic(&self.topic.name).await.ok()?;
+        let at = self.topic.partitions().nth(index as usize)?;
         let leader = topic.partitions.get(index as usize).map(|it| (it.leader, it.leader_epoch))?;
-        let (connection, sent) = (client.broker(leader.0, Lane::Fetch).await.ok()?, env.now());
+        let connection = client.broker(leader.0, Lane::Fetch).await.ok()?;
+        let sent = env.now();
         let mut request = ShareFetchRequest {
             group_id: Some(GROUP.to_owned()),
             member_id: Some(member_id.to_owned()),
@@ -126,7 +131,8 @@ impl Queue {
         };
         let data =
             connection.request(&request, REQUEST_TIMEOUT).await.ok()?.responses.pop()?.partitions.pop()?;
-        let (received, bytes) = (env.now(), data.records?.as_bytes()?.clone());
+        let received = env.now();
+        let bytes = data.records?.as_bytes()?.clone();
         let headers = Vec::from_iter(Batches::new(&bytes).flatten().map(|it| it.header));
         let offsets =
             Vec::from_iter(data.acquired_records.iter().flat_map(|it| it.first_offset..=it.last_offset));
@@ -181,13 +187,14 @@ impl Queue {
         };
         request.topics[0].partitions[0].acknowledgement_batches =
             offsets.iter().zip(&kinds).map(batch).collect();
-        (request.share_session_epoch, request.max_records) = (*rng.choose(&[1, -1]), 0);
+        request.share_session_epoch = *rng.choose(&[1, -1]);
+        request.max_records = 0;
         let held_until = env.now().min(sent + LOCK_DURATION / 2);
         // The session still exists, so it has kept its locks.
         let data =
             connection.request(&request, REQUEST_TIMEOUT).await.ok()?.responses.pop()?.partitions.pop()?;
-        let (confirmed_at, is_current) =
-            ((data.acknowledge_error_code == 0).then(|| env.now()), self.is_current(&at, leader).await);
+        let confirmed_at = (data.acknowledge_error_code == 0).then(|| env.now());
+        let is_current = self.is_current(&at, leader).await;
         for (offset, kind) in offsets.into_iter().zip(kinds) {
             let mut records = self.records.lock();
             let record = records.entry((index, offset)).or_default();
@@ -206,9 +213,11 @@ impl Queue {
 
     /// Consumes until the group has no lag, once the producers have stopped.
     pub(crate) async fn drain(&self) {
-        let (client, env) = (self.context.client(), &self.context.env);
+        let client = self.context.client();
+        let env = &self.context.env;
         for at in self.topic.partitions() {
-            let (end, mut deadline) = (self.context.committed_count(|it| *it == at), env.now() + DRAIN_LIMIT);
+            let end = self.context.committed_count(|it| *it == at);
+            let mut deadline = env.now() + DRAIN_LIMIT;
             loop {
                 let described =
                     client.describe_share_offsets(GROUP).await.ok().and_then(|mut all| all.remove(&at)?.ok());

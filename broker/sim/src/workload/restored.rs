@@ -54,7 +54,8 @@ pub(crate) struct Original {
 }
 
 async fn read(context: &WorkloadContext, at: &TopicPartition) -> (Range<Offset>, Records) {
-    let (client, mut records) = (context.client(), Records::new());
+    let client = context.client();
+    let mut records = Records::new();
     let offsets = loop {
         match offset_of(&client, at, OffsetSpec::Earliest)
             .await
@@ -137,8 +138,8 @@ impl Original {
             let newest = BTreeMap::from_iter(found.into_values());
             for (key, writes) in writes {
                 let writes = &writes[..writes.partition_point(|it| it.offset < offsets.end)];
-                let (certain, found) =
-                    (writes.iter().rposition(|it| it.is_certain), newest.get(key).copied().flatten());
+                let certain = writes.iter().rposition(|it| it.is_certain);
+                let found = newest.get(key).copied().flatten();
                 let allowed = &writes[certain.unwrap_or(0)..];
                 assert!(
                     allowed.iter().any(|it| it.value == found) || certain.is_none() && found.is_none(),

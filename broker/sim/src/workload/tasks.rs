@@ -30,7 +30,8 @@ pub(crate) fn start_streams_members(context: &WorkloadContext, topic: &SharedTop
         state_changelog_topics: vec![changelog],
         ..Default::default()
     };
-    let (topology, owners) = (Topology { epoch: 0, subtopologies: vec![subtopology] }, Owners::default());
+    let topology = Topology { epoch: 0, subtopologies: vec![subtopology] };
+    let owners = Owners::default();
     for process in 0..3 {
         context
             .start("streams-heartbeat", run(context.clone(), process, topology.clone(), Arc::clone(&owners)));
@@ -38,8 +39,9 @@ pub(crate) fn start_streams_members(context: &WorkloadContext, topic: &SharedTop
 }
 
 async fn run(context: WorkloadContext, process: u32, topology: Topology, owners: Owners) {
-    let (env, mut rng, mut coordinator) =
-        (&context.env, context.rng(), Coordinator::of_group(&context, &context.client(), GROUP));
+    let env = &context.env;
+    let mut rng = context.rng();
+    let mut coordinator = Coordinator::of_group(&context, &context.client(), GROUP);
     while context.is_running() {
         let mut request = StreamsGroupHeartbeatRequest {
             group_id: GROUP.to_owned(),
@@ -58,7 +60,8 @@ async fn run(context: WorkloadContext, process: u32, topology: Topology, owners:
             if coordinator.check_is_current().is_err() {
                 break;
             }
-            (request.member_epoch, request.topology) = (response.member_epoch, None);
+            request.member_epoch = response.member_epoch;
+            request.topology = None;
             for (owned, assigned) in [
                 (&mut request.active_tasks, response.active_tasks),
                 (&mut request.standby_tasks, response.standby_tasks),
@@ -89,7 +92,8 @@ async fn run(context: WorkloadContext, process: u32, topology: Topology, owners:
             env.sleep(rng.duration(Duration::ZERO..CONSUMER_SESSION_TIMEOUT / 5)).await;
         }
         owners.lock().remove(&process);
-        (request.member_epoch, request.topology) = (-1, None);
+        request.member_epoch = -1;
+        request.topology = None;
         if !rng.one_in(4) {
             // Otherwise its session expires.
             let _ = coordinator.call_once(&request, 0, |it| it.error_code).await;

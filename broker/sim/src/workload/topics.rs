@@ -110,7 +110,8 @@ pub(crate) async fn relax_isr_min(context: WorkloadContext, topic: &str) {
     while !context.agreement.checker.partitions.lock().has_elr_members(topic) {
         context.env.sleep(Duration::from_millis(500)).await;
     }
-    let (name, value) = ("min.insync.replicas".to_owned(), Some("1".to_owned()));
+    let name = "min.insync.replicas".to_owned();
+    let value = Some("1".to_owned());
     let changes = [(ConfigResource::topic(topic), vec![AlterConfig { name, op: AlterConfigOp::Set, value }])];
     context.client().incremental_alter_configs(&changes.into(), false).await;
 }

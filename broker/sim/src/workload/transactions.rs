@@ -103,7 +103,8 @@ impl Transactions {
     }
 
     async fn upgrade(self) {
-        let (context, client) = (&self.context, self.context.client());
+        let context = &self.context;
+        let client = self.context.client();
         context.env.sleep(context.rng().duration(Duration::ZERO..Duration::from_secs(60))).await;
         let levels = BTreeMap::from([("transaction.version".to_owned(), (2, UpgradeType::Upgrade))]);
         if client.update_features(&levels).await.is_ok() {
@@ -117,8 +118,10 @@ impl Transactions {
     pub(crate) async fn check_recovery(&self, is_tiered: bool) {
         self.is_healed.store(true, Ordering::Relaxed);
         self.await_stable_offsets().await;
-        let (env, inputs) = (&self.context.env, self.history.inputs());
-        let (mut deadline, mut left_count) = (env.now() + CATCH_UP_LIMIT, inputs.len());
+        let env = &self.context.env;
+        let inputs = self.history.inputs();
+        let mut deadline = env.now() + CATCH_UP_LIMIT;
+        let mut left_count = inputs.len();
         while let Some(input) = inputs.iter().find(|input| !self.history.has_output(**input)) {
             let count = inputs.iter().filter(|input| !self.history.has_output(**input)).count();
             if is_tiered && count < std::mem::replace(&mut left_count, count) {
@@ -147,12 +150,14 @@ impl Transactions {
     /// Adds what a restore must have of the ledger, the group and its outputs.
     pub(super) fn describe(&self, original: &mut super::Original) {
         original.tables.extend(self.ledger.partitions().map(|at| (self.history.ledger_writes(&at), at)));
-        (original.group, original.outputs) = (GROUP, self.history.outputs());
+        original.group = GROUP;
+        original.outputs = self.history.outputs();
     }
 
     /// Waits until the last stable offset of each partition has reached its current high watermark.
     async fn await_stable_offsets(&self) {
-        let (env, client) = (&self.context.env, self.context.client());
+        let env = &self.context.env;
+        let client = self.context.client();
         let deadline = env.now() + OPEN_LIMIT;
         let offsets = SharedTopic::group_offsets();
         let topics = [&self.input, &self.output, &self.ledger, &offsets];

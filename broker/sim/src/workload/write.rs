@@ -195,7 +195,8 @@ pub(crate) async fn check_sequence_gap_is_rejected(
     writer: u32,
     topic: &SharedTopic,
 ) {
-    let (client, partition) = (context.client(), topic.any_partition(&mut context.rng()));
+    let client = context.client();
+    let partition = topic.any_partition(&mut context.rng());
     let send = |sequence: i32| {
         let mut builder = BatchBuilder::new().producer(ProducerId(i64::MAX), ProducerEpoch(0), sequence);
         let value = Value { writer, number: sequence as u32 };

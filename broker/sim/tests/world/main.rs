@@ -59,7 +59,8 @@ async fn write(env: &SimEnv, file: &SimFile, bytes: &[u8], position: u64) {
 /// A mixed run: a process that appends and syncs, a server, a client, kills and power losses.
 fn busy_run(seed: u64) -> World {
     let world = World::new(seed);
-    let (server, client) = (world.host("server"), world.host("client"));
+    let server = world.host("server");
+    let client = world.host("client");
     let start_server = |server: &Host| {
         server.start(|env| async move {
             let disk = env.clone();
@@ -114,7 +115,8 @@ fn a_clock_that_drifts_agrees_with_its_timers() {
     host.drift_clocks(50_000);
     let env = host.boot();
     world.block_on(async {
-        let (began, began_there) = (world.now(), env.now());
+        let began = world.now();
+        let began_there = env.now();
         env.sleep(Duration::from_secs(21)).await;
         assert!(env.now().saturating_since(began_there) >= Duration::from_secs(21));
         let passed = world.now().saturating_since(began);
@@ -124,7 +126,9 @@ fn a_clock_that_drifts_agrees_with_its_timers() {
 
 #[test]
 fn a_seed_is_deterministic() {
-    let (first, second, other) = (busy_run(3), busy_run(3), busy_run(4));
+    let first = busy_run(3);
+    let second = busy_run(3);
+    let other = busy_run(4);
     assert_eq!(first.trace_hash(), second.trace_hash());
     assert_eq!(first.events_count(), second.events_count());
     assert_ne!(first.trace_hash(), other.trace_hash());
@@ -211,8 +215,8 @@ fn large_messages_pass_bounded_buffers_in_order() {
         let world = World::new(seed);
         world.host("server").start(echo_server);
         let client = world.host("client").boot();
-        let (reading, request) =
-            (client.clone(), Bytes::from_iter((0..1_000_000u32).map(|i| (i % 251) as u8)));
+        let reading = client.clone();
+        let request = Bytes::from_iter((0..1_000_000u32).map(|i| (i % 251) as u8));
         world.block_on(async {
             let (mut reader, mut writer) = connect(&client, "server").await.split();
             let sent = request.clone();
@@ -235,7 +239,8 @@ fn large_messages_pass_bounded_buffers_in_order() {
 #[test]
 fn a_file_range_is_sent_and_a_truncated_one_is_an_error() {
     let world = World::new(5);
-    let (a, b) = (world.host("a").boot(), world.host("b").boot());
+    let a = world.host("a").boot();
+    let b = world.host("b").boot();
     world.block_on(async {
         let mut listener = b.net().listen("b", 0).await.unwrap();
         let port = listener.local_addr().unwrap().port();
@@ -296,7 +301,8 @@ fn a_peer_sees_a_kill_but_not_a_power_loss() {
 #[test]
 fn a_partition_delays_data_until_it_heals() {
     let world = World::new(9);
-    let (server, client) = (world.host("server"), world.host("client"));
+    let server = world.host("server");
+    let client = world.host("client");
     server.start(echo_server);
     let env = client.boot();
     world.block_on(async {
@@ -343,7 +349,10 @@ fn a_killed_process_runs_no_further_and_loses_nothing_written() {
 /// seeds each of these happens.
 #[test]
 fn a_power_loss_loses_only_unsynced_data() {
-    let (mut lost_all, mut kept_all, mut torn, mut unlinked) = (0, 0, 0, 0);
+    let mut lost_all = 0;
+    let mut kept_all = 0;
+    let mut torn = 0;
+    let mut unlinked = 0;
     for seed in 0..300 {
         let world = World::new(seed);
         let host = world.host("a");

@@ -39,8 +39,10 @@ async fn use_disk<E: Env>(env: E, seed: u64, root: PathBuf) -> Vec<(String, Outc
     let mut files: Vec<FileOf<E>> = Vec::new();
     let disk = env.disk();
     for _ in 0..200 {
-        let (path, other) = (any_path(&mut rng, &root), any_path(&mut rng, &root));
-        let (position, size) = (rng.below(5000), rng.below(3000));
+        let path = any_path(&mut rng, &root);
+        let other = any_path(&mut rng, &root);
+        let position = rng.below(5000);
+        let size = rng.below(3000);
         let index = (!files.is_empty()).then(|| rng.below(files.len() as u64) as usize);
         let (call, got) = match (rng.below(14), index) {
             (0 | 1, _) => {

@@ -145,7 +145,8 @@ impl BatchFilter<'_> {
         is_past_horizon: bool,
     ) -> Result<Option<Retained>, BatchError> {
         let records = RecordStream::new(batch, body, self.buffer_bytes_max)?;
-        let (mut selection, mut index) = (Selection::default(), 0_usize);
+        let mut selection = Selection::default();
+        let mut index = 0_usize;
         let Ok(()) = records.visit(|record| {
             let candidate = Candidate { index, is_tombstone: record.value.is_none() };
             if batch.attributes.is_control() || record.offset >= self.keys_end {

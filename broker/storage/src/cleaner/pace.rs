@@ -70,7 +70,8 @@ impl<E: Env> Throttler<E> {
         records::pause().await;
         loop {
             self.pace.step_count.fetch_add(1, Ordering::Relaxed);
-            let (rate, now) = (self.pace.rate(), self.env.now());
+            let rate = self.pace.rate();
+            let now = self.env.now();
             let paid_bytes = now.saturating_since(self.debt.1).as_secs_f64() * rate;
             self.debt = ((self.debt.0 - paid_bytes).max(-rate * CREDIT_SECONDS), now);
             let seconds = self.debt.0 / rate;

@@ -69,7 +69,8 @@ fn the_files_are_kafkas_byte_for_byte() {
         // The time in the snapshot's header is the value of the first record: version, then the time.
         let time = |file: &[u8]| file[73..81].to_vec();
         let kafka_directory_id: Uuid = "p5PvzBpESzKAnuKUDHfveQ".parse().unwrap();
-        let (our_time, kafka_time) = (time(&ours), time(&kafkas));
+        let our_time = time(&ours);
+        let kafka_time = time(&kafkas);
         assert_eq!(
             without_random_parts(ours, &[&our_time, &meta.directory_id.unwrap().0]),
             without_random_parts(kafkas, &[&kafka_time, &kafka_directory_id.0])

@@ -112,7 +112,8 @@ impl<E: Env> Log<E> {
         header.base_offset = self.log_end_offset;
         header.leader_epoch = epoch;
         let has_rolled = self.roll_if_needed(&header, pages)?;
-        let (head, body) = (header.to_bytes(), &batch.bytes[BATCH_HEADER_SIZE_BYTES..]);
+        let head = header.to_bytes();
+        let body = &batch.bytes[BATCH_HEADER_SIZE_BYTES..];
         let mut buffers = [IoSlice::new(&head), IoSlice::new(body)];
         self.write(&[AppendedBatch::of(&header)], &mut buffers)?;
         self.on_appended(&header, body);

@@ -27,8 +27,8 @@ pub(super) struct BackupState {
 
 impl BackupState {
     pub(super) fn end_at(&mut self, offset: Offset) {
-        (self.requested_end, self.cleaned_end) =
-            (self.requested_end.min(offset), self.cleaned_end.min(offset));
+        self.requested_end = self.requested_end.min(offset);
+        self.cleaned_end = self.cleaned_end.min(offset);
     }
 }
 

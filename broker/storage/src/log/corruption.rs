@@ -102,7 +102,8 @@ pub(super) async fn scan_for_indexes<E: Env>(
     if scan.torn.is_none() {
         return Ok(scan);
     }
-    let (ScanRange { base, size_bytes, .. }, end) = (range, Offset(i64::MAX));
+    let ScanRange { base, size_bytes, .. } = range;
+    let end = Offset(i64::MAX);
     let epochs = &LeaderEpochs::default();
     let bounds = Bounds { base, size_bytes, end_offset: end, batch_end: None, epochs, epochs_end: base };
     let found = scan_past_corruption((location, config), bounds, (end, end), |_, _| {}).await?;

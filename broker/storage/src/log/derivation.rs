@@ -105,7 +105,8 @@ pub(crate) struct Derived {
 impl Derivation {
     fn new(mut start: ProducerState, from: Offset, high_watermark: Offset, evicted_end: Offset) -> Self {
         start.evict_before(evicted_end);
-        let (producers, aborted) = (start.clone(), Vec::new());
+        let producers = start.clone();
+        let aborted = Vec::new();
         Self {
             start,
             from,
@@ -159,7 +160,8 @@ pub(crate) fn is_filler(header: &BatchHeader) -> bool {
 impl Span {
     /// A whole segment of a log that is open.
     pub fn whole(base: Offset, size_bytes: u64, end: Offset) -> Self {
-        let (index, pending) = (IndexState::Complete, Vec::new());
+        let index = IndexState::Complete;
+        let pending = Vec::new();
         Self { base, size_bytes, end, is_partial: false, index, pending, live: None }
     }
 
@@ -245,7 +247,9 @@ impl<E: Env> LogFiles<E> {
         span: &Span,
         mut derivation: Derivation,
     ) -> Result<(CorruptScan, Derived), StorageError> {
-        let (location, config, Span { base, size_bytes, end, .. }) = (&self.location, &*self.config, span);
+        let location = &self.location;
+        let config = &*self.config;
+        let Span { base, size_bytes, end, .. } = span;
         let range = ScanRange {
             end_offset: *end,
             verifies_transactions: true,
@@ -262,8 +266,8 @@ impl<E: Env> LogFiles<E> {
             Err(error) if !error.is_unreadable() => return Err(error),
             _ => {
                 derivation = derivation.restart();
-                let (epochs, apply) =
-                    (LeaderEpochs::default(), |header: &_, body: &Bytes| derivation.apply(header, body));
+                let epochs = LeaderEpochs::default();
+                let apply = |header: &_, body: &Bytes| derivation.apply(header, body);
                 scan_past_corruption((location, config), span.bounds(&epochs), (*end, *end), apply).await?
             }
         };

@@ -71,7 +71,8 @@ impl<E: Env> Log<E> {
         let mut has_rolled = false;
         while let Some(first) = contiguous.next() {
             has_rolled |= self.roll_if_needed(&first.0, pages)?;
-            let (mut group, mut group_bytes) = (vec![first], first.0.size_bytes());
+            let mut group = vec![first];
+            let mut group_bytes = first.0.size_bytes();
             while group.len() < WRITE_BATCH_COUNT_MAX
                 && let Some(next) = contiguous.next_if(|(header, _)| self.fits_after(group_bytes, header))
             {

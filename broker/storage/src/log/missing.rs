@@ -85,7 +85,8 @@ impl<E: Env> Log<E> {
     /// Puts a placeholder into every flushed segment that is empty although later ones follow at a higher offset.
     pub(super) fn mark_emptied_segments(&mut self) -> Result<(), StorageError> {
         for index in 0..self.segments.len() - 1 {
-            let (base, end) = (self.segments[index].base, self.segments[index + 1].base);
+            let base = self.segments[index].base;
+            let end = self.segments[index + 1].base;
             let is_needed = self.log_start_offset < end && end <= self.recovery_point;
             if self.segments[index].size_bytes == 0 && is_needed && self.must_reach(base, end) {
                 self.mark_missing(index, base..end)?;
@@ -97,7 +98,8 @@ impl<E: Env> Log<E> {
     /// Appends a placeholder for `offsets` to a segment.
     pub(super) fn mark_missing(&mut self, index: usize, offsets: Range<Offset>) -> Result<(), StorageError> {
         let segment = &mut self.segments[index];
-        let (base, start) = (segment.base, segment.size_bytes);
+        let base = segment.base;
+        let start = segment.size_bytes;
         segment.append_unverified(&self.location, PLACEHOLDER)?;
         let reason = "they were flushed, but their file was shortened or deleted".to_owned();
         let bytes = start..segment.size_bytes;

@@ -354,10 +354,12 @@ impl<E: Env> Log<E> {
     async fn end_of_intact_batches(&self) -> Result<Offset, StorageError> {
         let Segment { base, size_bytes, .. } = self.segments[self.segments.len() - 1];
         let file = self.location.file(base, FileKind::Log)?;
-        let (end_offset, epochs) = (Offset(i64::MAX), &LeaderEpochs::default());
+        let end_offset = Offset(i64::MAX);
+        let epochs = &LeaderEpochs::default();
         let bounds = Bounds { base, size_bytes, end_offset, batch_end: None, epochs, epochs_end: base };
-        let (mut pieces, mut end, path) =
-            (Salvage::new(&*file, bounds), base, self.location.path(base, "log"));
+        let mut pieces = Salvage::new(&*file, bounds);
+        let mut end = base;
+        let path = self.location.path(base, "log");
         while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))? {
             if let Piece::Batch(header, _) = piece {
                 end = header.next_offset();
@@ -450,7 +452,8 @@ impl<E: Env> Log<E> {
         index: usize,
         scanned_end: Offset,
     ) -> Result<(), StorageError> {
-        let (segment, next) = (&self.segments[index], self.segments.get(index + 1).map(|next| next.base));
+        let segment = &self.segments[index];
+        let next = self.segments.get(index + 1).map(|next| next.base);
         // Missing or corrupt batches at the end of the log take up the offsets up to the recovery point.
         let end = match next {
             Some(next) => next,
@@ -523,7 +526,8 @@ impl<E: Env> Log<E> {
         }
         self.high_watermark = self.high_watermark.clamp(self.local_start_offset(), self.log_end_offset);
         self.first_dirty_offset = self.first_dirty_offset.min(self.log_end_offset);
-        let (producers, end) = (std::mem::take(&mut self.producers), self.log_end_offset);
+        let producers = std::mem::take(&mut self.producers);
+        let end = self.log_end_offset;
         self.install_producers(producers);
         self.active().transactions.continue_at(end);
         self.assert_invariants();

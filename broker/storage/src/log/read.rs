@@ -202,7 +202,8 @@ impl<E: Env> Log<E> {
         if range.is_empty() {
             return Ok(aborted);
         }
-        let (first, count) = (self.segment_of(range.start), self.segments.len());
+        let first = self.segment_of(range.start);
+        let count = self.segments.len();
         for (index, segment) in self.segments.iter_mut().enumerate().skip(first) {
             let known_count = aborted.len();
             let has_all = segment.transactions.visit(&self.location, pages, range.start, |transaction| {
@@ -214,7 +215,8 @@ impl<E: Env> Log<E> {
             if let Some(presumed) =
                 aborted[known_count..].iter().find(|transaction| transaction.is_presumed())
             {
-                let (id, offset) = (presumed.producer_id, presumed.last_offset);
+                let id = presumed.producer_id;
+                let offset = presumed.last_offset;
                 let reason = format!(
                     "a transaction of producer {id} may end among the corrupt batches at offset {offset}"
                 );

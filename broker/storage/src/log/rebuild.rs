@@ -29,7 +29,8 @@ impl<E: Env> Log<E> {
         let segment = self.segments.iter().find(|segment| segment.base == base)?;
         tracing::warn!(path = %self.location.path(base, "index").display(), "an index is missing or corrupt; rebuilding the indexes of its segment");
         let range = ScanRange::headers(base, segment.size_bytes);
-        let (location, config) = (self.location.clone(), Arc::clone(&self.config));
+        let location = self.location.clone();
+        let config = Arc::clone(&self.config);
         Some(IndexRebuild { location, config, range, generation: self.generation })
     }
 

@@ -62,14 +62,16 @@ impl Replay<'_> {
         self.has_epoch_conflict |= self.epochs.latest() < latest || self.epochs.verify(header).is_err();
         let unmoved_end = self.next_offset.plus(i64::from(header.last_offset_delta) + 1);
         self.skips_flushed_end |= unmoved_end == self.flushed_end && header.next_offset() > unmoved_end;
-        (self.last_base, self.next_offset) = (header.base_offset, header.next_offset());
+        self.last_base = header.base_offset;
+        self.next_offset = header.next_offset();
         if header.last_offset() < self.recovery_point {
             self.flushed_bytes += header.size_bytes() as u64;
         }
     }
 
     fn assign_epoch(&mut self, header: &BatchHeader) {
-        let (epochs, epoch) = (&mut self.epochs, header.leader_epoch);
+        let epochs = &mut self.epochs;
+        let epoch = header.leader_epoch;
         // Epochs never decrease, so either this batch or the previous one has a corrupt epoch. Verification finds it later.
         if epochs.latest() > Some(epoch) {
             match epochs.entries() {
@@ -107,7 +109,8 @@ impl<E: Env> Log<E> {
         let flushed_end = if listing.was_truncating { Offset(0) } else { flushed_end };
         // A checkpoint may be older than a truncation, unless a clean shutdown wrote it.
         let certain_end = if was_shut_down { flushed_end } else { recorded.min(flushed_end) };
-        let (files, mut producers) = (self.files(), self.producers_at(start).await?.0);
+        let files = self.files();
+        let mut producers = self.producers_at(start).await?.0;
         // They are evidence for holes, and are then replaced or removed.
         let mut old_snapshots = self.snapshots.split_off(&start.plus(1));
         let written = self.epochs.clone();
@@ -134,9 +137,11 @@ impl<E: Env> Log<E> {
             has_epoch_conflict: false,
         };
         let mut kept = first;
-        let (mut is_torn, mut must_roll) = (false, false);
+        let mut is_torn = false;
+        let mut must_roll = false;
         for index in first..self.segments.len() {
-            let (base, next_offset) = (self.segments[index].base, replay.next_offset);
+            let base = self.segments[index].base;
+            let next_offset = replay.next_offset;
             if base < next_offset || base > next_offset && !self.is_compaction_gap(next_offset, base) {
                 let dir = self.location.dir.display();
                 if base < next_offset || base > flushed_end {
@@ -162,7 +167,8 @@ impl<E: Env> Log<E> {
                 break;
             }
             replay.next_offset = scan.next_offset;
-            (kept, must_roll) = (index + 1, ends_corrupt);
+            kept = index + 1;
+            must_roll = ends_corrupt;
             self.mark_corrupt(base, &corrupt);
             let segment = &mut self.segments[index];
             if let Some(reason) = scan.torn.as_ref().filter(|_| scanned_bytes < segment.size_bytes) {
@@ -206,7 +212,8 @@ impl<E: Env> Log<E> {
         }
         if end < certain_end && self.must_reach(end, certain_end) {
             self.mark_missing(kept.max(1) - 1, end..certain_end)?;
-            (end, must_roll) = (certain_end, true);
+            end = certain_end;
+            must_roll = true;
         }
         if end < flushed_end {
             tracing::warn!(dir = %self.location.dir.display(), log_end_offset = %end, flushed_offset = %flushed_end,
@@ -259,8 +266,10 @@ impl<E: Env> Log<E> {
         index: usize,
         replay: &mut Replay<'_>,
     ) -> Result<CorruptScan, StorageError> {
-        let (segment, flushed_end) = (&self.segments[index], replay.flushed_end);
-        (replay.flushed_bytes, replay.skips_flushed_end) = (0, false);
+        let segment = &self.segments[index];
+        let flushed_end = replay.flushed_end;
+        replay.flushed_bytes = 0;
+        replay.skips_flushed_end = false;
         let before = (segment.base < flushed_end).then(|| replay.clone());
         let verify_from = Some(self.recovery_point);
         let range = ScanRange { verify_from, verifies_transactions: true, ..range_of(segment) };
@@ -286,7 +295,9 @@ impl<E: Env> Log<E> {
             return Ok(CorruptScan::intact(scan?));
         };
         *replay = before;
-        let (base, size_bytes, epochs) = (segment.base, segment.size_bytes, replay.written);
+        let base = segment.base;
+        let size_bytes = segment.size_bytes;
+        let epochs = replay.written;
         let bounds = Bounds { base, size_bytes, end_offset, batch_end, epochs, epochs_end: flushed_end };
         let limits = (flushed_end, Offset(i64::MAX));
         let found = scan_past_corruption((&self.location, &self.config), bounds, limits, |header, body| {

@@ -83,8 +83,8 @@ pub(crate) async fn derive_transactions<E: Env>(
         }
         let Some(round) = log.with(|log| log.begin_derivation(base)) else { return Ok(false) };
         replaces_producers = round.span.live.is_some() && (replaces_producers || reach == Reach::LogEnd);
-        let (guard, pause) =
-            (replaces_producers.then_some(guard), replaces_producers.then(|| Pause::begin(log)));
+        let guard = replaces_producers.then_some(guard);
+        let pause = replaces_producers.then(|| Pause::begin(log));
         let Some(findings) = round.read(log).await? else { return Ok(false) };
         let _guard = match guard {
             Some(guard) => guard,
@@ -104,7 +104,10 @@ pub(crate) async fn derive_transactions<E: Env>(
         match step? {
             Step::Done => return Ok(true),
             Step::Interrupted => return Ok(false),
-            Step::Next(next) => (base, replaces_producers) = (next, false),
+            Step::Next(next) => {
+                base = next;
+                replaces_producers = false;
+            }
             Step::ReplaceProducers => replaces_producers = true,
         }
     }
@@ -144,7 +147,8 @@ impl<E: Env> DerivationRound<E> {
     }
 
     async fn read(&self, log: &impl LogAccess<E>) -> Result<Option<Findings>, StorageError> {
-        let (files, span) = (&self.files, &self.span);
+        let files = &self.files;
+        let span = &self.span;
         let _scan = files.config.memory.clone().begin_scan().await;
         let findings = async {
             let (scan, derived) = files.derive_segment(span).await?;
@@ -190,14 +194,17 @@ impl<E: Env> Log<E> {
         if self.is_retired() || self.segments[index].base != base {
             return None;
         }
-        let (mut files, end) = (self.files(), self.end_of(index));
+        let mut files = self.files();
+        let end = self.end_of(index);
         files.location.log = self.location.files.register_log();
         let live = (index + 1 == self.segments.len()).then(|| self.producers.open_transactions());
         let segment = &mut self.segments[index];
         let pending = segment.transactions.pending().to_vec();
         let span = Span { pending, live, ..Span::whole(base, segment.size_bytes, end) };
-        let (generation, log_id) = (self.generation, self.location.log);
-        let (stored_bytes, appended) = (segment.transactions.stored_bytes(), segment.transactions.watch());
+        let generation = self.generation;
+        let log_id = self.location.log;
+        let stored_bytes = segment.transactions.stored_bytes();
+        let appended = segment.transactions.watch();
         Some(DerivationRound { files, span, generation, log_id, stored_bytes, appended })
     }
 
@@ -274,7 +281,8 @@ impl<E: Env> Log<E> {
             if let Some(next) = self.segments.get_mut(index + 1) {
                 next.transactions.distrust();
                 // A move must copy the new snapshot.
-                (next.has_transactions, next.has_only_grown) = (next.has_transactions || goes_on, false);
+                next.has_transactions = next.has_transactions || goes_on;
+                next.has_only_grown = false;
             }
         }
         Ok(if goes_on && live.is_none() { Step::Next(end) } else { Step::Done })

@@ -80,7 +80,8 @@ impl<E: Env> Relocation<E> {
     pub async fn begin(log: &impl LogAccess<E>, at: &TopicPartition, to: &LogDir<E>) -> Self {
         let (env, locks) = log.with(|log| {
             assert!(log.future.is_none(), "the log is already being moved");
-            let (log_dir, end_offset) = (to.path().to_owned(), log.local_start_offset());
+            let log_dir = to.path().to_owned();
+            let end_offset = log.local_start_offset();
             let future = FutureLog { log_dir, size_bytes: 0, end_offset, is_taking_over: false };
             log.future = Some(Box::new(future));
             (log.env.clone(), log.file_locks())
@@ -331,7 +332,8 @@ impl<E: Env> Log<E> {
     fn originals(&mut self) -> Result<Vec<Original>, LogError> {
         self.check_mutable()?;
         let originals = (0..self.segments.len()).map(|index| {
-            let (end, segment) = (self.end_of(index), &mut self.segments[index]);
+            let end = self.end_of(index);
+            let segment = &mut self.segments[index];
             let has_only_grown = std::mem::replace(&mut segment.has_only_grown, true);
             Original { offsets: segment.base..end, has_only_grown, files: segment.stored_sizes() }
         });

@@ -15,7 +15,8 @@ const ROLL_BYTES_MIN: u64 = 1 << 20;
 impl<E: Env> Log<E> {
     /// Makes the log count its writes in `space`, and reject those that `access` does not allow.
     pub fn set_space(&mut self, space: Arc<DiskSpace>, access: ReserveAccess) {
-        (self.location.space, self.location.reserve_access) = (space, access);
+        self.location.space = space;
+        self.location.reserve_access = access;
     }
 
     /// The free space of the log's directory.

@@ -76,7 +76,8 @@ impl<E: Env> Log<E> {
         batch: &ProducedBatch,
         leader_epoch: LeaderEpoch,
     ) -> Result<(), AppendError> {
-        let (producer_id, producer_epoch) = (batch.header.producer_id, batch.header.producer_epoch);
+        let producer_id = batch.header.producer_id;
+        let producer_epoch = batch.header.producer_epoch;
         if !batch.header.has_producer_id() || self.producers.is_in_transaction(producer_id, producer_epoch) {
             return Ok(());
         }

@@ -83,7 +83,8 @@ impl<E: Env> Log<E> {
         self.recovery_point = self.recovery_point.min(history.offsets.start);
         self.unsynced_base = offset;
         self.unsynced.epochs |= self.epochs != history.epochs;
-        (self.epochs, self.producers) = (history.epochs, history.producers);
+        self.epochs = history.epochs;
+        self.producers = history.producers;
         self.env.expose(self);
         Ok(truncation)
     }
@@ -92,7 +93,8 @@ impl<E: Env> Log<E> {
         self.check_mutable()?;
         self.state = LogState::Truncating;
         self.generation += 1;
-        (self.uploaded, self.local_retention_end) = (None, Offset(0));
+        self.uploaded = None;
+        self.local_retention_end = Offset(0);
         let removed = self.segments.split_off(kept);
         let list = self.begin_unlisting(|base| removed.first().is_some_and(|first| base >= first.base));
         let removed = removed.iter().rev().flat_map(|segment| self.forget_segment(segment.base));

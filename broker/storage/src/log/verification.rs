@@ -100,7 +100,8 @@ impl<E: Env> Log<E> {
         index: usize,
         range: Range<u64>,
     ) -> Result<UnverifiedOf<E>, StorageError> {
-        let (segment, end) = (&self.segments[index], self.end_of(index));
+        let segment = &self.segments[index];
+        let end = self.end_of(index);
         let unverified = segment.unverified(&self.location, range, end, (self.generation, &self.epochs))?;
         Ok(Unverified {
             must_reach_end: index + 1 < self.segments.len() && self.must_reach(segment.base, end),

@@ -18,7 +18,8 @@ async fn open<E: Env>(env: &E, dir: &Path) -> LogDir<E> {
 fn only_the_owning_node_can_open_and_lock_a_directory() {
     with_machine(|env, dir| async move {
         let refused = |node, cluster| {
-            let (env, dir) = (env.clone(), dir.clone());
+            let env = env.clone();
+            let dir = dir.clone();
             async move { LogDir::open(&env, &dir, node, cluster).await.err().unwrap() }
         };
         assert!(matches!(refused(NodeId(1), None).await, LogDirError::NotFormatted(_)));

@@ -45,7 +45,9 @@ impl LostMarkers {
             is_decided && offset_of(marker) < free.end.min(marker.hole.offsets.end)
         })?;
         let (marker, header, body) = self.0.remove(position);
-        let (file, offset, producer_id) = (path.display(), offset_of(&marker), marker.producer_id.0);
+        let file = path.display();
+        let offset = offset_of(&marker);
+        let producer_id = marker.producer_id.0;
         match marker.outcome {
             Outcome::Unknown => tracing::error!(%file, offset = offset.0, producer_id,
                 "a transaction marker may be among the lost records, and its outcome is unknown; aborting the transaction, \

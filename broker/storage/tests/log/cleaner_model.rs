@@ -282,7 +282,9 @@ impl Harness {
     async fn begin_cleaning(&mut self) {
         self.finish_cleaning().await;
         let (sender, receiver) = oneshot::channel();
-        let (env, log, config) = (self.env.clone(), Arc::clone(&self.log), self.cleaner);
+        let env = self.env.clone();
+        let log = Arc::clone(&self.log);
+        let config = self.cleaner;
         let replicated_end = self.follower.lock().log_end_offset();
         self.env.spawn("clean", async move {
             let has_cleaned = ottla_storage::clean(&env, &*log, &config, replicated_end).await.unwrap();
@@ -458,7 +460,8 @@ impl Harness {
         end: Offset,
         committed: bool,
     ) -> (Vec<(BatchHeader, Vec<(i64, Written)>)>, Vec<Vec<AbortedTransaction>>) {
-        let (mut batches, mut aborted) = (Vec::new(), Vec::new());
+        let mut batches = Vec::new();
+        let mut aborted = Vec::new();
         let mut offset = start;
         while offset < end {
             let request = ReadRequest { offset, bytes_max: 1_000, upper_bound: end, at_least_one: true };

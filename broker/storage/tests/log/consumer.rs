@@ -14,7 +14,8 @@ pub async fn read_committed(log: &Mutex<Log<SimEnv>>) -> Result<Vec<Record>, Rea
         let log = log.lock();
         (log.log_start_offset(), log.high_watermark())
     };
-    let (mut offset, mut read) = (start, Vec::new());
+    let mut offset = start;
+    let mut read = Vec::new();
     loop {
         let request = ReadRequest { offset, bytes_max: 1_000, upper_bound, at_least_one: true };
         let (slice, mut aborted) = ottla_storage::read_committed(log, &request).await?;

@@ -147,7 +147,8 @@ fn the_last_batch_of_a_repaired_segment_is_within_one_epoch() {
             Ok(batch.build())
         };
         assert!(ottla_storage::repair_segment(&log.log, Offset(4), Keep, from_replica).await.unwrap());
-        let (repaired, epochs) = (contents(&env, LOG).await, log.log.lock().leader_epochs().clone());
+        let repaired = contents(&env, LOG).await;
+        let epochs = log.log.lock().leader_epochs().clone();
         let last = Batches::new(&repaired).last().unwrap().unwrap().header;
         assert_eq!(last.next_offset(), Offset(13));
         for offset in [last.base_offset, last.last_offset()] {

@@ -445,7 +445,10 @@ impl Harness {
         let offset = self.log_end + self.rng.below(20) as i64;
         ottla_storage::truncate_fully_and_start_at(&*self.log, Offset(offset), || true).await.unwrap();
         self.batches.clear();
-        (self.log_start, self.high_watermark, self.log_end, self.durable) = (offset, offset, offset, offset);
+        self.log_start = offset;
+        self.high_watermark = offset;
+        self.log_end = offset;
+        self.durable = offset;
         self.producers = vec![(0, None); 3];
         self.flush_and_checkpoint().await;
     }

@@ -77,7 +77,8 @@ fn only_the_first_batch_of_a_transaction_is_verified() {
 fn a_batch_that_its_marker_overtook_is_rejected() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, false).await;
-        let (late, late_add) = (log.verified(0, false), log.verified(0, true));
+        let late = log.verified(0, false);
+        let late_add = log.verified(0, true);
         log.mark(marker(0, false)).await.unwrap();
         assert_eq!(log.write(0, 0, late).await, Err(ErrorCode::InvalidTxnState));
         assert_eq!(log.write(0, 0, late_add).await, Err(ErrorCode::ConcurrentTransactions));

@@ -148,7 +148,8 @@ fn accepting_the_loss_sets_only_the_corrupt_batch_aside() {
     on_host(|host, env| async move {
         let (log, whole) = written(&env, &config()).await;
         let checkpoint = log.log.lock().checkpoint();
-        let (start, end) = (position_of(&whole, 1), position_of(&whole, 2));
+        let start = position_of(&whole, 1);
+        let end = position_of(&whole, 2);
         host.flip_bits(&path("log"), start + LENGTH_LOW_BYTE, 1);
         host.flip_bits(&path("log"), start + CRC_BYTE, 1);
         let corrupt = host.file_contents(&path("log")).unwrap();

@@ -82,7 +82,9 @@ fn operations_running_during_retirement_do_not_touch_the_successor() {
             let old = Arc::new(open(&env, &config, checkpoint, true).await);
             let ended = Arc::new(Mutex::new(0));
             let run = |kind: usize| {
-                let (old, ended, env) = (Arc::clone(&old), Arc::clone(&ended), env.clone());
+                let old = Arc::clone(&old);
+                let ended = Arc::clone(&ended);
+                let env = env.clone();
                 env.clone().spawn("operation", async move {
                     match kind {
                         0..4 => {

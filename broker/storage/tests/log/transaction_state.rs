@@ -193,7 +193,8 @@ fn recovery_and_repair_ignore_a_flipped_bit_of_a_flushed_batch() {
             log.transact(7, Abort).await;
             log.transact(7, Commit).await;
             log.append(&[1]).await;
-            let (checkpoint, whole) = (log.close().await, contents(&env, SEGMENT).await);
+            let checkpoint = log.close().await;
+            let whole = contents(&env, SEGMENT).await;
             let mask = if byte == 22 { 0x10 } else { 1 };
             host.flip_bits(&path(SEGMENT), bytes_of(&whole, batch..batch + 1).start + byte, mask);
             let log = open(&env, &config(), checkpoint, false).await;
@@ -217,7 +218,8 @@ fn a_lost_marker_leaves_its_outcome_in_the_log() {
                 let log = open(&env, &config(), START, false).await;
                 log.transact(7, first).await;
                 log.transact(7, second).await;
-                let (checkpoint, whole) = (log.close().await, contents(&env, SEGMENT).await);
+                let checkpoint = log.close().await;
+                let whole = contents(&env, SEGMENT).await;
                 zero(&env, bytes_of(&whole, marker..marker + 1));
                 if !has_indexes {
                     remove(&env, &["index"]).await;
@@ -249,7 +251,8 @@ fn a_marker_that_was_set_aside_without_its_outcome_is_written_again() {
             }
             log.append(&[1]).await;
             log.log.lock().roll().unwrap();
-            let (checkpoint, whole) = (log.close().await, contents(&env, SEGMENT).await);
+            let checkpoint = log.close().await;
+            let whole = contents(&env, SEGMENT).await;
             let lost = bytes_of(&whole, marker..marker + 1);
             remove(&env, &[SEGMENT]).await;
             overwrite(
@@ -318,7 +321,8 @@ fn no_corruption_exposes_an_aborted_record() {
 async fn corrupt_and_repair(host: Host, env: SimEnv, seed: u64) {
     let mut rng = Rng::new(seed);
     let log = open(&env, &config(), START, false).await;
-    let (mut is_open, roll_at) = ([false; 3], rng.range(10..40) as i64);
+    let mut is_open = [false; 3];
+    let roll_at = rng.range(10..40) as i64;
     for offset in 0..30 {
         let producer = rng.below(3) as usize;
         is_open[producer] = !is_open[producer] || rng.one_in(2);
@@ -335,7 +339,8 @@ async fn corrupt_and_repair(host: Host, env: SimEnv, seed: u64) {
     }
     let (committed, _) = log.consume().await.unwrap();
     ottla_storage::flush_all(&log.log).await.unwrap();
-    let (is_shut_down, has_replica) = (rng.one_in(2), rng.one_in(2));
+    let is_shut_down = rng.one_in(2);
+    let has_replica = rng.one_in(2);
     let checkpoint = if is_shut_down { log.close().await } else { log.log.lock().checkpoint() };
     let whole = contents(&env, SEGMENT).await;
     let start = rng.below(whole.len() as u64);
@@ -419,7 +424,8 @@ fn without_snapshots_the_next_index_shows_that_a_lost_marker_committed() {
         log.append_in_transaction(7, 0).await;
         log.log.lock().roll().unwrap();
         log.end_transaction(7, Abort).await;
-        let (checkpoint, whole) = (log.close().await, contents(&env, SEGMENT).await);
+        let checkpoint = log.close().await;
+        let whole = contents(&env, SEGMENT).await;
         zero(&env, bytes_of(&whole, 1..2));
         remove(&env, &["snapshot"]).await;
         let log = open(&env, &config(), checkpoint, true).await;

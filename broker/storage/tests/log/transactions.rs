@@ -87,7 +87,8 @@ fn aborted_transactions_are_indexed_in_the_segment_of_their_marker() {
         log.append(&[1]).await;
         log.end_transaction(8, ControlRecordType::Abort).await;
         log.commit(5);
-        let (first, second) = (aborted(7, 0, 2, 1), aborted(8, 1, 4, 5));
+        let first = aborted(7, 0, 2, 1);
+        let second = aborted(8, 1, 4, 5);
         assert_eq!(log.aborted(0).await, [first, second]);
         assert_eq!(log.aborted(3).await, [second]);
         let checkpoint = log.close().await;

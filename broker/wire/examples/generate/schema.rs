@@ -278,7 +278,8 @@ pub fn parse(text: &str) -> Result<Vec<Schema>> {
 fn parse_message(line: &str) -> Result<Schema> {
     let mut words = line.split_whitespace();
     let mut next = || words.next().context("too few words");
-    let (kind, mut name) = (next()?, next()?.to_owned());
+    let kind = next()?;
+    let mut name = next()?.to_owned();
     let kind = match kind {
         "request" => {
             name.push_str("Request");

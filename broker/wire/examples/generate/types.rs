@@ -422,7 +422,8 @@ pub fn range_check(range: Versions, known: Versions) -> Option<String> {
 
 /// The opposite of [`version_check`], where there is one.
 fn negated_check(field: &Field) -> String {
-    let (range, known) = (field.versions, field.parent_versions);
+    let range = field.versions;
+    let known = field.parent_versions;
     match (range.first > known.first, range.last < known.last) {
         (true, false) => format!("version < {}", range.first),
         (false, true) => format!("version > {}", range.last),

@@ -30,7 +30,9 @@ pub fn rate(minio: &Minio, address: SocketAddr) -> Result<f64> {
 /// The bytes are neither verified nor written to a disk.
 pub fn download(minio: &Minio, address: SocketAddr) -> Result<Download> {
     minio.allow_anonymous_reads()?;
-    let (mut direct, mut ranges, mut bytes) = (connect(minio.address())?, Vec::new(), 0);
+    let mut direct = connect(minio.address())?;
+    let mut ranges = Vec::new();
+    let mut bytes = 0;
     for object in objects(&minio.dir())? {
         let path = object.strip_prefix(minio.dir())?.display().to_string();
         let size = get(&mut direct, &path, 0)?;
@@ -76,7 +78,8 @@ fn connect(address: SocketAddr) -> Result<BufReader<TcpStream>> {
 
 /// Downloads one range, and returns the object's size.
 fn get(stream: &mut BufReader<TcpStream>, path: &str, start: u64) -> Result<u64> {
-    let (host, last) = (stream.get_ref().peer_addr()?, start + RANGE_BYTES - 1);
+    let host = stream.get_ref().peer_addr()?;
+    let last = start + RANGE_BYTES - 1;
     let request = format!("GET /{path} HTTP/1.1\r\nHost: {host}\r\nRange: bytes={start}-{last}\r\n\r\n");
     stream.get_mut().write_all(request.as_bytes())?;
     let head: Vec<String> =
@@ -107,7 +110,8 @@ impl Delay {
         std::thread::spawn(move || {
             for client in listener.incoming().map_while(Result::ok) {
                 let Ok(server) = TcpStream::connect(store) else { continue };
-                let (client, server) = (Arc::new(client), Arc::new(server));
+                let client = Arc::new(client);
+                let server = Arc::new(server);
                 for (from, to, delay) in
                     [(Arc::clone(&client), Arc::clone(&server), delay), (server, client, Duration::ZERO)]
                 {

@@ -26,7 +26,8 @@ pub fn one_partition(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<
     let end = fill_remote(&broker, 1, 8000 / scale.divisor)?;
     // Whichever is first would read the store's files from the disk.
     read(&broker, 1, end)?;
-    let (before, store_before) = (broker.cpu()?, store.cpu()?);
+    let before = broker.cpu()?;
+    let store_before = store.cpu()?;
     let direct = read(&broker, 1, end)?;
     let cpu = broker.cpu()?.since(before).total().as_secs_f64() * 1e9 / direct.bytes as f64;
     let mut readings =
@@ -34,8 +35,8 @@ pub fn one_partition(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<
     readings.extend(store.cpu_since(store_before, direct.bytes)?);
     if let Some(minio) = &store.minio {
         let proxy = plain::Delay::start(minio.address(), Duration::from_millis(30))?;
-        let (plain, plain_delayed) =
-            (plain::rate(minio, minio.address())?, plain::rate(minio, proxy.address)?);
+        let plain = plain::rate(minio, minio.address())?;
+        let plain_delayed = plain::rate(minio, proxy.address)?;
         let (volume, ..) = broker.stop(&[])?;
         volume
             .configure(&store.settings(&[("ottla.remote.endpoint", &format!("http://{}", proxy.address))]))?;
@@ -56,7 +57,8 @@ pub fn one_partition(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<
 
 /// Many partitions under a small memory limit. Fails unless each is read to its end.
 pub fn many_partitions(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> {
-    let (store, count) = (Store::start(context, kind)?, (500 / scale.divisor).max(5) as i32);
+    let store = Store::start(context, kind)?;
+    let count = (500 / scale.divisor).max(5) as i32;
     let broker = store.warm_broker(scale, &[("ottla.memory.limit.bytes", "67108864")])?;
     let read = read(&broker, count, fill_remote(&broker, count, 16)?)?;
     let readings = vec![
@@ -75,7 +77,8 @@ fn fill_remote(broker: &Broker, count: i32, batches: u64) -> Result<u64> {
         count,
         &[TIERED, ("local.retention.ms", "3000"), ("segment.bytes", "134217728")],
     )?;
-    let (mut probe, batches) = (broker.probe()?, batches.max(1));
+    let mut probe = broker.probe()?;
+    let batches = batches.max(1);
     for partition in 0..count {
         let batch =
             batch::batch(cluster::now_ms()?, &[&[7; RECORD_BYTES as usize][..]; BATCH_RECORDS as usize]);
@@ -96,9 +99,12 @@ struct Read {
 
 /// Reads as the Java consumer does: a partition that got records goes to the end of the next request.
 fn read(broker: &Broker, count: i32, end: u64) -> Result<Read> {
-    let (mut probe, started) = (broker.probe()?, Instant::now());
+    let mut probe = broker.probe()?;
+    let started = Instant::now();
     let mut positions: VecDeque<(i32, i64)> = (0..count).map(|partition| (partition, 0)).collect();
-    let (mut served, mut bytes, mut wait_max) = (vec![started; positions.len()], 0, Duration::ZERO);
+    let mut served = vec![started; positions.len()];
+    let mut bytes = 0;
+    let mut wait_max = Duration::ZERO;
     while !positions.is_empty() {
         ensure!(started.elapsed() < LIMIT, "{} partitions were not read to their end", positions.len());
         for (partition, fetched) in probe.poll_many(TOPIC, positions.make_contiguous())? {

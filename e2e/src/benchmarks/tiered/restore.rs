@@ -71,10 +71,8 @@ fn from_volume(context: &Context, kind: Kind, count: i32) -> Result<f64> {
 
 fn fill(broker: &Broker, count: i32, configs: &[(&str, &str)]) -> Result<()> {
     broker.create_topic(TOPIC, count, configs)?;
-    let (mut probe, batch) = (
-        broker.probe()?,
-        batch::batch(now_ms()?, &[&[7; RECORD_BYTES as usize][..]; BATCH_RECORDS as usize]),
-    );
+    let mut probe = broker.probe()?;
+    let batch = batch::batch(now_ms()?, &[&[7; RECORD_BYTES as usize][..]; BATCH_RECORDS as usize]);
     for partition in 0..count {
         process::wait_for("a leader", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
         (1..BATCH_COUNT).try_for_each(|_| probe.produce(TOPIC, partition, &batch).map(drop))?;
@@ -93,7 +91,8 @@ pub(super) fn wait_for(what: &str, broker: &Broker, holds: impl Fn(&Recovery) ->
 
 /// Appends to each partition at its old end, and reads its first batch.
 fn serve(broker: &Broker, count: i32) -> Result<()> {
-    let (mut probe, batch) = (broker.probe()?, batch::batch(now_ms()?, &[b"new"]));
+    let mut probe = broker.probe()?;
+    let batch = batch::batch(now_ms()?, &[b"new"]);
     for partition in 0..count {
         let offset =
             process::wait_for("a leader", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;

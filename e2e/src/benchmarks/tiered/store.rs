@@ -54,15 +54,16 @@ impl<'a> Store<'a> {
     pub fn start(context: &'a Context, kind: Kind) -> Result<Self> {
         if kind == Kind::Ottla {
             let minio = Minio::start(context)?;
-            let (dir, properties) = (minio.dir(), minio.properties("bench"));
+            let dir = minio.dir();
+            let properties = minio.properties("bench");
             return Ok(Self { context, kind, minio: Some(minio), dir, properties });
         }
         let plugin = Kafka::fetch(
             "kafka-tiered-storage",
             &context.root().join("e2e/benchmarks/tiered-storage.pom.xml"),
         )?;
-        let (dir, mut properties) =
-            (context.scratch("segments")?, Vec::from(KAFKA.map(|(key, value)| (key, value.to_owned()))));
+        let dir = context.scratch("segments")?;
+        let mut properties = Vec::from(KAFKA.map(|(key, value)| (key, value.to_owned())));
         properties.push(("remote.log.storage.manager.class.path", plugin.class_path()));
         properties.push(("rsm.config.dir", dir.display().to_string()));
         Ok(Self { context, kind, minio: None, dir, properties })

@@ -86,7 +86,8 @@ impl Host {
         let mut mkfs = Command::new("mkfs.ext4");
         run(mkfs.args(["-q", "-F"]).arg(&host.image))?;
         host.mount()?;
-        let (veth, holder) = (format!("host{number}"), host.holder.id());
+        let veth = format!("host{number}");
+        let holder = host.holder.id();
         let lines = format!(
             "link add {veth} type veth peer name eth0 netns {holder}\nlink set {veth} master bridge up\n"
         );

@@ -49,7 +49,8 @@ impl Member {
     ) -> Result<Member> {
         let Plan { kind, settings, voters, has_node_tls, .. } = *plan;
         let member = Member { dir: context.scratch("member")?, host, kind, release, process: None };
-        let (id, address) = (member.host.number, member.host.address());
+        let id = member.host.number;
+        let address = member.host.address();
         let all = |voter: fn(u8) -> String| (1..=count).map(voter).collect::<Vec<_>>().join(",");
         let quorum = match voters {
             Voters::Dynamic => {
@@ -59,7 +60,8 @@ impl Member {
                 format!("controller.quorum.voters={}", all(|id| format!("{id}@10.0.0.{id}:9093")))
             }
         };
-        let (mut replication_listener, mut tls_settings) = (String::new(), String::new());
+        let mut replication_listener = String::new();
+        let mut tls_settings = String::new();
         if has_node_tls {
             replication_listener =
                 format!(",REPLICATION://{address}:9094,CLIENTS://{address}:{TLS_CLIENT_PORT}");

@@ -26,7 +26,8 @@ impl Stall {
     /// Holds each write of `member` to the first segment of these partition directories for `duration`.
     pub fn begin(context: &Context, member: &Member, dirs: &[PathBuf], duration: Duration) -> Result<Stall> {
         require::on_path("strace", "strace")?;
-        let (mut strace, log) = (member.host.command("strace"), context.scratch("strace")?.join("log"));
+        let mut strace = member.host.command("strace");
+        let log = context.scratch("strace")?.join("log");
         strace.args([
             "-f",
             "-o",
@@ -68,7 +69,8 @@ impl Cluster {
                 .into_iter()
                 .try_for_each(|(_, created)| Ok(created.map(drop)?))
         })?;
-        let (mut probe, record) = (self.probe_first()?, batch::batch(0, &[b"first"]));
+        let mut probe = self.probe_first()?;
+        let record = batch::batch(0, &[b"first"]);
         (0..partition_count).try_for_each(|partition| {
             process::wait_for("the first record", LIMIT, || Ok(probe.produce(name, partition, &record).ok()))
                 .map(drop)

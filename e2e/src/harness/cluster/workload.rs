@@ -79,7 +79,8 @@ impl Acknowledged {
 
     /// The longest time without an acknowledgement after `since` (milliseconds since 1970).
     pub fn longest_gap(&self, since: i64) -> Duration {
-        let (mut last, mut longest) = (since, 0);
+        let mut last = since;
+        let mut longest = 0;
         for (time, _) in self.times.iter().filter(|(time, _)| *time >= since) {
             longest = longest.max(time - last);
             last = *time;
@@ -107,7 +108,8 @@ impl Producer {
         let config = context.scratch("producer")?.join("producer.properties");
         // Retry for longer than any fault lasts.
         std::fs::write(&config, "retries=2147483647\ndelivery.timeout.ms=300000\n")?;
-        let (rate, config) = (records_per_second.to_string(), config.display().to_string());
+        let rate = records_per_second.to_string();
+        let config = config.display().to_string();
         let mut arguments = vec!["--topic", topic, "--throughput", &rate, "--command-config", &config];
         arguments.extend(options);
         let process =

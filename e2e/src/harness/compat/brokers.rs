@@ -88,7 +88,8 @@ impl Brokers {
             let bootstrap = nodes.bootstrap();
             (nodes, bootstrap.replace(":9092", ":9095"), bootstrap.replace(":9092", ":9096"))
         } else {
-            let (sasl, tls) = (Port::reserve()?, Port::reserve()?);
+            let sasl = Port::reserve()?;
+            let tls = Port::reserve()?;
             let volume = Volume::new(context, &[])?;
             let ports =
                 [volume.address().port(), volume.controller_address().port(), sasl.number(), tls.number()];

@@ -97,7 +97,8 @@ fn build_tests(dir: &Path, version: &str) -> Result<()> {
     // Some tests name their topics after `__FILE__`, and some need RapidJSON.
     let flags =
         format!("-w -DWITH_RAPIDJSON=1 -fmacro-prefix-map={}/tests/=", source(dir, version).display());
-    let (c, cxx) = (format!("-DCMAKE_C_FLAGS={flags}"), format!("-DCMAKE_CXX_FLAGS={flags}"));
+    let c = format!("-DCMAKE_C_FLAGS={flags}");
+    let cxx = format!("-DCMAKE_CXX_FLAGS={flags}");
     build(dir, version, &[&TEST_OPTIONS[..], &[c.as_str(), cxx.as_str()]].concat(), "test-runner")?;
     // The tests call `make java`, which would need librdkafka's other build system. `kafka_home` compiles their classes.
     Ok(std::fs::remove_file(source(dir, version).join("tests/Makefile"))?)
@@ -248,7 +249,9 @@ fn verdicts(output: &str) -> Vec<Case> {
 /// `| 0001_multiobj    |     PASSED |   1.169s | detail`
 fn summary(line: &str) -> Option<(&str, &str, &str)> {
     let mut cells = line.strip_prefix('|')?.split('|').map(str::trim);
-    let (name, outcome, _took) = (cells.next()?, cells.next()?, cells.next()?);
+    let name = cells.next()?;
+    let outcome = cells.next()?;
+    let _took = cells.next()?;
     Some((name, outcome, cells.next().unwrap_or_default()))
 }
 

@@ -223,7 +223,8 @@ impl Application {
 
     /// The transaction of `id`, if it is open and has a record in one of the outputs.
     fn open_transaction(&self, testbed: &Testbed, instance: usize, id: &str) -> Result<Option<Paused>> {
-        let (id, outputs) = (id.to_owned(), self.outputs.clone());
+        let id = id.to_owned();
+        let outputs = self.outputs.clone();
         testbed.cluster.with_client(|client| async move {
             let partitions = client.describe_producers(&outputs).await;
             let transaction = match client.describe_transaction(&id).await {

@@ -393,7 +393,8 @@ mod tests {
     #[test]
     fn only_exact_node_names_are_accepted() {
         let owner = ProcessId::of(std::process::id()).unwrap();
-        let (tools, pause) = (Tools::default(), PathBuf::new());
+        let tools = Tools::default();
+        let pause = PathBuf::new();
         let record = Record {
             is_bare: false,
             network: NetworkOptions::default(),

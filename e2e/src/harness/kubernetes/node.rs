@@ -66,7 +66,8 @@ struct Running {
 impl Node {
     pub fn new(instance: &Instance, number: u8, cgroup: &Cgroup) -> Node {
         let name = node_name(number);
-        let (dir, cgroup) = (instance.dir().join(&name), cgroup.child(&name));
+        let dir = instance.dir().join(&name);
+        let cgroup = cgroup.child(&name);
         Node { instance: instance.clone(), number, name, dir, cgroup, running: None, connected: true }
     }
 
@@ -146,7 +147,9 @@ impl Node {
         let slot = self.instance.record.slot;
         let kubeconfig = self.instance.dir().join(format!("pki/{}.kubeconfig", self.name));
         let path = |name: &str| self.dir.join(name).display().to_string();
-        let (config, root, pki) = (path("kubelet.yaml"), path("kubelet"), path("kubelet/pki"));
+        let config = path("kubelet.yaml");
+        let root = path("kubelet");
+        let pki = path("kubelet/pki");
         let proxy = path("kube-proxy.yaml");
         let mut addresses = slot.node(self.number).to_string();
         if self.instance.record.network.is_dual_stack {
@@ -206,7 +209,8 @@ impl Node {
 
     /// Mounts the image of a disk where the node's pods find it.
     pub fn mount(&self, disk: &str) -> Result<()> {
-        let (image, target) = (self.disks().join(disk), self.volumes().join(disk));
+        let image = self.disks().join(disk);
+        let target = self.volumes().join(disk);
         fs::create_dir_all(&target)?;
         let text = |path: &Path| path.display().to_string();
         self.run("mount", &["-t", "xfs", "-o", "loop", &text(&image), &text(&target)]).map(drop)

@@ -289,8 +289,9 @@ impl Supervisor {
     /// Whether the instance should keep running: there was no SIGTERM, and its owner is alive or has detached it.
     fn should_run(&self) -> impl Fn() -> bool + use<> {
         let terminated = Arc::clone(&self.terminated);
-        let (owner, keep, ready) =
-            (self.instance.record.owner, self.instance.record.keep, self.instance.ready());
+        let owner = self.instance.record.owner;
+        let keep = self.instance.record.keep;
+        let ready = self.instance.ready();
         move || !terminated.load(Ordering::Relaxed) && (owner.is_alive() || keep && ready.exists())
     }
 

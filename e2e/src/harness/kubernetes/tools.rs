@@ -135,7 +135,8 @@ fn linker_flags(module: &str) -> String {
     let version = required.find_map(|line| line.strip_prefix("k8s.io/kubernetes v")?.split(' ').next());
     if let Some(version) = version {
         let mut parts = version.split('.');
-        let (major, minor) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
+        let major = parts.next().unwrap_or_default();
+        let minor = parts.next().unwrap_or_default();
         for package in ["k8s.io/component-base/version", "k8s.io/client-go/pkg/version"] {
             for (name, value) in [
                 ("gitVersion", format!("v{version}").as_str()),

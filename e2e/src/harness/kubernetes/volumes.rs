@@ -159,7 +159,8 @@ fn grow(instance: &Instance, nodes: &[Node], claim: &Value, volume: &Value) -> R
             "allocatedResourceStatuses": null,
             "conditions": [],
         }});
-        let (namespace, name) = (text(claim, "/metadata/namespace"), text(claim, "/metadata/name"));
+        let namespace = text(claim, "/metadata/namespace");
+        let name = text(claim, "/metadata/name");
         let patch = patch.to_string();
         let arguments = ["patch", "persistentvolumeclaim", name, "-n", namespace, "--subresource=status"];
         kubectl(instance, &[&arguments[..], &["--type=merge", "-p", &patch]].concat())?;
@@ -171,7 +172,8 @@ fn grow(instance: &Instance, nodes: &[Node], claim: &Value, volume: &Value) -> R
 fn delete(instance: &Instance, nodes: &[Node], volume: &Value) -> Result<()> {
     let name = text(volume, "/metadata/name");
     let node = nodes.iter().find(|node| node.name() == node_of(volume)).context("its node is unknown")?;
-    let (image, target) = (node.disks().join(name), node.volumes().join(name));
+    let image = node.disks().join(name);
+    let target = node.volumes().join(name);
     if node.is_running() && image.exists() {
         node.run("umount", &[&target.display().to_string()])?;
     }

@@ -118,7 +118,8 @@ impl Clients {
     }
 
     pub fn has_no_open_transaction(&mut self, bootstrap: &str, topic: &str) -> Result<()> {
-        let (stable, ends) = (self.stable_ends(bootstrap, topic)?, self.ends(bootstrap, topic)?);
+        let stable = self.stable_ends(bootstrap, topic)?;
+        let ends = self.ends(bootstrap, topic)?;
         ensure!(stable == ends, "{topic} has the last stable offsets {stable:?} and ends at {ends:?}");
         Ok(())
     }

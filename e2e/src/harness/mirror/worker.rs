@@ -42,7 +42,8 @@ pub struct Worker {
 
 impl Worker {
     pub fn start(context: &Context, config: &Value) -> Result<Worker> {
-        let (dir, http) = (context.scratch("worker")?, Port::reserve()?);
+        let dir = context.scratch("worker")?;
+        let http = Port::reserve()?;
         let file = dir.join("link.yaml");
         std::fs::write(&file, serde_yaml::to_string(config)?)?;
         let mut command = Command::new(context.mirror()?);

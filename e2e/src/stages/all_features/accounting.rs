@@ -52,7 +52,8 @@ fn with_saved(scenario: &Scenario, topic: &str) -> Result<Vec<Value>> {
 
 /// Checks the cluster `main` while the applications and the connector are stopped.
 pub fn check(scenario: &Scenario) -> Result<()> {
-    let (lab, runs) = (scenario.lab, &scenario.runs);
+    let lab = scenario.lab;
+    let runs = &scenario.runs;
     let ordered = journals(runs, |run| &run.ordering)?;
     let decode = ["consume", ORDERS, "--from-beginning", "--exit-at-end", "--decode", "-o=jsonl"];
     let orders = parse(&as_user(lab, MAIN, &decode, "")?)?;
@@ -63,7 +64,8 @@ pub fn check(scenario: &Scenario) -> Result<()> {
     let billed = journals(runs, |run| &run.billing)?;
     compare(INVOICES, &billed, &keys(&with_saved(scenario, INVOICES)?))?;
     // Only the failover, which ends the first run, may repeat orders.
-    let (first, later) = (journals(&runs[..1], |run| &run.ordering)?, &runs[1..]);
+    let first = journals(&runs[..1], |run| &run.ordering)?;
+    let later = &runs[1..];
     let mut repeated = journals(later, |run| &run.billing)?;
     repeated.retain(|id, _| first.contains_key(id));
     compare("billing", &count(ordered.keys().chain(repeated.keys()).cloned()), &billed)?;

@@ -34,7 +34,8 @@ impl Application {
 
     /// Waits until it has exited with an error that contains `text`.
     pub fn wait_refused(&mut self, text: &str) -> Result<()> {
-        let (status, log) = (self.process.wait(LIMIT)?, self.log()?);
+        let status = self.process.wait(LIMIT)?;
+        let log = self.log()?;
         ensure!(!status.success() && log.contains(text), "{} exited with {status}:\n{log}", self.name);
         Ok(())
     }

@@ -19,7 +19,8 @@ pub fn properties(lab: &Lab, cluster: &str) -> Result<PathBuf> {
 
 /// On this host, as that user.
 pub fn as_user(lab: &Lab, cluster: &str, arguments: &[&str], input: &str) -> Result<String> {
-    let (name, mut ottla) = (arguments.join(" "), Command::new(lab.context.cli()?));
+    let name = arguments.join(" ");
+    let mut ottla = Command::new(lab.context.cli()?);
     ottla.args(arguments).arg("--command-config").arg(properties(lab, cluster)?);
     Ok(process::run_with_input(&name, &mut ottla, process::input(input)?, LIMIT)?.success(&name)?.stdout)
 }

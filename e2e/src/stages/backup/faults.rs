@@ -63,7 +63,8 @@ pub(super) fn live(lab: &mut Lab<'_>) -> Result<()> {
     lab.next_point(&original)?;
     // The same keys again and again, until the log has been uploaded anew twice.
     let lines: String = (0..20).map(|key| format!("{key}:{}\n", "v".repeat(20_000))).collect();
-    let (mut last_size, mut shrink_count) = (None, 0);
+    let mut last_size = None;
+    let mut shrink_count = 0;
     process::wait_for_slowly("the copy to shrink", LIMIT, || {
         original.ottla(lab.context, &["produce", "compacted", "--key-separator", ":"], &lines)?;
         lab.ottla("backups verify --url BUCKET")?;
@@ -124,7 +125,8 @@ fn manifest_key(lab: &Lab<'_>, folder: &str) -> Result<String> {
 pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
     const RESTORE: &str = "up --free-ports --restore BUCKET --ready-timeout 3s --data-dir";
     let folder = lose_cluster(lab)?;
-    let (points, head) = (lab.ottla("backups list --url BUCKET -o name")?, format!("{folder}/head"));
+    let points = lab.ottla("backups list --url BUCKET -o name")?;
+    let head = format!("{folder}/head");
     let point = points.lines().last().and_then(|it| it.strip_prefix("recoverypoint/")).context("no point")?;
     let parts =
         ["complete", "topics-0", "metadata-0", "offsets-0"].map(|part| format!("points/{point}/{part}"));
@@ -158,9 +160,11 @@ pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
 pub(super) fn variables(lab: &mut Lab<'_>) -> Result<()> {
     let folder = lose_cluster(lab)?;
     let key = data_key(lab, &folder)?;
-    let (bytes, ports) = (fs::read(lab.objects.join(&key))?, Volume::new(lab.context, &[])?);
+    let bytes = fs::read(lab.objects.join(&key))?;
+    let ports = Volume::new(lab.context, &[])?;
     fs::write(lab.objects.join(&key), flipped(&bytes))?;
-    let (new, controller) = (ports.address().to_string(), ports.controller_address());
+    let new = ports.address().to_string();
+    let controller = ports.controller_address();
     let mut start = lab.command(&format!(
         "start KAFKA_NODE_ID=1 KAFKA_PROCESS_ROLES=broker,controller KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER \
          KAFKA_LISTENERS=PLAINTEXT://{new},CONTROLLER://{controller} KAFKA_CONTROLLER_QUORUM_VOTERS=1@{controller} \

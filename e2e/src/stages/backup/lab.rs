@@ -62,7 +62,8 @@ impl<'a> Lab<'a> {
         minio: Option<&'a Minio>,
         index: usize,
     ) -> Result<Self> {
-        let (dir, prefix) = (context.scratch("backup")?, format!("{BUCKET}/case-{index}"));
+        let dir = context.scratch("backup")?;
+        let prefix = format!("{BUCKET}/case-{index}");
         let (objects, bucket, mut storage) = match minio {
             None => (
                 dir.join("bucket"),

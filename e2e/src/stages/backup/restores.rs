@@ -142,8 +142,8 @@ pub(super) fn accounts(lab: &mut Lab<'_>) -> Result<()> {
         {"name": "scram", "port": 9093, "type": "internal", "authentication": {"type": "scram-sha-512"}},
         {"name": "mutual", "port": 9094, "type": "internal", "tls": true, "authentication": {"type": "tls"}},
     ]);
-    (lab.spec["authorization"], lab.spec["schemaRegistry"]) =
-        (json!({"type": "simple"}), json!({"enabled": true}));
+    lab.spec["authorization"] = json!({"type": "simple"});
+    lab.spec["schemaRegistry"] = json!({"enabled": true});
     lab.spec["remoteStorage"]["url"] = "file:inside".into();
     // The schemas get a second version, which a new registry would number 1.
     lab.write_manifest(1, &more.replace("\"long\"", "\"int\""))?;

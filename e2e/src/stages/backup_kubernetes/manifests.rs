@@ -69,7 +69,8 @@ pub fn apply_all(lab: &Lab, (home, cluster): (&str, &str), resources: &[&str]) -
                 json!({"authentication": {"type": "scram-sha-512"}, "listener": "apps", "authorization": {"type": "simple", "acls": [acl]}}),
             ),
         };
-        (spec["cluster"], spec["clusterNamespace"]) = (cluster.into(), home.into());
+        spec["cluster"] = cluster.into();
+        spec["clusterNamespace"] = home.into();
         apply(lab, kind, name, &spec)?;
     }
     Ok(())

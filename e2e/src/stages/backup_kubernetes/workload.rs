@@ -47,9 +47,10 @@ pub fn point_time(status: &Value) -> Result<u64> {
 impl Workload {
     /// Returns once the group has committed an offset.
     pub fn start(lab: &Lab, cluster: &str) -> Result<Self> {
-        let (bootstrap, mut clients) = (lab.bootstrap(cluster)?, Clients::start(lab.context)?);
-        let (mut command, log) =
-            (Command::new(lab.context.cli()?), lab.context.scratch("consumer")?.join("log"));
+        let bootstrap = lab.bootstrap(cluster)?;
+        let mut clients = Clients::start(lab.context)?;
+        let mut command = Command::new(lab.context.cli()?);
+        let log = lab.context.scratch("consumer")?.join("log");
         let consumer =
             Process::spawn("the consumer", command.args(CONSUME).env("OTTLA_BOOTSTRAP", &bootstrap), &log)?;
         let mut round = move || -> Result<Snapshot> {
@@ -57,8 +58,8 @@ impl Workload {
                 clients.begin(&bootstrap, "writer", TOPIC, 6)?;
                 clients.end("writer", commits)?;
             }
-            let (records, offset) =
-                (clients.read(&bootstrap, TOPIC)?, clients.committed(&bootstrap, GROUP, TOPIC)?);
+            let records = clients.read(&bootstrap, TOPIC)?;
+            let offset = clients.committed(&bootstrap, GROUP, TOPIC)?;
             Ok(Snapshot { records, offset, seconds: now()? })
         };
         let first = process::wait_for("a committed offset", LIMIT, || {
@@ -78,7 +79,8 @@ impl Workload {
     pub fn compare(mut self, lab: &Lab, cluster: &str) -> Result<()> {
         self.consumer.kill()?;
         let restore = lab.get(&format!("kafkacluster/{cluster}"))?["status"]["restore"].take();
-        let (time, bootstrap) = (point_time(&restore)?, lab.bootstrap(cluster)?);
+        let time = point_time(&restore)?;
+        let bootstrap = lab.bootstrap(cluster)?;
         let snapshots: Vec<Snapshot> = self.snapshots.try_iter().flatten().collect();
         let owed = snapshots
             .iter()

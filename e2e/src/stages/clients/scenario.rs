@@ -76,7 +76,8 @@ impl Scenario {
         let mut offsets = Vec::new();
         for delta_ms in TIMESTAMP_DELTAS_MS {
             for (partition, records) in self.partitions.iter_mut().enumerate() {
-                let (offset, timestamp_ms) = (records.len(), first_timestamp_ms + delta_ms);
+                let offset = records.len();
+                let timestamp_ms = first_timestamp_ms + delta_ms;
                 let id = format!("{partition}-{offset}");
                 // Repetitive, because franz-go sends a batch uncompressed unless compression shrinks it.
                 let value = format!("value-{id}.").repeat(20);
@@ -91,7 +92,9 @@ impl Scenario {
 
     /// A new member of the group reads from the committed offsets to the end, and commits.
     fn consume(&mut self) {
-        let (name, from, to) = (self.name.clone(), self.committed, self.partitions[0].len());
+        let name = self.name.clone();
+        let from = self.committed;
+        let to = self.partitions[0].len();
         let records: Vec<String> = self
             .partitions
             .iter()

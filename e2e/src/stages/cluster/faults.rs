@@ -88,7 +88,8 @@ pub const FAULTS: &[(&str, Fault)] = &[
         cluster.members[1].host.thaw_disk()
     }),
     ("a slow disk", |cluster, _| {
-        let (host, begin) = (&cluster.members[2].host, Instant::now());
+        let host = &cluster.members[2].host;
+        let begin = Instant::now();
         while begin.elapsed() < FAULT_TIME {
             host.freeze_disk()?;
             std::thread::sleep(SLOW_WRITE);
@@ -109,7 +110,8 @@ pub const QUORUM_CHANGES: &[(&str, Fault)] = &[
     }),
     ("Kafka's tool removes the active controller, and ottla adds it again", |cluster, context| {
         let active = cluster.active_controller()?;
-        let (id, directory) = (active.to_string(), directory_id(active));
+        let id = active.to_string();
+        let directory = directory_id(active);
         let arguments =
             ["remove-controller", "--controller-id", &id, "--controller-directory-id", &directory];
         cluster.members[0].change_quorum(context, &cluster.bootstrap(), &arguments)?;
@@ -151,7 +153,8 @@ pub fn replacements(full: bool) -> Vec<(&'static str, Fault)> {
                 ensure!(member.snapshot_count()? > 0, "node {} has no snapshot", member.host.number);
             }
             cluster.replace(&[1, 2, 3], Kind::Kafka, context)?;
-            let (known, found) = (known, cluster.metadata()?);
+            let known = known;
+            let found = cluster.metadata()?;
             ensure!(known == found, "Ottla reported\n{known:#?}\nand Apache Kafka\n{found:#?}");
             Ok(())
         }),
@@ -361,7 +364,8 @@ impl Cluster {
 
     /// Partitions a node from the others for [`FAULT_TIME`].
     fn isolate(&self, number: u8) -> Result<()> {
-        let (one, other) = (others(number)[0], others(number)[1]);
+        let one = others(number)[0];
+        let other = others(number)[1];
         self.partition_network(&[(number, others(number)), (one, vec![number]), (other, vec![number])])
     }
 

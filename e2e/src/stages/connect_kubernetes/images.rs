@@ -86,7 +86,8 @@ fn files(dir: &Path, prefix: &str) -> Result<Vec<(String, Vec<u8>)>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        let (path, name) = (entry.path(), format!("{prefix}/{}", entry.file_name().display()));
+        let path = entry.path();
+        let name = format!("{prefix}/{}", entry.file_name().display());
         found.extend(if path.is_dir() { files(&path, &name)? } else { vec![(name, fs::read(path)?)] });
     }
     Ok(found)

@@ -38,7 +38,8 @@ impl Postgres {
         let bins = fs::read_dir(VERSIONS)?.flatten().map(|entry| entry.path().join("bin"));
         let bin =
             bins.filter(|bin| bin.join("initdb").exists()).max().context("install the package postgresql")?;
-        let (dir, port) = (tempfile::tempdir()?, Port::reserve()?);
+        let dir = tempfile::tempdir()?;
+        let port = Port::reserve()?;
         process::remove_on_signal(dir.path());
         std::os::unix::fs::chown(&dir, Some(NOBODY), None)?;
         let command = |program: &str| {
@@ -83,7 +84,8 @@ impl Postgres {
 
     /// Inserts, updates and deletes rows for as long as `action` takes.
     pub fn while_changing(&self, action: impl FnOnce() -> Result<()>) -> Result<()> {
-        let (script, log) = (self.dir.path().join("changes.sql"), self.dir.path().join("changes.log"));
+        let script = self.dir.path().join("changes.sql");
+        let log = self.dir.path().join("changes.log");
         fs::write(&script, CHANGES)?;
         let mut writer = Process::spawn("psql", self.client("psql").arg("-Xqf").arg(script), &log)?;
         action()?;
@@ -107,7 +109,8 @@ pub struct WebServer {
 
 impl WebServer {
     pub fn start(host: Ipv4Addr, dir: &Path, log: &Path) -> Result<WebServer> {
-        let (port, mut python) = (Port::reserve()?, Command::new("python3"));
+        let port = Port::reserve()?;
+        let mut python = Command::new("python3");
         python.current_dir(dir).args([
             "-m",
             "http.server",
@@ -115,8 +118,8 @@ impl WebServer {
             &host.to_string(),
             &port.number().to_string(),
         ]);
-        let (server, address) =
-            (Process::spawn("http.server", &mut python, log)?, (host, port.number()).into());
+        let server = Process::spawn("http.server", &mut python, log)?;
+        let address = (host, port.number()).into();
         eventually("the web server to listen", || Ok(TcpStream::connect(address)?))?;
         Ok(WebServer { address, _held: (server, port) })
     }

@@ -53,7 +53,8 @@ pub fn condition<'a>(object: &'a Value, kind: &str) -> Option<&'a Value> {
 impl<'a> Shop<'a> {
     /// Starts the servers and loads the images, but applies nothing.
     pub fn prepare(lab: &'a Lab<'a>) -> Result<Shop<'a>> {
-        let (root, host) = (lab.context.root(), lab.kubernetes.instance.record.slot.host());
+        let root = lab.context.root();
+        let host = lab.kubernetes.instance.record.slot.host();
         let jars = images::jars(lab)?;
         images::load(lab, &jars)?;
         let site = lab.context.scratch("web")?;
@@ -62,8 +63,8 @@ impl<'a> Shop<'a> {
         std::os::unix::fs::symlink(&jars, &directory)?;
         let web = WebServer::start(host, &site, &site.join("log"))?;
 
-        let (postgres, example) =
-            (Postgres::start(host)?, fs::read_to_string(root.join("examples/debezium.yaml"))?);
+        let postgres = Postgres::start(host)?;
+        let example = fs::read_to_string(root.join("examples/debezium.yaml"))?;
         let statements =
             example.lines().filter_map(|line| line.strip_prefix("#   ")).filter(|line| line.ends_with(';'));
         postgres.sql(&statements.collect::<String>())?;
@@ -148,7 +149,8 @@ impl<'a> Shop<'a> {
     pub fn topic_equals_table(&self) -> Result<()> {
         let login = self.lab.context.scratch("reader")?.join("client.properties");
         fs::write(&login, entry(self.lab, "reader", "client.properties")?)?;
-        let (login, bootstrap) = (login.display().to_string(), self.lab.bootstrap("shop")?);
+        let login = login.display().to_string();
+        let bootstrap = self.lab.bootstrap("shop")?;
         let consume =
             ["consume", "shop.public.orders", "-Be", "--keys", "-b", &bootstrap, "--command-config", &login];
         eventually("the topic to equal the table", || {
@@ -180,8 +182,8 @@ impl<'a> Shop<'a> {
 
     /// Calls one worker under the status's URL, with those files of the API's Secret that `files` names for curl's options.
     pub fn curl(&self, worker: u8, files: &[(&str, &str)], path: &str, arguments: &[&str]) -> Result<Output> {
-        let (dir, pod) =
-            (self.lab.context.scratch("rest")?, self.lab.get(&format!("pod/cdc-connect-{worker}"))?);
+        let dir = self.lab.context.scratch("rest")?;
+        let pod = self.lab.get(&format!("pod/cdc-connect-{worker}"))?;
         let address = pod["status"]["podIP"].as_str().context("the worker has no address")?;
         let mut curl = Command::new("curl");
         curl.args(["-sS", "--fail-with-body", "--noproxy", "*", "--connect-to", &format!("::{address}:")]);
@@ -232,7 +234,8 @@ impl<'a> Shop<'a> {
     }
 
     pub fn no_password_is_published(&self) -> Result<()> {
-        let (passwords, published) = (self.passwords.borrow(), self.published.borrow());
+        let passwords = self.passwords.borrow();
+        let published = self.published.borrow();
         ensure!(passwords.len() == 4, "{} passwords were recorded, not 4", passwords.len());
         let find = |part: &str| published.iter().find(|line| line.contains(part));
         for expected in

@@ -26,7 +26,9 @@ fn resource(kind: &str, name: &str, spec: &Value) -> String {
 
 fn connector(name: &str, class: &str, config: &Value, more: Value) -> String {
     let mut spec = more;
-    (spec["connect"], spec["class"], spec["config"]) = (json!("workers"), json!(class), config.clone());
+    spec["connect"] = json!("workers");
+    spec["class"] = json!(class);
+    spec["config"] = config.clone();
     resource("KafkaConnector", name, &spec)
 }
 
@@ -37,8 +39,8 @@ fn serve_plugin(lab: &Lab<'_>) -> Result<Value> {
         .find(|it| it.file_name().to_string_lossy().starts_with("connect-file"))
         .context("no connect-file")?
         .path();
-    let (bytes, digest) =
-        (fs::read(&jar)?, process::run("sha256sum", Command::new("sha256sum").arg(&jar), LIMIT)?.stdout);
+    let bytes = fs::read(&jar)?;
+    let digest = process::run("sha256sum", Command::new("sha256sum").arg(&jar), LIMIT)?.stdout;
     fs::remove_file(jar)?;
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let url = format!("http://{}/files.jar", listener.local_addr()?);

@@ -38,7 +38,8 @@ impl<'a> Client<'a> {
     }
 
     pub fn produce(&self, value: &str) -> Result<()> {
-        let (name, input) = ("kafka-console-producer", process::input(&format!("{value}\n"))?);
+        let name = "kafka-console-producer";
+        let input = process::input(&format!("{value}\n"))?;
         process::run_with_input(name, &mut self.script("console-producer"), input, LIMIT)?
             .success(name)
             .map(drop)

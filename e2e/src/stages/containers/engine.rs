@@ -23,7 +23,8 @@ pub struct Engine {
 
 impl Engine {
     pub fn start(context: &Context) -> Result<Engine> {
-        let (dir, scripts) = (context.scratch("podman")?, Scripts::install(context)?);
+        let dir = context.scratch("podman")?;
+        let scripts = Scripts::install(context)?;
         // Takes the place of the user's Docker configuration.
         std::fs::write(dir.join("config.json"), "{}")?;
         let mut bash = Command::new("bash");
@@ -42,7 +43,8 @@ impl Engine {
 
     /// A program of this machine, which reaches the engine and the published ports.
     pub fn command(&self, program: impl AsRef<OsStr>) -> Command {
-        let (mut nsenter, id) = (Command::new("nsenter"), self.service.id());
+        let mut nsenter = Command::new("nsenter");
+        let id = self.service.id();
         nsenter.args([format!("--target={id}"), format!("--pid=/proc/{id}/ns/pid_for_children")]);
         nsenter.args(["--net", "--mount"]).arg(program);
         nsenter.env("DOCKER_HOST", format!("unix://{}/api.sock", self.dir.display()));

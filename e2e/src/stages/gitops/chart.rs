@@ -19,9 +19,11 @@ fn documents(yaml: &str) -> Result<Vec<Value>> {
 }
 
 pub fn fleet(lab: &Lab) -> Result<()> {
-    let (root, examples) = (lab.context.root(), lab.context.root().join("examples/gitops"));
+    let root = lab.context.root();
+    let examples = lab.context.root().join("examples/gitops");
     for (environment, replicas) in [("development", 1), ("staging", 3), ("production", 3)] {
-        let (dir, namespace) = (examples.join("fleet").join(environment), format!("kafka-{environment}"));
+        let dir = examples.join("fleet").join(environment);
+        let namespace = format!("kafka-{environment}");
         // A dry run does not create the namespace of the other objects.
         lab.kubectl(&["create", "namespace", &namespace])?;
         let arguments =
@@ -76,7 +78,8 @@ pub fn subchart(lab: &Lab) -> Result<()> {
         |values: &str| lab.helm(&["template", "platform", &parent.display().to_string(), "--set", values]);
 
     let both = render("greenOperator.enabled=true")?;
-    let (objects, mut names) = (documents(&both)?, BTreeSet::new());
+    let objects = documents(&both)?;
+    let mut names = BTreeSet::new();
     for object in &objects {
         let name = format!("{}/{}", text(object, "/kind"), text(object, "/metadata/name"));
         ensure!(names.insert(name.clone()), "two objects are named {name}");

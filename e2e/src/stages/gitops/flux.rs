@@ -43,7 +43,8 @@ fn topic(resource: &str, name: &str) -> String {
 }
 
 pub fn pruning(lab: &Lab) -> Result<()> {
-    let (kept, renamed) = (cluster("main") + &topic("orders", "orders"), topic("new", "renamed"));
+    let kept = cluster("main") + &topic("orders", "orders");
+    let renamed = topic("new", "renamed");
     let removed = topic("old", "renamed") + &topic("scratch", "scratch") + &user("shop", "main");
     sync(lab, &(kept.clone() + &removed))?;
     let applied = flux(lab, "apply", &(kept.clone() + &removed))?;

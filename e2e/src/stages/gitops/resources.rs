@@ -72,7 +72,8 @@ pub fn all_kinds(lab: &Lab) -> Result<()> {
     apply_twice(lab, &path)?;
 
     let identity = || -> Result<Value> {
-        let (topic, secret) = (lab.get("okt/orders")?, lab.get("secret/shop")?);
+        let topic = lab.get("okt/orders")?;
+        let secret = lab.get("secret/shop")?;
         Ok(json!([
             topic["status"]["topicId"],
             secret["data"],

@@ -16,7 +16,8 @@ const NEARLY_FULL: f64 = 0.16;
 /// A broker's gauge `ottla_log_dir_<name>`.
 fn gauge(lab: &Lab, broker: u32, name: &str) -> Result<f64> {
     let path = format!("/api/v1/namespaces/{}/pods/c-nodes-{broker}:9404/proxy/metrics", lab.namespace);
-    let (metrics, prefix) = (lab.kubectl(&["get", "--raw", &path])?, format!("ottla_log_dir_{name}{{"));
+    let metrics = lab.kubectl(&["get", "--raw", &path])?;
+    let prefix = format!("ottla_log_dir_{name}{{");
     let line = metrics.lines().find(|line| line.starts_with(&prefix));
     Ok(line
         .and_then(|line| line.rsplit(' ').next())
@@ -34,7 +35,8 @@ fn usable(lab: &Lab, broker: u32) -> Result<f64> {
 fn fill_nearly(lab: &Lab, broker: u32) -> Result<()> {
     let total_bytes = gauge(lab, broker, "total_bytes")?;
     process::wait_for_slowly("the volume to be nearly full", LIMIT, || {
-        let (before, is_grown) = (usable(lab, broker)?, gauge(lab, broker, "total_bytes")? > total_bytes);
+        let before = usable(lab, broker)?;
+        let is_grown = gauge(lab, broker, "total_bytes")? > total_bytes;
         if before < NEARLY_FULL || is_grown {
             return Ok(Some(()));
         }

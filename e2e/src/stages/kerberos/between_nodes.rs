@@ -14,7 +14,8 @@ pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
     if lab.broker.kind() != Kind::Ottla {
         return Ok(());
     }
-    let (context, jaas_file) = (lab.context, lab.broker.volume().file("jaas.conf"));
+    let context = lab.context;
+    let jaas_file = lab.broker.volume().file("jaas.conf");
     std::fs::write(&jaas_file, format!("KafkaServer {{\n{}\n}};\n", kdc::jaas_entry(&lab.keytab, SERVICE)))?;
     let ports = [Port::reserve()?, Port::reserve()?, Port::reserve()?];
     let [controller, first, second] = ports.each_ref().map(|port| format!("localhost:{}", port.number()));

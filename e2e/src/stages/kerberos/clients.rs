@@ -57,7 +57,8 @@ pub(super) fn librdkafka(lab: &Lab<'_>, value: &str) -> Result<()> {
 
 pub(super) fn others(lab: &mut Lab<'_>) -> Result<()> {
     lab.check("librdkafka produces and consumes", librdkafka(lab, "from librdkafka"));
-    let (module, topic) = (lab.context.root().join("e2e/kerberos/franz-go"), format!("{TOPIC}.franz-go"));
+    let module = lab.context.root().join("e2e/kerberos/franz-go");
+    let topic = format!("{TOPIC}.franz-go");
     lab.broker.create_topic(&topic, 1, &[])?;
     let mut program =
         lab.kdc.command(go::build("kerberos-franz-go", &module, &[module.join("main.go")], go::BUILD)?);
@@ -72,7 +73,8 @@ pub(super) fn errors(lab: &mut Lab<'_>) -> Result<()> {
         let listed = lab.ottla(file, "topics list --request-timeout 5s");
         lab.expect_error(format_args!("ottla names {cause}"), listed, text);
     };
-    let (alice, carol) = (lab.keytab_login(ALICE)?, lab.kdc.principal("carol"));
+    let alice = lab.keytab_login(ALICE)?;
+    let carol = lab.kdc.principal("carol");
     lab.kdc.add_principal(&carol, &[])?;
     let outdated = lab.keytab_login(&carol)?;
     lab.kdc.rotate_keys(&carol)?;

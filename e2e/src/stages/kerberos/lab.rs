@@ -52,7 +52,8 @@ pub(super) struct Lab<'a> {
 impl<'a> Lab<'a> {
     pub(super) fn start(context: &'a Context, kind: Kind) -> Result<Self> {
         let start = |realm| Kdc::start(context, realm, Ipv4Addr::LOCALHOST.into());
-        let (kdc, other_kdc) = (start(REALM)?, start(OTHER_REALM)?);
+        let kdc = start(REALM)?;
+        let other_kdc = start(OTHER_REALM)?;
         [SERVICE, WEB_SERVICE, ALICE].iter().try_for_each(|name| kdc.add_principal(name, &[]))?;
         let keytab = kdc.keytab(&[SERVICE, WEB_SERVICE])?;
 
@@ -98,7 +99,8 @@ impl<'a> Lab<'a> {
             .probe()?
             .create_acls(&[Acl { is_prefix: true, ..Acl::allow("alice", Acl::ALL, Acl::TOPIC, TOPIC) }])?;
         broker.create_topic(TOPIC, 1, &[])?;
-        let (checks, secrets) = (RefCell::default(), RefCell::new(vec![TOKEN_KEY.into()]));
+        let checks = RefCell::default();
+        let secrets = RefCell::new(vec![TOKEN_KEY.into()]);
         let lab =
             Lab { context, broker, kdc, other_kdc, java, keytab, lenient_config, listeners, checks, secrets };
         lab.remember_keys()?;

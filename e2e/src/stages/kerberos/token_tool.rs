@@ -59,7 +59,8 @@ const STEPS: &[(&str, &str, &str)] = &[
 ];
 
 pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
-    let (mut jvm, scripts) = (Jvm::start(lab.context, None)?, Scripts::install(lab.context)?);
+    let mut jvm = Jvm::start(lab.context, None)?;
+    let scripts = Scripts::install(lab.context)?;
     let of_kafka = play(lab, |arguments| jvm.run_exactly(TOOL, arguments, ""))?;
     let of_ottla = play(lab, |arguments| {
         let output = process::run(TOOL, Command::new(scripts.path(TOOL)).args(arguments), LIMIT)?;
@@ -85,9 +86,11 @@ pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
 
 /// Runs the steps. Ids, HMACs and dates in standard output become placeholders.
 fn play(lab: &Lab<'_>, mut tool: impl FnMut(&[&str]) -> Result<Printed>) -> Result<Vec<Printed>> {
-    let (row, date) = (Regex::new(r"(?m)^(\S+) (\S+==) ")?, Regex::new(r"\d{4}-\d\d-\d\dT\d\d:\d\d")?);
+    let row = Regex::new(r"(?m)^(\S+) (\S+==) ")?;
+    let date = Regex::new(r"\d{4}-\d\d-\d\dT\d\d:\d\d")?;
     let mut token = Token { id: "{id}".to_owned(), hmac: "{hmac}".to_owned() };
-    let (address, mut results) = (lab.address(MAIN), Vec::new());
+    let address = lab.address(MAIN);
+    let mut results = Vec::new();
     for (user, arguments, _) in STEPS {
         lab.await_metadata()?;
         let arguments = arguments.replace("{id}", &token.id).replace("{hmac}", &token.hmac);

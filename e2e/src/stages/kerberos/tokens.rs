@@ -41,7 +41,8 @@ impl Lab<'_> {
 }
 
 pub(super) fn life_cycle(lab: &mut Lab<'_>) -> Result<()> {
-    let (driver, owner) = (lab.keytab_login(ALICE)?, lab.password_login("alice")?);
+    let driver = lab.keytab_login(ALICE)?;
+    let owner = lab.password_login("alice")?;
     let token: Token = lab.java.call("create-token", json!({"file": driver}))?;
     lab.await_metadata()?;
     let executor = lab.token_login("SCRAM-SHA-512", &token)?;

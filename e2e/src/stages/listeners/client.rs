@@ -23,14 +23,16 @@ pub struct Site {
 impl Site {
     /// Also routes the addresses of Services to a node, as in a network that is peered with the Kubernetes cluster.
     pub fn new(lab: &Lab) -> Result<Self> {
-        let (slot, dir) = (lab.kubernetes.instance.record.slot, lab.context.scratch(&lab.namespace)?);
+        let slot = lab.kubernetes.instance.record.slot;
+        let dir = lab.context.scratch(&lab.namespace)?;
         fs::write(dir.join("hosts"), "127.0.0.1 localhost\n")?;
         fs::write(
             dir.join("resolv.conf"),
             format!("nameserver {}\nsearch cluster.local\noptions ndots:5\n", slot.host()),
         )?;
         // The second route keeps connections to a load balancer's former address on this machine.
-        let (bridge, node) = (slot.bridge(), slot.node(1));
+        let bridge = slot.bridge();
+        let node = slot.node(1);
         let routes = format!(
             "route replace {}/17 via {node} dev {bridge}\nroute replace {}/24 dev {bridge}\n",
             slot.services(),
@@ -81,7 +83,8 @@ impl Client {
     /// Writes to every partition and reads the records back, until each broker leads one at its address in `brokers`.
     pub fn reaches(&mut self, brokers: &[String]) -> Result<()> {
         let expected: Vec<String> = brokers.iter().enumerate().map(|(id, at)| format!("{id}={at}")).collect();
-        let (expected, mut leaders) = (expected.join(" "), String::new());
+        let expected = expected.join(" ");
+        let mut leaders = String::new();
         let reached = process::wait_for(&format!("the client to use {expected}"), LIMIT, || {
             leaders = self.exchange()?;
             Ok((leaders == expected).then_some(()))

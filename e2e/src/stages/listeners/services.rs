@@ -16,7 +16,8 @@ const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 pub fn direct(lab: &Lab) -> Result<()> {
     let fixed = "type: nodeport, bootstrap: {nodePort: 30009}, service: {baseNodePort: 30010}";
     let mut cluster = Cluster::create(lab, &format!("{fixed}, advertised: {{nodeAddressType: Hostname}}"))?;
-    let (mut names, mut addresses) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut addresses = Vec::new();
     for id in 0..3 {
         let node = text(&lab.get(&format!("pod/c-nodes-{id}"))?, "/spec/nodeName").to_owned();
         let address = lab.kubernetes.node_address(&node)?;
@@ -80,7 +81,8 @@ pub fn balancers(lab: &Lab) -> Result<()> {
     let mut client = cluster.connect(&bootstrap.to_string(), &brokers)?;
 
     // The cloud gives one load balancer another address, and one a host name. The former addresses stop working.
-    let (moved, named) = (slot.balancer(200), slot.balancer(201));
+    let moved = slot.balancer(200);
+    let named = slot.balancer(201);
     cluster.site.add_name("lb.example.test", named)?;
     for (id, ingress) in [(0, json!({"ip": moved})), (1, json!({"ip": named, "hostname": "lb.example.test"}))]
     {
@@ -94,7 +96,8 @@ pub fn balancers(lab: &Lab) -> Result<()> {
             &patch,
         ])?;
     }
-    (brokers[0], brokers[1]) = (format!("{moved}:9094"), "lb.example.test:9094".into());
+    brokers[0] = format!("{moved}:9094");
+    brokers[1] = "lb.example.test:9094".into();
     cluster.follows(&mut client, &brokers)?;
     drop(client);
 

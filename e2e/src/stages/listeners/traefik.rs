@@ -51,7 +51,8 @@ pub fn start(lab: &Lab) -> Result<Process> {
          apiVersion: networking.k8s.io/v1\nkind: IngressClass\nmetadata: {name: nginx}\n\
          spec: {controller: k8s.io/ingress-nginx}\n",
     )?;
-    let (host, dir) = (lab.kubernetes.instance.record.slot.host(), lab.context.scratch("traefik")?);
+    let host = lab.kubernetes.instance.record.slot.host();
+    let dir = lab.context.scratch("traefik")?;
     let mut traefik = Command::new(program()?);
     traefik
         .current_dir(&dir)

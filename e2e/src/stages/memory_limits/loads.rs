@@ -201,7 +201,8 @@ impl<'a> Load<'a> {
     /// Many connections read different batches at once, and together all of them.
     pub(super) fn fetch(&self) -> Result<()> {
         in_parallel(CONNECTION_COUNT, |index| {
-            let (mut probe, partition) = (self.probe()?, (index % PARTITION_COUNT) as i32);
+            let mut probe = self.probe()?;
+            let partition = (index % PARTITION_COUNT) as i32;
             let offsets = (index / PARTITION_COUNT) as i64..self.batches_per_partition();
             for offset in offsets.step_by(CONNECTION_COUNT / PARTITION_COUNT) {
                 let fetched = probe.fetch(PLAIN, partition, offset, 1 << 20)?;
@@ -249,7 +250,8 @@ fn one_record(value_bytes: usize) -> Bytes {
 }
 
 fn keyed(keys: std::ops::Range<usize>, value: &str) -> Bytes {
-    let (mut builder, now) = (BatchBuilder::new(), now());
+    let mut builder = BatchBuilder::new();
+    let now = now();
     keys.for_each(|key| builder.push(now, Some(format!("k{key}").as_bytes()), Some(value.as_bytes()), &[]));
     builder.build()
 }

@@ -27,12 +27,14 @@ pub fn offset_preserving(context: &Context, clients: &mut Clients) -> Result<()>
 pub fn mirror_maker2(context: &Context, clients: &mut Clients) -> Result<()> {
     let brokers = start(context)?;
     let [source, target] = &brokers.each_ref().map(Broker::bootstrap);
-    let (config, copy) = (worker::mirror_maker2("crashes", source, target, TOPIC), format!("a.{TOPIC}"));
+    let config = worker::mirror_maker2("crashes", source, target, TOPIC);
+    let copy = format!("a.{TOPIC}");
     let survivor = kill_in_turn(context, clients, (source, target), &config, &copy)?;
     let records = clients.read(source, TOPIC)?;
     let expected: Vec<_> = records.iter().map(Record::without_offset).collect();
     survivor.explain(eventually("a copy of each record", || {
-        let (copied, mut seen) = (clients.read(target, &copy)?, BTreeSet::new());
+        let copied = clients.read(target, &copy)?;
+        let mut seen = BTreeSet::new();
         let first = copied.iter().map(Record::without_offset).filter(|record| seen.insert(*record));
         same(&expected, &first.collect::<Vec<_>>())
     }))?;

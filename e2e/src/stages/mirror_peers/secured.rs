@@ -25,7 +25,8 @@ struct Secured {
 }
 
 fn start(context: &Context, kind: Kind, cluster_id: &str, mechanism: &str) -> Result<Secured> {
-    let (volume, authority) = (Volume::new(context, &[])?, Authority::new(&format!("{kind} CA"))?);
+    let volume = Volume::new(context, &[])?;
+    let authority = Authority::new(&format!("{kind} CA"))?;
     let [store, ca, password] = ["broker.pem", "ca.pem", "password"].map(|name| volume.file(name));
     std::fs::write(&store, authority.issue("broker")?)?;
     std::fs::write(&ca, &authority.certificate)?;
@@ -50,11 +51,13 @@ fn start(context: &Context, kind: Kind, cluster_id: &str, mechanism: &str) -> Re
 pub fn run(context: &Context, clients: &mut Clients) -> Result<()> {
     let from = start(context, Kind::Kafka, CLUSTER_ID, "scram-sha-512")?;
     let to = start(context, Kind::Ottla, TARGET_CLUSTER_ID, "plain")?;
-    let (source, target) = (&from.broker.bootstrap(), &to.broker.bootstrap());
+    let source = &from.broker.bootstrap();
+    let target = &to.broker.bootstrap();
     clients.create(source, TOPIC, 2, json!({}))?;
     clients.produce(source, TOPIC, 20)?;
     let mut config = worker::offset_preserving("secured", source, target, TOPIC);
-    (config["source"], config["target"]) = (from.side.clone(), to.side.clone());
+    config["source"] = from.side.clone();
+    config["target"] = to.side.clone();
 
     // Reserved, so that nothing listens there.
     let closed = Port::reserve()?;

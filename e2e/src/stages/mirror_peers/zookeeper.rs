@@ -25,7 +25,8 @@ impl OldCluster {
     fn start(context: &Context) -> Result<OldCluster> {
         let jars =
             Kafka::fetch("zookeeper-kafka-jars", &context.root().join("e2e/mirror/zookeeper/pom.xml"))?;
-        let (dir, ports) = (context.scratch("zookeeper")?, [Port::reserve()?, Port::reserve()?]);
+        let dir = context.scratch("zookeeper")?;
+        let ports = [Port::reserve()?, Port::reserve()?];
         let [zookeeper, address] =
             ports.each_ref().map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port.number())));
         let spawn = |name: &str, main_class: &str, properties: String| {
@@ -65,7 +66,8 @@ impl OldCluster {
 pub fn run(context: &Context, clients: &mut Clients) -> Result<()> {
     let mut old = OldCluster::start(context)?;
     let new = start_broker(context, Kind::Ottla, TARGET_CLUSTER_ID)?;
-    let (source, target) = (&old.address.to_string(), &new.bootstrap());
+    let source = &old.address.to_string();
+    let target = &new.bootstrap();
     // Kafka 4 has no `message.format.version`, so the link must leave that config out.
     clients.create(
         source,

@@ -109,7 +109,8 @@ impl Transactions {
     pub fn end(&mut self, testbed: &mut Testbed, open: &[DescribedTransaction]) -> Result<()> {
         IDS.iter().try_for_each(|id| self.send(testbed, id, AFTER))?;
         for (index, before) in open.iter().enumerate() {
-            let (id, ending) = (before.id.as_str(), ENDINGS[(index + self.round) % ENDINGS.len()]);
+            let id = before.id.as_str();
+            let ending = ENDINGS[(index + self.round) % ENDINGS.len()];
             testbed.call::<()>(ending, json!({"id": id}))?;
             self.values.push((self.value(id), ending == "commit"));
             if ending == "commit" {

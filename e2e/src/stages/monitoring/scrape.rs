@@ -17,7 +17,8 @@ const TARGET_COUNT: usize = 12;
 
 /// Starts Prometheus, and waits until it has scraped every target.
 pub fn start(lab: &Lab) -> Result<Prometheus> {
-    let (lab, mut jobs) = (lab.in_namespace(NAMESPACE), Vec::new());
+    let lab = lab.in_namespace(NAMESPACE);
+    let mut jobs = Vec::new();
     let pods = lab.kubernetes.get(&["pods", "--all-namespaces"])?.context("no list of pods")?;
     for monitor in items(&lab.get("podmonitors")?["items"]) {
         let pods: Vec<&Value> = items(&pods["items"]).iter().filter(|pod| selects(monitor, pod)).collect();
@@ -49,7 +50,8 @@ pub fn start(lab: &Lab) -> Result<Prometheus> {
 }
 
 fn selects(monitor: &Value, pod: &Value) -> bool {
-    let (namespaces, namespace) = (&monitor["spec"]["namespaceSelector"], &pod["metadata"]["namespace"]);
+    let namespaces = &monitor["spec"]["namespaceSelector"];
+    let namespace = &pod["metadata"]["namespace"];
     let is_in_scope = match namespaces["matchNames"].as_array() {
         Some(names) => names.contains(namespace),
         None => namespaces["any"] == true || *namespace == monitor["metadata"]["namespace"],

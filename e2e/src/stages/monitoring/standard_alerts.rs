@@ -13,7 +13,8 @@ const KINDS: &str = "statefulsets,deployments,poddisruptionbudgets,pods,persiste
 pub fn are_quiet(lab: &Lab) -> Result<()> {
     // The alerts allow 15 minutes for a state to settle.
     wait_for_none("the objects to give no standard alert a cause", || {
-        let (mut causes, mut kinds) = (Vec::new(), BTreeSet::new());
+        let mut causes = Vec::new();
+        let mut kinds = BTreeSet::new();
         for namespace in [NAMESPACE, SHOP] {
             let objects = lab.kubernetes.get(&["-n", namespace, KINDS])?.context("no list of objects")?;
             for object in items(&objects["items"]) {
@@ -34,7 +35,8 @@ pub fn are_quiet(lab: &Lab) -> Result<()> {
 
 /// The alerts about an object, each with whether its condition holds.
 fn alerts(object: &Value) -> Vec<(&'static str, bool)> {
-    let (spec, status) = (&object["spec"], &object["status"]);
+    let spec = &object["spec"];
+    let status = &object["status"];
     let count = |field: &str| status[field].as_i64().unwrap_or(0);
     let is_stale = status["observedGeneration"] != object["metadata"]["generation"];
     match text(object, "/kind") {

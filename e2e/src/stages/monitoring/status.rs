@@ -10,7 +10,8 @@ use crate::harness::process;
 use crate::stages::scenarios::lab::{LIMIT, Lab};
 
 pub fn shows(lab: &Lab) -> Result<()> {
-    let (shop, bin) = (lab.in_namespace(SHOP), lab.context.scratch("plugin")?);
+    let shop = lab.in_namespace(SHOP);
+    let bin = lab.context.scratch("plugin")?;
     std::os::unix::fs::symlink(lab.kubernetes.kubectl_path(), bin.join("kubectl"))?;
     for name in ["ottla", "kubectl-ottla"] {
         std::os::unix::fs::symlink(lab.context.cli()?, bin.join(name))?;

@@ -83,7 +83,8 @@ fn program(dir: &Path, class: &str) -> Command {
 impl<'a> Pipeline<'a> {
     fn start(context: &'a Context, dir: &Path, [source_port, search_port]: [u16; 2]) -> Result<Self> {
         let read = |name| std::fs::read_to_string(dir.join(format!("kubernetes/{name}.yaml")));
-        let (manifest, data) = (dir.join("secured.yaml"), context.scratch("data")?);
+        let manifest = dir.join("secured.yaml");
+        let data = context.scratch("data")?;
         std::fs::write(&manifest, [read("cluster")?, read("topics")?, read("users")?].join("---\n"))?;
         let up = Up::start(context, &manifest, &data)?;
         let since = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() - BACKLOG_MS;
@@ -190,7 +191,8 @@ impl<'a> Pipeline<'a> {
 
     /// Every document must have been written at least `writes` times.
     fn check_documents(&self, events: &[String], writes: u64) -> Result<()> {
-        let (mut documents, mut dead) = (BTreeMap::new(), Vec::new());
+        let mut documents = BTreeMap::new();
+        let mut dead = Vec::new();
         for text in events {
             match serde_json::from_str::<Value>(text) {
                 Ok(event) if event["length"]["new"].is_number() => {
@@ -224,7 +226,8 @@ impl<'a> Pipeline<'a> {
     }
 
     fn odd_events(&self) -> Result<()> {
-        let (dead, minutes) = (self.table("wiki.dead-letters")?.len(), self.table("wiki.edits-by-minute")?);
+        let dead = self.table("wiki.dead-letters")?.len();
+        let minutes = self.table("wiki.edits-by-minute")?;
         let event = |id: &str, kind: &str, timestamp: u64, length: Value| json!({"meta": {"id": id}, "type": kind, "timestamp": timestamp, "server_name": "odd", "length": {"new": length}});
         let events =
             [event("tiny", "log", 1, json!("1e-99999999")), event("future", "edit", 4_000_000_000, json!(1))];

@@ -98,7 +98,8 @@ impl<'a> Backup<'a> {
 
 /// Replaces the files on the volume of an unused PVC by those of a running cluster's PVC of the same name.
 pub fn copy_volume(from: &Lab, to: &Lab, claim: &str) -> Result<()> {
-    let (from, to) = (log_dir(from, claim)?, log_dir(to, claim)?);
+    let from = log_dir(from, claim)?;
+    let to = log_dir(to, claim)?;
     fs::remove_dir_all(&to)?;
     process::run("cp", Command::new("cp").arg("-a").arg(from).arg(to), LIMIT)?.success("cp").map(drop)
 }

@@ -75,12 +75,15 @@ pub fn previewed(lab: &Lab) -> Result<()> {
 
 /// All nodes get certificates from a new CA while a client writes. No pod restarts, and the old CA is no longer trusted.
 pub fn renewed(lab: &Lab) -> Result<()> {
-    let (cluster, secret) = (format!("kafkacluster/{CLUSTER}"), format!("secret/{CLUSTER}-certificates"));
+    let cluster = format!("kafkacluster/{CLUSTER}");
+    let secret = format!("secret/{CLUSTER}-certificates");
     let file = |name: &str| -> Result<Vec<u8>> {
         Ok(BASE64_STANDARD.decode(text(&lab.get(&secret)?["data"], &format!("/{name}")))?)
     };
-    let (before, started) = (pods(lab)?, Instant::now());
-    let (old, old_certificate) = (file("authorities.pem")?, file("node.pem")?);
+    let before = pods(lab)?;
+    let started = Instant::now();
+    let old = file("authorities.pem")?;
+    let old_certificate = file("node.pem")?;
     while_writing(lab, || {
         lab.kubectl(&["annotate", "--overwrite", &cluster, "ottla.dev/renew-certificates=now"])?;
         process::wait_for_slowly("the old CA to be removed", LIMIT * 3, || {
@@ -90,7 +93,8 @@ pub fn renewed(lab: &Lab) -> Result<()> {
         lab.wait_ready(&cluster)
     })?;
     println!("         new certificates after {:.1} s", started.elapsed().as_secs_f64());
-    let (ca, certificate) = (file("authorities.pem")?, file("node.pem")?);
+    let ca = file("authorities.pem")?;
+    let certificate = file("node.pem")?;
     for name in before.keys() {
         let pod = lab.get(&format!("pod/{name}"))?;
         let address = (text(&pod, "/status/podIP"), if name.contains("brokers") { 9091 } else { 9090 });
@@ -158,7 +162,8 @@ pub fn repooled(lab: &Lab) -> Result<()> {
 
 /// A fenced broker stays stopped so that its files can be inspected, and then catches up. No other pod restarts.
 pub fn fenced(lab: &Lab) -> Result<()> {
-    let (before, name) = (pods(lab)?, format!("{CLUSTER}-brokers-101"));
+    let before = pods(lab)?;
+    let name = format!("{CLUSTER}-brokers-101");
     with_writer(lab, |writer| {
         change(lab, json!({"fencedBroker": 101}))?;
         wait_reason(lab, "Fenced")?;
@@ -184,7 +189,8 @@ pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
         let topic = super::topic("busy", 1).replace(super::CLUSTER, CLUSTER);
         lab.apply(&topic.replace("partitions: 1", &format!("partitions: 1, replicas: {replicas}")))
     };
-    let (line, count) = (|number: u64| format!("{number:01024}"), Cell::new(0));
+    let line = |number: u64| format!("{number:01024}");
+    let count = Cell::new(0);
     let write = |mebibytes: u64| {
         let first = count.replace(count.get() + (mebibytes << 10));
         let lines: Vec<String> = (first..count.get()).map(line).collect();
@@ -205,7 +211,9 @@ pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
     write(10)?;
     while_writing(lab, || {
         topic(3)?;
-        let (started, mut written, mut estimate) = (Instant::now(), 0, None);
+        let started = Instant::now();
+        let mut written = 0;
+        let mut estimate = None;
         let mut was_throttled = false;
         process::wait_for_slowly("the third replica", ROLL_LIMIT, || {
             was_throttled = was_throttled

@@ -109,13 +109,15 @@ pub fn roll_interrupted(lab: &Lab) -> Result<()> {
         let mut seen: BTreeSet<String> = before.values().map(|pod| pod.uid.clone()).collect();
         replicated::change(lab, json!({"config": {"num.partitions": 10 + number}}))?;
         process::wait_for_slowly("all pods to restart", ROLL_LIMIT, || {
-            let (is_over, now) = (replicated::has_reason(lab, "Ready")?, pods(lab)?);
+            let is_over = replicated::has_reason(lab, "Ready")?;
+            let now = pods(lab)?;
             let unavailable = before.len() - now.values().filter(|pod| pod.is_ready).count();
             ensure!(unavailable <= 1, "{unavailable} pods are unavailable at once");
             seen.extend(now.into_values().map(|pod| pod.uid));
             Ok(is_over.then_some(()))
         })?;
-        let (restarts, restarted) = (seen.len() - before.len(), replicated::restarted(lab, &before)?);
+        let restarts = seen.len() - before.len();
+        let restarted = replicated::restarted(lab, &before)?;
         ensure!(
             restarts == before.len() && restarted.len() == restarts,
             "{restarts} restarts, of the pods {restarted:?}"

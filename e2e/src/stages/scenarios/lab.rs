@@ -33,7 +33,8 @@ pub struct Lab<'a> {
 
 impl<'a> Lab<'a> {
     pub fn new(context: &'a Context, kubernetes: &'a Kubernetes) -> Result<Lab<'a>> {
-        let (helm, home) = (kubernetes::helm(context)?, context.scratch("helm")?);
+        let helm = kubernetes::helm(context)?;
+        let home = context.scratch("helm")?;
         Ok(Lab { context, kubernetes, namespace: NAMESPACE.into(), helm, home })
     }
 
@@ -97,7 +98,8 @@ impl<'a> Lab<'a> {
     }
 
     pub fn wait(&self, resource: &str, condition: &str) -> Result<()> {
-        let (condition, limit) = (format!("--for={condition}"), format!("--timeout={}s", LIMIT.as_secs()));
+        let condition = format!("--for={condition}");
+        let limit = format!("--timeout={}s", LIMIT.as_secs());
         self.kubectl(&["wait", resource, &condition, &limit]).map(drop).with_context(|| self.describe())
     }
 

@@ -162,7 +162,8 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
     })?;
     let rest =
         ottla(lab, TARGET, &format!("consume {TOPIC} --group load.readers --from-beginning --exit-at-end"))?;
-    let (read, written) = (sorted(&(first + &rest)), records(lab, SOURCE, TOPIC)?);
+    let read = sorted(&(first + &rest));
+    let written = records(lab, SOURCE, TOPIC)?;
     ensure!(written.len() >= acknowledged.into_inner(), "the source has only {} records", written.len());
     ensure!(read == written, "the group read {} records of {}", read.len(), written.len());
     produce(lab, TARGET, TOPIC, "after\n")?.success("produce to the promoted topic")?;
@@ -279,7 +280,8 @@ fn wait_revoked(lab: &Lab, cluster: &str, link: &Value) -> Result<()> {
 
 fn wait_copied(lab: &Lab, topic: &str) -> Result<()> {
     let waited = process::wait_for_slowly(&format!("the copy of {topic}"), LIMIT, || {
-        let (source, target) = (records(lab, SOURCE, topic), records(lab, TARGET, topic));
+        let source = records(lab, SOURCE, topic);
+        let target = records(lab, TARGET, topic);
         Ok(matches!((source, target), (Ok(source), Ok(target)) if source == target).then_some(()))
     });
     waited.with_context(|| describe(lab))

@@ -261,7 +261,8 @@ pub fn replaced(lab: &Lab) -> Result<()> {
 
 /// Deletes a pod and the PVC of one of its volumes, and waits until the cluster has recovered.
 pub fn replace(lab: &Lab, volume: &str, pod: &str) -> Result<()> {
-    let (started, claim) = (Instant::now(), format!("pvc/{volume}-{pod}"));
+    let started = Instant::now();
+    let claim = format!("pvc/{volume}-{pod}");
     let uid = || -> Result<String> {
         Ok(lab.find(&claim)?.map(|claim| text(&claim, "/metadata/uid").to_owned()).unwrap_or_default())
     };
@@ -305,7 +306,8 @@ pub fn drained(lab: &Lab) -> Result<()> {
     lab.scale_operator(0)?;
     let outcome = while_writing(lab, || {
         for number in 1..=BROKERS {
-            let (node, started) = (format!("node-{number}"), Instant::now());
+            let node = format!("node-{number}");
+            let started = Instant::now();
             let drain = [
                 "drain",
                 &node,

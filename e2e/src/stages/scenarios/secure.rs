@@ -85,7 +85,8 @@ pub fn users_connect(lab: &Lab) -> Result<()> {
         ensure!(is_complete, "the status of a listener is {listener}");
     }
     let mut jvm = Jvm::start(lab.context, None)?;
-    let (shop, audit) = (Credentials::of(lab, "shop")?, Credentials::of(lab, "audit")?);
+    let shop = Credentials::of(lab, "shop")?;
+    let audit = Credentials::of(lab, "audit")?;
     let printed = shop.produce(&mut jvm, "payments", "first\nsecond\nthird\n")?;
     ensure!(!printed.contains("Exception"), "writing to an allowed topic: {printed}{}", lab.describe());
     let printed = shop.produce(&mut jvm, "salaries", "forbidden\n")?;
@@ -112,13 +113,11 @@ pub fn administered(lab: &Lab) -> Result<()> {
 pub fn authorities_are_separate(lab: &Lab) -> Result<()> {
     let pod = lab.get(&format!("pod/{POD}"))?;
     let host = text(&pod, "/status/podIP");
-    let (node, nodes_ca) = (
-        entry(lab, "secure-certificates", "node.pem")?,
-        entry(lab, "secure-certificates", "authorities.pem")?,
-    );
+    let node = entry(lab, "secure-certificates", "node.pem")?;
+    let nodes_ca = entry(lab, "secure-certificates", "authorities.pem")?;
     let user = entry(lab, "audit", "user.key")? + &entry(lab, "audit", "user.crt")?;
-    let (listener, listener_ca) =
-        (entry(lab, "secure-listeners", "mutual.pem")?, listener_cas(lab)?.concat());
+    let listener = entry(lab, "secure-listeners", "mutual.pem")?;
+    let listener_ca = listener_cas(lab)?.concat();
     for (port, cas, accepted) in
         [(9090, &nodes_ca, &node), (9091, &nodes_ca, &node), (9095, &listener_ca, &user)]
     {
@@ -135,7 +134,8 @@ pub fn authorities_are_separate(lab: &Lab) -> Result<()> {
 
 /// A listener gets a certificate with another name, and no container restarts.
 pub fn listener_renewed(lab: &Lab) -> Result<()> {
-    let (containers, old) = (containers(lab)?, entry(lab, "secure-listeners", "external.pem")?);
+    let containers = containers(lab)?;
+    let old = entry(lab, "secure-listeners", "external.pem")?;
     let patch = json!([{"op": "add", "path": "/spec/listeners/1/certificate", "value": {"alternativeNames": ["kafka.example.com"]}}]);
     lab.kubectl(&["patch", RESOURCE, "--type=json", "--patch", &patch.to_string()])?;
     wait_presented(lab, &old)?;
@@ -146,11 +146,13 @@ pub fn listener_renewed(lab: &Lab) -> Result<()> {
 
 /// A client that took the bundle once is not disturbed by a new listener CA, and the old CA is dropped.
 pub fn listener_ca_replaced(lab: &Lab) -> Result<()> {
-    let (containers, old_ca) = (containers(lab)?, listener_cas(lab)?.concat());
+    let containers = containers(lab)?;
+    let old_ca = listener_cas(lab)?.concat();
     let old = entry(lab, "secure-listeners", "external.pem")?;
     lab.kubectl(&["annotate", RESOURCE, "ottla.dev/replace-listener-ca=1"])?;
     process::wait_for_slowly("the user's Secret to have both CAs", LIMIT, || {
-        let (cas, given) = (listener_cas(lab)?, entry(lab, "shop", "ca.crt")?);
+        let cas = listener_cas(lab)?;
+        let given = entry(lab, "shop", "ca.crt")?;
         Ok((cas.len() == 2 && cas.iter().all(|ca| given.contains(ca))).then_some(()))
     })?;
     let credentials = Credentials::of(lab, "shop")?;

@@ -72,7 +72,8 @@ pub fn upgrade_operator(lab: &Lab) -> Result<()> {
 
 fn wait_for_leader(lab: &Lab, image: &str) -> Result<()> {
     process::wait_for_slowly("the new operator to lead", ROLL_LIMIT, || {
-        let (pod, lease) = (lab.operator()?, lab.find("lease/ottla-operator")?);
+        let pod = lab.operator()?;
+        let lease = lab.find("lease/ottla-operator")?;
         let is_new = text(&pod, "/spec/containers/0/image") == image;
         Ok(lease.filter(|lease| is_new && lease["spec"]["holderIdentity"] == pod["metadata"]["name"]))
     })
@@ -123,7 +124,8 @@ pub fn nodes_upgraded(lab: &Lab) -> Result<()> {
 
 /// The previous release's image waits for a share group, which it could neither serve nor delete.
 pub fn nodes_downgraded(lab: &Lab) -> Result<()> {
-    let (previous, before) = (image::with_tag(previous::TAG), pods(lab)?);
+    let previous = image::with_tag(previous::TAG);
+    let before = pods(lab)?;
     while_writing(lab, || {
         set_release(lab, &previous, Some(0))?;
         wait_reason(lab, "FeatureRefused")?;

@@ -37,7 +37,8 @@ pub fn pages_work(lab: &Lab) -> Result<()> {
 pub fn certificate_revoked(lab: &Lab) -> Result<()> {
     let keystore =
         || -> Result<String> { Ok(entry(lab, "audit", "user.key")? + &entry(lab, "audit", "user.crt")?) };
-    let (old, cas) = (keystore()?, entry(lab, "audit", "ca.crt")?);
+    let old = keystore()?;
+    let cas = entry(lab, "audit", "ca.crt")?;
     lab.kubectl(&["annotate", "kafkauser/audit", "ottla.dev/renew-credentials=leaked"])?;
     process::wait_for_slowly("a new certificate", LIMIT, || Ok((keystore()? != old).then_some(())))?;
     let new = keystore()?;

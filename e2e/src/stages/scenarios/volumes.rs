@@ -30,7 +30,8 @@ pub fn foreign(lab: &Lab) -> Result<()> {
     delete_cluster(lab, CLUSTER)?;
 
     let claim = lab.get(&format!("pvc/{CLAIM}"))?;
-    let (own, foreign) = (release(lab, CLAIM)?, release(lab, OTHER_CLAIM)?);
+    let own = release(lab, CLAIM)?;
+    let foreign = release(lab, OTHER_CLAIM)?;
     let before = files(&foreign)?;
     bind(lab, &claim, &foreign)?;
     lab.apply(cluster)?;
@@ -60,7 +61,8 @@ pub fn foreign(lab: &Lab) -> Result<()> {
 pub fn expanded(lab: &Lab) -> Result<()> {
     const SIZE: &str = "11Gi";
     let uid = || Ok::<_, anyhow::Error>(text(&lab.get(POD)?, "/metadata/uid").to_owned());
-    let (pod, before) = (uid()?, size_bytes(lab)?);
+    let pod = uid()?;
+    let before = size_bytes(lab)?;
     let change = json!([{"op": "replace", "path": "/spec/pools/0/storage/size", "value": SIZE}]).to_string();
     lab.kubectl(&["patch", &format!("kafkacluster/{CLUSTER}"), "--type=json", "-p", &change])?;
     lab.wait(&format!("pvc/{CLAIM}"), &format!("jsonpath={{.status.capacity.storage}}={SIZE}"))?;
@@ -75,7 +77,8 @@ pub fn expanded(lab: &Lab) -> Result<()> {
 /// volume gets half, and a restarted pod finds the data there.
 pub fn levelled(lab: &Lab) -> Result<()> {
     const NAME: &str = "twofold";
-    let (resource, manifest) = (format!("kafkacluster/{NAME}"), manifest(lab)?.replace(CLUSTER, NAME));
+    let resource = format!("kafkacluster/{NAME}");
+    let manifest = manifest(lab)?.replace(CLUSTER, NAME);
     let cluster = manifest.split("\n---\n").next().context("no document")?;
     lab.apply(&(cluster.replace("storage: {", "storage: {volumes: 2, ") + "\n  deletionPolicy: Delete\n"))?;
     lab.wait_ready(&resource)?;
@@ -115,7 +118,8 @@ pub fn levelled(lab: &Lab) -> Result<()> {
 /// Under `deletionPolicy: Delete`, the records survive the deletion of the StatefulSet, but not that of the cluster.
 pub fn stateful_set_deleted(lab: &Lab) -> Result<()> {
     const NAME: &str = "disposable";
-    let (pod, claim) = (format!("pod/{NAME}-nodes-0"), format!("pvc/data-{NAME}-nodes-0"));
+    let pod = format!("pod/{NAME}-nodes-0");
+    let claim = format!("pvc/data-{NAME}-nodes-0");
     let manifest = manifest(lab)?.replace(CLUSTER, NAME);
     let cluster = manifest.split("\n---\n").next().context("no document")?;
     lab.apply(&format!("{cluster}\n  deletionPolicy: Delete\n"))?;
@@ -125,7 +129,8 @@ pub fn stateful_set_deleted(lab: &Lab) -> Result<()> {
     lab.produce(NAME, "t", &written)?;
 
     let uid = |object: &Value| object["metadata"]["uid"].clone();
-    let (old_pod, old_claim) = (uid(&lab.get(&pod)?), uid(&lab.get(&claim)?));
+    let old_pod = uid(&lab.get(&pod)?);
+    let old_claim = uid(&lab.get(&claim)?);
     lab.kubectl(&["delete", &format!("statefulset/{NAME}-nodes")])?;
     process::wait_for_slowly("a new pod", LIMIT, || Ok(lab.find(&pod)?.filter(|pod| uid(pod) != old_pod)))?;
     lab.wait_ready(&pod)?;

@@ -49,7 +49,8 @@ pub fn while_writing(lab: &Lab, act: impl FnOnce() -> Result<()>) -> Result<()> 
 /// [`while_writing`] for a scenario that waits for the producer's progress.
 pub fn with_writer(lab: &Lab, act: impl FnOnce(&Writer) -> Result<()>) -> Result<()> {
     let existing = lab.consume(CLUSTER, TOPIC)?.len();
-    let (bootstrap, shared) = (lab.bootstrap(CLUSTER)?, Arc::new(Writer::default()));
+    let bootstrap = lab.bootstrap(CLUSTER)?;
+    let shared = Arc::new(Writer::default());
     let (written, gap) = std::thread::scope(|scope| {
         let writer =
             scope.spawn(|| env::machine::run(1, |env| write(env, bootstrap, existing, Arc::clone(&shared)))?);
@@ -111,9 +112,11 @@ async fn write(
     let producer = Producer::new(client, ProducerConfig::default());
     let mut slowest = Duration::ZERO;
     loop {
-        let (started, mut deliveries) = (Instant::now(), Vec::new());
+        let started = Instant::now();
+        let mut deliveries = Vec::new();
         for partition in &topic.partitions {
-            let (partition, value) = (Some(partition.index), Some(line_of(next).into()));
+            let partition = Some(partition.index);
+            let value = Some(line_of(next).into());
             let record = ProducerRecord { topic: TOPIC.to_owned(), partition, value, ..Default::default() };
             deliveries.push(producer.send(record).await?);
             next += 1;

@@ -59,7 +59,8 @@ pub(super) struct Secured {
 
 impl Secured {
     pub(super) fn start(context: &Context) -> Result<Secured> {
-        let (dir, kind) = (context.scratch("security")?, context.broker_kind());
+        let dir = context.scratch("security")?;
+        let kind = context.broker_kind();
         let provider = Provider::start()?;
         let authority = Authority::new("ca")?;
         authority.write_pkcs12(&dir.join("broker.p12"))?;
@@ -117,7 +118,8 @@ impl Secured {
     fn write_client_file(&self, listener: &str, login: Login, trusted: &str) -> Result<PathBuf> {
         let path = |name: &str| self.dir.join(name).display().to_string();
         let store = |kind: &str, name| format!("ssl.{kind}.type=PEM\nssl.{kind}.location={}\n", path(name));
-        let (address, protocol) = (self.listeners.address(listener), self.listeners.protocol(listener));
+        let address = self.listeners.address(listener);
+        let protocol = self.listeners.protocol(listener);
         let mut text = format!("bootstrap.servers={address}\nsecurity.protocol={protocol}\n");
         if protocol.ends_with("SSL") {
             text += &store("truststore", trusted);

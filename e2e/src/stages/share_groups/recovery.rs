@@ -78,7 +78,8 @@ fn leave_backlog(queue: &mut Queue) -> Result<()> {
 }
 
 pub(super) fn leader_changes(context: &Context, queue: &mut Queue) -> Result<()> {
-    let (up, topic) = (start(context, queue, &spec(3))?, queue.name.clone());
+    let up = start(context, queue, &spec(3))?;
+    let topic = queue.name.clone();
     queue.call::<()>("create", json!({}))?;
     queue.lead(&topic, 0)?;
     // The group resolves `latest`, and has acknowledged nothing when the leader changes.

@@ -7,7 +7,8 @@ use crate::harness::context::Context;
 use crate::harness::share::Queue;
 
 pub(super) fn run(context: &Context, queue: &mut Queue) -> Result<()> {
-    let (name, bootstrap) = (queue.name.clone(), queue.bootstrap.clone());
+    let name = queue.name.clone();
+    let bootstrap = queue.bootstrap.clone();
     let tool = |class: &str, words: &str| -> Result<String> {
         let words = format!("--bootstrap-server {bootstrap} {}", words.replace("NAME", &name));
         let arguments: Vec<&str> = words.split(' ').collect();

@@ -130,7 +130,8 @@ impl Producer {
             committed,
         };
         let response = succeed(broker, &request, 5, |response| response.error_code)?;
-        (self.id, self.epoch) = (response.producer_id, response.producer_epoch);
+        self.id = response.producer_id;
+        self.epoch = response.producer_epoch;
         Ok(())
     }
 }

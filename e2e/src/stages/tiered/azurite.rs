@@ -35,7 +35,9 @@ impl Azurite {
                 .arg(dir);
             process::run("npm", &mut npm, LIMIT)?.success("npm").map(drop)
         })?;
-        let (dir, port, key) = (context.scratch("azurite")?, Port::reserve()?, BASE64_STANDARD.encode(KEY));
+        let dir = context.scratch("azurite")?;
+        let port = Port::reserve()?;
+        let key = BASE64_STANDARD.encode(KEY);
         let mut node = Command::new("node");
         node.arg(packages.join("node_modules/.bin/azurite-blob"))
             .env("AZURITE_ACCOUNTS", format!("{ACCOUNT}:{key}"));

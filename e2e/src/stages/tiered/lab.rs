@@ -132,7 +132,8 @@ impl Lab<'_> {
     pub(super) fn wait_for_state(&self, broker: &Broker, state: &str) -> Result<Value> {
         eventually(state, || {
             let output = self.run(broker.volume(), "remote status -o json")?;
-            let (status, code) = (first_item(&output)?, if state == "Ready" { 0 } else { 3 });
+            let status = first_item(&output)?;
+            let code = if state == "Ready" { 0 } else { 3 };
             ensure!(
                 status["state"] == state && output.status.code() == Some(code),
                 "{}: {status}",

@@ -14,7 +14,8 @@ pub(super) fn new_replica(lab: &mut Lab<'_>) -> Result<()> {
     lab.produce(&first, 10, 100)?;
     let expected = lab.clients.read(&first.bootstrap(), TOPIC)?;
     let volume = Volume::new(lab.context, &[])?;
-    let (listener, controller) = (format!("PLAINTEXT://{}", volume.address()), first.controller());
+    let listener = format!("PLAINTEXT://{}", volume.address());
+    let controller = first.controller();
     lab.configure(
         &volume,
         &[
@@ -57,7 +58,8 @@ pub(super) fn feature(lab: &mut Lab<'_>) -> Result<()> {
     let volume = broker.kill()?;
     lab.configure(&volume, NO_BUCKET)?;
     let mut refused = volume.spawn(lab.context, Kind::Ottla)?;
-    let (status, log) = (refused.wait(LIMIT)?, std::fs::read_to_string(refused.log())?);
+    let status = refused.wait(LIMIT)?;
+    let log = std::fs::read_to_string(refused.log())?;
     ensure!(!status.success() && log.contains("this node has no bucket"), "{status}: {log}");
     lab.configure(&volume, &[])?;
     let broker = volume.start(lab.context, Kind::Ottla)?;

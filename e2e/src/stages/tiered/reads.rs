@@ -27,7 +27,8 @@ pub(super) fn same_results(lab: &mut Lab<'_>) -> Result<()> {
     lab.clients.end("long", false)?;
     lab.clients.produce_transactions(at, TOPIC)?;
     eventually("the markers", || lab.clients.has_no_open_transaction(at, TOPIC))?;
-    let (committed, all) = (lab.clients.read(at, TOPIC)?, lab.clients.read_uncommitted(at, TOPIC)?);
+    let committed = lab.clients.read(at, TOPIC)?;
+    let all = lab.clients.read_uncommitted(at, TOPIC)?;
     ensure!(
         committed.len() > 400 && committed.len() < all.len(),
         "the topic lacks committed or aborted records"
@@ -105,7 +106,8 @@ pub(super) fn mirror_link(lab: &mut Lab<'_>) -> Result<()> {
         ("remote.log.manager.fetch.max.bytes.per.second", "100000"),
     ])?;
     let target = start_broker(lab.context, Kind::Ottla, TARGET_CLUSTER_ID)?;
-    let (from, to) = (&source.bootstrap(), &target.bootstrap());
+    let from = &source.bootstrap();
+    let to = &target.bootstrap();
     lab.produce(&source, 60, 5000)?;
     lab.clients.produce_transactions(from, TOPIC)?;
     eventually("the markers", || lab.clients.has_no_open_transaction(from, TOPIC))?;

@@ -69,7 +69,8 @@ pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
         ensure!(found["orphans"] == 0, "{found}");
         Ok(found["topicId"].as_str().context("no topic id")?.to_owned())
     })?;
-    let (volume, url) = (broker.kill()?, lab.store.properties(&lab.prefix)?.remove(0).1);
+    let volume = broker.kill()?;
+    let url = lab.store.properties(&lab.prefix)?.remove(0).1;
     let folder = std::path::Path::new(url.trim_start_matches("file://")).join(format!("topics/{id}/0"));
     let mut names: Vec<_> =
         fs::read_dir(&folder)?.flatten().map(|it| it.file_name().display().to_string()).collect();

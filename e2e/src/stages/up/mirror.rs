@@ -153,10 +153,8 @@ pub fn fails_over(context: &Context) -> Result<()> {
     site.wait_for(&up, STANDBY, &["1"])?;
     eventually("the copy of the link with exactlyOnce", || {
         let consume = ["consume", "main.orders", "--from-beginning", "--exit-at-end", "--read-committed"];
-        let (read, ids) = (
-            site.ottla(&up, STANDBY, &consume, "")?,
-            site.ottla(&up, STANDBY, &["transactions", "list"], "")?,
-        );
+        let read = site.ottla(&up, STANDBY, &consume, "")?;
+        let ids = site.ottla(&up, STANDBY, &["transactions", "list"], "")?;
         ensure!(read.trim() == "1", "it has {read:?}");
         ensure!(ids.contains("__ottla-mirror.default.once/0"), "the transactional ids are:\n{ids}");
         Ok(())

@@ -77,7 +77,9 @@ fn split(id: &str) -> (&str, &str) {
 impl<'a> Lab<'a> {
     /// A ready cluster with the topics `shop.orders` and `billing`.
     pub(super) fn new(context: &'a Context) -> Result<Self> {
-        let (dir, scram, mutual) = (context.scratch("users")?, Port::reserve()?, Port::reserve()?);
+        let dir = context.scratch("users")?;
+        let scram = Port::reserve()?;
+        let mutual = Port::reserve()?;
         // The broker starts before the operator has issued anything.
         let Certificates { keystore, truststore } = Certificates::issue()?;
         let mut settings = vec![

@@ -97,10 +97,12 @@ fn measure(lab: &mut Lab<'_>, what: &str, is_done: impl Fn(&Lab<'_>) -> Result<b
     let started = Instant::now();
     lab.fixture.start_operator()?;
     let operator = lab.fixture.operator();
-    let (mut resident, mut anonymous) = (0, 0);
+    let mut resident = 0;
+    let mut anonymous = 0;
     process::wait_for_slowly(&format!("{MANY} users to be {what}"), 5 * LIMIT, || {
         let memory = lab.fixture.operator_memory()?;
-        (resident, anonymous) = (memory.resident_peak, memory.anonymous.max(anonymous));
+        resident = memory.resident_peak;
+        anonymous = memory.anonymous.max(anonymous);
         Ok(is_done(lab)?.then_some(()))
     })?;
     println!(

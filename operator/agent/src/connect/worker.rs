@@ -31,7 +31,8 @@ impl Paths<'_> {
         host: &str,
         variable: impl Fn(&str) -> Option<String>,
     ) -> Result<Command, String> {
-        let (script, dir) = (self.kafka.join("bin/connect-distributed.sh"), self.shared.join(WORKER));
+        let script = self.kafka.join("bin/connect-distributed.sh");
+        let dir = self.shared.join(WORKER);
         if script.try_exists().is_ok_and(|exists| !exists) {
             return Err(format!(
                 "the image has no {}: set spec.image to one that is based on apache/kafka or on Strimzi's Kafka image",
@@ -58,7 +59,8 @@ impl Paths<'_> {
         let is_restart = dir.join(DNS_FILE).exists();
         for (name, mut content) in files.into_iter().filter(|_| !is_restart) {
             if name == PROPERTIES {
-                let (host, path) = (escape_value(host), escape_value(&self.plugin_path()));
+                let host = escape_value(host);
+                let path = escape_value(&self.plugin_path());
                 content.extend(format!("\nrest.advertised.host.name={host}\nplugin.path={path}\n").bytes());
             }
             write(&name, &content)?;
@@ -167,8 +169,8 @@ mod tests {
 
     #[test]
     fn logging_follows_the_image_unless_the_user_sets_it() {
-        let (dir, files) =
-            (tempfile::tempdir().unwrap(), [SCRIPT, SETTINGS, "kafka/libs/slf4j-reload4j-1.7.36.jar"]);
+        let dir = tempfile::tempdir().unwrap();
+        let files = [SCRIPT, SETTINGS, "kafka/libs/slf4j-reload4j-1.7.36.jar"];
         assert!(start(dir.path(), &files, |_| None).unwrap().contains("-Dlog4j.configuration=file:"));
         let own = start(dir.path(), &files, |_| Some("own".to_owned())).unwrap();
         assert!(own.contains("KAFKA_LOG4J_OPTS=\"own\"") && own.contains("java.security own\""), "{own}");

@@ -72,7 +72,8 @@ impl Objects {
         if (object_type.api_version, object_type.kind) == SECRET {
             self.secrets.push(place.clone());
         }
-        let (api_version, kind) = (object_type.api_version.to_owned(), object_type.kind.to_owned());
+        let api_version = object_type.api_version.to_owned();
+        let kind = object_type.kind.to_owned();
         let entry = self.skipped.entry((api_version.clone(), kind.clone()));
         entry.or_insert(Skipped { file: place.file, line, api_version, kind, count: 0 }).count += 1;
         Ok(())

@@ -61,7 +61,8 @@ const SPEC: &[Rule<KafkaClusterSpec>] = &[
               one.firstNodeId < other.firstNodeId + other.replicas))",
         holds: |spec| {
             spec.pools.iter().enumerate().all(|(index, one)| {
-                let (one, before) = (node_ids(one), &spec.pools[..index]);
+                let one = node_ids(one);
+                let before = &spec.pools[..index];
                 !before.iter().map(node_ids).any(|other| other.start < one.end && one.start < other.end)
             })
         },

@@ -295,7 +295,8 @@ pub(crate) fn violations(link: &KafkaMirrorLink) -> Vec<Violation> {
     check(LINK, "", link, &mut violations);
     check(SPEC, "spec", spec, &mut violations);
     for side in Side::BOTH {
-        let (path, side) = (format!("spec.{side}"), spec.side(side));
+        let path = format!("spec.{side}");
+        let side = spec.side(side);
         check(SIDE, &path, side, &mut violations);
         if let Some(authentication) = &side.authentication {
             check(AUTHENTICATION, &format!("{path}.authentication"), authentication, &mut violations);

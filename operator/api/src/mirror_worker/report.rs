@@ -278,7 +278,8 @@ impl Report {
         };
         let mut left_out = 0;
         for report in reports.into_iter().rev() {
-            (merged.link, merged.revision) = (report.link, report.revision);
+            merged.link = report.link;
+            merged.revision = report.revision;
             merged.source_cluster_id = report.source_cluster_id.or(merged.source_cluster_id);
             merged.target_cluster_id = report.target_cluster_id.or(merged.target_cluster_id);
             merged.recopy = report.recopy.or(merged.recopy);

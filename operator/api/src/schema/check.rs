@@ -115,7 +115,8 @@ impl Check {
     }
 
     fn bounds(&mut self, schema: &Value, path: &str, what: &str, count: i64, min: &str, max: &str) {
-        let (min, max) = (schema[min].as_i64(), schema[max].as_i64());
+        let min = schema[min].as_i64();
+        let max = schema[max].as_i64();
         if min.is_none_or(|min| min <= count) && max.is_none_or(|max| count <= max) {
             return;
         }

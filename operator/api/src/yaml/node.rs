@@ -62,9 +62,12 @@ impl Node {
 
     /// The line of the field at `path`, such as `spec.pools[0].replicas`, or else of the nearest enclosing field.
     pub(crate) fn line_of(&self, mut path: &str) -> u64 {
-        let (mut node, mut line) = (self, self.line);
+        let mut node = self;
+        let mut line = self.line;
         while let Some((inner, inner_line, rest)) = node.step(path) {
-            (node, line, path) = (inner, inner_line, rest.strip_prefix('.').unwrap_or(rest));
+            node = inner;
+            line = inner_line;
+            path = rest.strip_prefix('.').unwrap_or(rest);
         }
         line
     }

@@ -20,10 +20,12 @@ fn key(kind: ConfigResourceType, name: &str) -> Option<&'static ConfigKey> {
 pub fn expand(kind: ConfigResourceType, pairs: &[(String, String)]) -> Vec<(String, String)> {
     let mut expanded = Vec::new();
     for (name, value) in pairs {
-        let (mut name, mut value) = (name.as_str(), value.as_str());
+        let mut name = name.as_str();
+        let mut value = value.as_str();
         while let Some((head, next, rest)) = split_at_next_key(kind, name, value) {
             expanded.push(without_brackets(kind, name, head));
-            (name, value) = (next, rest);
+            name = next;
+            value = rest;
         }
         expanded.push(without_brackets(kind, name, value));
     }

@@ -43,7 +43,8 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> Outcome {
     let (session, live) = query.target.find(&name).await?;
     if reset || wanted.is_some() {
         if live.state() != "STOPPED" {
-            let (state, how) = (live.state(), session.how_to_set(&live, "Stopped"));
+            let state = live.state();
+            let how = session.how_to_set(&live, "Stopped");
             return Err(Failure::new(
                 format!(
                     "connector '{name}' is {state}, and its offsets can change only while it is STOPPED: {how}"

@@ -24,7 +24,9 @@ fn view(rows: Vec<Row>) -> View {
 }
 
 fn row(session: &Session, live: &Live) -> Row {
-    let (name, tasks, class) = (&live.info.name, live.tasks(), live.config().remove("connector.class"));
+    let name = &live.info.name;
+    let tasks = live.tasks();
+    let class = live.config().remove("connector.class");
     let [running, failed] =
         ["RUNNING", "FAILED"].map(|state| tasks.iter().filter(|it| it.state == state).count());
     let cells = [
@@ -46,7 +48,8 @@ fn row(session: &Session, live: &Live) -> Row {
 
 /// Prints the rows of the workers that responded, and then fails if any did not.
 fn print_all(mut view: View, results: Vec<Result<Vec<Row>, Failure>>, query: &Query) -> Outcome {
-    let (count, mut failures) = (results.len(), Vec::new());
+    let count = results.len();
+    let mut failures = Vec::new();
     for result in results {
         view.rows.extend(result.map_err(|failure| failures.push(failure)).unwrap_or_default());
     }

@@ -167,7 +167,8 @@ impl Target {
     }
 
     async fn on_kubernetes(&self, connect: &Value) -> Result<Session, Failure> {
-        let (name, limit) = (text(&connect["metadata"]["name"]), self.kubectl.request_timeout);
+        let name = text(&connect["metadata"]["name"]);
+        let limit = self.kubectl.request_timeout;
         let next = format!(
             "kubectl describe kafkaconnects.ottla.dev {name} -n {}",
             text(&connect["metadata"]["namespace"])
@@ -274,7 +275,8 @@ impl Session {
 
     /// How a user gives a connector the state `Running` or `Stopped`.
     pub fn how_to_set(&self, live: &Live, state: &str) -> String {
-        let (name, action) = (&live.info.name, if state == "Stopped" { "stop" } else { "resume" });
+        let name = &live.info.name;
+        let action = if state == "Stopped" { "stop" } else { "resume" };
         match (live.is_managed(), &self.pods) {
             (true, Some(_)) => format!("set spec.state of KafkaConnector '{name}' to {state}"),
             (true, None) => format!(

@@ -100,8 +100,8 @@ impl Clusters {
         let mut bootstrap = self.bootstrap_server.join(",");
         if !self.login {
             let client = connect.client(env.clone())?;
-            let (found, expected) =
-                (client.describe_cluster().await?.cluster_id, text(&cluster["status"]["clusterId"]));
+            let found = client.describe_cluster().await?.cluster_id;
+            let expected = text(&cluster["status"]["clusterId"]);
             if !cluster.is_null() && found != expected {
                 let name = text(&cluster["metadata"]["name"]);
                 let message = format!(

@@ -58,7 +58,8 @@ impl PortForwards {
         let (Some(stdout), Some(mut stderr)) = (process.stdout.take(), process.stderr.take()) else {
             unreachable!("both outputs are piped")
         };
-        let (mut stdout, mut line) = (BufReader::new(stdout), String::new());
+        let mut stdout = BufReader::new(stdout);
+        let mut line = String::new();
         stdout.read_line(&mut line).await?;
         let local = line
             .strip_prefix("Forwarding from 127.0.0.1:")

@@ -63,7 +63,8 @@ impl Decoding {
             match self.json(&framed, &format!("{}-{part}", partition.topic)).await {
                 Ok(Ok(text)) => {
                     if self.accepts(&framed, &partition.topic, is_key, place).await {
-                        (*schema, *data) = (Some(framed.id), Some(Bytes::from(text)));
+                        *schema = Some(framed.id);
+                        *data = Some(Bytes::from(text));
                     }
                 }
                 Ok(Err(reason)) => {

@@ -54,7 +54,8 @@ impl ConsumeLoop<'_> {
         consumer: &mut ShareConsumer<Machine>,
         signals: &mut Signals,
     ) -> Outcome {
-        let (env, subject) = (client.env(), format!("group {group}"));
+        let env = client.env();
+        let subject = format!("group {group}");
         let mut last_record = env.now() + watchdog::JOIN_ALLOWANCE;
         while self.remaining != Some(0) {
             if consumer.is_assigned() {
@@ -119,7 +120,9 @@ impl ConsumeLoop<'_> {
         signals: &mut Signals,
     ) -> Result<(), Failure> {
         for one in acquired {
-            let (mut text, mut next, mut records) = (Vec::new(), Offset(0), one.records());
+            let mut text = Vec::new();
+            let mut next = Offset(0);
+            let mut records = one.records();
             let outcome = loop {
                 let mut record = match records.next() {
                     None => {

@@ -57,7 +57,9 @@ pub async fn consume(client: &Client<Machine>, topic: &ReadyTopic, count: u32) -
     let mut consumer = Consumer::of_partitions(client.clone(), ConsumerConfig::default(), start);
     let failed =
         |reason: String| Failure::new(format!("failed to read topic {} back: {reason}", topic.name), "");
-    let (mut seen, mut consumed, mut last_progress) = (vec![false; count as usize], 0, started);
+    let mut seen = vec![false; count as usize];
+    let mut consumed = 0;
+    let mut last_progress = started;
     while consumed < count {
         if last_progress.elapsed() > IDLE_TIMEOUT {
             return Err(failed(format!("only {consumed} of {count} records arrived")));

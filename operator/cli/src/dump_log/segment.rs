@@ -43,7 +43,8 @@ impl BatchReader {
             let wanted = match Batch::parse(&self.buffer) {
                 _ if remaining_bytes == 0 => return Ok(None),
                 Ok(batch) => {
-                    let (position, size) = (self.position, batch.bytes.len());
+                    let position = self.position;
+                    let size = batch.bytes.len();
                     self.position += size as u64;
                     return Ok(Some((position, Ok(self.buffer.split_to(size).freeze()))));
                 }
@@ -55,7 +56,8 @@ impl BatchReader {
                 }
             };
             if wanted as u64 > remaining_bytes {
-                let (position, available_bytes) = (self.position, remaining_bytes as usize);
+                let position = self.position;
+                let available_bytes = remaining_bytes as usize;
                 self.position = self.size_bytes;
                 return Ok(Some((
                     position,

@@ -24,7 +24,9 @@ pub struct DeleteOffsets {
 }
 
 pub async fn run(env: Machine, args: DeleteOffsets) -> Outcome {
-    let (client, id, topics) = (args.connect.client(env)?, &args.group_id, precheck::distinct(&args.topic));
+    let client = args.connect.client(env)?;
+    let id = &args.group_id;
+    let topics = precheck::distinct(&args.topic);
     let mut partitions = named_partitions(&client, &topics).await?;
     partitions.sort();
     partitions.dedup();

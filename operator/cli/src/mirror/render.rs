@@ -53,7 +53,8 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
             recopy.approval
         ));
     }
-    let (names, is_wide) = (link.topic_names(), args.output == Format::Wide);
+    let names = link.topic_names();
+    let is_wide = args.output == Format::Wide;
     let mut ages = names
         .iter()
         .filter_map(|name| link.known_lag(name))
@@ -103,7 +104,8 @@ fn describe(problem: &Problem) -> String {
 }
 
 fn row(link: &Link, name: &str, is_wide: bool) -> Row {
-    let (topic, lag) = (link.report.topics.get(name), link.known_lag(name));
+    let topic = link.report.topics.get(name);
+    let lag = link.known_lag(name);
     // A read-only topic that current workers do not report is not selected.
     let idle = |state| {
         if state == TopicState::Mirroring && link.report.is_current { TopicState::Paused } else { state }

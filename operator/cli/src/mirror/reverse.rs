@@ -65,7 +65,8 @@ fn reverse(file: &ManifestFile, wanted: Option<&str>, name: Option<&str>) -> Res
             }
         });
     };
-    let (old_name, mut back) = (name_of(link), link.get("spec").unwrap_or(link).clone());
+    let old_name = name_of(link);
+    let mut back = link.get("spec").unwrap_or(link).clone();
     let name = name.map_or_else(|| format!("{old_name}-back"), str::to_owned);
     if back["mode"] != "OffsetPreserving" {
         return Err(format!(

@@ -185,7 +185,8 @@ async fn save(
 
 /// Returns the number of records.
 async fn write(client: &Client<Machine>, ranges: &Ranges, file: &File, path: &Path) -> Result<u64, Failure> {
-    let (mut out, mut count) = (BufWriter::new(file), 0);
+    let mut out = BufWriter::new(file);
+    let mut count = 0;
     for (partition, offsets) in ranges {
         let mut position = offsets.start;
         while position < offsets.end {

@@ -37,7 +37,8 @@ fn measured(report: &mut Report, time_ms: i64) {
 }
 
 fn records_lost(report: &mut Report) {
-    let (topic, message) = (Some("orders".to_owned()), "offsets\n5 to 9".to_owned());
+    let topic = Some("orders".to_owned());
+    let message = "offsets\n5 to 9".to_owned();
     report.problems.push(Problem { reason: Reason::RecordsLost, topic, partition: Some(1), message });
     report.problem_count = 3;
 }
@@ -144,7 +145,8 @@ fn only_a_complete_copy_fills_the_bar() {
 #[test]
 fn the_lag_of_an_earlier_worker_is_shown_with_its_own_age() {
     let link = link(TopicState::Promoting, |report| {
-        (report.is_current, report.topics) = (false, Default::default());
+        report.is_current = false;
+        report.topics = Default::default();
         let lag = KnownLag { records: 500, seconds: 4.0, measured_at_ms: NOW_MS - 90_000 };
         report.earlier_lags.insert("orders".to_owned(), lag);
     });
@@ -174,7 +176,8 @@ fn a_release_says_what_it_does_in_each_state() {
 #[test]
 fn a_failover_without_a_worker_ends_the_problems_and_the_offer_to_delete() {
     let link = link(TopicState::FailedOver, |report| {
-        let (reason, topic) = (Reason::SourceTruncated, Some("orders".to_owned()));
+        let reason = Reason::SourceTruncated;
+        let topic = Some("orders".to_owned());
         report.problems = vec![Problem { reason, topic, partition: Some(0), message: String::new() }];
         report.problem_count = 30;
         report.recopy = Some(Recopy { topics: [("orders".to_owned(), 5)].into(), ..Recopy::default() });

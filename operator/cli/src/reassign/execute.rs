@@ -226,7 +226,8 @@ async fn poll_until_complete(
         if moving_count == 0 {
             let progress = progress::of(client, wanted).await?;
             let count = |state| progress.iter().filter(|progress| progress.state == state).count();
-            (moving_count, different_count) = (count(State::Moving), count(State::Different));
+            moving_count = count(State::Moving);
+            different_count = count(State::Different);
         }
         *remaining_count = Some(moving_count + different_count);
         let now = env.now();

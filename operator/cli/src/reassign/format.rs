@@ -110,7 +110,9 @@ struct Document {
 /// The JSON objects that start a line. Other lines are headings, messages and logs of Kafka's tool.
 fn documents(text: &str) -> Result<Vec<Document>, String> {
     let mut documents = Vec::new();
-    let (mut rest, mut line, mut heading) = (text, 1, None);
+    let mut rest = text;
+    let mut line = 1;
+    let mut heading = None;
     while !rest.is_empty() {
         let start = rest.trim_start_matches([' ', '\t']);
         if start.starts_with('{') {
@@ -136,7 +138,8 @@ fn documents(text: &str) -> Result<Vec<Document>, String> {
         }
         heading =
             [CURRENT_HEADING, PROPOSED_HEADING].into_iter().find(|known| other.contains(known)).or(heading);
-        (rest, line) = (after, line + 1);
+        rest = after;
+        line = line + 1;
     }
     if heading == Some(PROPOSED_HEADING) {
         return Err(format!("no plan follows the heading '{PROPOSED_HEADING}'"));

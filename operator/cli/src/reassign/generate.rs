@@ -63,7 +63,9 @@ pub(super) async fn generate(client: &Client<Machine>, args: &PlanOptions) -> Re
     let traffic_bytes_max = args.copy_for_traffic.unwrap_or_default();
     let mut options =
         Options { strategy: RebalanceStrategy::Load, traffic, traffic_bytes_max, ..Options::default() };
-    let (current, metadata, mut sizes) = (current(client).await?, client.metadata(), BTreeMap::new());
+    let current = current(client).await?;
+    let metadata = client.metadata();
+    let mut sizes = BTreeMap::new();
     for (id, dirs) in client.describe_log_dirs(&Vec::from_iter(metadata.brokers.keys().copied())).await {
         let dirs = dirs.inspect_err(|error| {
             note(&format!("the sizes of the replicas on broker {id} are unknown: {error}"))
@@ -83,8 +85,9 @@ pub(super) async fn generate(client: &Client<Machine>, args: &PlanOptions) -> Re
         (tp, PlacedPartition { replication_factor: replicas.len(), replicas, bytes })
     }));
 
-    let (topics, mut partitions, mut scoped) =
-        (BTreeSet::from_iter(topics), Partitions::new(), options.clone());
+    let topics = BTreeSet::from_iter(topics);
+    let mut partitions = Partitions::new();
+    let mut scoped = options.clone();
     for (tp, placed) in &all {
         if args.all_topics || topics.contains(&tp.topic) {
             let replication_factor = args.replication_factor.map_or(placed.replication_factor, usize::from);
@@ -151,7 +154,8 @@ async fn select_brokers(
 
 /// The traffic during the next `duration`; `None` if a broker cannot report it.
 async fn measure(client: &Client<Machine>, duration: Duration) -> Result<Option<Traffic>, Failure> {
-    let (env, mut meter) = (client.env(), Meter::default());
+    let env = client.env();
+    let mut meter = Meter::default();
     let brokers = Vec::from_iter(client.refresh().await?.brokers.keys().copied());
     match client.describe_traffic(&brokers).await {
         Err(ClientError::Unsupported { .. }) => {
@@ -177,7 +181,8 @@ pub(super) async fn run(client: &Client<Machine>, args: &Plan) -> Outcome {
     let Generated { partitions, sizes, moves, loads, warnings } = &generated;
     let mut copied_count = 0;
     let row = |(tp, replicas): (&TopicPartition, &Vec<NodeId>)| {
-        let (before, cause) = (&partitions[tp].replicas, moves.causes[tp]);
+        let before = &partitions[tp].replicas;
+        let cause = moves.causes[tp];
         let added = replicas.iter().filter(|id| !before.contains(id)).count();
         let bytes = sizes.get(tp).map(|size| size * added as i64);
         copied_count += added;

@@ -31,7 +31,8 @@ impl Placement {
     }
 
     pub fn new(dirs: BTreeMap<NodeId, Result<Vec<LogDir>, ClientError>>) -> Placement {
-        let (mut current, mut future) = (LogDirs::new(), LogDirs::new());
+        let mut current = LogDirs::new();
+        let mut future = LogDirs::new();
         for (id, described) in &dirs {
             for dir in described.iter().flatten() {
                 for replica in &dir.replicas {

@@ -198,7 +198,8 @@ impl Options {
     fn changes(&self) -> Result<BTreeMap<Resource, BTreeSet<Entry>>, Error> {
         let mut changes = BTreeMap::new();
         for resource in self.resources() {
-            let (kind, operations) = (resource.0, self.operations(resource.0));
+            let kind = resource.0;
+            let operations = self.operations(resource.0);
             let mut entries = BTreeSet::new();
             for (permission, principals, hosts) in [
                 (Permission::Allow, &self.allow_principal, &self.allow_host),
@@ -257,8 +258,8 @@ fn lines<'a>(entries: impl IntoIterator<Item = &'a Entry>) -> String {
 }
 
 fn acl(resource: &Resource, entry: &Entry) -> Acl {
-    let ((resource_type, resource_name, pattern_type), (principal, host, operation, permission)) =
-        (resource.clone(), entry.clone());
+    let (resource_type, resource_name, pattern_type) = resource.clone();
+    let (principal, host, operation, permission) = entry.clone();
     Acl { resource_type, resource_name, pattern_type, principal, host, operation, permission }
 }
 

@@ -67,7 +67,8 @@ fn node(Broker { id, host, port, rack }: &Broker) -> String {
 }
 
 fn line(api: ApiKey, supported: Option<RangeInclusive<i16>>) -> Option<String> {
-    let (name, key) = (api.name(), api.key());
+    let name = api.name();
+    let key = api.key();
     let is_known = key <= LAST_KNOWN.key();
     let Some((min, max)) = supported.map(RangeInclusive::into_inner) else {
         return (is_known && !OF_CONTROLLERS.contains(&api)).then(|| format!("{name}({key}): UNSUPPORTED"));

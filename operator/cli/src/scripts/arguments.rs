@@ -54,7 +54,8 @@ pub fn parse<O: Parser>(name: &'static str, args: Vec<OsString>) -> Result<O, Er
 fn normalize(command: &Command, args: Vec<OsString>) -> Result<Vec<OsString>, Error> {
     let takes_words = command.get_positionals().next().is_some();
     let mut args = args.into_iter().peekable();
-    let (mut normalized, mut switches) = (Vec::new(), BTreeSet::new());
+    let mut normalized = Vec::new();
+    let mut switches = BTreeSet::new();
     while let Some(arg) = args.next() {
         let text = arg.to_string_lossy().into_owned();
         let Some(flag) = text.strip_prefix("--").or(text.strip_prefix('-')) else {

@@ -55,7 +55,8 @@ struct Changes {
 
 pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     let entities = options.entities.checked(options.alter)?;
-    let (kind, name) = (entities[0].0, entities[0].1.as_deref());
+    let kind = entities[0].0;
+    let name = entities[0].1.as_deref();
     if options.force {
         warn_of_no_effect("--force", "the script never asks");
     }

@@ -181,7 +181,8 @@ impl Settings {
         let request_timeout =
             self.millis("request.timeout.ms")?.unwrap_or(ClientConfig::default().request_timeout);
         let deadline = self.millis("default.api.timeout.ms")?.unwrap_or(DEADLINE.max(request_timeout));
-        let (backoff, metadata_age) = (self.millis("retry.backoff.ms")?, self.millis("metadata.max.age.ms")?);
+        let backoff = self.millis("retry.backoff.ms")?;
+        let metadata_age = self.millis("metadata.max.age.ms")?;
         let connect = Connect::new(vec![address.to_owned()], self.file.clone(), request_timeout);
         let client = connect.client_of(env, properties, |config| {
             config.deadline = deadline;

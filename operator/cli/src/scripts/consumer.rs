@@ -126,7 +126,8 @@ impl Reader {
         let fetched = consumer.poll(POLL_LIMIT).await?;
         // As in Kafka, a group commits its position also in partitions from which it read nothing.
         let mut next = positions(consumer);
-        let (before, mut result) = (self.count, Ok(()));
+        let before = self.count;
+        let mut result = Ok(());
         for partition in &fetched.partitions {
             let offset =
                 next.entry(partition.partition.clone()).insert_entry(partition.first_offset).into_mut();
@@ -146,8 +147,11 @@ impl Reader {
 
     /// Prints as many records as are wanted, and advances `next` past them.
     fn print(&mut self, fetched: &FetchedPartition, next: &mut Offset) -> Result<(), Error> {
-        let (mut text, mut end, mut result) = (Vec::new(), fetched.next_offset, Ok(()));
-        let (mut records, mut unread) = (fetched.records(), fetched.first_offset);
+        let mut text = Vec::new();
+        let mut end = fetched.next_offset;
+        let mut result = Ok(());
+        let mut records = fetched.records();
+        let mut unread = fetched.first_offset;
         while let Some(record) = records.next() {
             let printed = record.map_err(Error::from).and_then(|record| {
                 if self.is_done() {
@@ -173,7 +177,8 @@ impl Reader {
             match printed {
                 Ok(Some(offset)) => unread = offset,
                 stopped => {
-                    (end, result) = (unread, stopped.map(drop));
+                    end = unread;
+                    result = stopped.map(drop);
                     break;
                 }
             }

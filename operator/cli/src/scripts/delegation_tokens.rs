@@ -55,7 +55,8 @@ fn principal(text: &str) -> Result<Principal, &'static str> {
 
 pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     let client = options.bootstrap.client(env)?;
-    let (owners, renewers) = (&options.owner_principal[..], &options.renewer_principal);
+    let owners = &options.owner_principal[..];
+    let renewers = &options.renewer_principal;
     let hmac = options.hmac.unwrap_or_default();
     let period = |ms: i64| u64::try_from(ms).ok().map(Duration::from_millis);
     if !options.create && !renewers.is_empty() {

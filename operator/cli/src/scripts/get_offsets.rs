@@ -102,7 +102,8 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         note(&format!("--time {} is {}", time.0, format_time(time)));
     }
     let metadata = client.all_topics().await?;
-    let (mut wanted, mut has_match) = (BTreeMap::new(), false);
+    let mut wanted = BTreeMap::new();
+    let mut has_match = false;
     for topic in
         metadata.topics.values().filter(|topic| !(options.exclude_internal_topics && topic.is_internal))
     {

@@ -152,8 +152,8 @@ async fn consumer_groups(client: &Client<Machine>) -> Result<Vec<ListedGroup>, E
 }
 
 async fn list(client: &Client<Machine>, options: &Options) -> Result<(), Error> {
-    let (states, types) =
-        (chosen("--state", &options.state, &STATES)?, chosen("--type", &options.kind, &TYPES)?);
+    let states = chosen("--state", &options.state, &STATES)?;
+    let types = chosen("--type", &options.kind, &TYPES)?;
     let mut groups = consumer_groups(client).await?;
     if options.state.is_none() && options.kind.is_none() {
         print(&groups.iter().map(|group| format!("{}\n", group.id)).collect::<String>());

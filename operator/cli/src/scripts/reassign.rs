@@ -139,7 +139,8 @@ async fn assignment_of(
     client: &Client<Machine>,
     topics: BTreeSet<&String>,
 ) -> Result<(Assignment, Vec<String>), Error> {
-    let (mut assignment, mut unknown) = (Assignment::new(), Vec::new());
+    let mut assignment = Assignment::new();
+    let mut unknown = Vec::new();
     for (name, topic) in client.describe_topics(&topics.into_iter().cloned().collect::<Vec<_>>()).await {
         match topic {
             Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => unknown.push(name),

@@ -39,7 +39,8 @@ pub fn run(args: Vec<OsString>) -> Result<u8, Error> {
         let known = CLASSES.map(|(class, _)| class).join(", ");
         Error::failed(format!("{problem}; name one of these classes of Kafka, with its package: {known}"))
     };
-    let (mut args, mut daemon) = (args.into_iter(), None);
+    let mut args = args.into_iter();
+    let mut daemon = None;
     let class = loop {
         let arg = args.next().unwrap_or_default().to_string_lossy().into_owned();
         match arg.as_str() {

@@ -58,7 +58,8 @@ pub fn run(options: Options) -> Result<(), Error> {
         print_line("No kafka server to stop");
         return Err(Error::Exit(1));
     }
-    let (mut has_match, mut failures) = (false, Vec::new());
+    let mut has_match = false;
+    let mut failures = Vec::new();
     for node in nodes {
         let pid = node.pid.as_raw_nonzero();
         match options.selects(&node) {
@@ -127,7 +128,8 @@ impl Node {
 
 /// Reads the command line of `ottla-broker`.
 fn file_and_overrides(arguments: &[String]) -> Option<(&str, Vec<String>)> {
-    let (mut file, mut overrides) = (None, Vec::new());
+    let mut file = None;
+    let mut overrides = Vec::new();
     let mut words = arguments.iter().map(String::as_str);
     while let Some(word) = words.next() {
         match word.strip_prefix("--") {

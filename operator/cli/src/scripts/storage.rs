@@ -103,7 +103,9 @@ async fn format(env: &Machine, args: FormatArgs) -> Result<(), Error> {
 async fn info(env: &Machine, config: &Path) -> Result<(), Error> {
     let mut directories = Config::read(Some(config))?.directories(&[])?.all;
     directories.sort_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
-    let (mut found, mut problems, mut first) = (Vec::new(), Vec::new(), None::<MetaProperties>);
+    let mut found = Vec::new();
+    let mut problems = Vec::new();
+    let mut first = None::<MetaProperties>;
     for directory in &directories {
         let path = directory.display();
         if !directory.is_dir() {

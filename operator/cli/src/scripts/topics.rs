@@ -201,7 +201,8 @@ impl Options {
 
 async fn create(client: &Client<Machine>, options: &Options) -> Result<(), Error> {
     let name = options.topic.clone().unwrap_or_default();
-    let (assignments, configs) = (options.assignments()?, options.configs()?);
+    let assignments = options.assignments()?;
+    let configs = options.configs()?;
     if name.contains(['.', '_']) {
         print_line(
             "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') could collide. \
@@ -236,7 +237,8 @@ async fn create(client: &Client<Machine>, options: &Options) -> Result<(), Error
 async fn add_partitions(client: &Client<Machine>, options: &Options, topics: &[String]) -> Result<(), Error> {
     is_growth_declined(client, topics.iter().map(String::as_str), None).await;
 
-    let (assignments, metadata) = (options.assignments()?, client.metadata());
+    let assignments = options.assignments()?;
+    let metadata = client.metadata();
     let grown = topics.iter().map(|topic| {
         // The flag lists the existing partitions too.
         let existing = metadata.topics.get(topic).map_or(0, |topic| topic.partitions.len());

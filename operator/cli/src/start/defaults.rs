@@ -82,10 +82,8 @@ pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), 
         node_properties::roles(&configuration.properties).map_err(of_variable("KAFKA_PROCESS_ROLES"))?;
     node_properties::node_id(&configuration.properties).map_err(of_variable("KAFKA_NODE_ID"))?;
     // Kafka lets a listener go unadvertised, and the broker does not.
-    let (advertised, controllers) = (
-        configuration.endpoints(ADVERTISED)?,
-        node_properties::controller_listener_names(&configuration.properties),
-    );
+    let advertised = configuration.endpoints(ADVERTISED)?;
+    let controllers = node_properties::controller_listener_names(&configuration.properties);
     for Endpoint { name, at } in configuration.endpoints(LISTENERS)? {
         let is_missing = !controllers.contains(&name) && advertised.iter().all(|other| other.name != name);
         if is_missing && !advertised.is_empty() && roles != Roles::Controller {

@@ -176,7 +176,8 @@ fn remove_unknown(
             sources["zookeeper.connect"]
         ));
     }
-    let (mut ignored, mut refused) = (Vec::new(), Vec::new());
+    let mut ignored = Vec::new();
+    let mut refused = Vec::new();
     for (key, source) in sources.iter().filter(|(key, _)| !is_known(key)) {
         let is_security_word = |word: &str| SECURITY_WORDS.split(' ').any(|start| word.starts_with(start));
         let is_security = !key.starts_with("zookeeper.")

@@ -20,7 +20,9 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
         admin::follower_lag::read(client, &metadata),
         admin::tiering::Tiering::read(client, client::RemoteSelection::None)
     );
-    let (mut count, mut offline, mut under_replicated) = (0, Vec::new(), Vec::new());
+    let mut count = 0;
+    let mut offline = Vec::new();
+    let mut under_replicated = Vec::new();
     for topic in metadata.topics.values() {
         for partition in &topic.partitions {
             let at = TopicPartition::new(&topic.name, partition.index);

@@ -97,8 +97,9 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     let identity: Vec<String> =
         [name, known("id", "clusterId"), known("image", "image")].into_iter().flatten().collect();
     screen.entry("Cluster", &identity.join("  "), 1);
-    let (health, reason, message) =
-        (text(&cluster["health"]), text(&cluster["reason"]), text(&cluster["message"]));
+    let health = text(&cluster["health"]);
+    let reason = text(&cluster["reason"]);
+    let message = text(&cluster["message"]);
     // The message ends with what to do, so it gets more lines than the others.
     let lines = limit.unwrap_or(1).max(6);
     let is_blocked = !cluster["plan"].is_null() && is_blocking(cluster);
@@ -230,7 +231,8 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
     screen.list("Listeners", items(&cluster["listeners"]).iter().map(listener), 2);
     let registry = &cluster["schemaRegistry"];
     if !registry.is_null() {
-        let (url, ready) = (text(&registry["url"]), &registry["readyReplicas"]);
+        let url = text(&registry["url"]);
+        let ready = &registry["readyReplicas"];
         let outside =
             registry.get("externalUrl").map(|url| format!("  outside: {}", text(url))).unwrap_or_default();
         screen.entry("Registry", &format!("{url}  {ready}/{} ready{outside}", registry["replicas"]), 2);
@@ -248,7 +250,8 @@ fn brokers(screen: &mut Screen, cluster: &Value) {
         format!("{}  {state}  {}", broker["node"], text(&broker["endpoint"]))
     };
     screen.list("Brokers", brokers.into_iter().map(broker), 1);
-    let (quorum, partitions) = (&cluster["quorum"], &cluster["partitions"]);
+    let quorum = &cluster["quorum"];
+    let partitions = &cluster["partitions"];
     if !quorum.is_null() {
         screen.entry(
             "Quorum",
@@ -305,7 +308,8 @@ impl Screen {
 
     /// Adds the first entries of a list, each of at most `lines` lines, and the number of the others.
     fn list(&mut self, mut label: &str, entries: impl ExactSizeIterator<Item = String>, lines: usize) {
-        let (count, limit) = (entries.len(), self.limit.unwrap_or(usize::MAX));
+        let count = entries.len();
+        let limit = self.limit.unwrap_or(usize::MAX);
         for entry in entries.take(limit) {
             self.entry(label, &entry, lines.min(limit));
             label = "";

@@ -60,7 +60,8 @@ fn health_is_the_worst_that_is_known() {
         let summary = summarise(objects);
         format!("{} {}", super::text(&summary["health"]), summary["healthy"])
     };
-    let (not_ready, stalled) = (condition("Ready", "False", "X", ""), condition("Stalled", "True", "X", ""));
+    let not_ready = condition("Ready", "False", "X", "");
+    let stalled = condition("Stalled", "True", "X", "");
     let unavailable = condition("Available", "Unknown", "Y", "");
     for (conditions, expected) in [
         (vec![ready()], "Ready true"),

@@ -40,7 +40,8 @@ const METADATA_VERSION_DEFAULT: i16 = 30;
 /// Parses the value of `--feature`.
 pub fn feature(text: &str) -> Result<(String, i16), String> {
     let (name, level) = text.split_once('=').ok_or("write it as name=level")?;
-    let (name, level) = (name.trim(), level.trim().parse().map_err(|_| "the level is not a number")?);
+    let name = name.trim();
+    let level = level.trim().parse().map_err(|_| "the level is not a number")?;
     let Some((_, levels)) = FEATURES.iter().find(|(known, _)| *known == name) else {
         return Err(format!(
             "unknown feature; the known features are {}",
@@ -48,7 +49,8 @@ pub fn feature(text: &str) -> Result<(String, i16), String> {
         ));
     };
     if !levels.contains(&level) {
-        let (lowest, highest) = (levels.start(), levels.end());
+        let lowest = levels.start();
+        let highest = levels.end();
         return Err(format!("level {level} is not supported; {name} has levels {lowest} to {highest}"));
     }
     Ok((name.to_owned(), level))

@@ -34,7 +34,8 @@ pub struct Delete {
 }
 
 pub async fn run(args: Delete) -> Outcome {
-    let (registry, subject) = (args.connect.client()?, args.subject.as_str());
+    let registry = args.connect.client()?;
+    let subject = args.subject.as_str();
     let target =
         args.version.map_or(format!("all versions of {subject}"), |version| format!("{subject}@{version}"));
     if args.permanent

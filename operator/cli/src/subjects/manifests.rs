@@ -19,7 +19,9 @@ pub async fn check(
     cluster: Option<&str>,
     args: OutputArgs,
 ) -> Outcome {
-    let (mut rows, mut text, mut exit) = (Vec::new(), String::new(), 0);
+    let mut rows = Vec::new();
+    let mut text = String::new();
+    let mut exit = 0;
     for schemas in read(files, cluster)? {
         let mut preview = Preview::new(registry);
         for (schema, place) in schemas {

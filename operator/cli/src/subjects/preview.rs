@@ -60,7 +60,8 @@ impl<'a> Preview<'a> {
     }
 
     async fn effect(&mut self, schema: &KafkaSchema) -> Result<Effect, Error> {
-        let (registry, subject) = (self.registry, schema.subject());
+        let registry = self.registry;
+        let subject = schema.subject();
         let observed = registrar::observe(registry, schema, &self.planned).await?;
         let (level_change, Observed { request, live, uses_planned }) =
             match observed.and_then(|observed| Ok((schema.next(&observed.live, None)?, observed))) {
@@ -94,7 +95,8 @@ impl<'a> Preview<'a> {
 
     /// Why `new` breaks the level that its subject would have.
     async fn compare(&self, schema: &KafkaSchema, new: &StoredSchema) -> Result<Vec<String>, Error> {
-        let (registry, subject) = (self.registry, schema.subject());
+        let registry = self.registry;
+        let subject = schema.subject();
         let new = registry.resolve_with(new, &self.planned).await?;
         new.validate()?;
         let level = match schema.spec.compatibility {

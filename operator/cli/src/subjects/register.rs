@@ -109,7 +109,8 @@ impl Candidate {
 }
 
 pub async fn register(args: Register) -> Outcome {
-    let (registry, subject) = (args.connect.client()?, &args.candidate.subject);
+    let registry = args.connect.client()?;
+    let subject = &args.candidate.subject;
     let schema = args.candidate.load(&registry).await?;
     let stored = registry.register(subject, &schema).await.map_err(|error| match error {
         registry_client::Error::Refused { status: 409, .. } => {
@@ -127,7 +128,8 @@ pub async fn check(args: Check) -> Outcome {
         return super::manifests::check(&registry, &args.manifests, args.cluster.as_deref(), args.output)
             .await;
     };
-    let (subject, schema) = (&candidate.subject, candidate.load(&registry).await?);
+    let subject = &candidate.subject;
+    let schema = candidate.load(&registry).await?;
     let reasons = registry.incompatibilities(subject, args.version, &schema).await.map_err(about(subject))?;
     let is_compatible = reasons.is_empty();
     // A mistyped subject would otherwise pass without a sign.

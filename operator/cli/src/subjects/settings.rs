@@ -68,7 +68,8 @@ pub async fn mode(args: Mode) -> Outcome {
 
 /// Makes the change, if any, and prints the value that applies.
 async fn run(setting: Setting, scope: Scope, new: Option<String>, force: bool) -> Outcome {
-    let (registry, subject) = (scope.connect.client()?, scope.subject.as_deref());
+    let registry = scope.connect.client()?;
+    let subject = scope.subject.as_deref();
     match (new, subject) {
         (Some(value), _) => registry.set(setting, subject, &value.to_uppercase(), force).await?,
         (None, Some(subject)) if scope.unset => registry.unset(setting, subject).await?,

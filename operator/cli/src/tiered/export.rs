@@ -206,13 +206,15 @@ impl Export {
         let mut walk = Walk::new(source, folder, source.head(folder).await?.map_err(damaged)?);
         walk.next = walk.next.max(Offset(self.from_offset.unwrap_or(0))).min(walk.until);
         walk.until = walk.until.min(Offset(self.to_offset.unwrap_or(i64::MAX)));
-        let (until, truncation) = (walk.until, walk.head.protected_until);
+        let until = walk.until;
+        let truncation = walk.head.protected_until;
         let mut end = EndState { offset: walk.next, ..EndState::default() };
         let mut segments =
             Segments::new(dir, end.offset, self.segment_bytes, self.as_topic_id.map(|_| LeaderEpoch(0)));
         let first = walk.head.entries().next().copied();
         while let Some(object) = walk.next().await? {
-            let (before, after) = (end.offset.0, walk.next.0);
+            let before = end.offset.0;
+            let after = walk.next.0;
             let object = object.map_err(|damage| {
                 let around = format!("--to-offset {before}, and those after it with --from-offset {after}");
                 Failure::new(

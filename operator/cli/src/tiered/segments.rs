@@ -54,9 +54,10 @@ impl<'a> Segments<'a> {
     /// Leaves out the records that are deleted or already written.
     pub(super) fn append(&mut self, batches: &[u8]) -> io::Result<()> {
         for batch in Batches::new(batches) {
-            let (batch, next) = (batch.map_err(io::Error::other)?, self.written.offsets.end);
-            let (offsets, epoch) =
-                (batch.header.base_offset..batch.header.next_offset(), batch.header.leader_epoch);
+            let batch = batch.map_err(io::Error::other)?;
+            let next = self.written.offsets.end;
+            let offsets = batch.header.base_offset..batch.header.next_offset();
+            let epoch = batch.header.leader_epoch;
             if offsets.start >= next {
                 self.write(batch.bytes, offsets, epoch)?;
             } else if offsets.end > next {
@@ -90,7 +91,8 @@ impl<'a> Segments<'a> {
     }
 
     fn write(&mut self, batch: &[u8], offsets: Range<Offset>, epoch: LeaderEpoch) -> io::Result<()> {
-        let (size_bytes, epoch) = (batch.len() as u64, self.new_epoch.unwrap_or(epoch));
+        let size_bytes = batch.len() as u64;
+        let epoch = self.new_epoch.unwrap_or(epoch);
         let is_full = |it: &mut Segment| {
             it.size_bytes + size_bytes > self.segment_bytes || offsets.end.0 - it.base.0 > i32::MAX.into()
         };

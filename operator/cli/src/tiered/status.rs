@@ -126,8 +126,11 @@ fn broker_row(id: NodeId, response: &Result<RemoteStorage, ClientError>) -> Row 
     let sum = |value: fn(&RemoteReplica) -> Option<u64>| -> Option<u64> {
         report?.replicas.iter().filter(|it| it.is_leader).map(value).sum()
     };
-    let (leaders, remote, lag) = (sum(|_| Some(1)), sum(|it| it.remote_bytes), sum(|it| Some(it.lag_bytes)));
-    let (url, generation) = (bucket.map(|it| &it.url), bucket.and_then(|it| it.generation));
+    let leaders = sum(|_| Some(1));
+    let remote = sum(|it| it.remote_bytes);
+    let lag = sum(|it| Some(it.lag_bytes));
+    let url = bucket.map(|it| &it.url);
+    let generation = bucket.and_then(|it| it.generation);
     let (state, message) = state_and_message(broker_problem(response));
     Row {
         name: id.to_string(),
@@ -197,10 +200,12 @@ fn partition_row(
     let is_unknown = leader.is_some_and(|(_, replica)| replica.uploaded_end.is_none());
     let problem =
         problem.or(self::problem("Unknown", "its leader has not read the bucket yet").filter(|_| is_unknown));
-    let ((leader, replica), (state, message)) = (leader.unzip(), state_and_message(problem));
+    let (leader, replica) = leader.unzip();
+    let (state, message) = state_and_message(problem);
     let (start, local_start) = replica.map(|it| (it.log_start_offset.0, it.local_start_offset.0)).unzip();
     let uploaded_end = replica.and_then(|it| it.uploaded_end).map(|end| end.0);
-    let (local, remote) = (replica.map(|it| it.local_bytes), replica.and_then(|it| it.remote_bytes));
+    let local = replica.map(|it| it.local_bytes);
+    let remote = replica.and_then(|it| it.remote_bytes);
     let (lag, lag_seconds) = replica.map(|it| (it.lag_bytes, it.lag.as_secs())).unzip();
     Row {
         name: at.to_string(),

@@ -95,10 +95,12 @@ pub(super) async fn run(args: Verify) -> Outcome {
 }
 
 async fn check(source: &Source, folder: String) -> Result<Findings, Failure> {
-    let (mut listed, mut head) = (source.list(&folder).await?.objects, source.head(&folder).await?);
+    let mut listed = source.list(&folder).await?.objects;
+    let mut head = source.head(&folder).await?;
     if head.is_err() {
         tokio::time::sleep(HEAD_WAIT).await;
-        (listed, head) = (source.list(&folder).await?.objects, source.head(&folder).await?);
+        listed = source.list(&folder).await?.objects;
+        head = source.head(&folder).await?;
     }
     let mut walk = match head {
         Ok(head) => Walk::new(source, &folder, head),
@@ -148,9 +150,10 @@ fn row(topic: &StoredTopic, index: i32, found: &Findings) -> Row {
         (false, true) => "Intact",
         (false, false) => "Corrupt",
     };
-    let (name, (start, end)) = (format!("{}-{index}", topic.label()), found.offsets.unzip());
-    let (objects, size_bytes) =
-        (found.orphan_count.map(|_| found.object_count), start.map(|_| found.size_bytes as i64));
+    let name = format!("{}-{index}", topic.label());
+    let (start, end) = found.offsets.unzip();
+    let objects = found.orphan_count.map(|_| found.object_count);
+    let size_bytes = start.map(|_| found.size_bytes as i64);
     Row {
         cells: vec![
             name.clone(),

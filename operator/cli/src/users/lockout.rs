@@ -20,7 +20,8 @@ pub(super) async fn warnings(
     only: Option<ScramMechanism>,
 ) -> Result<Vec<String>, ClientError> {
     let brokers = client.refresh().await?.brokers.keys().copied().collect::<Vec<_>>();
-    let (mut privileged, mut failures) = (PrivilegedUsers::default(), Vec::new());
+    let mut privileged = PrivilegedUsers::default();
+    let mut failures = Vec::new();
     for broker in &brokers {
         match env::timeout(client.env(), BROKER_LIMIT, client.describe_privileged_users(*broker)).await {
             Some(Ok(users)) => {

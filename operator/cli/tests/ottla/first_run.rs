@@ -60,7 +60,8 @@ impl Home {
         fs::write(self.path("cluster.yaml"), self.run(&format!("ottla example {example}"), "")).unwrap();
         let mut command = self.command("ottla up -f cluster.yaml --free-ports --ready-timeout 120s -o json");
         let child = command.stderr(File::create(self.path("notes")).unwrap()).spawn().unwrap();
-        let (mut up, mut line) = (Up { child, ready: Value::Null }, String::new());
+        let mut up = Up { child, ready: Value::Null };
+        let mut line = String::new();
         BufReader::new(up.child.stdout.take().unwrap()).read_line(&mut line).unwrap();
         up.ready = serde_json::from_str(&line).unwrap_or_else(|_| panic!("{}", self.notes()));
         up
@@ -158,7 +159,8 @@ fn the_schema_registry_is_built_in() {
 fn the_mirror_worker_is_built_in() {
     let home = Home::new();
     let up = home.up("mirror");
-    let (source, target) = (up.text("/clusters/0/bootstrap"), up.text("/clusters/1/bootstrap"));
+    let source = up.text("/clusters/0/bootstrap");
+    let target = up.text("/clusters/1/bootstrap");
     home.run(&format!("ottla produce orders -b {source}"), "copied\n");
     let consume =
         format!("ottla consume orders --from-beginning --max-messages 1 --timeout 120s -b {target}");

@@ -93,8 +93,9 @@ pub async fn acls(call: &Call<'_>) -> Result<Value> {
             ..Default::default()
         },
     };
-    let (acls, selects, principal) =
-        (describe(call, &filter).await?, call.selector(), call.text("principal"));
+    let acls = describe(call, &filter).await?;
+    let selects = call.selector();
+    let principal = call.text("principal");
     let is_selected = |acl: &&Acl| {
         (principal.is_empty() || [principal, WILDCARD_PRINCIPAL].contains(&acl.principal.as_str()))
             && (selects(&acl.principal) || selects(&acl.resource_name))
@@ -108,7 +109,8 @@ pub async fn acls(call: &Call<'_>) -> Result<Value> {
             .or_default()
             .push(acl.operation.name());
     }
-    let ((owners, _), rows) = (owners(call).await, Vec::from_iter(rows));
+    let (owners, _) = owners(call).await;
+    let rows = Vec::from_iter(rows);
     let mut page =
         call.page(&rows, |((principal, (kind, name, is_prefix), permission, host), operations)| {
             json!({

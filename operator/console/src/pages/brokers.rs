@@ -41,7 +41,8 @@ pub fn loads(snapshot: &Snapshot) -> BTreeMap<NodeId, Load> {
 }
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {
-    let (snapshot, selects) = (call.snapshot().await?, call.selector());
+    let snapshot = call.snapshot().await?;
+    let selects = call.selector();
     let loads = loads(&snapshot);
     let brokers = snapshot.brokers.iter().map(|(broker, is_fenced)| {
         let dirs = snapshot.log_dirs.get(&broker.id).into_iter().flatten().flatten().map(|dir| {

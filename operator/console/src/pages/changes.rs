@@ -90,10 +90,12 @@ fn nodes(fenced: &BTreeMap<NodeId, bool>, loads: &BTreeMap<NodeId, Load>, cluste
         let id = |item: &Value| text(&item["pod"]).rsplit('-').next()?.parse().ok().map(NodeId);
         items(list).iter().filter_map(|item| Some((id(item)?, item.clone()))).collect()
     };
-    let (pods, restarts) = (by_node(&cluster["nodes"]), by_node(&cluster["plan"]["restarts"]));
+    let pods = by_node(&cluster["nodes"]);
+    let restarts = by_node(&cluster["plan"]["restarts"]);
     let node = |id: &NodeId| {
-        let (pod, restart, load) =
-            (pods.get(id), restarts.get(id), loads.get(id).copied().unwrap_or_default());
+        let pod = pods.get(id);
+        let restart = restarts.get(id);
+        let load = loads.get(id).copied().unwrap_or_default();
         let state = match () {
             () if fenced.get(id) == Some(&true) || pod.is_some_and(|pod| pod["ready"] != true) => "down",
             () if pod.is_none() && !fenced.contains_key(id) => "down",

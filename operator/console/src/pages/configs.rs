@@ -13,7 +13,8 @@ pub async fn of_topic(call: &Call<'_>) -> Result<Value> {
 }
 
 pub async fn of_broker(call: &Call<'_>) -> Result<Value> {
-    let (id, snapshot) = (call.text("broker"), call.snapshot().await?);
+    let id = call.text("broker");
+    let snapshot = call.snapshot().await?;
     match snapshot.brokers.iter().find(|(broker, _)| id.parse().map(NodeId) == Ok(broker.id)) {
         None => Err(Kind::NotFound.error(format!("There is no broker {id}. Choose one from the list."))),
         Some((broker, is_fenced)) if *is_fenced || snapshot.unresponsive.contains(&broker.id) => {

@@ -60,8 +60,8 @@ fn health(resource: &Value) -> &'static str {
 
 /// Its name and health, and these fields of its spec and status.
 fn row(resource: &Value, of_spec: &[&str], of_status: &[&str]) -> Value {
-    let (metadata, ready) =
-        (&resource["metadata"], Some(condition(resource, "Ready")).filter(|_| is_observed(resource)));
+    let metadata = &resource["metadata"];
+    let ready = Some(condition(resource, "Ready")).filter(|_| is_observed(resource));
     let mut row = json!({
         "namespace": text(&metadata["namespace"]),
         "name": metadata["name"],

@@ -39,7 +39,8 @@ pub async fn read(call: &Call<'_>, snapshot: &Snapshot, is_for_change: bool) -> 
 }
 
 async fn unmarked(call: &Call<'_>, snapshot: &Snapshot) -> Copies {
-    let (mut copies, mut prefixes) = (Copies::default(), BTreeMap::new());
+    let mut copies = Copies::default();
+    let mut prefixes = BTreeMap::new();
     if let Some((resources, cluster)) = call.resources() {
         let listed = resources.list(ObjectKind::Link, cluster).await;
         copies.failure = listed.as_ref().as_ref().err().cloned();

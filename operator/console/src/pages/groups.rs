@@ -17,7 +17,8 @@ const TOPICS_NAMED_MAX: usize = 3;
 
 pub async fn list(call: &Call<'_>) -> Result<Value> {
     let owners = owners(call).await;
-    let (snapshot, selects) = (call.snapshot().await?, call.selector());
+    let snapshot = call.snapshot().await?;
+    let selects = call.selector();
     let groups = snapshot.groups.as_ref().map_err(Clone::clone)?.iter().filter(|it| selects(&it.listed.id));
     let mut groups: Vec<_> = groups.map(|group| (group, snapshot.group_lag(group))).collect();
     groups.sort_by_key(|(group, _)| &group.listed.id);
@@ -136,7 +137,8 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
 /// What a deletion would meet: members, and the mirror links that may write the group's offsets again.
 pub async fn preview_deletion(call: &Call<'_>) -> Result<Value> {
     let group = describe_empty(call).await?;
-    let (positions, snapshot) = (positions(call, &group).await?, call.snapshot().await?);
+    let positions = positions(call, &group).await?;
+    let snapshot = call.snapshot().await?;
     let partitions = positions.partitions();
     let copies = super::copies::read(call, &snapshot, true).await.links;
     let links: BTreeSet<&String> = partitions.iter().filter_map(|at| copies.get(&at.topic)).collect();

@@ -75,7 +75,9 @@ async fn declared(call: &Call<'_>) -> (BTreeMap<String, Value>, Option<String>) 
     let Some((resources, cluster)) = call.resources() else { return Default::default() };
     let listed = resources.list(ObjectKind::Link, cluster).await;
     let describe = |link: &Value| {
-        let (metadata, spec, status) = (&link["metadata"], &link["spec"], &link["status"]);
+        let metadata = &link["metadata"];
+        let spec = &link["spec"];
+        let status = &link["status"];
         let is_side = |side: &str| names_cluster(link, &spec[side], cluster);
         let side = |side: &Value| match side["cluster"].as_str() {
             Some(name) => {

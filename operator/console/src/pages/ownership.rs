@@ -87,7 +87,8 @@ pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
 
 async fn is_run_by_operator(call: &Call<'_>, snapshot: &Snapshot) -> bool {
     let Some(broker) = snapshot.metadata.brokers.keys().next() else { return false };
-    let (resources, keys) = ([ConfigResource::broker(Some(*broker))], [OPERATOR_KEY.to_owned()]);
+    let resources = [ConfigResource::broker(Some(*broker))];
+    let keys = [OPERATOR_KEY.to_owned()];
     let entries =
         only(call.client.describe_configs(&resources, Some(&keys), false).await).unwrap_or_default();
     // Its value is hidden.

@@ -49,7 +49,8 @@ enum Part {
 }
 
 pub async fn send(call: &Call<'_>) -> Result<Value> {
-    let (form, topic): (Form, _) = (parse_body(&call.body)?, call.topic().await?);
+    let form: Form = parse_body(&call.body)?;
+    let topic = call.topic().await?;
     let name = &topic.name;
     require_not_internal(call, name).await?;
     let partition = form.partition.map(PartitionIndex);
@@ -100,7 +101,8 @@ pub async fn send(call: &Call<'_>) -> Result<Value> {
 
 /// Example JSON for the latest version of a subject.
 pub async fn template(call: &Call<'_>) -> Result<Value> {
-    let (subject, message) = (call.text("subject"), Some(call.text("message")).filter(|it| !it.is_empty()));
+    let subject = call.text("subject");
+    let message = Some(call.text("message")).filter(|it| !it.is_empty());
     let encoder = encoder(call, subject, message).await.map_err(|error| {
         error.kind.error(format!("Cannot make a template from subject {subject}: {}", error.message))
     })?;

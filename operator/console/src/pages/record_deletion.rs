@@ -41,7 +41,8 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
             );
         }
     };
-    let (topic, chosen) = (call.current_topic().await?, call.number::<i32>("partition")?);
+    let topic = call.current_topic().await?;
+    let chosen = call.number::<i32>("partition")?;
     let name = &topic.name;
     require_unowned(call, name).await?;
     require_delete_policy(call, name).await?;
@@ -105,8 +106,8 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
     let Some(error) = outcomes.into_iter().find_map(|(_, outcome)| outcome.err()) else {
         return Ok(json!({"count": done}));
     };
-    let (error, all) =
-        (needing(format!("Delete on topic {name}"))(error), counted(before.len(), "partition"));
+    let error = needing(format!("Delete on topic {name}"))(error);
+    let all = counted(before.len(), "partition");
     if done == 0 && error.kind == Kind::Denied {
         return Err(error.kind.error(format!("Nothing was deleted. {}", error.message)));
     }
@@ -115,7 +116,8 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
 
 /// Brokers refuse to delete the records of a topic that is only compacted, and a preview must say so too.
 async fn require_delete_policy(call: &Call<'_>, name: &str) -> Result<()> {
-    let (resources, keys) = ([ConfigResource::topic(name)], ["cleanup.policy".to_owned()]);
+    let resources = [ConfigResource::topic(name)];
+    let keys = ["cleanup.policy".to_owned()];
     let entries = only(call.client.describe_configs(&resources, Some(&keys), false).await);
     match entries.ok().and_then(|mut entries| entries.pop()?.value) {
         Some(policy) if policy.contains("compact") && !policy.contains("delete") => Err(Kind::Invalid.error(format!(

@@ -50,8 +50,8 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
         partitions.retain(|at| at.partition.0 == only);
     }
     current.require_known(&partitions)?;
-    let (bounds, snapshot) =
-        (bounds(&call.client, &partitions, &current.offsets, to).await?, call.snapshot().await?);
+    let bounds = bounds(&call.client, &partitions, &current.offsets, to).await?;
+    let snapshot = call.snapshot().await?;
     let copies = super::copies::read(call, &snapshot, true).await.links;
     let change = |(at, bounds): (TopicPartition, admin::reset::Bounds)| {
         let position = new_offset(to, bounds)?;
@@ -74,7 +74,8 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
 }
 
 pub async fn commit(call: &Call<'_>) -> Result<Value> {
-    let (Plan { changes }, group) = (parse_body(&call.body)?, groups::describe(call).await?);
+    let Plan { changes } = parse_body(&call.body)?;
+    let group = groups::describe(call).await?;
     let id = &group.id;
     if !group.members.is_empty() {
         let members = counted(group.members.len(), "member");

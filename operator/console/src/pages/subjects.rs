@@ -35,7 +35,8 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     if call.target.registry.is_none() {
         return Ok(Value::Null);
     }
-    let (registry, selects) = (registry(call)?, call.selector());
+    let registry = registry(call)?;
+    let selects = call.selector();
     // This prefix includes the subjects of all contexts, where the registry has those.
     let mut subjects = registry.subjects(Some(":*:"), false).await.unwrap_or_default();
     if subjects.is_empty() {
@@ -73,7 +74,8 @@ async fn add_details(registry: &Registry, row: &mut Value) {
 }
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {
-    let (registry, subject) = (registry(call)?, call.text("subject"));
+    let registry = registry(call)?;
+    let subject = call.text("subject");
     let version = call.number("version")?.map_or(Version::Latest, Version::Number);
     let (versions, stored, level, mode) = tokio::join!(
         registry.versions(subject, false),
@@ -81,7 +83,8 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         registry.setting(Setting::Compatibility, Some(subject), true),
         registry.setting(Setting::Mode, Some(subject), true),
     );
-    let (versions, stored) = (versions?, stored?);
+    let versions = versions?;
+    let stored = stored?;
     let owner = owners(call).await.remove(subject);
     let references = stored.references.iter();
     let references =

@@ -56,11 +56,12 @@ pub async fn create(call: &Call<'_>) -> Result<Value> {
 }
 
 pub async fn set_config(call: &Call<'_>) -> Result<Value> {
-    let (Setting { key, value }, name) = (parse_body(&call.body)?, &call.topic().await?.name);
+    let Setting { key, value } = parse_body(&call.body)?;
+    let name = &call.topic().await?.name;
     require_unowned(call, name).await?;
     let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
-    let (change, is_dry_run) =
-        ([AlterConfig { name: key.clone(), op, value }], call.query.contains_key("validate"));
+    let change = [AlterConfig { name: key.clone(), op, value }];
+    let is_dry_run = call.query.contains_key("validate");
     let changes = BTreeMap::from([(ConfigResource::topic(name), change.to_vec())]);
     let outcomes = call.client.incremental_alter_configs(&changes, is_dry_run).await;
     only(outcomes).map_err(needing(format!("AlterConfigs on topic {name}")))?;

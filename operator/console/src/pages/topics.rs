@@ -75,8 +75,10 @@ fn summary<'a>(
 
 pub async fn list(call: &Call<'_>) -> Result<Value> {
     let snapshot = call.snapshot().await?;
-    let (owners, readers) = (TopicOwners::read(call, &snapshot, false).await, readers(&snapshot));
-    let (selects, rates) = (call.selector(), call.session.snapshots.history.lock().rates.clone());
+    let owners = TopicOwners::read(call, &snapshot, false).await;
+    let readers = readers(&snapshot);
+    let selects = call.selector();
+    let rates = call.session.snapshots.history.lock().rates.clone();
     let is_hidden =
         |name: &str| call.text("internal").is_empty() && admin::state_topics::contents(name).is_some();
     let topics = snapshot.metadata.topics.values().filter(|topic| selects(&topic.name));
@@ -110,14 +112,16 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
 }
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {
-    let (name, mut snapshot) = (call.text("topic"), call.snapshot().await?);
+    let name = call.text("topic");
+    let mut snapshot = call.snapshot().await?;
     if !snapshot.metadata.topics.contains_key(name) {
         call.topic().await?;
         call.session.snapshots.forget();
         snapshot = call.snapshot().await?;
     }
     let topic = snapshot.metadata.topics.get(name).ok_or_else(|| no_topic(name))?;
-    let (owners, readers) = (TopicOwners::read(call, &snapshot, false).await, readers(&snapshot));
+    let owners = TopicOwners::read(call, &snapshot, false).await;
+    let readers = readers(&snapshot);
     let mut value = json!(summary(&snapshot, topic, &readers, &call.session.snapshots.history.lock().rates));
     value["owner"] = json!(owners.of(name));
     value["groups"] = json!(readers.get(name).map_or(&[][..], Vec::as_slice));
@@ -137,7 +141,8 @@ pub fn ids(nodes: &[NodeId]) -> Vec<i32> {
 }
 
 pub fn partition(snapshot: &Snapshot, at: &TopicPartition, partition: &Partition) -> Value {
-    let (range, reassignment) = (snapshot.ranges.get(at), snapshot.reassignment(at));
+    let range = snapshot.ranges.get(at);
+    let reassignment = snapshot.reassignment(at);
     json!({
         "topic": at.topic,
         "partition": at.partition.0,

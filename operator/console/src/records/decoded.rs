@@ -63,7 +63,8 @@ impl Decoded {
 
     /// With at most `bytes_max` of its key and of its value, and about as much of its headers.
     pub fn shown(&self, partition: i32, bytes_max: usize) -> Value {
-        let (all, mut left) = (&self.record.headers, bytes_max);
+        let all = &self.record.headers;
+        let mut left = bytes_max;
         let mut header_part = |bytes: &Bytes, decoder| {
             let share = left.max(HEADER_BYTES_MIN);
             left = left.saturating_sub(bytes.len());

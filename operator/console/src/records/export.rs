@@ -31,7 +31,8 @@ struct Wanted {
 
 /// The lines of the lowest offsets. `done` counts these offsets, and `written` those that still have a record.
 pub async fn lines(call: &Call<'_>) -> Result<Value> {
-    let (wanted, topic): (Wanted, _) = (parse_body(&call.body)?, call.current_topic().await?);
+    let wanted: Wanted = parse_body(&call.body)?;
+    let topic = call.current_topic().await?;
     let at = TopicPartition::new(&topic.name, PartitionIndex(wanted.partition));
     if wanted.topic_id != topic.id.to_string() || topic.partition(at.partition).is_none() {
         return Err(Kind::Conflict
@@ -41,9 +42,13 @@ pub async fn lines(call: &Call<'_>) -> Result<Value> {
         wanted.offsets.iter().take(OFFSETS_MAX).map(|it| it.parse().ok().map(Offset)).collect();
     let mut left =
         left.ok_or_else(|| Kind::Invalid.error("An offset to export is not a number. Search again."))?;
-    let (mut reader, is_decoded) = (Reader::new(call, &topic.name)?, call.text("export") == "decoded");
+    let mut reader = Reader::new(call, &topic.name)?;
+    let is_decoded = call.text("export") == "decoded";
     let _permit = call.console.reads.acquire().await;
-    let (count, started, mut text, mut written) = (left.len(), Instant::now(), String::new(), 0);
+    let count = left.len();
+    let started = Instant::now();
+    let mut text = String::new();
+    let mut written = 0;
     'fetches: while let Some(&first) = left.first().filter(|_| started.elapsed() < RESPONSE_TIME) {
         let fetched = match call.client.fetch_batches_at(isolation(call), &at, first).await {
             Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {

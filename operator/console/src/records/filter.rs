@@ -72,7 +72,8 @@ impl Filter {
     }
 
     fn finds(&self, part: &Part) -> bool {
-        let (content, has) = (part.content(), |text: &str| self.pattern.is_match(text.as_bytes()));
+        let content = part.content();
+        let has = |text: &str| self.pattern.is_match(text.as_bytes());
         let in_escapes = || {
             let stored = String::from_utf8_lossy(content);
             // JSON inside a string is escaped twice.
@@ -114,7 +115,8 @@ impl Filter {
 /// The pattern for a text. Any white space matches any other, because a list and the filter's box both turn line
 /// breaks into spaces. A `gap` counts as white space, and may stand beside punctuation.
 fn literal(text: &str, gap: &str) -> String {
-    let (mut pattern, space) = (String::new(), format!(r"[\s{gap}]+"));
+    let mut pattern = String::new();
+    let space = format!(r"[\s{gap}]+");
     for character in text.chars() {
         let own = regex::escape(character.encode_utf8(&mut [0; 4]));
         match character {

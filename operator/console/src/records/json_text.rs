@@ -36,7 +36,8 @@ pub fn unescaped(text: &str) -> Cow<'_, str> {
 }
 
 fn resolve(text: &str, is_wanted: fn(char) -> bool) -> Cow<'_, str> {
-    let (mut out, mut rest) = (String::new(), text);
+    let mut out = String::new();
+    let mut rest = text;
     while let Some(at) = rest.find('\\') {
         out += &rest[..at];
         rest = &rest[at..];

@@ -165,8 +165,8 @@ impl<T> Lane<T> {
         if window.next >= self.frontier {
             self.finish(window);
         } else if window.bytes > WINDOW_BYTES_MAX {
-            (self.window_size, self.dense_end) =
-                (Some(((window.next.0 - window.start.0) / 2).max(1)), Some(window.next));
+            self.window_size = Some(((window.next.0 - window.start.0) / 2).max(1));
+            self.dense_end = Some(window.next);
         } else {
             self.window = Some(window);
         }

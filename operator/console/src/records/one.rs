@@ -60,8 +60,8 @@ pub async fn one(call: &Call<'_>) -> Result<Response> {
     let topic = call.topic().await?;
     let place = call.number::<i32>("partition")?.zip(call.number::<i64>("offset")?);
     let (partition, offset) = place.ok_or_else(|| Kind::Invalid.error("Name a partition and an offset."))?;
-    let (at, mut reader) =
-        (TopicPartition::new(&topic.name, PartitionIndex(partition)), Reader::new(call, &topic.name)?);
+    let at = TopicPartition::new(&topic.name, PartitionIndex(partition));
+    let mut reader = Reader::new(call, &topic.name)?;
     let _permit = call.console.reads.acquire().await;
     let (record, transaction) = fetch(call, &at, Offset(offset)).await?;
     let decoded = reader.decode(record).await;

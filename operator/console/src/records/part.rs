@@ -124,7 +124,8 @@ impl Part {
 
     /// For the page, with at most `bytes_max` of text.
     pub fn shown(&self, bytes_max: usize) -> Value {
-        let (json, is_binary) = (self.as_json(), self.is_binary());
+        let json = self.as_json();
+        let is_binary = self.is_binary();
         let text = escaped(json.as_deref().map_or(self.content(), str::as_bytes), bytes_max);
         let (main, beside) =
             if is_binary { (hexadecimal(&self.bytes, bytes_max), Some(text.text)) } else { (text, None) };

@@ -85,7 +85,8 @@ impl Reader {
     async fn apply_schema(&mut self, record: &Record, index: usize, part: &mut Part) {
         let name = [KEY_SCHEMA_HEADER, VALUE_SCHEMA_HEADER][index];
         let header = record.headers.iter().rfind(|it| it.key == name).and_then(|it| it.value.as_deref());
-        let (bytes, is_chosen) = (part.bytes.clone(), part.decoder == Decoder::Schema);
+        let bytes = part.bytes.clone();
+        let is_chosen = part.decoder == Decoder::Schema;
         let refusal = |why: &str| is_chosen.then(|| format!("{why}. Choose another decoder."));
         let Some(registry) = self.registry.clone().filter(|_| self.registry_failure.is_none()) else {
             part.problem = refusal("The console reaches no schema registry");
@@ -115,7 +116,9 @@ impl Reader {
             }
             (Err(_), Some(_)) if may_be_long => {}
             (Ok(json), doubt) => {
-                (part.decoded, part.schema, part.problem) = (Some(json), Some(framed.id), doubt);
+                part.decoded = Some(json);
+                part.schema = Some(framed.id);
+                part.problem = doubt;
                 part.message = decoder.message(&framed);
             }
             (Err(error), _) => {

@@ -38,7 +38,9 @@ pub async fn run(
     query: &mut Query,
     limit: usize,
 ) -> Result<Found> {
-    let (started, mut found, mut empty_rounds) = (Instant::now(), Found::default(), 0);
+    let started = Instant::now();
+    let mut found = Found::default();
+    let mut empty_rounds = 0;
     loop {
         let is_over = started.elapsed() > STEP_TIME_MAX || found.bytes > STEP_BYTES_MAX;
         let mut next = next_in_order(lanes);
@@ -99,7 +101,10 @@ async fn read(
     query: &mut Query,
     matches_max: usize,
 ) -> std::result::Result<Chunk<Value>, ClientError> {
-    let (mut kept, mut has_more, mut times, mut turn) = (VecDeque::new(), false, None, Instant::now());
+    let mut kept = VecDeque::new();
+    let mut has_more = false;
+    let mut times = None;
+    let mut turn = Instant::now();
     let mut records = fetched.records();
     while let Some(record) = records.next() {
         let record = record?;
@@ -123,7 +128,8 @@ async fn read(
     }
     let mut matches = Vec::new();
     for (record, transaction) in kept {
-        let (offset, timestamp) = (record.offset, record.timestamp.0);
+        let offset = record.offset;
+        let timestamp = record.timestamp.0;
         matches.push(Match {
             offset,
             timestamp,

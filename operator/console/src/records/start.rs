@@ -26,7 +26,9 @@ pub async fn complete(
     cursor: Option<Cursor>,
     partitions: &[TopicPartition],
 ) -> Result<(Direction, Cursor)> {
-    let (from, is_first, mut cursor) = (call.text("from"), cursor.is_none(), cursor.unwrap_or_default());
+    let from = call.text("from");
+    let is_first = cursor.is_none();
+    let mut cursor = cursor.unwrap_or_default();
     let at = || {
         let at = call.number::<i64>("at")?.filter(|at| *at >= 0);
         at.ok_or_else(|| Kind::Invalid.error(format!("Enter the {from} to start at.")))

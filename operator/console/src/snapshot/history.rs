@@ -81,7 +81,9 @@ impl History {
     }
 
     fn measure(&mut self, last: &Snapshot, now: &Snapshot, seconds: f64, point: &mut Point) {
-        let (mut records, mut bytes, mut topics) = (Some(0), Some(0), BTreeMap::new());
+        let mut records = Some(0);
+        let mut bytes = Some(0);
+        let mut topics = BTreeMap::new();
         let growth = |from: Option<i64>, to: Option<i64>| Some(to?.saturating_sub(from?).max(0));
         for (at, partition) in now.partitions() {
             // A topic that was created again has unrelated offsets.
@@ -115,7 +117,8 @@ impl History {
         for point in newest_first {
             match self.points.front_mut() {
                 Some(first) if first.time_ms == point.time_ms => {
-                    (first.records, first.is_estimate) = (point.records, true);
+                    first.records = point.records;
+                    first.is_estimate = true;
                 }
                 Some(first) if first.time_ms < point.time_ms => {}
                 _ => self.points.push_front(point),
@@ -133,7 +136,8 @@ pub async fn estimate(client: &Client<Machine>, snapshot: &Snapshot) -> Vec<Poin
         .filter(|(at, range)| counts(at) && range.end > range.start)
         .map(|(at, range)| (at.clone(), range.end.0))
         .collect();
-    let (partitions, mut points): (Vec<_>, _) = (ends.keys().cloned().collect(), Vec::new());
+    let partitions: Vec<_> = ends.keys().cloned().collect();
+    let mut points = Vec::new();
     for step in (0..ESTIMATE_STEPS).filter(|_| partitions.len() <= ESTIMATE_PARTITIONS_MAX) {
         let time_ms = snapshot.time_ms - step * ESTIMATE_STEP_MS;
         let spec = OffsetSpec::At(TimestampMs(time_ms - ESTIMATE_STEP_MS));

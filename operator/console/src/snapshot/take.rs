@@ -149,7 +149,8 @@ pub async fn offsets(
     spec: OffsetSpec,
     isolation: IsolationLevel,
 ) -> BTreeMap<TopicPartition, Option<Offset>> {
-    let (metadata, mut by_leader) = (client.metadata(), BTreeMap::<_, BTreeMap<_, _>>::new());
+    let metadata = client.metadata();
+    let mut by_leader = BTreeMap::<_, BTreeMap<_, _>>::new();
     for at in partitions {
         if let Some((leader, _)) = metadata.leader(&at.topic, at.partition) {
             by_leader.entry(leader).or_default().insert(at.clone(), spec);
@@ -191,7 +192,9 @@ async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
     let listed = within(client, "all groups", client.list_groups(&[], &[]), Error::from).await?;
     let deadline = tokio::time::Instant::now() + PART_TIME_MAX;
     let with_offsets = |listed: client::ListedGroup| async move {
-        let (kind, mut committed, mut share) = (OffsetKind::of(&listed.kind), None, ShareOffsets::new());
+        let kind = OffsetKind::of(&listed.kind);
+        let mut committed = None;
+        let mut share = ShareOffsets::new();
         if tokio::time::Instant::now() < deadline
             && let Ok(Ok(positions)) =
                 tokio::time::timeout_at(deadline, Positions::read(client, kind, &listed.id)).await

@@ -13,10 +13,10 @@ pub(super) fn belongs_to(connector: &Source, connect: &Source) -> bool {
 }
 
 pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
-    let (spec, connect) =
-        (source.root().get("spec"), inventory.connects.iter().find(|it| belongs_to(source, it)));
-    let (config, providers) =
-        (spec.get("config"), connect.map_or(Providers::UNKNOWN, |it| Providers::of(it)));
+    let spec = source.root().get("spec");
+    let connect = inventory.connects.iter().find(|it| belongs_to(source, it));
+    let config = spec.get("config");
+    let providers = connect.map_or(Providers::UNKNOWN, |it| Providers::of(it));
     if metadata::cluster_label(source).is_none() {
         source
             .root()

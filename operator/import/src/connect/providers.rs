@@ -127,10 +127,11 @@ impl<'a> Providers<'a> {
     /// The worker's keys that change. A provider of files may read only the `mounts`.
     pub(super) fn convert(&self, config: &Field<'_>, mounts: &[&str]) -> Value {
         let listed = config::text(&config.get(KEY).take()).unwrap_or_default();
-        let (mut names, mut keys) =
-            (listed.split(',').map(str::trim).filter(|it| !it.is_empty()).collect::<Vec<_>>(), Map::new());
+        let mut names = listed.split(',').map(str::trim).filter(|it| !it.is_empty()).collect::<Vec<_>>();
+        let mut keys = Map::new();
         for (name, provider) in self.known.iter().flatten() {
-            let (prefix, paths) = (format!("{KEY}.{name}."), format!("{KEY}.{name}.param.allowed.paths"));
+            let prefix = format!("{KEY}.{name}.");
+            let paths = format!("{KEY}.{name}.param.allowed.paths");
             match provider {
                 Provider::Secrets | Provider::Unavailable => {
                     names.retain(|it| it != name);

@@ -61,7 +61,8 @@ fn parse_expression(expression: &Value) -> Option<Requirement> {
     if !expression.as_object()?.keys().all(|name| ["key", "operator", "values"].contains(&name.as_str())) {
         return None;
     }
-    let (key, operator) = (expression["key"].as_str()?, expression["operator"].as_str()?);
+    let key = expression["key"].as_str()?;
+    let operator = expression["operator"].as_str()?;
     let positive = match operator {
         "In" | "NotIn" => {
             let values = expression["values"].as_array()?.iter().map(Value::as_str);
@@ -74,7 +75,8 @@ fn parse_expression(expression: &Value) -> Option<Requirement> {
 }
 
 pub(super) fn to_json(requirements: &[Requirement]) -> Value {
-    let (mut labels, mut expressions) = (Map::new(), Vec::new());
+    let mut labels = Map::new();
+    let mut expressions = Vec::new();
     for Requirement { key, values, is_positive } in requirements {
         match (values.as_deref(), is_positive) {
             (Some([value]), true) if !labels.contains_key(key) => {

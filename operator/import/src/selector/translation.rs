@@ -149,7 +149,8 @@ impl Candidates<'_> {
             self.pods.iter().all(|pods| all_hold(selector, &pods.after) == wanted.contains(&&pods.after))
         };
         let of_nodes = |nodes: &[&Labels], key: &str| {
-            let (scope, pools) = (values(key, nodes), values(POOL, nodes));
+            let scope = values(key, nodes);
+            let pools = values(POOL, nodes);
             let brokers = Requirement::one_of(SERVES_CLIENTS, ["true"]);
             // Only Ottla's nodes have the other labels.
             let within = |it: Requirement| if key == CLUSTER { vec![scope.clone(), it] } else { vec![it] };

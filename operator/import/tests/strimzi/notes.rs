@@ -112,7 +112,8 @@ fn a_client_certificate_that_nothing_reissues_needs_an_edit() {
     let cluster = |spec: &str| kafka("authentication: {type: tls}", "", spec) + &nodes();
     let managed = cluster("entityOperator: {userOperator: {}}");
     let user = |kind: &str| document("KafkaUser", "u", &format!("authentication: {{type: {kind}}}"));
-    let (of_listener, of_user) = ("listeners[0].authentication.type", "spec.authentication.type");
+    let of_listener = "listeners[0].authentication.type";
+    let of_user = "spec.authentication.type";
     for (input, field, expected) in [
         (managed.clone() + &user("tls-external"), of_user, Outcome::NeedsEdit),
         (user("tls-external"), of_user, Outcome::NeedsEdit),

@@ -28,8 +28,8 @@ fn an_older_cluster_is_balanced_by_load_only_on_request() {
         assert!(status(harness)["balancing"].is_object());
         harness.write(Verb::MergeStatus, CLUSTER, NAME, json!({"status": {"balancing": null}}));
         // Each broker leads one whole topic.
-        let (client, led_by) =
-            (client(harness), |id: i32| Vec::from([id, id + 1, id + 2].map(|it| NodeId(it % 3))));
+        let client = client(harness);
+        let led_by = |id: i32| Vec::from([id, id + 1, id + 2].map(|it| NodeId(it % 3)));
         let targets = (0..ORDERS_PARTITION_COUNT).map(|index| (orders(index), Some(led_by(0)))).collect();
         client
             .alter_partition_reassignments(&targets, false)
@@ -67,7 +67,9 @@ fn busy_leaders_are_separated_after_a_full_window() {
         change(harness, json!({"rebalance": {"mode": "Always"}}));
         with_operator(harness, async {
             harness.pause(10_000..10_001).await;
-            let (client, began, before) = (client(harness), harness.world.now(), leaders(harness));
+            let client = client(harness);
+            let began = harness.world.now();
+            let before = leaders(harness);
             let busy = Vec::from_iter(
                 (0..before.len()).filter(|it| before.iter().filter(|id| **id == before[*it]).count() == 2),
             );

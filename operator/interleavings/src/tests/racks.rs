@@ -16,7 +16,9 @@ use crate::run::{client, settle, with_operator};
 fn in_racks(count: i32, rack_count: i32) -> impl FnOnce(&Harness, &mut DesiredSpec) {
     move |harness, desired| {
         harness.rack_count.store(rack_count, Ordering::Relaxed);
-        (desired.more_brokers, desired.more_partitions, desired.has_racks) = (count, count as usize, true);
+        desired.more_brokers = count;
+        desired.more_partitions = count as usize;
+        desired.has_racks = true;
     }
 }
 
@@ -37,7 +39,9 @@ async fn record_steps(harness: &Harness, count: i32, steps: &mut Vec<BTreeSet<i3
 
 /// Runs a rolling restart, and returns the steps in which the large pool restarted.
 async fn roll(harness: &Arc<Harness>, desired: &mut DesiredSpec) -> Vec<BTreeSet<i32>> {
-    let (count, client, mut steps) = (desired.more_brokers, client(harness), Vec::new());
+    let count = desired.more_brokers;
+    let client = client(harness);
+    let mut steps = Vec::new();
     desired.restart += 1;
     tokio::select! {
         biased;

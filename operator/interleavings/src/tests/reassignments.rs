@@ -70,7 +70,8 @@ fn with_unbalanced_volumes(body: impl AsyncFnOnce(&Arc<Harness>, DesiredSpec) + 
     scenario_with(
         |_, desired| desired.volume_count = 2,
         async |harness, desired| {
-            let (client, ids) = (client(harness), [NodeId(0)]);
+            let client = client(harness);
+            let ids = [NodeId(0)];
             let first = client.describe_log_dirs(&ids).await.remove(0).1.unwrap().remove(0).path;
             let all = (0..ORDERS_PARTITION_COUNT).map(|at| TopicPartition::new(ORDERS, PartitionIndex(at)));
             client
@@ -175,7 +176,10 @@ fn moves_between_volumes_wait_for_the_end_of_a_pause_and_for_approval() {
 #[test]
 fn a_node_is_fully_removed_after_its_first_pvc_was_deleted() {
     scenario_with(
-        |_, desired| (desired.more_brokers, desired.volume_count) = (1, 2),
+        |_, desired| {
+            desired.more_brokers = 1;
+            desired.volume_count = 2;
+        },
         async |harness, mut desired| {
             *harness.forbids.lock() = |call| (call.verb, call.kind) == (Verb::Delete, PVC);
             desired.more_brokers = 0;

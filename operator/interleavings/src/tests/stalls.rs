@@ -59,7 +59,8 @@ fn check(
     scenario(1, async move |harness, mut desired| {
         harness.write(Verb::Delete, SERVICE, BOOTSTRAP, json!({}));
         let before = progress_markers(harness);
-        (desired.more_brokers, desired.notes) = (0, Some((1, 2)));
+        desired.more_brokers = 0;
+        desired.notes = Some((1, 2));
         for number in
             [&mut desired.renewal, &mut desired.size_gib, &mut desired.dynamic_value, &mut desired.restart]
         {

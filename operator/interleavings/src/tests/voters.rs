@@ -44,7 +44,8 @@ fn replacing_a_controller_waits_for_approval() {
         |_, desired| desired.controllers = 1,
         async |harness, _| {
             let mut pools = harness.get(CLUSTER, NAME).unwrap()["spec"]["pools"].clone();
-            (pools[1]["name"], pools[1]["firstNodeId"]) = ("other".into(), 200.into());
+            pools[1]["name"] = "other".into();
+            pools[1]["firstNodeId"] = 200.into();
             change(harness, json!({"changes": {"mode": "Approve"}, "pools": pools}));
             assert_eq!(readiness_after_a_minute(harness).await["reason"], "WaitingForApproval");
             assert!(is_ready(&harness.get(POD, "demo-other-200").unwrap()));

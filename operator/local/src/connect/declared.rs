@@ -31,7 +31,8 @@ pub(crate) fn declare(
 ) -> Result<(), FileError> {
     for (connect, place) in connects {
         let resource = KafkaConnect::declared(&connect);
-        let (name, cluster) = (&resource.name, &resource.spec.cluster);
+        let name = &resource.name;
+        let cluster = &resource.spec.cluster;
         if clusters.iter().flat_map(|it| &it.connects).any(|other| other.resource.name == *name) {
             return Err(place
                 .error_at("metadata.name", format!("there is a second KafkaConnect '{name}': rename one")));
@@ -46,7 +47,8 @@ pub(crate) fn declare(
     }
     for (connector, place) in connectors {
         let connector = KafkaConnector::declared(&connector);
-        let (name, connect) = (&connector.name, &connector.spec.connect);
+        let name = &connector.name;
+        let connect = &connector.spec.connect;
         let mut connects = clusters.iter_mut().flat_map(|it| &mut it.connects);
         let Some(connect) = connects.find(|it| {
             it.resource.name == *connect && may_match(&it.resource.namespace, &connector.namespace)

@@ -38,7 +38,8 @@ impl LocalConnect<'_> {
         address: SocketAddr,
         metrics: Option<SocketAddr>,
     ) -> Result<(Vec<OsString>, Workers), UpError> {
-        let (resource, directory) = (&self.declared.resource, self.directory());
+        let resource = &self.declared.resource;
+        let directory = self.directory();
         // These characters end a path in a placeholder or in a list.
         let Some(path) = directory.to_str().filter(|path| !path.contains([':', ',', '}'])) else {
             let message = format!(

@@ -62,7 +62,8 @@ impl<'a> Statuses<'a> {
         workers: &Workers,
     ) -> Result<(), connectors::Error> {
         client.health().await?;
-        let (listed, note) = (&client.list().await?, self.note);
+        let listed = &client.list().await?;
+        let note = self.note;
         for (name, live) in listed {
             if live.is_managed() && !self.connectors.iter().any(|connector| connector.name == *name) {
                 client.delete(name).await?;
@@ -112,7 +113,8 @@ impl<'a> Statuses<'a> {
 
     /// Writes the objects as Kubernetes would have them, without their configs.
     fn save(&mut self, Verdict { health, reason, message }: &Verdict) {
-        let (resource, status) = (&self.connect.declared.resource, &mut self.status);
+        let resource = &self.connect.declared.resource;
+        let status = &mut self.status;
         status.ready_replicas = Some((*health == Health::Ready).into());
         status.conditions = plan::conditions(
             &status.conditions,

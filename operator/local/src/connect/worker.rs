@@ -36,7 +36,8 @@ pub(crate) async fn run(
     ready: Sender<Vec<ReadyConnect>>,
     note: &(dyn Fn(String) + Sync),
 ) -> Result<Infallible, UpError> {
-    let (mut workers, mut held) = (Vec::new(), Vec::new());
+    let mut workers = Vec::new();
+    let mut held = Vec::new();
     for connect in super::all(clusters) {
         files::create_private(&connect.directory())?;
         let mut statuses = Statuses::new(connect, note);
@@ -134,7 +135,8 @@ impl<'a> Worker<'a> {
         let deadline = self.env.now() + limit + START_TIME;
         while self.client.health().await.is_err() {
             if self.env.now() >= deadline {
-                let (label, log) = (self.connect.label(), self.connect.log());
+                let label = self.connect.label();
+                let log = self.connect.log();
                 return Err(UpError::Timeout(format!(
                     "{label}: the worker did not start in time; see {}",
                     log.display()

@@ -32,7 +32,8 @@ pub(crate) async fn wait_for_copies(env: &Machine, links: &mut [ReadyLink], dead
             }
         };
         env::timeout(env, deadline.saturating_since(env.now()), poll).await;
-        (link.copies, link.problems) = (Some(copy_count(&report)), problems(&report));
+        link.copies = Some(copy_count(&report));
+        link.problems = problems(&report);
     };
     join_all(links.iter_mut().filter(|link| !link.workers.is_empty()).map(wait)).await;
 }

@@ -39,7 +39,8 @@ pub(crate) fn declared(
     clusters: &[&KafkaCluster],
     secrets: &[Place],
 ) -> Result<Vec<Link>, Vec<FileError>> {
-    let (mut declared, mut errors) = (Vec::<Link>::new(), Vec::new());
+    let mut declared = Vec::<Link>::new();
+    let mut errors = Vec::new();
     for (link, place) in links {
         match Link::new(link, place, clusters, secrets) {
             Ok(link) if declared.iter().any(|other| other.resource.id() == link.resource.id()) => {

@@ -101,7 +101,8 @@ pub(crate) fn resolve_all(
         return Err(UpError::other(message, ""));
     }
     for (resources, path) in clusters.iter_mut().zip(paths) {
-        let (options, state) = (options.filter(|_| is_meant(resources)), DataDir::peek(path)?);
+        let options = options.filter(|_| is_meant(resources));
+        let state = DataDir::peek(path)?;
         let recorded = state.as_ref().and_then(|state| state.restore.clone());
         if options.is_none() && state.as_ref().is_some_and(State::has_started_empty) {
             resources.cluster.spec.restore.take_if(|restore| restore.if_backup_exists);
@@ -143,7 +144,8 @@ pub(super) fn resolve(
     options: Option<&RestoreOptions>,
     recorded: Restored,
 ) -> Result<Restored, UpError> {
-    let (spec, mut next) = (&mut resources.cluster.spec, recorded.clone());
+    let spec = &mut resources.cluster.spec;
+    let mut next = recorded.clone();
     next.has_taken_over |= recorded.point.is_some() && recorded.spec().takes_over();
     next.is_explicit |= options.is_some() && recorded.point.is_none();
     next.declare(spec.restore.as_deref());
@@ -189,7 +191,8 @@ pub(super) fn resolve(
         }
     }
     storage.takeover_generation = storage.takeover_generation.max(next.options.takeover_generation);
-    (spec.remote_storage, spec.restore) = (Some(Box::new(storage.clone())), Some(Box::new(next.spec())));
+    spec.remote_storage = Some(Box::new(storage.clone()));
+    spec.restore = Some(Box::new(next.spec()));
     if let Some(violation) = resources.cluster.violations().first() {
         return Err(UpError::other(
             format!("--restore sets an invalid {}: {}", violation.path, violation.message),

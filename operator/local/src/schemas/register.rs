@@ -40,9 +40,11 @@ pub(crate) async fn register(
         with_level.map(|(schema, _)| schema.subject()).chain(recorded.lines()).collect();
     record(&levels)?;
     let registrar = connect(cluster, links);
-    let (mut ready, mut errors) = (Vec::new(), Vec::new());
+    let mut ready = Vec::new();
+    let mut errors = Vec::new();
     for (schema, place) in schemas {
-        let (subject, mut schema) = (schema.subject(), schema.clone());
+        let subject = schema.subject();
+        let mut schema = schema.clone();
         schema.status.subject = Some(subject.to_owned());
         schema.status.owns_compatibility = levels.contains(subject);
         let outcome = async { registrar.as_ref().map_err(Failure::clone)?.update(&schema).await }.await;

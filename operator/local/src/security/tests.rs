@@ -22,7 +22,8 @@ fn read(security: &Security, file: ListenerFile) -> String {
 
 #[test]
 fn a_cluster_without_security_gets_no_file() {
-    let (dir, resources) = (tempfile::tempdir().unwrap(), Resources::parse("f.yaml", &manifest("")).unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let resources = Resources::parse("f.yaml", &manifest("")).unwrap();
     let security = prepare(dir.path(), &resources, Timestamp::now()).unwrap();
     assert!(security.nodes.is_none());
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0);
@@ -30,7 +31,8 @@ fn a_cluster_without_security_gets_no_file() {
 
 #[test]
 fn the_cas_outlive_a_start_and_every_file_is_private() {
-    let (dir, now) = (tempfile::tempdir().unwrap(), Timestamp::now());
+    let dir = tempfile::tempdir().unwrap();
+    let now = Timestamp::now();
     let resources =
         Resources::parse("f.yaml", &manifest(", tls: true, authentication: {type: tls}")).unwrap();
     let [first, second] = [(); 2].map(|()| prepare(dir.path(), &resources, now).unwrap());
@@ -56,7 +58,8 @@ fn the_cas_outlive_a_start_and_every_file_is_private() {
 
 #[test]
 fn a_ca_is_replaced_over_several_starts() {
-    let (dir, now) = (tempfile::tempdir().unwrap(), Timestamp::now());
+    let dir = tempfile::tempdir().unwrap();
+    let now = Timestamp::now();
     let mut resources = Resources::parse("f.yaml", &manifest(", tls: true")).unwrap();
     let cas = |resources: &Resources, days: i64| {
         let security = prepare(dir.path(), resources, now + SignedDuration::from_hours(24 * days)).unwrap();
@@ -72,7 +75,8 @@ fn a_ca_is_replaced_over_several_starts() {
 
 #[test]
 fn given_certificates_come_from_the_secrets_of_the_manifest() {
-    let (dir, now) = (tempfile::tempdir().unwrap(), Timestamp::now());
+    let dir = tempfile::tempdir().unwrap();
+    let now = Timestamp::now();
     let ca = CertifiedKey::new_ca("company", now, 10).unwrap();
     let leaf = ca.issue("kafka", Usage::Server(&[HOST.to_owned()]), now, 10).unwrap();
     let cluster = manifest(

@@ -28,7 +28,9 @@ pub(crate) fn declared(
 ) -> Result<BTreeMap<String, User>, Vec<FileError>> {
     let grants = Grants::from(&cluster.spec);
     let secrets: Vec<_> = secrets.iter().filter(|_| !users.is_empty()).map(Place::to_json).collect();
-    let (mut declared, mut principals, mut errors) = (BTreeMap::new(), BTreeSet::new(), Vec::new());
+    let mut declared = BTreeMap::new();
+    let mut principals = BTreeSet::new();
+    let mut errors = Vec::new();
     for (api::KafkaUser { mut metadata, spec, .. }, place) in users {
         let password_secret = spec.password_ref().and_then(|source| {
             secrets.iter().rfind(|secret| {

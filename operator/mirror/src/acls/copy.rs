@@ -50,7 +50,8 @@ async fn created<E: Env>(
     origin: &Client<E>,
     except: Option<&str>,
 ) -> Result<Digests, ClientError> {
-    let (mut all, mut ids) = (Digests::new(), links(cluster).await?);
+    let mut all = Digests::new();
+    let mut ids = links(cluster).await?;
     ids.retain(|id| Some(id.as_str()) != except);
     for id in ids {
         let digests: Vec<Digests> = match read_values(cluster, &id, |key| key == CREATED.as_bytes()).await {

@@ -83,9 +83,11 @@ pub(super) fn plan<E: Env>(
     let desired = desired(link, source);
     let unknown =
         desired.keys().filter(|key| target.iter().all(|entry| entry.name != **key)).cloned().collect();
-    let (mut changes, mut set) = (Vec::new(), Applied::new());
+    let mut changes = Vec::new();
+    let mut set = Applied::new();
     for current in target {
-        let (key, is_own) = (&current.name, current.source.is_own());
+        let key = &current.name;
+        let is_own = current.source.is_own();
         let upstream = source.iter().find(|entry| entry.name == *key);
         let inherited = upstream.filter(|entry| INHERITED.contains(&key.as_str()) && is_copied(link, entry));
         let (value, is_inherited) = match (
@@ -129,7 +131,8 @@ pub(super) fn value<'a>(entries: &'a [ConfigEntry], key: &str) -> Option<&'a str
 pub(super) fn deletes_more(change: &AlterConfig, current: &[ConfigEntry]) -> bool {
     let limit =
         |text: Option<&str>| text?.parse::<i64>().ok().map(|limit| u64::try_from(limit).unwrap_or(u64::MAX));
-    let (new, old) = (change.value.as_deref(), value(current, &change.name));
+    let new = change.value.as_deref();
+    let old = value(current, &change.name);
     match change.name.as_str() {
         "retention.ms" | "retention.bytes" => limit(new) < limit(old),
         "cleanup.policy" => new.is_none_or(|new| {

@@ -98,7 +98,8 @@ impl<E: Env> Copier<'_, E> {
     }
 
     fn begin(&mut self) {
-        let (session, now) = (self.session, self.session.link.env().now());
+        let session = self.session;
+        let now = self.session.link.env().now();
         let Some(transactions) = &mut self.transactions else { return };
         let Some(mut writer) = transactions.writer.take() else { return };
         transactions.began_at = now;
@@ -111,7 +112,8 @@ impl<E: Env> Copier<'_, E> {
             return self.tasks.push(prepare.boxed());
         }
         let counts = write_counts(&self.slots, transactions.window.size_bytes());
-        let (state, mut shares) = (session.link.monitor.lock(), Vec::new());
+        let state = session.link.monitor.lock();
+        let mut shares = Vec::new();
         for (at, slot) in &mut self.slots {
             let Phase::Copying(copying) = &mut slot.phase else { continue };
             let count = counts.get(at).copied().unwrap_or(0);
@@ -140,7 +142,8 @@ impl<E: Env> Copier<'_, E> {
             let split =
                 |(bytes, tag): (Vec<u8>, Tag)| (Piece { bytes, runs: tag.contents.runs.clone() }, tag);
             let (batches, tags) = copying.unsent.drain(..count).map(split).unzip();
-            let (route, progress) = (Arc::clone(&slot.route), Progress { next, ..progress });
+            let route = Arc::clone(&slot.route);
+            let progress = Progress { next, ..progress };
             shares.push(Share { source: at.clone(), route, key, progress, batches });
             let member = Member { attempt: slot.attempt, tags, stored: Stored { next, whole } };
             transactions.running.insert(at.clone(), member);
@@ -189,7 +192,8 @@ impl<E: Env> Copier<'_, E> {
     }
 
     fn on_committed(&mut self, attempt: &Attempt, member: Member, offsets: Vec<Offset>) {
-        let (at, is_current) = (&attempt.0, self.is_current(attempt));
+        let at = &attempt.0;
+        let is_current = self.is_current(attempt);
         let Some(copying) = self.copying(at).filter(|_| is_current) else { return };
         copying.stored = Some(member.stored);
         if !offsets.is_empty() {

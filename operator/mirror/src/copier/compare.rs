@@ -113,7 +113,8 @@ fn last_in_batch(fetched: &FetchedPartition, keeps_offsets: bool) -> Option<Resu
         let visit = |record: &RecordView<'_>| {
             if record.offset <= fetched.first_offset {
                 let timestamp = (!is_stamped).then_some(record.timestamp.0);
-                let (offset, producer_id) = (record.offset.0, header.producer_id.0);
+                let offset = record.offset.0;
+                let producer_id = header.producer_id.0;
                 last = Some(Fingerprint { offset, producer_id, timestamp, contents: contents(record) });
             }
             Ok(())

@@ -159,7 +159,8 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
         let (mut header, _) = checked(batch).map_err(|error| Failure::Unreadable(contents.next, error))?;
         let mut batch = batch.clone();
         if header.base_offset.0 < contents.next && header.record_count > 0 {
-            let (from, last) = (contents.next, header.last_offset().0);
+            let from = contents.next;
+            let last = header.last_offset().0;
             let rest = BatchHeader {
                 base_offset: Offset(from),
                 last_offset_delta: (last - from).max(0) as i32,
@@ -279,7 +280,8 @@ impl Encoder {
             Some((_, length)) if contents.next == record.offset.0 => *length += 1,
             _ => contents.runs.push((record.offset.0, 1)),
         }
-        (contents.next, contents.record_count) = (record.offset.0 + 1, contents.record_count + 1);
+        contents.next = record.offset.0 + 1;
+        contents.record_count = contents.record_count + 1;
         contents.max_timestamp =
             contents.max_timestamp.max(Some(record.timestamp.0).filter(|time| *time > 0));
         Ok(())
@@ -310,7 +312,8 @@ pub(crate) fn fuzz(data: &[u8]) {
     let Ok(batch) = Batch::parse(data) else { return };
     let mut bytes = batch.bytes.to_vec();
     records::set_producer(&mut bytes, ProducerId::NONE, ProducerEpoch(-1), -1);
-    let (batches, end) = ([Bytes::from(bytes)], batch.header.next_offset().0);
+    let batches = [Bytes::from(bytes)];
+    let end = batch.header.next_offset().0;
     let from =
         || Converted { next: batch.header.base_offset.0.saturating_add(1).max(0), ..Converted::default() };
     if from().next < end {

@@ -28,7 +28,9 @@ impl<E: Env> Copier<'_, E> {
     ) {
         let session = self.session;
         let started = session.link.env().now();
-        let (mut records, mut waiting, mut size_bytes) = (Vec::new(), Vec::new(), 0);
+        let mut records = Vec::new();
+        let mut waiting = Vec::new();
+        let mut size_bytes = 0;
         for result in results {
             let fetched = match result {
                 Ok(fetched) => fetched,
@@ -64,8 +66,8 @@ impl<E: Env> Copier<'_, E> {
             match (record.flatten(), self.copying(&at)) {
                 (Some(record), Some(copying)) => {
                     let held_bytes = fetched.bytes.len();
-                    (copying.buffered_bytes, copying.held) =
-                        (copying.buffered_bytes + held_bytes, Some(fetched));
+                    copying.buffered_bytes = copying.buffered_bytes + held_bytes;
+                    copying.held = Some(fetched);
                     self.buffered_bytes += held_bytes;
                     self.fetcher.set_paused(&at, true);
                     records.push(record);
@@ -120,7 +122,8 @@ impl<E: Env> Copier<'_, E> {
     }
 
     pub(super) fn enqueue(&mut self, fetched: &FetchedPartition) {
-        let (at, link) = (&fetched.partition, self.session.link);
+        let at = &fetched.partition;
+        let link = self.session.link;
         let line = self.target_line(at);
         let Some(copying) = self.copying(at) else { return };
         let converted = match link.keeps_offsets() {
@@ -198,8 +201,8 @@ impl<E: Env> Copier<'_, E> {
             copying.written_at = self.session.link.env().now();
         }
         let tag = Tag { source: at.clone(), size_bytes: bytes.len(), contents };
-        (copying.writes, copying.buffered_bytes) =
-            (copying.writes + 1, copying.buffered_bytes + tag.size_bytes);
+        copying.writes = copying.writes + 1;
+        copying.buffered_bytes = copying.buffered_bytes + tag.size_bytes;
         self.buffered_bytes += tag.size_bytes;
         match offsets {
             Some(offsets) => self.producer.append(&copying.target, bytes, offsets, tag),
@@ -236,7 +239,8 @@ impl<E: Env> Copier<'_, E> {
         &mut self,
         events: Vec<(TopicPartition, Result<Acknowledged<Tag>, ClientError>)>,
     ) {
-        let (now, instant) = (Now::read(self.session.link.env()), self.session.link.env().now());
+        let now = Now::read(self.session.link.env());
+        let instant = self.session.link.env().now();
         for (target, result) in events {
             let Acknowledged { tag: Tag { source: at, size_bytes, contents }, offset } = match result {
                 Ok(acknowledged) => acknowledged,
@@ -256,7 +260,8 @@ impl<E: Env> Copier<'_, E> {
                 self.halt(&at, Phase::Waiting(instant));
             }
             let Some(copying) = self.copying(&at) else { continue };
-            (copying.writes, copying.written_at) = (copying.writes - 1, instant);
+            copying.writes = copying.writes - 1;
+            copying.written_at = instant;
             // Markers and aborted batches after the last write count as copied too.
             let next = if copying.writes == 0 { copying.queued_end } else { contents.next };
             let obstacle = if copying.writes == 0 { copying.obstacle.take() } else { None };

@@ -111,7 +111,8 @@ pub(super) async fn observe<E: Env>(
     session: &Session<'_, E>,
     due: &[(TopicPartition, Arc<Route>)],
 ) -> Result<Vec<Result<Observed, Problem>>, Problem> {
-    let (link, keeps_offsets) = (session.link, session.link.keeps_offsets());
+    let link = session.link;
+    let keeps_offsets = session.link.keeps_offsets();
     let sources: Vec<TopicPartition> = due.iter().map(|(at, _)| at.clone()).collect();
     let targets: Vec<TopicPartition> = due.iter().map(|(at, route)| route.target_of(at)).collect();
     let target_ends = async {
@@ -160,8 +161,8 @@ pub(super) async fn observe<E: Env>(
         value(configs, topic, "cleanup.policy").map(|policy| policy.contains("compact"))
     };
     let compared = sources.iter().zip(&targets).zip(&known).filter_map(|((at, target), known)| {
-        let (mut record, known): (Fingerprint, _) =
-            (*last_records.get(target)?.as_ref().ok()?, known.as_ref());
+        let mut record: Fingerprint = *last_records.get(target)?.as_ref().ok()?;
+        let known = known.as_ref();
         let mut next = *target_ends.get(target)?.as_ref().ok()?;
         if !keeps_offsets {
             (record.offset, _, next) = last_surviving(known?, next)?;
@@ -187,7 +188,8 @@ pub(super) async fn observe<E: Env>(
     let now = Now::read(link.env());
     let mut beginnings = BTreeMap::new();
     let observe_one = |((at, route), mut known): (&(TopicPartition, Arc<Route>), Option<Progress>)| {
-        let (target, listing) = (route.target_of(at), |side| (side, "list offsets"));
+        let target = route.target_of(at);
+        let listing = |side| (side, "list offsets");
         let source = found(&starts, at, listing(Side::Source))?..found(&ends, at, listing(Side::Source))?;
         if let Some(partition) = link.monitor.lock().partitions.get_mut(at) {
             partition.lag.source_start = source.start;

@@ -95,7 +95,9 @@ pub(super) fn renumbering(
             progress.map.add(*source, *target, 1);
         }
         progress.map.add(peer.next, end, 0);
-        (progress.next, progress.epochs, progress.exact_from) = (peer.next, Vec::new(), None);
+        progress.next = peer.next;
+        progress.epochs = Vec::new();
+        progress.exact_from = None;
         // MirrorMaker 2 stores the offset of its last record, and does not count the marker after it.
         if logs.source.start == peer.next + 1 {
             warnings.push(Difference::MarkerExpired(peer.next));
@@ -119,7 +121,8 @@ pub(super) fn renumbering(
 }
 
 fn within_source(mut progress: Progress, mut warnings: Vec<Difference>, logs: &Logs) -> Decision {
-    let (next, Range { start, end }) = (progress.next, logs.source.clone());
+    let next = progress.next;
+    let Range { start, end } = logs.source.clone();
     if next > end {
         return Err(Difference::SourceTruncated(end, next));
     }
@@ -133,7 +136,8 @@ fn within_source(mut progress: Progress, mut warnings: Vec<Difference>, logs: &L
             return Err(Difference::RecordsLost(next, start));
         }
         warnings.push(Difference::RecordsSkipped(next, start));
-        (progress.next, progress.exact_from) = (start, Some(start));
+        progress.next = start;
+        progress.exact_from = Some(start);
         progress.first_end = progress.first_end.map(|_| end);
     }
     progress.epochs.retain(|(_, offset)| *offset < next);

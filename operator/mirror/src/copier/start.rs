@@ -68,8 +68,8 @@ async fn try_start<E: Env>(
     let taken_over = mm2::taken_over(session).await?;
     let decide = |((at, _), observed): (&(TopicPartition, _), Result<Observed, Problem>)| {
         let observed = observed?;
-        let (known, peer) =
-            (observed.known.clone(), taken_over.as_ref().and_then(|peer| peer.partitions.get(at)));
+        let known = observed.known.clone();
+        let peer = taken_over.as_ref().and_then(|peer| peer.partitions.get(at));
         let decision = match link.keeps_offsets() {
             true => resume::keeping_offsets(known, &observed.logs),
             false => resume::renumbering(known, peer, link.is_transactional(), &observed.logs),
@@ -197,7 +197,8 @@ fn apply<E: Env>(
     logs: &Logs,
     decision: Decision,
 ) -> Result<Progress, Problem> {
-    let (findings, mode) = (session.findings(&route.copy_id), session.link.config.settings.mode);
+    let findings = session.findings(&route.copy_id);
+    let mode = session.link.config.settings.mode;
     let raise = |difference| session.raise(&route.copy_id, &finding(mode, at, difference));
     let stored = findings.problems(at.partition.0);
     let skipped = skipped_offsets(&decision);

@@ -20,7 +20,8 @@ struct Walk {
 
 impl Walk {
     fn pass(&mut self, header: &BatchHeader) {
-        let (producer, first) = (header.producer_id.0, header.base_offset.0);
+        let producer = header.producer_id.0;
+        let first = header.base_offset.0;
         let mut last = header.last_offset().0;
         if header.attributes.is_control() {
             self.markers.insert(producer, first);
@@ -48,7 +49,9 @@ pub(super) async fn at_or_before<E: Env>(
     log: Range<i64>,
     cut: i64,
 ) -> Result<Option<i64>, ClientError> {
-    let (mut walk, mut end, mut size) = (Walk { cut, markers: BTreeMap::new() }, log.end, WINDOW.0);
+    let mut walk = Walk { cut, markers: BTreeMap::new() };
+    let mut end = log.end;
+    let mut size = WINDOW.0;
     while end > log.start && (end > walk.cut || walk.may_be_spanned()) {
         let start = (end - size).max(if end > walk.cut { walk.cut } else { 0 }).max(log.start);
         let headers = headers(client, at, start..end).await?;

@@ -26,7 +26,8 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
     }
     let failed = |error| Side::Target.failed("lower the offsets of groups", &error);
     let groups = link.target.list_groups(&[], &[]).await.map_err(failed)?;
-    let (mut commits, mut active) = (Vec::new(), Vec::new());
+    let mut commits = Vec::new();
+    let mut active = Vec::new();
     for group in groups.iter().filter(|group| link.config.target.allows(&group.id)) {
         commits.push(async move { (&group.id, lower_one(link, group, cuts).await) }.boxed());
     }
@@ -54,7 +55,8 @@ async fn lower_one<E: Env>(
     group: &ListedGroup,
     cuts: &BTreeMap<TopicPartition, Offset>,
 ) -> Result<(), ClientError> {
-    let (kind, mut commits) = (OffsetKind::of(&group.kind), BTreeMap::new());
+    let kind = OffsetKind::of(&group.kind);
+    let mut commits = BTreeMap::new();
     let current = match positions_of(&link.target, kind, &group.id, &|at| cuts.contains_key(at)).await {
         Err(error) if kind == OffsetKind::Share && is_unsupported(&error) => return Ok(()),
         current => current?,

@@ -45,7 +45,8 @@ fn in_order(side: Side, offsets: Offsets) -> Result<Vec<i64>, Problem> {
 }
 
 async fn is_compacted<E: Env>(client: &Client<E>, side: Side, topic: &str) -> Result<bool, Problem> {
-    let (resources, keys) = ([ConfigResource::topic(topic)], ["cleanup.policy".to_owned()]);
+    let resources = [ConfigResource::topic(topic)];
+    let keys = ["cleanup.policy".to_owned()];
     let described =
         client.describe_configs(&resources, Some(&keys), false).await.pop().map(|(_, entries)| entries);
     let entries =
@@ -102,8 +103,9 @@ pub(super) async fn cuts<E: Env>(
 
     let mut cuts = Vec::new();
     for (index, at) in all.iter().enumerate() {
-        let (log, source_start, mut common_end) =
-            (starts[index]..ends[index], source_starts[index], common_end(index));
+        let log = starts[index]..ends[index];
+        let source_start = source_starts[index];
+        let mut common_end = common_end(index);
         let offset = if differing.contains(at) {
             common_end = 0;
             Err(RECORD_DIFFERS)

@@ -26,7 +26,8 @@ pub(super) async fn find<E: Env>(
     kind: OffsetKind,
     present: &Partitions,
 ) -> Partitions {
-    let (link, mut gone) = (session.link, Partitions::new());
+    let link = session.link;
+    let mut gone = Partitions::new();
     for route in routes.values() {
         for suffix in session.store.suffixes(&key_prefix(kind, route)) {
             let Some((Ok(index), group)) =
@@ -67,7 +68,8 @@ pub(super) async fn remove<E: Env>(
     gone: &Partitions,
     synced: &mut Synced,
 ) {
-    let (mut removals, mut kept) = (Vec::new(), Vec::new());
+    let mut removals = Vec::new();
+    let mut kept = Vec::new();
     for (group, partitions) in gone.iter().filter(|(_, partitions)| !partitions.is_empty()) {
         removals.push(
             async move { (group, remove_of_group(session, routes, kind, group, partitions).await) }.boxed(),

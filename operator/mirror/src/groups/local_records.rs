@@ -63,7 +63,8 @@ pub(super) async fn search<E: Env>(
     range: (i64, i64),
     own: &[i64],
 ) -> bool {
-    let (target, findings) = (route.target_of(at), session.findings(&route.copy_id));
+    let target = route.target_of(at);
+    let findings = session.findings(&route.copy_id);
     // Links write to these topics themselves.
     if at.topic == HEARTBEATS_TOPIC {
         return true;
@@ -128,7 +129,9 @@ pub(super) async fn limit_of_stopped<E: Env>(
 ) -> Option<i64> {
     let progress =
         Progress::stored(&session.store, route, at.partition.0).filter(|it| !it.producers.is_empty())?;
-    let (target, end, mut length) = (route.target_of(at), log.end.min(progress.map.end()), 4);
+    let target = route.target_of(at);
+    let end = log.end.min(progress.map.end());
+    let mut length = 4;
     loop {
         let from = end.saturating_sub(length).max(log.start);
         match first_local(&session.link.target, &target, (from, end), &progress.producers).await.ok()? {

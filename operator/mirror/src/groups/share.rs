@@ -68,7 +68,9 @@ pub(super) async fn fetch<'a, E: Env>(
     groups: &'a [ListedGroup],
     synced: &mut Synced,
 ) -> Fetched<'a> {
-    let (link, mut requests, mut fetched) = (session.link, Vec::new(), Fetched::new());
+    let link = session.link;
+    let mut requests = Vec::new();
+    let mut fetched = Fetched::new();
     for group in groups {
         if OffsetKind::of(&group.kind) == OffsetKind::Share && link.selects_group_id(&group.id) {
             requests
@@ -111,7 +113,8 @@ pub(super) async fn copy_configs<E: Env>(
     }
     let resources: Vec<_> =
         fetched.iter().filter(|(_, it)| it.is_ok()).map(|(it, _)| ConfigResource::group(&it.id)).collect();
-    let (store, mut records) = (&session.store, Vec::new());
+    let store = &session.store;
+    let mut records = Vec::new();
     let mut groups_with_queue = Vec::new();
     for (resource, entries) in session.link.source.describe_configs(&resources, None, false).await {
         let mut desired: Configs = match entries {

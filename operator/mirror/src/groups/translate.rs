@@ -97,7 +97,8 @@ pub(super) async fn translate<'a, E: Env>(
         committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
     // Before the logs' ends, which then cover them.
     let progress_of = |at: &&TopicPartition| {
-        let (state, route) = (link.monitor.lock(), routes.get(&at.topic).filter(|_| !link.keeps_offsets())?);
+        let state = link.monitor.lock();
+        let route = routes.get(&at.topic).filter(|_| !link.keeps_offsets())?;
         let partition =
             state.partitions.get(*at).filter(|partition| partition.route.copy_id == route.copy_id)?;
         Some(((*at).clone(), partition.progress.clone()?))
@@ -106,7 +107,9 @@ pub(super) async fn translate<'a, E: Env>(
     let copies: Vec<TopicPartition> =
         sources.iter().filter_map(|at| Some(routes.get(&at.topic)?.target_of(at))).collect();
     let logs = logs(session, &copies, synced).await;
-    let (mut translated, mut markers, mut stopped) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
+    let mut translated = Vec::new();
+    let mut markers = BTreeMap::new();
+    let mut stopped = BTreeMap::new();
     for (group, offsets) in committed {
         let unmoved = match unmoved(session, routes, kind, group, &offsets).await {
             Ok(unmoved) => unmoved,
@@ -124,7 +127,8 @@ pub(super) async fn translate<'a, E: Env>(
             else {
                 continue;
             };
-            let (key, target) = (key(kind, route, &at, group), route.target_of(&at));
+            let key = key(kind, route, &at, group);
+            let target = route.target_of(&at);
             let Some(log) = logs.get(&target) else { continue };
             let stored: Option<Copied> = session.store.get(&key);
             let mapped = match (trust.get(&at), progress) {

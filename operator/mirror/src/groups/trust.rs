@@ -31,11 +31,13 @@ pub(super) async fn assess<E: Env>(
     partitions: &BTreeSet<&TopicPartition>,
 ) -> BTreeMap<TopicPartition, Trust> {
     let link = session.link;
-    let (opened, metadata) = (link.source.connections_opened(), link.source.metadata());
+    let opened = link.source.connections_opened();
+    let metadata = link.source.metadata();
     let now =
         |at: &TopicPartition| (opened, metadata.leader(&at.topic, at.partition).map(|(_, epoch)| epoch));
     comparisons.retain(|at, compared| *compared == now(at));
-    let (mut trust, mut due) = (BTreeMap::new(), Vec::new());
+    let mut trust = BTreeMap::new();
+    let mut due = Vec::new();
     for (at, route) in partitions.iter().filter_map(|at| Some((*at, routes.get(&at.topic)?))) {
         let problems = session.findings(&route.copy_id).problems(at.partition.0);
         // Where offsets are kept, those before a gap still mean the same.

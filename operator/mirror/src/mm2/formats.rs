@@ -36,7 +36,8 @@ fn get_offsets(bytes: &mut &[u8]) -> Option<(i64, i64)> {
 }
 
 pub(crate) fn heartbeat(source_alias: &str, target_alias: &str, time_ms: i64) -> Pair {
-    let (mut key, mut value) = (Vec::new(), Vec::new());
+    let mut key = Vec::new();
+    let mut value = Vec::new();
     put_str(&mut key, source_alias);
     put_str(&mut key, target_alias);
     value.put_i16(VERSION);
@@ -51,7 +52,8 @@ pub(crate) fn checkpoint(
     (source, target): (i64, i64),
     metadata: &str,
 ) -> Pair {
-    let (mut key, mut value) = (Vec::new(), Vec::new());
+    let mut key = Vec::new();
+    let mut value = Vec::new();
     put_str(&mut key, group);
     put_partition(&mut key, partition);
     value.put_i16(VERSION);
@@ -82,7 +84,9 @@ pub(crate) fn parse_sync(mut key: &[u8], mut value: &[u8]) -> Option<(TopicParti
 
 /// Kafka Connect's record of the last copied offset. Connect finds a key by its bytes, so the order of fields matters.
 pub(crate) fn progress(connector: &str, source_alias: &str, partition: &TopicPartition, last: i64) -> Pair {
-    let (connector, cluster, topic) = (json!(connector), json!(source_alias), json!(partition.topic));
+    let connector = json!(connector);
+    let cluster = json!(source_alias);
+    let topic = json!(partition.topic);
     let key = format!(
         r#"[{connector},{{"cluster":{cluster},"partition":{},"topic":{topic}}}]"#,
         partition.partition

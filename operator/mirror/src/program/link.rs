@@ -65,7 +65,8 @@ impl Loader<'_> {
                 ("propertiesFile", self.properties(file).map_err(|error| ("propertiesFile", error))?)
             }
             None => {
-                let (tls, sasl) = (self.tls_settings(endpoint)?, self.sasl(endpoint)?);
+                let tls = self.tls_settings(endpoint)?;
+                let sasl = self.sasl(endpoint)?;
                 ("tls", ClientProperties { tls, sasl, ..Default::default() })
             }
         };

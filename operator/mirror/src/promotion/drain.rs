@@ -43,7 +43,8 @@ pub(super) async fn measure<E: Env>(
         });
     }
     let mut copies = all_final_ends(&link.target, link.id(), sources.keys().cloned().collect()).await;
-    let (mut problems, mut behind) = (Vec::new(), BTreeMap::new());
+    let mut problems = Vec::new();
+    let mut behind = BTreeMap::new();
     for it in candidates {
         let name = &it.copy.name;
         let mut fail = |problem| problems.push(Problem { topic: Some(name.clone()), ..problem });

@@ -76,7 +76,8 @@ pub(super) fn raise(marked: &MirrorTopic, copy: &Info) -> MirrorChange {
 
 /// The change that lifts a fence, unless another link relies on it.
 pub(super) fn lift(marked: &MirrorTopic) -> Result<MirrorChange, Problem> {
-    let (name, fence) = (&marked.name, Info::parse(&marked.mark.info).unwrap_or_default());
+    let name = &marked.name;
+    let fence = Info::parse(&marked.mark.info).unwrap_or_default();
     if fence.is_shared {
         let message = format!(
             "the promotion of topic {name} is cancelled, but it stays read-only on the source, because another link has \

@@ -109,7 +109,8 @@ impl Facts<'_> {
     /// Another link that claims a copy, and whether that counts. A record does not take a copy from a link that has its
     /// mark, or that has had it uncontested.
     pub(super) fn rival(&self, copy: &Topic) -> Option<(String, bool)> {
-        let (own, marking) = (&self.config.name, self.target.marking_link(copy));
+        let own = &self.config.name;
+        let marking = self.target.marking_link(copy);
         if let Some(other) = marking.as_ref().filter(|link| *link != own) {
             return Some((other.clone(), true));
         }
@@ -136,8 +137,8 @@ impl Facts<'_> {
     /// MirrorMaker 2 leaves no origins, so its own rule for copies from the target applies too.
     pub(super) fn has_target_alias(&self, topic: &str) -> bool {
         self.mm2.is_some_and(|names| {
-            let (separator, is_prefixed) =
-                (&names.settings.separator, names.settings.naming == Naming::Prefixed);
+            let separator = &names.settings.separator;
+            let is_prefixed = names.settings.naming == Naming::Prefixed;
             let mut aliases = topic.rsplit(separator).skip(1);
             (is_prefixed || self.is_heartbeats(topic)) && aliases.any(|alias| alias == names.target_alias)
                 || is_prefixed && topic.starts_with(&format!("{}{separator}", names.target_alias))
@@ -264,7 +265,8 @@ impl Facts<'_> {
 
     /// Mode OffsetPreserving.
     fn mirrored(&self, topic: &Topic, copy: Option<&Topic>, new: Info, was_copied: bool) -> Decision {
-        let (link, name) = (&self.config.name, &topic.name);
+        let link = &self.config.name;
+        let name = &topic.name;
         let desired = self.config.settings.state_of(name);
         let upstream = self.source.info(topic);
         let new = Info {
@@ -281,7 +283,8 @@ impl Facts<'_> {
                 Decision::CreateMirror(new)
             };
         };
-        let (mark, info) = (self.target.marked(copy).mark, self.target.info(copy));
+        let mark = self.target.marked(copy).mark;
+        let info = self.target.info(copy);
         if mark.link.strip_suffix(STOPPING_SUFFIX) == Some(link) {
             return Decision::FinishFailover;
         }

@@ -38,7 +38,9 @@ impl Facts<'_> {
 
 /// The problem of an old source topic that has got partitions since the switch.
 pub(super) fn has_more_partitions(topic: &Topic, existing: &Topic) -> Problem {
-    let (name, own, source) = (&topic.name, existing.partitions.len(), topic.partitions.len());
+    let name = &topic.name;
+    let own = existing.partitions.len();
+    let source = topic.partitions.len();
     let message = format!(
         "topic {name} has {own} partitions on the target and {source} on the source, so a switch would move keys to \
          other partitions; add partitions on the source, exclude the topic, or delete it on the target for a new copy"
@@ -53,7 +55,8 @@ pub(super) async fn take<E: Env>(
     topic: &Topic,
     existing: &Topic,
 ) -> Result<(), Problem> {
-    let (link, name) = (session.link, &topic.name);
+    let link = session.link;
+    let name = &topic.name;
     let of_this = |problem| Problem { topic: Some(name.clone()), ..problem };
     let failed = |error| of_this(Side::Target.failed("list offsets", &error));
     if !link.keeps_offsets() {
@@ -79,7 +82,8 @@ pub(super) async fn take<E: Env>(
         return Err(facts.exists(name, "has had records of its own"));
     }
     if existing.partitions.len() > topic.partitions.len() {
-        let (own, source) = (existing.partitions.len(), topic.partitions.len());
+        let own = existing.partitions.len();
+        let source = topic.partitions.len();
         return Err(facts.exists(name, &format!("has {own} partitions where the source has {source}")));
     }
     match configs::adopt(link, name, &existing.name).await.map_err(of_this)? {

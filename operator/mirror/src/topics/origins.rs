@@ -188,7 +188,8 @@ mod tests {
 
     #[test]
     fn the_memory_of_one_link_is_bounded() {
-        let (mut records, value) = (Records::default(), released(ID));
+        let mut records = Records::default();
+        let value = released(ID);
         let name = |index: usize| format!("{}{index}.orders", "x".repeat(1 << 20));
         assert_eq!(
             (0..40).filter(|index| records.apply(&name(*index), value.as_bytes()).is_ok()).count(),

@@ -80,10 +80,15 @@ pub(super) async fn prepare<E: Env>(
     decisions: &[(&Topic, Decision)],
     copies: &BTreeMap<&str, &Copy>,
 ) -> Prepared {
-    let (link, mut prepared) = (session.link, Prepared::default());
-    let (mut creations, mut claims, mut changes, mut growths) =
-        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    let (mut diverged, mut truncated, mut origins) = (Vec::new(), Vec::new(), Vec::new());
+    let link = session.link;
+    let mut prepared = Prepared::default();
+    let mut creations = Vec::new();
+    let mut claims = Vec::new();
+    let mut changes = Vec::new();
+    let mut growths = Vec::new();
+    let mut diverged = Vec::new();
+    let mut truncated = Vec::new();
+    let mut origins = Vec::new();
     // One approval covers all diverged topics, so none is offered before all their losses are known.
     let mut is_known = true;
     for (topic, decision) in decisions {
@@ -284,7 +289,8 @@ async fn create<E: Env>(
         let names: Vec<String> = chunk.iter().map(|(topic, ..)| topic.name.clone()).collect();
         let defaults = Defaults::of(&link.target, &chunk[0].1).await;
         let mut configs = configs::initial(link, &names, &defaults.configs).await;
-        let (mut topics, mut sources) = (Vec::new(), BTreeMap::new());
+        let mut topics = Vec::new();
+        let mut sources = BTreeMap::new();
         for (topic, name, mark) in chunk {
             let mut configs = match configs.remove(&topic.name) {
                 Some(Ok(configs)) => configs,

@@ -59,7 +59,8 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
         log_offsets(&link.target, topic.copy, OffsetSpec::Latest).await.map_err(failed(Side::Target))?;
     let mut kept =
         log_offsets(&link.source, topic.source, OffsetSpec::Earliest).await.map_err(failed(Side::Source))?;
-    let (total, mut newer) = (Ends::of(&ends).sum, 0);
+    let total = Ends::of(&ends).sum;
+    let mut newer = 0;
     let present = total.saturating_sub(Ends::of(&starts).sum);
     let mut stopped_ends = ends.clone();
     match &topic.cause {
@@ -101,7 +102,8 @@ pub(super) async fn recopy<E: Env>(
     prepared: &mut Prepared,
 ) {
     let link = session.link;
-    let (mut recopy, mut contents) = (Recopy::default(), Vec::new());
+    let mut recopy = Recopy::default();
+    let mut contents = Vec::new();
     for topic in diverged {
         match loss(session, topic).await {
             Ok((count, text)) => {
@@ -126,7 +128,9 @@ pub(super) async fn recopy<E: Env>(
     };
     if let Some(given) = given {
         recopy.approval = given;
-        let (mut names, mut tails, problems) = (Vec::new(), Vec::new(), prepared.problems.len());
+        let mut names = Vec::new();
+        let mut tails = Vec::new();
+        let problems = prepared.problems.len();
         for Diverged { copy, cause, .. } in diverged {
             match cause {
                 Cause::Tails(failback) => tails.push(&**failback),

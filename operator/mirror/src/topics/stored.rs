@@ -21,7 +21,8 @@ pub(super) struct Copy {
 
 impl Facts<'_> {
     pub(super) fn copies(&self) -> Vec<Copy> {
-        let (link, topics) = (&self.config.name, &self.target.metadata.topics);
+        let link = &self.config.name;
+        let topics = &self.target.metadata.topics;
         let has_id = |id: &str| id != Uuid::ZERO.to_string();
         let marked = self.target.marks.iter().flatten().filter_map(|(name, _)| {
             let topic = topics.get(name)?;
@@ -29,7 +30,8 @@ impl Facts<'_> {
                 .target
                 .info(topic)
                 .filter(|info| info.link == *link && info.stage != Stage::Fenced && !info.is_superseded)?;
-            let (id, has_source_id) = (info.copy_id(topic.id), has_id(&info.source_topic_id));
+            let id = info.copy_id(topic.id);
+            let has_source_id = has_id(&info.source_topic_id);
             Some(Copy {
                 source: name.clone(),
                 target: name.clone(),
@@ -41,8 +43,9 @@ impl Facts<'_> {
         });
         let claimed = self.target.origins.of_link(link).filter_map(|(name, origin)| {
             topics.get(name).filter(|topic| topic.id.to_string() == origin.topic_id)?;
-            let (source, id, has_source_id) =
-                (origin.source_topic.clone(), origin.copy_id.clone(), has_id(&origin.source_topic_id));
+            let source = origin.source_topic.clone();
+            let id = origin.copy_id.clone();
+            let has_source_id = has_id(&origin.source_topic_id);
             Some(Copy {
                 source,
                 target: name.clone(),
@@ -81,7 +84,8 @@ pub(super) fn note_source<E: Env>(session: &Session<'_, E>, copy: &Copy, decisio
 /// Clears the warnings that are accepted, and reports the other findings. A failover ends all of a copy's, and a promotion
 /// leaves its warnings.
 pub(super) fn report<E: Env>(session: &Session<'_, E>, copies: &[Copy]) {
-    let (mut problems, mut warnings) = (Vec::<Problem>::new(), Vec::new());
+    let mut problems = Vec::<Problem>::new();
+    let mut warnings = Vec::new();
     for copy in copies.iter().filter(|copy| copy.stage != Stage::FailedOver) {
         let findings = session.findings(&copy.id);
         for finding in findings.all() {

@@ -27,7 +27,8 @@ fn a_group_that_reads_a_copy_gets_an_offset_in_the_original() {
     for offset_syncs in ["Source", "Target"] {
         with_clusters(1, 1, async |a, b| {
             let [mut there, back] = pair(a, b, offset_syncs).await;
-            let (copy, in_original) = (back.copy(TOPIC), async || b.committed(GROUP, TOPIC, 0).await);
+            let copy = back.copy(TOPIC);
+            let in_original = async || b.committed(GROUP, TOPIC, 0).await;
             a.commit(GROUP, &copy, 0, 10).await;
             there.expect(Some(110), in_original).await;
             b.write(TOPIC, 0, 110..120).await;

@@ -121,7 +121,8 @@ impl Cluster {
     }
 
     pub fn start_node(&self, index: usize) {
-        let (host, size) = (&self.hosts[index], self.hosts.len() as i16);
+        let host = &self.hosts[index];
+        let size = self.hosts.len() as i16;
         let listener = |name: &str, role, port| ListenerConfig {
             name: name.to_owned(),
             role,
@@ -284,7 +285,8 @@ impl Cluster {
     /// The committed records of a partition, once its open transactions have ended; none if it does not exist.
     pub async fn read(&self, topic: &str, partition: i32) -> Vec<Row> {
         let Some(offsets) = self.offsets(topic, partition).await else { return Vec::new() };
-        let (at, mut rows) = (at(topic, partition), Vec::new());
+        let at = at(topic, partition);
+        let mut rows = Vec::new();
         let config = FetcherConfig { isolation: IsolationLevel::ReadCommitted, ..FetcherConfig::default() };
         let mut fetcher = Fetcher::new(self.reader.borrow().clone(), config);
         fetcher.assign(at.clone(), Offset(offsets.start));

@@ -19,7 +19,8 @@ fn new_topics_partitions_and_configs_follow_within_ten_seconds() {
         a.create("first", 1, &[]).await;
         let link = Link::start(a, b, mode, json!({"topics": {"exclude": ["ord", "private-.*"]}}));
         link.reaches("first", TopicState::Mirroring).await;
-        let (copy, limit) = (link.copy(TOPIC), 10 * SECOND);
+        let copy = link.copy(TOPIC);
+        let limit = 10 * SECOND;
 
         a.create("private-keys", 1, &[]).await;
         a.create(TOPIC, 2, &[("segment.ms", "7000000")]).await;
@@ -72,7 +73,8 @@ fn a_source_with_gaps_is_copied_in_both_modes() {
         let request = MirrorAppendRequest { link: "older".to_owned(), timeout_ms: 5000, topics };
         a.client.any_broker().await.unwrap().request(&request, LIMIT).await.unwrap();
         let expected = MirrorMark { link: "older".to_owned(), info: String::new() };
-        let (name, mark) = (TOPIC.to_owned(), MirrorMark::default());
+        let name = TOPIC.to_owned();
+        let mark = MirrorMark::default();
         let unmark = MirrorChange { name, id: Uuid::ZERO, expected, mark, partition_count: None };
         a.client.alter_mirror_topics(&[unmark]).await.remove(0).1.unwrap();
         a.commit(GROUP, TOPIC, 0, 500).await;

@@ -61,7 +61,8 @@ fn deleted_offsets_go_on_the_target_unless_the_group_has_moved_there() {
     for mode in [PRESERVING, MM2] {
         with_clusters(1, 1, async |a, b| {
             let link = Link::with_ten_records(a, b, mode, json!({})).await;
-            let (copy, groups) = (link.copy(TOPIC), ["deleted", "a/partly", "moved"]);
+            let copy = link.copy(TOPIC);
+            let groups = ["deleted", "a/partly", "moved"];
             for group in groups {
                 a.commit(group, TOPIC, 0, 5).await;
                 link.expect(Some(5), async || b.committed(group, &copy, 0).await).await;

@@ -61,7 +61,8 @@ impl<'a> Run<'a> {
         let allows_duplicates = mode == MM2 && !link.config().settings.is_transactional();
         let model =
             |index| Model { index, keeps_offsets: mode == PRESERVING, allows_duplicates, ..Model::default() };
-        let (copy, models) = (link.copy(TOPIC), (0..PARTITIONS).map(model).collect());
+        let copy = link.copy(TOPIC);
+        let models = (0..PARTITIONS).map(model).collect();
         Self { a, b, link, copy, models, next_number: 0, backup: None, is_paused: false, events: Vec::new() }
     }
 
@@ -114,7 +115,9 @@ impl<'a> Run<'a> {
     }
 
     async fn apply(&mut self, event: Event, outage: Outage) {
-        let (a, b, index) = (self.a, self.b, self.draw(0..PARTITIONS.into()) as i32);
+        let a = self.a;
+        let b = self.b;
+        let index = self.draw(0..PARTITIONS.into()) as i32;
         let copy_offsets = b.offsets(&self.copy, index).await.unwrap_or_default();
         match event {
             Event::Traffic => {}
@@ -124,7 +127,9 @@ impl<'a> Run<'a> {
                 a.restore(backup).await;
                 for (model, history) in self.models.iter_mut().zip(histories) {
                     model.history.clone_from(history);
-                    (model.has_lost_records, model.was_rewound, model.has_gap) = (true, true, false);
+                    model.has_lost_records = true;
+                    model.was_rewound = true;
+                    model.has_gap = false;
                     // The logs can be equal again.
                     model.stored.retain(|reason| !STOPPING.contains(reason));
                 }
@@ -153,7 +158,8 @@ impl<'a> Run<'a> {
                 self.note(format!("partition {index} starts at {before}"));
                 a.delete_records(TOPIC, index, before).await;
                 let model = &mut self.models[index as usize];
-                (model.deleted_before, model.has_lost_records) = (before.max(model.deleted_before), true);
+                model.deleted_before = before.max(model.deleted_before);
+                model.has_lost_records = true;
                 model.has_gap |=
                     model.keeps_offsets && outage == Outage::Stopped && before > copy_offsets.end;
             }
@@ -173,8 +179,9 @@ impl<'a> Run<'a> {
                 let model = &mut self.models[index as usize];
                 model.copy.retain(|row| row.offset < offset);
                 model.stored.remove(&Reason::LocalRecords);
-                (model.has_lost_records, model.is_tail_lost, model.may_be_reordered) =
-                    (true, true, model.allows_duplicates);
+                model.has_lost_records = true;
+                model.is_tail_lost = true;
+                model.may_be_reordered = model.allows_duplicates;
             }
             Event::WriteToCopy => {
                 let numbers = self.numbers(3);
@@ -238,7 +245,8 @@ impl<'a> Run<'a> {
                 return Err((in_partition(violation), seen));
             }
         }
-        let (b, taken) = (self.b, self.link.copy(TAKEN));
+        let b = self.b;
+        let taken = self.link.copy(TAKEN);
         let own = (b.numbers(&taken, 0).await, b.config(&taken, "retention.ms").await);
         assert_eq!(own, (Vec::from_iter(FIRST_LOCAL..FIRST_LOCAL + 3), Some("-1".to_owned())), "rule 1");
         assert_eq!(b.committed(GROUP, &taken, 0).await, None, "rule 1");
@@ -273,7 +281,8 @@ impl<'a> Run<'a> {
     /// Approves a new copy, which must equal the source.
     async fn recopy(&mut self) {
         self.note("approving a new copy".to_owned());
-        let (b, copy) = (self.b, self.copy.clone());
+        let b = self.b;
+        let copy = self.copy.clone();
         let id = async || Some(b.client.all_topics().await.unwrap().topics.get(&copy)?.id);
         let old = id().await;
         self.link.approve_recopy().await;
@@ -282,8 +291,11 @@ impl<'a> Run<'a> {
             .await;
         for model in &mut self.models {
             let start = self.a.offsets(TOPIC, model.index).await.unwrap().start;
-            (model.copied_from, model.deleted_before, model.committed) = (start, start, None);
-            (model.has_gap, model.is_tail_lost) = (false, false);
+            model.copied_from = start;
+            model.deleted_before = start;
+            model.committed = None;
+            model.has_gap = false;
+            model.is_tail_lost = false;
             model.copy.clear();
             model.stored.clear();
         }
@@ -336,11 +348,14 @@ impl<'a> Run<'a> {
 
     /// Checks a completed promotion, and the link back.
     async fn link_back(&mut self) {
-        let (a, b, mut expected) = (self.a, self.b, Vec::new());
+        let a = self.a;
+        let b = self.b;
+        let mut expected = Vec::new();
         self.link.reaches(TOPIC, TopicState::Promoted).await;
         self.link.stop().await;
         for index in 0..PARTITIONS {
-            let (seen, model) = (Observation::of(a, b, TOPIC, index).await, &self.models[index as usize]);
+            let seen = Observation::of(a, b, TOPIC, index).await;
+            let model = &self.models[index as usize];
             let rest = |rows: &[Row]| {
                 Vec::from_iter(rows.iter().filter(|it| it.offset >= model.deleted_before).copied())
             };

@@ -27,7 +27,8 @@ impl Cluster {
     /// Restarts the node, so the first leader epoch after the backup is also the first after a restore.
     pub async fn back_up(&self) -> Backup {
         self.while_down(async |env| {
-            let (mut entries, mut dirs) = (Vec::new(), vec![PathBuf::from(LOG_DIR)]);
+            let mut entries = Vec::new();
+            let mut dirs = vec![PathBuf::from(LOG_DIR)];
             while let Some(dir) = dirs.pop() {
                 entries.push((dir.clone(), None));
                 for entry in env.disk().list(&dir).await.unwrap() {
@@ -66,7 +67,8 @@ impl Cluster {
             let dir = Path::new(LOG_DIR).join(format!("{topic}-{partition}"));
             for entry in env.disk().list(&dir).await.unwrap().iter().filter(|it| it.name.ends_with(".log")) {
                 let path = dir.join(&entry.name);
-                let (segment, mut size) = (env.disk().read(&path).await.unwrap(), 0);
+                let segment = env.disk().read(&path).await.unwrap();
+                let mut size = 0;
                 // A batch starts with its base offset and the length of the rest.
                 while let Some(header) = segment.get(size..size + 12)
                     && i64::from_be_bytes(header[..8].try_into().unwrap()) < offset

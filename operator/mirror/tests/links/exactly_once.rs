@@ -54,7 +54,8 @@ async fn has_workers(link: &Link, count: u32) {
 
 /// Pauses a worker at a moment when it has an open transaction with a write to `topic`.
 async fn pause_in_transaction(link: &Link, b: &Cluster, worker: usize, topic: &str) {
-    let (host, deadline) = (&link.workers[worker].host, b.world.now() + LIMIT);
+    let host = &link.workers[worker].host;
+    let deadline = b.world.now() + LIMIT;
     loop {
         host.pause();
         // The other workers' transactions end meanwhile.
@@ -126,7 +127,8 @@ fn a_later_claim_stops_a_worker_that_the_group_has_not_removed() {
         a.write(TOPIC, 0, 0..10).await;
         let link = Link::start(a, b, MM2, on());
         link.copied(b, TOPIC, 0, 0..10).await;
-        let (copy, state) = (link.copy(TOPIC), state_topic(&link.config().name));
+        let copy = link.copy(TOPIC);
+        let state = state_topic(&link.config().name);
         let claim = client::ProducerRecord { key: Some("claim/1/2".into()), ..record(&state, 0, 0, 0) };
         b.send([claim].into_iter()).await.unwrap();
         a.write(TOPIC, 0, 10..20).await;
@@ -151,7 +153,8 @@ fn the_setting_can_be_switched_on_and_off_under_load() {
         })
         .await;
         has_all(&link, b, count).await;
-        let (copy, number) = (link.copy(TOPIC), count as usize * 2 / 3);
+        let copy = link.copy(TOPIC);
+        let number = count as usize * 2 / 3;
         a.commit(GROUP, TOPIC, 0, number as i64).await;
         let offset = b.read(&copy, 0).await[number].offset;
         link.expect(Some(offset), async || b.committed(GROUP, &copy, 0).await).await;

@@ -49,7 +49,8 @@ fn a_copy_has_the_retention_of_the_sources_brokers_before_its_first_record() {
         a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..10).await;
         let link = Link::start(a, b, mode, json!({}));
-        let (copy, deadline) = (link.copy(TOPIC), a.world.now() + LIMIT);
+        let copy = link.copy(TOPIC);
+        let deadline = a.world.now() + LIMIT;
         while !b.topics().await.contains_key(&copy) {
             assert!(a.world.now() < deadline, "{:?}", link.report());
             a.world.sleep(SECOND / 500).await;

@@ -32,8 +32,8 @@ fn the_topic_keeps_its_id_and_configs_and_its_groups_are_lowered_once_they_have_
         a.commit("behind", TOPIC, 0, 4).await;
         a.commit("ahead", TOPIC, 0, 13).await;
         let id = async || a.client.all_topics().await.unwrap().topics[TOPIC].id;
-        let (before, mut back) =
-            (id().await, Link::start(b, a, PRESERVING, json!({"groups": {"include": [GROUP]}})));
+        let before = id().await;
+        let mut back = Link::start(b, a, PRESERVING, json!({"groups": {"include": [GROUP]}}));
         assert_eq!(offered(&back).await, [(0, 10, 13, false)]);
         let member = RankedMember::new(a.client.clone(), "ahead".to_owned(), "test", 60 * SECOND);
         member.join().await.unwrap();
@@ -56,8 +56,8 @@ fn the_cut_waits_for_open_transactions_and_lies_before_those_that_span_it() {
     for has_expired in [false, true] {
         with_clusters(1, 1, async |a, b| {
             let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
-            let (mut first, mut second) =
-                (Transactor::new(a, "first").await, Transactor::new(a, "second").await);
+            let mut first = Transactor::new(a, "first").await;
+            let mut second = Transactor::new(a, "second").await;
             first.write(&at(TOPIC, 0), 10..12).await.unwrap();
             second.write(&at(TOPIC, 0), 12..14).await.unwrap();
             first.end(true).await;
@@ -197,7 +197,8 @@ async fn fail_back(link: Link, a: &Cluster, b: &Cluster, first_number: u64) -> L
     if below(3) == 0 {
         a.delete_records(TOPIC, 1, a.offsets(TOPIC, 1).await.unwrap().end).await;
     }
-    let (before, down) = ([a.read(TOPIC, 0).await, a.read(TOPIC, 1).await], below(3) as usize);
+    let before = [a.read(TOPIC, 0).await, a.read(TOPIC, 1).await];
+    let down = below(3) as usize;
     let mut back = Link::start(b, a, PRESERVING, json!({}));
     for _ in 0..3 {
         kill_something(&mut back, a, None).await;

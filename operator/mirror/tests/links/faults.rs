@@ -98,7 +98,8 @@ impl Workload<'_> {
     async fn observe(&self) {
         while self.is_writing.get() {
             for (at, commit) in self.b.client.fetch_offsets(GROUP, None).await.unwrap_or_default() {
-                let (partition, target) = (at.partition.0 as usize, commit.offset.0);
+                let partition = at.partition.0 as usize;
+                let target = commit.offset.0;
                 let position = Position { partition, target, source: self.commits.borrow()[partition] };
                 let is_new = self.positions.borrow_mut().insert(position);
                 if is_new && let Some(offsets) = self.b.offsets(&self.copy, at.partition.0).await {
@@ -113,7 +114,9 @@ impl Workload<'_> {
     async fn inject(&self, link: &mut Link) {
         let world = &self.a.world;
         let below = |bound: usize| world.random(|rng| rng.below(bound as u64)) as usize;
-        let (cluster, node, worker) = ([self.a, self.b][below(2)], below(self.a.hosts.len()), below(WORKERS));
+        let cluster = [self.a, self.b][below(2)];
+        let node = below(self.a.hosts.len());
+        let worker = below(WORKERS);
         let host = link.workers[worker].host.clone();
         let lasts = self.pause(SECOND / 10..[2, 12, 30][below(3)] * SECOND);
         let fault = below(12);
@@ -299,7 +302,8 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
         if ending == Ending::CatchUp {
             link.expect(originals(&source), async || originals(&b.read(&workload.copy, index).await)).await;
         }
-        let (copy, commit) = (b.read(&workload.copy, index).await, workload.commits.borrow()[partition]);
+        let copy = b.read(&workload.copy, index).await;
+        let commit = workload.commits.borrow()[partition];
         workload.check_positions(partition, &source, &copy);
         if is_transactional {
             let numbers = |rows: &[Row]| rows.iter().map(|row| row.number).collect::<Vec<_>>();

@@ -30,8 +30,8 @@ fn no_offset_is_committed_past_the_copy() {
         link.expect(Some(105 - shift), async || b.committed("other", &copy, 0).await).await;
         a.world.sleep(15 * SECOND).await;
         for partition in 0..2 {
-            let (committed, offsets) =
-                (b.committed(GROUP, &copy, partition).await, b.offsets(&copy, partition).await);
+            let committed = b.committed(GROUP, &copy, partition).await;
+            let offsets = b.offsets(&copy, partition).await;
             assert!(
                 committed <= Some(offsets.unwrap().end),
                 "{committed:?} in partition {partition}, mode {mode}"
@@ -116,7 +116,8 @@ fn a_copy_that_is_deleted_after_a_takeover_starts_afresh() {
             ("a.checkpoints.internal", checkpoint, offsets),
         ] {
             b.create(topic, 1, &[]).await;
-            let (key, value) = (Some(key.into()), Some(value.into()));
+            let key = Some(key.into());
+            let value = Some(value.into());
             let record = client::ProducerRecord { key, value, ..crate::cluster::record(topic, 0, 0, 8) };
             b.send([record].into_iter()).await.unwrap();
         }

@@ -146,7 +146,8 @@ impl Model {
         if let Some(reason) = self.stored.iter().find(|reason| report.is_current && !is_kept(reason)) {
             return Err(format!("rule 3: {reason:?} is no longer reported"));
         }
-        (self.copy, self.committed) = (seen.copy.clone(), seen.committed);
+        self.copy = seen.copy.clone();
+        self.committed = seen.committed;
         Ok(())
     }
 
@@ -165,7 +166,8 @@ impl Model {
 
     /// Checks what must hold once the workers have had time, and remembers the findings, which are stored by then.
     pub fn check_settled(&mut self, seen: &Observation, report: &Report) -> Result<(), String> {
-        let (reasons, mut copied) = (self.reasons(report), seen.copied());
+        let reasons = self.reasons(report);
+        let mut copied = seen.copied();
         copied.retain(|number| !self.is_undetectable(number));
         let has = |reason| reasons.contains(&reason);
         self.check_group(seen)?;
@@ -192,7 +194,8 @@ impl Model {
                 return Err("rule 3: nothing says that the copy lacks records".to_owned());
             }
         }
-        (self.is_tail_lost, self.settled_end) = (false, self.history.len());
+        self.is_tail_lost = false;
+        self.settled_end = self.history.len();
         self.committed = seen.committed;
         self.stored.extend(STOPPING.iter().chain(&STORED_WARNINGS).filter(|reason| has(**reason)));
         Ok(())

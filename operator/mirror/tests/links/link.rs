@@ -96,8 +96,10 @@ impl Link {
         let config = self.config();
         assert!(config.violations().is_empty(), "{:?}", config.violations());
         let host = self.world.host(&format!("{}-{index}", config.name));
-        let (monitor, stop) = (Monitor::default(), Arc::new(Notify::new()));
-        let (its_monitor, stopped) = (monitor.clone(), Arc::clone(&stop));
+        let monitor = Monitor::default();
+        let stop = Arc::new(Notify::new());
+        let its_monitor = monitor.clone();
+        let stopped = Arc::clone(&stop);
         let buffers = self.buffers;
         let process = host.start(|env| async move {
             let [source, target] = [&config.source, &config.target].map(|side| {

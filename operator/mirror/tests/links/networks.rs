@@ -25,7 +25,8 @@ async fn backlog(cluster: &Cluster, partition_count: i32, count: u64) {
 
 /// Waits until the workers have copied `count` records, which they must do without a problem. Returns the bytes a second.
 async fn rate_until(link: &Link, world: &World, count: u64) -> f64 {
-    let (started, first) = (world.now(), link.record_count());
+    let started = world.now();
+    let first = link.record_count();
     link.until("the records are copied", async || {
         assert_eq!(link.report().problems, []);
         link.record_count() >= count
@@ -90,7 +91,8 @@ fn one_partition_fills_a_long_line_to_either_cluster() {
         in_both_modes(async |a, b, mode| {
             backlog(a, 1, 1200).await;
             let link = Link::start(a, b, mode, json!({}));
-            let (worker, broker) = (&link.workers[0].host, &[a, b][distant].hosts[0]);
+            let worker = &link.workers[0].host;
+            let broker = &[a, b][distant].hosts[0];
             worker.set_distance(broker, SECOND / 5);
             worker.limit_line(broker, Some(RATE));
             rate_until(&link, &a.world, 100).await;
@@ -122,7 +124,8 @@ fn a_link_without_progress_names_the_broker_until_it_advances() {
     for slow in 0..2 {
         in_both_modes(async |a, b, mode| {
             let link = Link::with_ten_records(a, b, mode, json!({})).await;
-            let (worker, broker) = (&link.workers[0].host, &[a, b][slow].hosts[0]);
+            let worker = &link.workers[0].host;
+            let broker = &[a, b][slow].hosts[0];
             worker.limit_line(broker, Some(15_000));
             a.send([record(TOPIC, 0, 10, 900_000)].into_iter()).await.unwrap();
             link.expect_within(30 * SECOND, true, async || link.has(Reason::NoProgress)).await;
@@ -157,7 +160,8 @@ fn each_silent_connection_is_replaced() {
     in_every_way(async |a, b, mode, settings| {
         let link = Link::with_ten_records(a, b, mode, settings).await;
         link.settled().await;
-        let (worker, copy) = (&link.workers[0].host, link.copy(TOPIC));
+        let worker = &link.workers[0].host;
+        let copy = link.copy(TOPIC);
         for (number, connection) in (10..).zip(worker.outgoing_connections()) {
             if worker.outgoing_connections().contains(&connection) {
                 worker.silence_connection(connection.0);

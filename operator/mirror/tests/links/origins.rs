@@ -125,7 +125,8 @@ fn a_topic_whose_name_is_merely_a_suffix_confirms_no_record() {
     for is_direct in [true, false] {
         with_clusters(1, 1, async |a, b| {
             fill(a).await;
-            let (suffix, target) = (&TOPIC[1..], b.id().await);
+            let suffix = &TOPIC[1..];
+            let target = b.id().await;
             b.create(suffix, 1, &[]).await;
             let origins = if is_direct { vec![&*target] } else { vec![&*target, "elsewhere"] };
             let mut forged = record(suffix, &origins, &a.topic_id(TOPIC).await);

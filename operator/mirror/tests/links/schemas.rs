@@ -27,8 +27,8 @@ fn replica(cluster: &Cluster, name: &str) -> Log<SimEnv> {
 /// Registers a schema of its own under the subject `s{number}`, and returns its id.
 async fn add(log: &Log<SimEnv>, number: u32) -> Result<i32> {
     let schema = json!({"type": "fixed", "name": format!("F{number}"), "size": 1}).to_string();
-    let (request, subject) =
-        (SchemaRequest { schema: Some(schema), ..Default::default() }, format!("s{number}"));
+    let request = SchemaRequest { schema: Some(schema), ..Default::default() };
+    let subject = format!("s{number}");
     let decide = move |state: &_| {
         register::register(state, &Settings::of(state, "NONE", Some(&subject)), &subject, &request, false)
     };
@@ -51,8 +51,9 @@ fn replicas_never_hand_out_an_id_twice_and_read_each_others_writes() {
         with_clusters(seed, 3, async |a, _| {
             let world = &a.world;
             let replicas = ["registry-0", "registry-1", "registry-2"].map(|name| replica(a, name));
-            let (next, acknowledged, is_over) =
-                (Cell::new(0), RefCell::new(BTreeMap::new()), Cell::new(false));
+            let next = Cell::new(0);
+            let acknowledged = RefCell::new(BTreeMap::new());
+            let is_over = Cell::new(false);
             let clients = (0..replicas.len()).map(async |index| {
                 while !is_over.get() {
                     let number = next.replace(next.get() + 1);
@@ -146,7 +147,8 @@ fn a_registry_loads_its_topic_over_a_line_on_which_one_fetch_outlasts_a_request(
 fn a_standby_serves_the_copy_and_takes_writes_after_a_switch() {
     for (state, reached) in [("Promoted", TopicState::Promoted), ("FailedOver", TopicState::FailedOver)] {
         with_clusters(1, 1, async |a, b| {
-            let (active, standby) = (replica(a, "active"), replica(b, "standby"));
+            let active = replica(a, "active");
+            let standby = replica(b, "standby");
             assert_eq!(ids(&standby).await, Ok(BTreeMap::new()));
             a.create(TOPIC, 1, &[]).await;
             let mut link = Link::start(a, b, PRESERVING, json!({}));

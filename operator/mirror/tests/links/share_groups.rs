@@ -32,7 +32,8 @@ async fn start(cluster: &Cluster, topic: &str) -> Option<i64> {
 }
 
 async fn config(cluster: &Cluster, key: &str) -> String {
-    let (groups, keys) = ([ConfigResource::group(WORKERS)], [key.to_owned()]);
+    let groups = [ConfigResource::group(WORKERS)];
+    let keys = [key.to_owned()];
     let entries = cluster.client.describe_configs(&groups, Some(&keys), false).await.remove(0).1;
     entries.unwrap().remove(0).value.unwrap()
 }
@@ -40,7 +41,8 @@ async fn config(cluster: &Cluster, key: &str) -> String {
 /// Joins the group, accepts `count` records, and returns their numbers.
 async fn work(cluster: &Cluster, topic: &str, count: usize) -> Vec<u64> {
     let mut consumer = ShareConsumer::new(cluster.client.clone(), WORKERS, vec![topic.to_owned()]);
-    let (mut numbers, deadline) = (Vec::new(), cluster.world.now() + LIMIT);
+    let mut numbers = Vec::new();
+    let deadline = cluster.world.now() + LIMIT;
     while numbers.len() < count && cluster.world.now() < deadline {
         let mut acquired = consumer.poll((count - numbers.len()) as i32).await.unwrap();
         for one in &mut acquired {

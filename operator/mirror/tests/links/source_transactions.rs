@@ -24,7 +24,8 @@ async fn held_back<'a>(a: &'a Cluster, b: &Cluster) -> (Link, Transactor<'a>) {
 fn only_committed_records_are_copied_and_groups_resume_at_the_same_record() {
     in_every_way(async |a, b, mode, settings| {
         a.create(TOPIC, 1, &[]).await;
-        let (mut first, mut second) = (Transactor::new(a, "first").await, Transactor::new(a, "second").await);
+        let mut first = Transactor::new(a, "first").await;
+        let mut second = Transactor::new(a, "second").await;
         let partition = at(TOPIC, 0);
         a.write(TOPIC, 0, 0..5).await;
         first.write(&partition, 900..905).await.unwrap();
@@ -47,8 +48,10 @@ fn only_committed_records_are_copied_and_groups_resume_at_the_same_record() {
         link.settled().await;
 
         // One group for each offset of the source, whether that is a record, an aborted one or a marker.
-        let (copy, source) = (link.copy(TOPIC), a.read(TOPIC, 0).await);
-        let (copied, end) = (b.read(&copy, 0).await, a.offsets(TOPIC, 0).await.unwrap().end);
+        let copy = link.copy(TOPIC);
+        let source = a.read(TOPIC, 0).await;
+        let copied = b.read(&copy, 0).await;
+        let end = a.offsets(TOPIC, 0).await.unwrap().end;
         for offset in 0..=end {
             a.commit(&format!("at-{offset}"), TOPIC, 0, offset).await;
         }
@@ -123,7 +126,8 @@ fn a_failover_leaves_no_transaction_open_on_the_target() {
 
 /// Checks that a transaction cannot write to the topic, can end either way, and leaves nothing in its log.
 async fn refuses_transactions(cluster: &Cluster) {
-    let (partition, offsets) = (at(TOPIC, 0), cluster.offsets(TOPIC, 0).await);
+    let partition = at(TOPIC, 0);
+    let offsets = cluster.offsets(TOPIC, 0).await;
     for commits in [false, true] {
         let mut stray = Transactor::new(cluster, "stray").await;
         let refused = stray.write(&partition, 900..905).await.unwrap_err();

@@ -21,7 +21,8 @@ fn a_promotion_fences_drains_and_syncs_and_the_reverse_link_reuses_the_old_topic
         b.commit(GROUP, TOPIC, 0, 25).await;
 
         let id = async || a.client.all_topics().await.unwrap().topics[TOPIC].id;
-        let (before, mut reverse) = (id().await, Link::start(b, a, PRESERVING, json!({})));
+        let before = id().await;
+        let mut reverse = Link::start(b, a, PRESERVING, json!({}));
         reverse.copied(a, TOPIC, 0, 0..30).await;
         reverse.expect(Some(25), async || a.committed(GROUP, TOPIC, 0).await).await;
         assert_eq!((id().await, a.read(TOPIC, 0).await), (before, b.read(TOPIC, 0).await));
@@ -155,7 +156,8 @@ fn a_diverged_topic_is_truncated_only_with_an_approval_of_its_current_loss() {
 #[test]
 fn a_topic_switches_back_and_forth_under_the_same_link_names() {
     with_clusters(1, 1, async |a, b| {
-        let (mut link, mut end) = (Link::with_ten_records(a, b, PRESERVING, json!({})).await, 10);
+        let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
+        let mut end = 10;
         for (from, to) in [(a, b), (b, a), (a, b)] {
             link.restart(json!({"state": "Promoted"})).await;
             link.reaches(TOPIC, TopicState::Promoted).await;

@@ -50,8 +50,10 @@ impl<'a> Transactor<'a> {
     pub async fn commit_offset(&self, group: &str, at: &TopicPartition, offset: i64) {
         let client = &self.cluster.client;
         let described = client.describe_transaction(self.id).await.unwrap();
-        let (producer_id, producer_epoch) = (described.producer_id.0, described.producer_epoch.0);
-        let (transactional_id, group_id) = (self.id.to_owned(), group.to_owned());
+        let producer_id = described.producer_id.0;
+        let producer_epoch = described.producer_epoch.0;
+        let transactional_id = self.id.to_owned();
+        let group_id = group.to_owned();
         let broker = client.any_broker().await.unwrap();
         let add = AddOffsetsToTxnRequest { transactional_id, producer_id, producer_epoch, group_id };
         assert_eq!(broker.request_at(&add, 3, LIMIT).await.unwrap().error_code, 0);

@@ -108,7 +108,8 @@ fn after_a_drill_a_revoked_acl_ends_on_both_clusters_or_is_named() {
             of("literal", acl(ResourceType::Topic, TOPIC)),
             of("group", acl(ResourceType::Group, GROUP)),
         ];
-        let (early, late) = (of("early", grants[0].clone()), of("late", grants[1].clone()));
+        let early = of("early", grants[0].clone());
+        let late = of("late", grants[1].clone());
         a.create_acls(&[&grants[..], std::slice::from_ref(&early)].concat()).await;
         let settings = |name: &str| json!({"name": name, "acls": {"sync": true}});
         Link::with_ten_records(a, b, PRESERVING, settings("dr")).await.promote().await;

@@ -179,7 +179,8 @@ impl Balancer {
     }
 
     fn options(&mut self, Observed { now, volumes, .. }: &Observed, policy: &Policy) -> Options {
-        let (mut volumes, (settled, until)) = (volumes.clone(), &mut self.settled_volumes);
+        let mut volumes = volumes.clone();
+        let (settled, until) = &mut self.settled_volumes;
         for (broker, dirs) in volumes.iter_mut().filter(|_| *now < *until) {
             for (path, space) in dirs {
                 let settled = settled.get(broker).and_then(|dirs| dirs.get(path));

@@ -96,7 +96,8 @@ impl<'a> Draft<'a> {
                 .unwrap_or_default();
             let replicas = Vec::from_iter(placed.replicas.iter().filter_map(|id| ids.binary_search(id).ok()));
             let cause = (replicas.len() < placed.replicas.len()).then_some(Cause::BrokerRemoved);
-            let (bytes, is_pinned) = (placed.bytes as i64, options.pinned.contains(name));
+            let bytes = placed.bytes as i64;
+            let is_pinned = options.pinned.contains(name);
             Partition { name, placed, replicas, bytes, topic: None, burden, usual_burden, is_pinned, cause }
         }));
 
@@ -113,7 +114,8 @@ impl<'a> Draft<'a> {
             *counts.entry(partition.placed.replication_factor).or_default() += 1.0;
             partition.replicas.iter().for_each(|broker| hosted[*broker].push((partition.bytes, index)));
         }
-        let (byte_shares, count_shares) = (divide(&bytes, &weights), divide(&counts, &weights));
+        let byte_shares = divide(&bytes, &weights);
+        let count_shares = divide(&counts, &weights);
         let limits = spaces.map(|spaces| limits(&spaces, byte_shares.iter().sum()));
         let [recent, usual] = [0, 1].map(|which| {
             let own =
@@ -201,7 +203,8 @@ impl<'a> Draft<'a> {
     fn account(&mut self, partition: usize, sign: i64) {
         let Partition { replicas, bytes, topic, burden, usual_burden, .. } = &self.partitions[partition];
         for (position, broker) in replicas.iter().enumerate() {
-            let (broker, is_leader) = (&mut self.brokers[*broker], position == 0);
+            let broker = &mut self.brokers[*broker];
+            let is_leader = position == 0;
             broker.bytes.load += sign * bytes;
             broker.replicas.load += sign;
             broker.leaders.load += sign * i64::from(is_leader);
@@ -229,8 +232,8 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn change(&mut self, partition: usize, cause: Cause, change: impl FnOnce(&mut Vec<usize>)) {
-        let (mut replicas, earlier) =
-            (self.partitions[partition].replicas.clone(), self.partitions[partition].cause);
+        let mut replicas = self.partitions[partition].replicas.clone();
+        let earlier = self.partitions[partition].cause;
         change(&mut replicas);
         let before = self.replace(partition, replicas);
         self.partitions[partition].cause =
@@ -269,7 +272,8 @@ impl<'a> Draft<'a> {
 
     /// Whether a replica may move for the sake of balance.
     pub(super) fn may_move(&self, partition: usize, from: usize, to: usize) -> bool {
-        let (Partition { bytes, is_pinned, .. }, receiver) = (&self.partitions[partition], &self.brokers[to]);
+        let Partition { bytes, is_pinned, .. } = &self.partitions[partition];
+        let receiver = &self.brokers[to];
         !(*is_pinned && self.options.threshold == Threshold::Start)
             && receiver.bytes.load + bytes <= receiver.limits.accepting
             && self.keeps_racks(partition, from, to)

@@ -57,10 +57,8 @@ impl Draft<'_> {
 
     /// Terminates because every move narrows the gap between two brokers.
     pub(super) fn level(&mut self, measure: Measure) {
-        let (threshold, before) = (
-            self.options.threshold,
-            Vec::from_iter((0..self.brokers.len()).map(|it| self.gauge(measure, it))),
-        );
+        let threshold = self.options.threshold;
+        let before = Vec::from_iter((0..self.brokers.len()).map(|it| self.gauge(measure, it)));
         let is_off = Vec::from_iter(before.iter().zip(&self.brokers).map(|(gauge, broker)| {
             // A burst or an hourly job is over before a move has helped.
             let usual = if measure.is_traffic() { broker.usual_traffic } else { *gauge };
@@ -70,7 +68,8 @@ impl Draft<'_> {
         if measure == Measure::ReplicaTraffic && self.options.traffic_bytes_max == 0 {
             return;
         }
-        let (change_count, traffic_bytes) = (self.journal.len(), self.traffic_bytes);
+        let change_count = self.journal.len();
+        let traffic_bytes = self.traffic_bytes;
         let mut is_corrected = is_off.clone();
         let oversized = if measure.is_traffic() { self.oversized() } else { Vec::new() };
         // Without topics, nothing but their sizes keeps single replicas from moving.
@@ -94,7 +93,8 @@ impl Draft<'_> {
     /// Each broker's busiest partition, if that alone exceeds its share. It would overload any other broker too.
     fn oversized(&self) -> Vec<usize> {
         let mut all = Vec::from_iter(self.partitions.iter().enumerate().filter_map(|(index, it)| {
-            let (leader, load) = (*it.replicas.first()?, it.burden.of(true));
+            let leader = *it.replicas.first()?;
+            let load = it.burden.of(true);
             (load as f64 > self.brokers[leader].traffic.share).then_some((leader, -load, index))
         }));
         all.sort_unstable();
@@ -113,8 +113,10 @@ impl Draft<'_> {
 
     /// Moves between each pair of brokers until that fails. Returns whether anything has moved.
     fn pass(&mut self, measure: Measure, is_corrected: &mut [bool], fixed: &[usize], swaps: bool) -> bool {
-        let (count, change_count) = (self.brokers.len(), self.journal.len());
-        let (mut order, mut is_exhausted) = (Vec::from_iter(0..count), vec![false; count * count]);
+        let count = self.brokers.len();
+        let change_count = self.journal.len();
+        let mut order = Vec::from_iter(0..count);
+        let mut is_exhausted = vec![false; count * count];
         let excess_of = |draft: &Self, it: usize| measure.excess(draft.gauge(measure, it), Threshold::Stop);
         let mut excess =
             Vec::from_iter((0..count).map(|it| i64::from(is_corrected[it]) * excess_of(self, it)));
@@ -130,7 +132,8 @@ impl Draft<'_> {
                 if is_exhausted[from * count + to] {
                     return None;
                 }
-                let (above, below) = (excess[from].max(0), -excess[to].min(0));
+                let above = excess[from].max(0);
+                let below = -excess[to].min(0);
                 // Prefer a move that corrects both brokers at once.
                 let desired = if above > 0 && below > 0 { above.min(below) } else { above.max(below) };
                 let need = self.amount_max(measure, from, to).map(|most| Need {
@@ -157,15 +160,18 @@ impl Draft<'_> {
                 }
             }
             // No broker is left just below the threshold that starts the next rebalance.
-            (is_corrected[from], is_corrected[to]) = (true, true);
-            (excess[from], excess[to]) = (excess_of(self, from), excess_of(self, to));
+            is_corrected[from] = true;
+            is_corrected[to] = true;
+            excess[from] = excess_of(self, from);
+            excess[to] = excess_of(self, to);
         }
     }
 
     /// The most that may move, such that the receiver stays clearly below where the donor is now. Otherwise noise would
     /// move it back.
     fn amount_max(&self, measure: Measure, from: usize, to: usize) -> Option<i64> {
-        let (from, to) = (self.gauge(measure, from), self.gauge(measure, to));
+        let from = self.gauge(measure, from);
+        let to = self.gauge(measure, to);
         let gap = (from.load - to.load) as f64 - (from.share - to.share);
         let most = match (measure, self.options.threshold) {
             // Version 0.2 rounded the shares. What it has left in place must not move after an upgrade.

@@ -22,8 +22,8 @@ impl Draft<'_> {
                 // Keep the preferred leader above all, and then replicas that are alone in their rack.
                 let replicas = self.partitions[partition].replicas.iter().copied().enumerate();
                 let dropped = replicas.max_by_key(|&(position, broker)| {
-                    let (in_rack, surplus) =
-                        (self.count_in_rack_of(partition, broker), self.brokers[broker].bytes.surplus());
+                    let in_rack = self.count_in_rack_of(partition, broker);
+                    let surplus = self.brokers[broker].bytes.surplus();
                     (position > 0, in_rack, -self.cost_for_topic(partition, broker, -1), surplus)
                 });
                 let Some((position, _)) = dropped else { break };

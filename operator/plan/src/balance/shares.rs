@@ -30,7 +30,8 @@ impl Gauge {
     pub(super) fn bounds(self, threshold: Threshold) -> (i64, i64) {
         // Keeps a whole share whole despite rounding errors.
         const EPSILON: f64 = 1e-6;
-        let (floor, ceil) = (|it: f64| (it + EPSILON) as i64, |it: f64| (it + 1.0 - EPSILON) as i64);
+        let floor = |it: f64| (it + EPSILON) as i64;
+        let ceil = |it: f64| (it + 1.0 - EPSILON) as i64;
         let tolerance = self.share * threshold.tolerance();
         (
             ceil(self.share - tolerance).min(floor(self.share)),

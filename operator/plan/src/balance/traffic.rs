@@ -115,8 +115,8 @@ impl Meter {
         after: &BTreeMap<NodeId, ClientTraffic>,
     ) {
         self.total_seconds += seconds;
-        let (memory_seconds, rolls) =
-            (self.total_seconds.min(USUAL_SECONDS), self.seconds[0] >= BUCKET_SECONDS);
+        let memory_seconds = self.total_seconds.min(USUAL_SECONDS);
+        let rolls = self.seconds[0] >= BUCKET_SECONDS;
         for history in self.partitions.values_mut().flatten().chain(self.followers.values_mut()) {
             history.usual_rate *= (1.0 - seconds / memory_seconds) as f32;
             if rolls {

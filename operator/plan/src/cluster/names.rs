@@ -218,7 +218,8 @@ pub(crate) fn listeners(cluster: &KafkaCluster, kind: ListenerType) -> impl Iter
 
 /// The objects to read before planning: the cluster's own, and the pods and PVCs of its StatefulSets.
 pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
-    let (names, name) = (Names(cluster), &cluster.metadata.name);
+    let names = Names(cluster);
+    let name = &cluster.metadata.name;
     let mut ids = vec![
         ObjectId::new(Kind::Secret, names.identity()),
         ObjectId::new(Kind::Secret, names.certificates()),

@@ -65,7 +65,8 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
     conditions.extend(health::health_conditions(facts));
     let generation = facts.generation;
     for concern in Concern::ALL {
-        let (kind, problems) = (concern.condition(), plan.problems.iter().chain(problems));
+        let kind = concern.condition();
+        let problems = plan.problems.iter().chain(problems);
         let problems = problems.filter(|problem| problem.concern == concern);
         // The cause of a wait for certificates says more than the wait.
         let first = problems.min_by_key(|problem| problem.reason == Reason::WaitingForCertificate);

@@ -326,7 +326,8 @@ fn a_stalled_concern_blocks_no_other() {
         let mut cluster = demo();
         cluster.spec.pools[0].roles = vec![api::Role::Broker];
         let mut quorum = cluster.spec.pools[0].clone();
-        (quorum.name, quorum.first_node_id) = ("quorum".to_owned(), 100);
+        quorum.name = "quorum".to_owned();
+        quorum.first_node_id = 100;
         quorum.roles = vec![api::Role::Controller];
         cluster.spec.pools.push(quorum);
         let mut world = World::new(cluster);

@@ -64,7 +64,8 @@ pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
 
     let mut settings_problems = Vec::from_iter(configuration::image_too_old(facts));
     let config = config(facts, &mut settings_problems);
-    let (too_old, missing_files) = (security::running_image_too_old(facts), security::missing_files(facts));
+    let too_old = security::running_image_too_old(facts);
+    let missing_files = security::missing_files(facts);
     let stranding = remote::stranding(facts);
     let can_start_pods = too_old.is_none() && missing_files.is_none() && stranding.is_none();
     settings_problems.extend(stranding);

@@ -91,15 +91,16 @@ impl KafkaConnect {
         runtime: &Runtime<'_>,
         policy: &NamespacePolicy,
     ) -> PodTemplateSpec {
-        let (mut spec, wanted) = (self.pod(image, own_secret, runtime), self.spec.template.as_ref());
+        let mut spec = self.pod(image, own_secret, runtime);
+        let wanted = self.spec.template.as_ref();
         let own: Vec<_> = spec.init_containers.iter().flatten().map(|it| it.name.clone()).collect();
         policy.fit_user(&mut spec);
         let annotations = Some(string_map([("kubectl.kubernetes.io/default-container", CONTAINER)]));
         let metadata = ObjectMeta { labels: Some(self.labels()), annotations, ..Default::default() };
         let mut pod = PodTemplateSpec { metadata: Some(metadata), spec: Some(spec) };
         template::apply(&mut pod, wanted);
-        let (spec, limits) =
-            (pod.spec.get_or_insert_default(), [Some(1000), Some(u128::from(MEMORY_BYTES) * 1000)]);
+        let spec = pod.spec.get_or_insert_default();
+        let limits = [Some(1000), Some(u128::from(MEMORY_BYTES) * 1000)];
         policy.fit_resources(
             spec,
             &Defaults { container: CONTAINER, limits, resources: self.spec.resources.as_ref() },
@@ -124,7 +125,8 @@ impl KafkaConnect {
     }
 
     fn pod(&self, image: &str, own_secret: &str, runtime: &Runtime<'_>) -> PodSpec {
-        let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
+        let mut volumes = Vec::new();
+        let mut mounts = Vec::new();
         for (name, path) in
             [(SHARED_VOLUME, "/run/ottla"), ("ottla-tmp", "/tmp"), ("ottla-secrets", SECRETS_DIRECTORY)]
         {
@@ -171,8 +173,8 @@ impl KafkaConnect {
             ..installer(PLUGINS, own_image, strings(["ottla-agent", "connect", "prepare"]))
         };
         let copies = self.spec.plugins.iter().enumerate().filter_map(|(index, plugin)| {
-            let (name, from) =
-                (format!("--name={}", plugin.name), format!("--from={}", literal(plugin.path.as_ref()?)));
+            let name = format!("--name={}", plugin.name);
+            let from = format!("--from={}", literal(plugin.path.as_ref()?));
             Some(installer(
                 &format!("{PLUGIN_PREFIX}{index}"),
                 plugin.image.as_ref()?,

@@ -37,7 +37,8 @@ impl RestFiles {
 
     /// Keeps `live` while it is complete, is for these workers, and is not about to expire.
     pub(super) fn new(connect: &KafkaConnect, live: Files, now: Timestamp) -> Result<Self, PkiError> {
-        let (live, domain) = (Self(live), connect.domain());
+        let live = Self(live);
+        let domain = connect.domain();
         let ca =
             live.pair("ca").map_or_else(|| CertifiedKey::new_ca(&connect.rest_name(), now, CA_DAYS), Ok)?;
         let current = |name| {
@@ -53,15 +54,16 @@ impl RestFiles {
         {
             return Ok(live);
         }
-        let (service, namespace) = (connect.rest_name(), &connect.namespace);
+        let service = connect.rest_name();
+        let namespace = &connect.namespace;
         let mut hosts =
             vec![format!("*.{domain}"), "localhost".to_owned(), "127.0.0.1".to_owned(), service.clone()];
         hosts.extend(
             ["", ".svc", ".svc.cluster.local"].map(|suffix| format!("{service}.{namespace}{suffix}")),
         );
         let worker = ca.issue("worker", Usage::Peer(&hosts), now, VALID_DAYS)?;
-        let (client, password) =
-            (ca.issue("client", Usage::Client, now, VALID_DAYS)?, pki::random_password()?);
+        let client = ca.issue("client", Usage::Client, now, VALID_DAYS)?;
+        let password = pki::random_password()?;
         let mut files = Files::from([
             ("worker.p12".to_owned(), worker.to_pkcs12("worker", &password)?),
             ("ca.p12".to_owned(), pki::pkcs12_truststore(&ca.certificate, &password)?),

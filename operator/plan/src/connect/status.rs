@@ -72,8 +72,8 @@ impl KafkaConnect {
                 format!("a worker's pod cannot be created: {refusal}"),
             );
         }
-        let (ready, wanted) =
-            (current.iter().filter(|pod| is_ready(pod)).count(), usize::from(self.spec.replicas));
+        let ready = current.iter().filter(|pod| is_ready(pod)).count();
+        let wanted = usize::from(self.spec.replicas);
         let cause = match (live.events.iter().rfind(|event| event.reason == "FailedMount"), unready().next())
         {
             (Some(event), _) => format!("; {}: {}", event.subject, event.note),

@@ -42,11 +42,12 @@ fn apply(connect: &KafkaConnect, live: &mut Live, inputs: &Inputs, runtime: &Run
 
 /// Workers whose current revision is `new`, with pods of these revisions and statuses.
 fn running(pods: &[(&str, &Value)]) -> (KafkaConnect, Live) {
-    let (connect, mut live) =
-        (connect(json!({"replicas": 2, "plugins": [{"name": "mine", "image": "i", "path": "/"}]})), empty());
+    let connect = connect(json!({"replicas": 2, "plugins": [{"name": "mine", "image": "i", "path": "/"}]}));
+    let mut live = empty();
     apply(&connect, &mut live, &inputs("hunter2"), &RUNTIME);
     let mut set = json!(live.stateful_set().unwrap());
-    (set["metadata"]["uid"], set["status"]) = (json!("set"), json!({"replicas": 2, "updateRevision": "new"}));
+    set["metadata"]["uid"] = json!("set");
+    set["status"] = json!({"replicas": 2, "updateRevision": "new"});
     let set = Object::from_json(Kind::StatefulSet, set).unwrap();
     live.objects.insert(set.id(), set);
     for (index, (revision, status)) in pods.iter().enumerate() {
@@ -68,10 +69,8 @@ fn ready() -> Value {
 
 fn crashing(container: &str, output: &str) -> Value {
     let list = if container == "connect" { "containerStatuses" } else { "initContainerStatuses" };
-    let (state, last) = (
-        json!({"waiting": {"reason": "CrashLoopBackOff"}}),
-        json!({"terminated": {"exitCode": 1, "message": output}}),
-    );
+    let state = json!({"waiting": {"reason": "CrashLoopBackOff"}});
+    let last = json!({"terminated": {"exitCode": 1, "message": output}});
     json!({list: [{"name": container, "state": state, "lastState": last}]})
 }
 
@@ -121,8 +120,9 @@ fn the_heap_follows_the_memory_wherever_it_is_set() {
 
 #[test]
 fn only_the_users_changes_and_a_renewal_change_the_pods() {
-    let (mut connect, mut live, newer) =
-        (connect(json!({"secrets": ["db"]})), empty(), Runtime { image: "ottla:2", ..RUNTIME });
+    let mut connect = connect(json!({"secrets": ["db"]}));
+    let mut live = empty();
+    let newer = Runtime { image: "ottla:2", ..RUNTIME };
     let first = apply(&connect, &mut live, &inputs("a"), &RUNTIME);
     connect.spec.replicas = 7;
     assert_eq!(apply(&connect, &mut live, &Inputs { broker_count: 1, ..inputs("a") }, &newer), first);
@@ -157,7 +157,9 @@ fn the_revision_is_that_of_released_operators() {
 
 #[test]
 fn workers_restart_one_at_a_time_and_a_bad_change_stops_at_the_first() {
-    let (up, starting, broken) = (&ready(), &json!({"phase": "Running"}), &crashing("plugins", ""));
+    let up = &ready();
+    let starting = &json!({"phase": "Running"});
+    let broken = &crashing("plugins", "");
     for (pods, next) in [
         (&[("old", up), ("old", up)][..], Some("1")),
         (&[("old", up)], None),
@@ -204,7 +206,8 @@ fn the_status_names_the_plugin_or_the_exception_but_no_password() {
 fn a_problem_leaves_workers_and_foreign_objects_alone() {
     let (mut connect, mut live) = running(&[]);
     let waiting = Verdict::reconciling(Reason::UserNotReady, "");
-    (connect.spec.replicas, connect.spec.image) = (0, Some("other".to_owned()));
+    connect.spec.replicas = 0;
+    connect.spec.image = Some("other".to_owned());
     let written = connect.desired(&live, Err(&waiting), &RUNTIME).0[0].to_json();
     assert_eq!(written["spec"]["replicas"], 0);
     assert_eq!(written["spec"]["template"], json!(live.stateful_set())["spec"]["template"]);

@@ -108,7 +108,8 @@ impl Redactor {
             }));
         }
         ranges.sort_by_key(|range| range.start);
-        let (mut redacted, mut end) = (String::new(), 0);
+        let mut redacted = String::new();
+        let mut end = 0;
         for range in ranges {
             if range.start >= end {
                 redacted.extend([&text[end..range.start], HIDDEN]);

@@ -89,7 +89,8 @@ impl KafkaConnector {
             let is_settled = changed_at.is_some() && !self.is_settling(now);
             self.verdict(&status, workers, is_settled)
         });
-        let (before, now) = (&self.status.conditions, now.to_string());
+        let before = &self.status.conditions;
+        let now = now.to_string();
         status.conditions = match verdict.reason {
             Reason::Paused | Reason::Stopped => [("Ready", false), ("Paused", true)]
                 .map(|(kind, is)| {
@@ -127,7 +128,9 @@ impl KafkaConnector {
                 ..ConnectorTask::default()
             };
             let seen = observed(&live.connector, Some(&previous), workers, redactor);
-            (status.state, status.error, status.error_id) = (Some(seen.state), seen.error, seen.error_id);
+            status.state = Some(seen.state);
+            status.error = seen.error;
+            status.error_id = seen.error_id;
         }
         let mut tasks = live.tasks();
         tasks
@@ -160,7 +163,8 @@ impl KafkaConnector {
             status.restarts = Some(status.restarts.unwrap_or_default().saturating_add(1));
             status.last_restart_time = Some(now.to_string());
         } else if is_configured || has_recovered || self.spec.state == ConnectorState::Stopped {
-            (status.restarts, status.last_restart_time) = (None, None);
+            status.restarts = None;
+            status.last_restart_time = None;
         }
     }
 

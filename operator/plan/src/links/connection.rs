@@ -117,7 +117,8 @@ impl KafkaMirrorLink {
         rules: &SecretRules,
     ) -> Result<Connection, Verdict> {
         let spec = self.spec.side(side);
-        let (mut files, mut names) = (Files::new(), BTreeMap::new());
+        let mut files = Files::new();
+        let mut names = BTreeMap::new();
         for (field, source) in spec.secret_refs() {
             let value = read(&format!("spec.{side}.{field}"), source, secrets.get(&source.name), rules)?;
             if let (KEYTAB, Some(principal)) =

@@ -22,7 +22,8 @@ impl Names {
         if regex.contains('|') {
             return Names::Prefix(String::new());
         }
-        let (mut text, mut rest) = (String::new(), regex.strip_prefix('^').unwrap_or(regex));
+        let mut text = String::new();
+        let mut rest = regex.strip_prefix('^').unwrap_or(regex);
         while text.len() < NAME_BYTES_MAX {
             let (byte, length) = match *rest.as_bytes() {
                 [] | [b'$'] if !text.is_empty() => return Names::Literal(text),

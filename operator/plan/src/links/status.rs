@@ -110,23 +110,30 @@ impl KafkaMirrorLink {
         status.state = Some(state);
         let is_switched = matches!(state, State::Promoted | State::FailedOver);
         if state == State::Promoted && count(&status, TopicState::FailedOver) == 0 {
-            (status.lag_records, status.lag_seconds) = (Some(0), Some(0));
+            status.lag_records = Some(0);
+            status.lag_seconds = Some(0);
         }
         if state == State::Mirroring && self.switched_against_spec(observed).is_some() {
             // The lag of those topics is not measured.
-            (status.lag_records, status.lag_seconds, status.lag_measured_at) = (None, None, None);
+            status.lag_records = None;
+            status.lag_seconds = None;
+            status.lag_measured_at = None;
         }
         if is_switched && self.is_finished(observed) {
-            (status.problems, status.problem_count, status.recopy) = (Vec::new(), None, None);
+            status.problems = Vec::new();
+            status.problem_count = None;
+            status.recopy = None;
             status.warnings.retain(is_about_tombstones);
         }
         if state == State::FailedOver || count(&status, TopicState::FailedOver) > 0 {
-            let (reason, message) = (Reason::SourceMayAcceptWrites.to_string(), SOURCE_WARNING.to_owned());
+            let reason = Reason::SourceMayAcceptWrites.to_string();
+            let message = SOURCE_WARNING.to_owned();
             status.warnings.insert(0, LinkProblem { reason, topic: None, partition: None, message });
         }
         let verdict = self.verdict(observed, state, &status);
         status.observed_generation = self.generation;
-        let (previous, now_text) = (&self.status.conditions, now.to_string());
+        let previous = &self.status.conditions;
+        let now_text = now.to_string();
         let condition = |kind, value| {
             condition(
                 previous,
@@ -516,7 +523,9 @@ fn condition_of(reason: WorkerReason) -> (Reason, Health) {
 fn is_due(before: &KafkaMirrorLinkStatus, after: &KafkaMirrorLinkStatus, now: Timestamp) -> bool {
     let stable_fields = |status: &KafkaMirrorLinkStatus| {
         let mut status = status.clone();
-        (status.lag_records, status.lag_seconds, status.lag_measured_at) = (None, None, None);
+        status.lag_records = None;
+        status.lag_seconds = None;
+        status.lag_measured_at = None;
         status.groups_synced_at = status.groups_synced_at.map(|_| String::new());
         if !status.problems.is_empty() {
             status.conditions.iter_mut().for_each(|condition| condition.message.clear());

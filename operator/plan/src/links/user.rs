@@ -121,7 +121,8 @@ impl KafkaMirrorLink {
         wanted: Option<&KafkaUserSpec>,
         live: Option<&LinkUser>,
     ) -> UserStep {
-        let (name, namespace) = (self.user_name(uid, side), self.cluster_of(side).unwrap_or_default().0);
+        let name = self.user_name(uid, side);
+        let namespace = self.cluster_of(side).unwrap_or_default().0;
         let principal = format!("{PREFIX}{uid}-{side}");
         if let Some(live) = live {
             if live.label(LINK_UID) != Some(uid) {
@@ -157,7 +158,8 @@ impl KafkaMirrorLink {
             status.conditions.iter().find(|one| is_current && one.kind == kind && one.status == "True")
         };
         if let Some(stalled) = condition("Stalled") {
-            let (namespace, name) = (metadata.namespace.as_deref().unwrap_or_default(), metadata.name());
+            let namespace = metadata.namespace.as_deref().unwrap_or_default();
+            let name = metadata.name();
             let message = format!(
                 "spec.{side}: the workers' KafkaUser {namespace}/{name} is stalled: {}",
                 stalled.message

@@ -288,7 +288,8 @@ impl KafkaMirrorLink {
             timeout_seconds: Some(5),
             ..http_probe(path, HTTP_PORT, period, failures)
         };
-        let (config, http) = (format!("{DIRECTORY}/{CONFIG_FILE}"), format!(":{HTTP_PORT}"));
+        let config = format!("{DIRECTORY}/{CONFIG_FILE}");
+        let http = format!(":{HTTP_PORT}");
         let worker = Container {
             command: Some(strings(["ottla-mirror", "--config", &config, "--http", &http])),
             ports: Some(vec![container_port("ottla-metrics", HTTP_PORT)]),

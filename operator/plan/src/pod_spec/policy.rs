@@ -75,7 +75,9 @@ impl NamespacePolicy {
             return;
         }
         if let Some(security) = &mut pod.security_context {
-            (security.run_as_user, security.run_as_group, security.fs_group) = (None, None, None);
+            security.run_as_user = None;
+            security.run_as_group = None;
+            security.fs_group = None;
         }
         // Some security context constraints assign no `fsGroup`, and the files then belong to root.
         for secret in pod.volumes.iter_mut().flatten().filter_map(|volume| volume.secret.as_mut()) {
@@ -119,9 +121,11 @@ impl NamespacePolicy {
         let bounds = |of: fn(&LimitRangeItem) -> &Amounts| {
             self.ranges_of("Container").filter_map(move |(_, item)| amount(of(item), resource))
         };
-        let (min, max) = (bounds(|item| &item.min).max(), bounds(|item| &item.max).min());
+        let min = bounds(|item| &item.min).max();
+        let max = bounds(|item| &item.max).min();
         let ratio = bounds(|item| &item.max_limit_request_ratio).min().filter(|ratio| *ratio > 0);
-        let (assigned, before) = (bounds(|item| &item.default).min(), amount(&resources.requests, resource));
+        let assigned = bounds(|item| &item.default).min();
+        let before = amount(&resources.requests, resource);
         let mut request = before.unwrap_or_default();
         if !is_requested {
             request = request.min(assigned.or(max).unwrap_or(u128::MAX)).max(min.unwrap_or_default());

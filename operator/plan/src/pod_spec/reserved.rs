@@ -179,7 +179,8 @@ impl Check<'_> {
             false => self.extra_container(path, container),
         }
         for (index, mount) in items(&container["volumeMounts"]).iter().enumerate() {
-            let (field, name) = (format!("volumeMounts[{index}].name"), &mount["name"]);
+            let field = format!("volumeMounts[{index}].name");
+            let name = &mount["name"];
             if self.is_own_volume(name) {
                 if !self.target.may_read_secrets {
                     self.refuse(path, &field, NO_SECRETS);

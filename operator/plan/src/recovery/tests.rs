@@ -48,7 +48,8 @@ fn owner(namespace: &str) -> KafkaTopic {
 
 #[test]
 fn the_record_follows_the_owners() {
-    let (topic, stored) = (owner("team"), recorded("original", &owner("team")));
+    let topic = owner("team");
+    let stored = recorded("original", &owner("team"));
     let entry: serde_json::Value = serde_json::from_str(&stored["topic/orders"]).unwrap();
     assert_eq!(entry, json!({"cluster": "original", "namespace": "team", "name": "a", "topicId": "id"}));
     assert_eq!(owner_changes(&cluster("original"), &stored, [&topic]), []);
@@ -90,8 +91,9 @@ fn only_the_same_resource_gets_the_same_topic() {
 
 #[test]
 fn a_subject_is_kept_for_its_resource_unless_another_adopts_it() {
-    let (mut former, heir, mut other): (KafkaSchema, KafkaSchema, KafkaSchema) =
-        (new("old", "old", "a"), new("new", "new", "a"), new("new", "team", "a"));
+    let mut former: KafkaSchema = new("old", "old", "a");
+    let heir: KafkaSchema = new("new", "new", "a");
+    let mut other: KafkaSchema = new("new", "team", "a");
     former.status.id = Some(1);
     let inheritance = inherited(&former);
     let refuses = |schema: &KafkaSchema, rival: Option<&KafkaSchema>| {

@@ -54,8 +54,10 @@ impl Failure {
 impl KafkaSchema {
     /// The verdict on a failure.
     pub fn failed(&self, failure: &Failure) -> Verdict {
-        let (cluster, subject) = (&self.spec.cluster, self.subject());
-        let (waits, stalls) = (Health::Reconciling, Health::Stalled);
+        let cluster = &self.spec.cluster;
+        let subject = self.subject();
+        let waits = Health::Reconciling;
+        let stalls = Health::Stalled;
         let (health, reason, message) = match failure {
             Failure::NoRegistry => (
                 waits,

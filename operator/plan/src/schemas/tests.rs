@@ -20,7 +20,8 @@ fn resource<Spec: Clone + DeserializeOwned, Status: Default>(
 }
 
 fn schema(name: &str, mut spec: Value) -> KafkaSchema {
-    (spec["cluster"], spec["schema"]) = ("main".into(), "\"int\"".into());
+    spec["cluster"] = "main".into();
+    spec["schema"] = "\"int\"".into();
     resource(name, spec)
 }
 
@@ -103,7 +104,8 @@ fn only_a_level_that_the_resource_has_set_is_removed() {
 
 #[test]
 fn nothing_is_written_to_a_standby_or_through_an_alias() {
-    let (schema, waits) = (schema("s", json!({"compatibility": "FULL"})), Err(Failure::Standby("dr".into())));
+    let schema = schema("s", json!({"compatibility": "FULL"}));
+    let waits = Err(Failure::Standby("dr".into()));
     assert_eq!(schema.next(&LiveSubject { registered: None, ..live("FULL") }, Some("dr")), waits);
     assert_eq!(schema.next(&live("NONE"), Some("dr")), waits);
     assert_eq!(schema.next(&live("FULL"), Some("dr")), Ok(None));

@@ -230,7 +230,8 @@ impl KafkaTopic {
     }
 
     fn taken_by(&self, rival: &KafkaTopic) -> Verdict {
-        let (topic, theirs) = (self.topic_name(), rival.topic_name());
+        let topic = self.topic_name();
+        let theirs = rival.topic_name();
         let name = self.name_of(rival);
         if topic == theirs && rival.is_deleting {
             let message =

@@ -39,7 +39,8 @@ impl Tiering {
 
     /// Why the cluster with this name cannot have a topic, if that is tiered.
     pub fn refusal(self, topic: &Topic, cluster: &str) -> Option<Verdict> {
-        let (reason, feature) = (Reason::RemoteStorageNotEnabled, RemoteStorage::FEATURE);
+        let reason = Reason::RemoteStorageNotEnabled;
+        let feature = RemoteStorage::FEATURE;
         let needs = |what: &str| {
             Verdict::stalled(reason, format!("{ENABLE} needs {what} of KafkaCluster '{cluster}'"))
         };
@@ -90,7 +91,9 @@ mod tests {
 
     #[test]
     fn only_both_keys_turn_it_off() {
-        let (on, off, delete) = ((ENABLE, "True"), (ENABLE, "false"), (DELETE_ON_DISABLE, "true"));
+        let on = (ENABLE, "True");
+        let off = (ENABLE, "false");
+        let delete = (DELETE_ON_DISABLE, "true");
         for live in [topic(&[on]), topic(&[on, delete])] {
             for wanted in [topic(&[]), topic(&[off]), topic(&[delete])] {
                 assert!(changes(&wanted, &live).unwrap_err().message.contains("only in the bucket"));

@@ -70,7 +70,8 @@ impl Plan {
     /// Reduces the plan to what does not depend on the Secret, after the Secret could not be written.
     pub fn skip_secret(&mut self, verdict: Verdict) {
         self.verdict = verdict;
-        (self.secret, self.event) = (None, None);
+        self.secret = None;
+        self.event = None;
         self.remaining = self.claim.managed.clone();
         if self.changes.set_credential.take().is_some() {
             self.changes.delete_credentials.clear();

@@ -30,7 +30,8 @@ impl KafkaUser {
 
     /// The certificate in the restored Secret, if the cluster's clients CA signed it for this user.
     pub(super) fn restored_certificate(&self, facts: &Facts<'_>) -> Option<IssuedCertificate> {
-        let (secret, ca) = (self.restored_secret(facts)?, facts.cluster.clients_ca.as_ref()?);
+        let secret = self.restored_secret(facts)?;
+        let ca = facts.cluster.clients_ca.as_ref()?;
         let key = CertifiedKey::parse(secret.text(secret::USER_CERTIFICATE)?, secret.text(secret::USER_KEY)?)
             .ok()?;
         let info = CertificateInfo::parse(&key.certificate).ok()?;
@@ -48,7 +49,8 @@ impl KafkaUser {
             return false;
         }
         let has_secret = self.restored_secret(facts).is_some();
-        let (declared, existing) = (account::declared_parts(&self.spec), facts.account.parts());
+        let declared = account::declared_parts(&self.spec);
+        let existing = facts.account.parts();
         let differing = self.differing_parts(facts);
         if !self.is_foreign() {
             let matches = differing.is_disjoint(&declared) && !existing.is_disjoint(&declared);
@@ -61,7 +63,8 @@ impl KafkaUser {
 
     /// The parts of the principal that are not as the operator would have written them for this spec.
     fn differing_parts(&self, facts: &Facts<'_>) -> BTreeSet<UserPart> {
-        let (live, mut changes) = (facts.account, Changes::default());
+        let live = facts.account;
+        let mut changes = Changes::default();
         changes.change_quotas(&live.quotas, self.spec.quotas.as_ref());
         let acls = account::acls(&self.granted_rules(facts.grants).0, &self.principal_name());
         let credentials = account::mechanism(&self.spec).map(|mechanism| (mechanism, ITERATIONS));

@@ -140,7 +140,8 @@ impl Secret {
             .data
             .retain(|key, _| !Self::KEYS.contains(&key.as_str()) || key == REGISTRY_URL && !has_own_url);
         let mut listed = |name: &str| secret.annotations.remove(name).unwrap_or_default();
-        let (labels, annotations) = (listed(TEMPLATE_LABELS), listed(TEMPLATE_ANNOTATIONS));
+        let labels = listed(TEMPLATE_LABELS);
+        let annotations = listed(TEMPLATE_ANNOTATIONS);
         secret.labels.retain(|key, _| labels.split(',').all(|old| old != key));
         secret
             .annotations

@@ -148,7 +148,8 @@ impl World {
             Ok(plan) => plan,
             Err(verdict) => return (verdict.reason.as_str(), None),
         };
-        (self.user.has_finalizer, self.user.status) = (true, plan.claim.clone());
+        self.user.has_finalizer = true;
+        self.user.status = plan.claim.clone();
         if let Some(secret) = plan.secret.as_ref().filter(|_| steps > 1)
             && self.secrets.get(&self.user.name) != Some(secret)
         {
@@ -185,8 +186,8 @@ impl World {
     }
 
     fn refuse(&mut self, record: &mut KafkaUserStatus) {
-        let (mut list, name) =
-            (refused::RefusedList::parse(&self.refused, self.now), self.user.principal_name());
+        let mut list = refused::RefusedList::parse(&self.refused, self.now);
+        let name = self.user.principal_name();
         record.certificates.retain(|one| !(one.revoking && list.add(&name, self.user.tenant(), one)));
         self.refused = list.text().to_owned();
     }

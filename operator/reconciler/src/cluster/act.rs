@@ -172,7 +172,8 @@ async fn carry_out<E: Env>(
     client: Option<&Client<E>>,
 ) -> (bool, Vec<Problem>) {
     let context = &worker.context;
-    let (mut has_written, mut problems) = (false, Vec::new());
+    let mut has_written = false;
+    let mut problems = Vec::new();
     let may_adopt = volumes::may_adopt(context, key, facts, plan).await.unwrap_or_else(|error| {
         problems.push(problem(&format!("KafkaCluster {}", key.name), &error).of(Concern::Storage));
         false

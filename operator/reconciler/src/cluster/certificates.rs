@@ -121,7 +121,8 @@ async fn first_pending_node<E: Env>(worker: &Worker<E>, facts: &Facts, tls: Tls)
         ..ConnectionConfig::default()
     };
     let probes = plan::cluster::internal_addresses(facts).into_iter().map(|(node, address)| {
-        let (env, config) = (&env, &config);
+        let env = &env;
+        let config = &config;
         async move {
             let Some(Address { host, port }) = address else {
                 return Some(format!("; node {node} has not started yet"));
@@ -139,7 +140,8 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
     let after = |days: i64| {
         now.checked_add(SignedDuration::from_hours(24 * days)).context("the validity period is out of range")
     };
-    let (from, until) = (after(-SKEW_DAYS)?, after(VALID_DAYS)?);
+    let from = after(-SKEW_DAYS)?;
+    let until = after(VALID_DAYS)?;
     let params = |what: &str| -> anyhow::Result<CertificateParams> {
         let mut params = CertificateParams::default();
         // Two CAs of a cluster must not have the same name. `plan` recognizes a copied certificate by it.
@@ -150,7 +152,8 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
             let date = time.to_zoned(TimeZone::UTC).date();
             date_time_ymd(date.year().into(), date.month() as u8, date.day() as u8)
         };
-        (params.not_before, params.not_after) = (day(from), day(until));
+        params.not_before = day(from);
+        params.not_after = day(until);
         Ok(params)
     };
     let mut authority = params("authority")?;
@@ -160,8 +163,10 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
     let certificate = authority.self_signed(&authority_key)?.pem();
     let issuer = Issuer::new(authority, authority_key);
     let keystore = |what: &str, purposes: Vec<ExtendedKeyUsagePurpose>| -> anyhow::Result<String> {
-        let (mut leaf, key) = (params(what)?, KeyPair::generate()?);
-        (leaf.key_usages, leaf.extended_key_usages) = (vec![KeyUsagePurpose::DigitalSignature], purposes);
+        let mut leaf = params(what)?;
+        let key = KeyPair::generate()?;
+        leaf.key_usages = vec![KeyUsagePurpose::DigitalSignature];
+        leaf.extended_key_usages = purposes;
         Ok(key.serialize_pem() + &leaf.signed_by(&key, &issuer)?.pem())
     };
     Ok(Issued {

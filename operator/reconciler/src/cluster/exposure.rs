@@ -76,7 +76,8 @@ async fn list<E: Env>(
 
 /// Reads the addresses of the brokers' Kubernetes nodes, and returns the first failure.
 async fn node_addresses<E: Env>(context: &Context<E>, facts: &mut Facts) -> Option<Problem> {
-    let (nodes, mut first): (Api<Node>, _) = (Api::all(context.kube.clone()), None);
+    let nodes: Api<Node> = Api::all(context.kube.clone());
+    let mut first = None;
     for name in plan::cluster::nodes_with_addresses(facts) {
         match nodes.get_opt(&name).await {
             Ok(node) => {

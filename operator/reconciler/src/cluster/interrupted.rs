@@ -29,7 +29,8 @@ pub(super) async fn report<E: Env>(
     interruption: &Interruption,
 ) -> kube::Result<()> {
     let Some(resource) = observe::resource(context, key).await? else { return Ok(()) };
-    let (verdict, before) = (interruption.verdict(), &resource.status.conditions);
+    let verdict = interruption.verdict();
+    let before = &resource.status.conditions;
     let conditions = unobserved(before, &verdict, resource.generation(), &context.now());
     // Alerts must not go on seeing the conditions of the last reconciliation that finished.
     let status = api::KafkaClusterStatus { conditions: conditions.clone(), ..resource.status.clone() };

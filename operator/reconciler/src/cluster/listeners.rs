@@ -21,7 +21,9 @@ pub(super) async fn store<E: Env>(
     facts: &mut Facts,
     step: CertificateStep,
 ) -> (bool, Vec<Problem>) {
-    let (mut first, mut has_changed, mut problems) = (Some(step), false, Vec::new());
+    let mut first = Some(step);
+    let mut has_changed = false;
+    let mut problems = Vec::new();
     for _ in 0..STEP_COUNT_MAX {
         let step = first.take().unwrap_or_else(|| plan::cluster::certificate_step(facts));
         problems = step.problems;

@@ -79,7 +79,8 @@ impl<E: Env> Monitor<E> {
                 claims_availability: false,
                 due: Some(env.now()),
             });
-            (cluster.env, cluster.topology) = (env.clone(), topology);
+            cluster.env = env.clone();
+            cluster.topology = topology;
             cluster.claims_availability = status::is(&facts.status, plan::cluster::AVAILABLE);
         }
         if probes_now {
@@ -115,7 +116,8 @@ impl<E: Env> Monitor<E> {
         let mut clusters = self.clusters.lock();
         let cluster = clusters.get_mut(key)?;
         if cluster.probe.as_ref().is_none_or(|(newest, _)| *newest <= started) {
-            (cluster.probe, cluster.connections) = (Some((started, probe)), connections);
+            cluster.probe = Some((started, probe));
+            cluster.connections = connections;
         }
         Some(())
     }
@@ -186,7 +188,8 @@ fn publish<E: Env>(worker: &Worker<E>, key: &Key, outage: Option<&Outage>) {
 /// Corrects a stored status that claims availability.
 async fn withdraw<E: Env>(worker: &Worker<E>, key: &Key, assessment: &Assessment) -> kube::Result<()> {
     let Some(resource) = observe::resource(&worker.context, key).await? else { return Ok(()) };
-    let (before, now) = (&resource.status, worker.context.now());
+    let before = &resource.status;
+    let now = worker.context.now();
     let Some(conditions) = assessment.corrected(&before.conditions, before.observed_generation, &now) else {
         if let Some(cluster) = worker.monitor.clusters.lock().get_mut(key) {
             cluster.claims_availability = false;

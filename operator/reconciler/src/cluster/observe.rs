@@ -289,7 +289,8 @@ async fn node_labels<E: Env>(
         let node = nodes.get_metadata_opt(&name).await;
         (name, node)
     });
-    let (mut labels, mut problem) = (BTreeMap::new(), None);
+    let mut labels = BTreeMap::new();
+    let mut problem = None;
     for (name, node) in responses.buffered(REQUEST_COUNT_MAX).collect::<Vec<_>>().await {
         match node {
             Ok(node) => labels.extend(node.map(|node| (name, node.metadata.labels.unwrap_or_default()))),

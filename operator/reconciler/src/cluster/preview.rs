@@ -32,7 +32,8 @@ pub(super) async fn preview<E: Env>(
     let mut preview = plan::cluster::preview(of, &proposed, plan, unavailable, observed, balancer);
     if let Some(moves) = preview.plan.as_mut().and_then(|plan| plan.moves.as_mut()) {
         // Exact figures change with every record, and would cause constant status writes.
-        (moves.partitions, moves.bytes) = (scale::rounded(moves.partitions), scale::rounded(moves.bytes));
+        moves.partitions = scale::rounded(moves.partitions);
+        moves.bytes = scale::rounded(moves.bytes);
         let before = facts.status.preview.as_ref().filter(|before| before.of == preview.of);
         *moves = scale::with_stable_names(
             moves.clone(),

@@ -51,7 +51,9 @@ pub(super) async fn probe<E: Env>(
         // A connection with a request that hangs is of no further use.
         (target, client.filter(|_| is_complete), responses)
     });
-    let (mut probe, mut kept, mut informed) = (Probe::default(), Connections::new(), None);
+    let mut probe = Probe::default();
+    let mut kept = Connections::new();
+    let mut informed = None;
     let all = join_all(asked).await;
     let buckets: Vec<_> = all.iter().filter_map(|(.., responses)| responses.bucket.as_ref()).collect();
     probe.recovery = bucket::recovery(&buckets);
@@ -132,7 +134,8 @@ fn probed_lag(lag: FollowerLag) -> ProbedLag {
 }
 
 fn space(dir: &LogDir) -> Option<DiskSpace> {
-    let (total_bytes, usable_bytes) = (dir.total_bytes?.try_into().ok()?, dir.usable_bytes?.try_into().ok()?);
+    let total_bytes = dir.total_bytes?.try_into().ok()?;
+    let usable_bytes = dir.usable_bytes?.try_into().ok()?;
     (dir.error.is_none() && total_bytes > 0).then_some(DiskSpace { total_bytes, usable_bytes })
 }
 

@@ -85,7 +85,8 @@ pub(super) async fn merge<E: Env>(
     facts: &Facts,
     change: &ObjectChange,
 ) -> kube::Result<Object> {
-    let (id, mut patch) = (&change.id, change.patch.to_json());
+    let id = &change.id;
+    let mut patch = change.patch.to_json();
     if let Some(live) = facts.objects.get(id) {
         patch["metadata"]["resourceVersion"] = json!(live.meta().resource_version);
     }

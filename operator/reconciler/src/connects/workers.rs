@@ -24,7 +24,8 @@ pub(super) async fn update<E: Env>(
     resource: &Resource,
     inputs: Result<&Inputs, &Verdict>,
 ) -> kube::Result<(Verdict, Live)> {
-    let (mut live, options) = (observe(context, resource).await?, &context.options);
+    let mut live = observe(context, resource).await?;
+    let options = &context.options;
     let runtime = Runtime {
         image: &options.image,
         upgrades: options.upgrade_clusters,
@@ -64,21 +65,21 @@ pub(super) async fn update<E: Env>(
 }
 
 async fn observe<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Result<Live> {
-    let (connect, namespace) = (&resource.object, &resource.key.namespace);
+    let connect = &resource.object;
+    let namespace = &resource.key.namespace;
     let gets = connect.object_ids().into_iter().map(|id| async move {
         let found = objects(context, namespace, &of_kind(id.kind)).get_opt(&id.name).await?;
         found.map(|object| Ok((id.clone(), to_object(id.kind, &object)?))).transpose()
     });
-    let (pods, labelled) = (
-        Api::<Pod>::namespaced(context.kube.clone(), namespace),
-        ListParams::default().labels(&connect.selector()),
-    );
+    let pods = Api::<Pod>::namespaced(context.kube.clone(), namespace);
+    let labelled = ListParams::default().labels(&connect.selector());
     let (found, workers, policy) = futures::try_join!(
         try_join_all(gets),
         pods.list(&labelled),
         crate::namespace_policy::read(context, namespace)
     )?;
-    let (uid, objects) = (resource.uid.clone(), found.into_iter().flatten().collect());
+    let uid = resource.uid.clone();
+    let objects = found.into_iter().flatten().collect();
     let mut live =
         Live { uid, objects, pods: workers.items, policy, now: context.timestamp(), ..Live::default() };
     live.settings = connect.workload_settings(&context.clusters.workload_settings(&resource.cluster()));

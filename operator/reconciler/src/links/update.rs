@@ -65,7 +65,8 @@ fn namespaces(resource: &Resource) -> impl Iterator<Item = &str> {
 
 /// `None` if the status is to stay as it is for now.
 async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Outcome> {
-    let (link, uid) = (&resource.object, resource.uid.as_str());
+    let link = &resource.object;
+    let uid = resource.uid.as_str();
     // Read before the clusters are, so that one that is missing then does not exist.
     let knows_clusters = namespaces(resource).all(|namespace| context.clusters.knows(namespace));
     let mut live = objects::observe(context, resource).await;
@@ -178,7 +179,8 @@ async fn run<E: Env>(
     live: &mut WorkerObjects,
     stored: Option<&Stored>,
 ) -> kube::Result<Option<Verdict>> {
-    let (link, uid) = (&resource.object, resource.uid.as_str());
+    let link = &resource.object;
+    let uid = resource.uid.as_str();
     if let Some(verdict) = resource.home_namespace.as_deref().and_then(|home| link.copied_from(home)) {
         objects::stop_workers(context, resource, live).await?;
         live.deployment = None;
@@ -200,7 +202,8 @@ async fn run<E: Env>(
     let planned = match invalid.chain(refusals).min_by_key(|verdict| verdict.health != Health::Stalled) {
         Some(verdict) => Err(verdict),
         None => {
-            let (source, target) = (source?, target?);
+            let source = source?;
+            let target = target?;
             let pending = source.pending.or(target.pending);
             let connections = source.connection.and_then(|source| Ok([source, target.connection?]));
             match pending {

@@ -97,12 +97,16 @@ where
     };
     let may_inherit = !unverified.is_empty() || items.iter().any(|item| !item.resource.object.has_claimed());
     let inheritance = owners::inheritance::<E, Object<K>>(cluster.filter(|_| may_inherit)).await;
-    let (knows_owners, inheritance) = (inheritance.is_some(), &inheritance.unwrap_or_default());
+    let knows_owners = inheritance.is_some();
+    let inheritance = &inheritance.unwrap_or_default();
     let wait = |resource: &Resource<K>| cluster?.grants.recovery.wait(resource.object.spec.cluster());
     let denial = |resource: &Resource<K>| K::denial(&resource.object, &cluster?.grants);
 
-    let (mut reports, mut abandoned) = (vec![], vec![]);
-    let (mut releases, mut deletions, mut updates) = (vec![], vec![], vec![]);
+    let mut reports = vec![];
+    let mut abandoned = vec![];
+    let mut releases = vec![];
+    let mut deletions = vec![];
+    let mut updates = vec![];
     for Item { resource, mut rivals } in items {
         if let Some(verdict) = unverified.get(&resource.key) {
             reports.push(match resource.object.is_deleting {

@@ -26,7 +26,8 @@ pub(super) async fn outcomes<E: Env, K: Kind>(
             return vec![(resource, Requeue::Interrupted)];
         }
     } else {
-        let (kind, count) = (K::NAME, resources.len());
+        let kind = K::NAME;
+        let count = resources.len();
         tracing::warn!(
             kind,
             count,

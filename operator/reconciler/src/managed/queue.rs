@@ -179,7 +179,9 @@ impl<K: Kind> WorkQueue<K> {
     /// Stores a newer version of a known resource, whose cluster or claim may have changed.
     fn replace(&mut self, resource: Resource<K>, now: Instant) {
         let Some((key, entry)) = self.resources.get_key_value(&resource.key) else { return };
-        let (key, old, due) = (Arc::clone(key), Arc::clone(&entry.resource), entry.due);
+        let key = Arc::clone(key);
+        let old = Arc::clone(&entry.resource);
+        let due = entry.due;
         *self.states.entry(state(&old)).or_default() -= 1;
         *self.states.entry(state(&resource)).or_default() += 1;
         let has_moved = old.cluster() != resource.cluster() || old.claim() != resource.claim();
@@ -280,7 +282,8 @@ impl<K: Kind> WorkQueue<K> {
 
     fn schedule(&mut self, key: &Key, due: Instant) {
         let Some((key, entry)) = self.resources.get_key_value(key) else { return };
-        let (key, before) = (Arc::clone(key), entry.due);
+        let key = Arc::clone(key);
+        let before = entry.due;
         let Some(group) = self.clusters.get_mut(&entry.resource.cluster()) else { return };
         if let Some(before) = before {
             group.queue.remove(&(before, Arc::clone(&key)));
@@ -344,7 +347,8 @@ impl<K: Kind> WorkQueue<K> {
         }
         for (_, key) in &taken {
             if let Some(entry) = self.resources.get_mut(key) {
-                (entry.due, entry.is_triggered) = (None, false);
+                entry.due = None;
+                entry.is_triggered = false;
             }
         }
         let item = |(_, key): &(Instant, Arc<Key>)| {

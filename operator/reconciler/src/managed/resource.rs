@@ -31,7 +31,8 @@ impl<K: Kind> Resource<K> {
     /// one that this version cannot parse.
     pub(crate) fn of(raw: RawResource) -> Option<Self> {
         let metadata = raw.metadata;
-        let (namespace, name) = (metadata.namespace?, metadata.name?);
+        let namespace = metadata.namespace?;
+        let name = metadata.name?;
         let parsed = serde_json::from_value(Value::Array(vec![raw.spec, raw.status])).inspect_err(|error| {
             tracing::warn!(namespace, name, %error, "failed to parse a {}; ignoring this version of it", K::NAME);
         });

@@ -100,7 +100,8 @@ pub(super) async fn is_deleted_in_bulk<E: Env, K: InKafka>(
         clusters.get_metadata_opt(&key.name),
         crds.get_metadata_opt(&crd)
     );
-    let (namespace, cluster) = (visible(namespace)?, visible(cluster)?);
+    let namespace = visible(namespace)?;
+    let cluster = visible(cluster)?;
     // An operator with only namespaced permissions cannot read the CRD.
     let crd = visible(crd)?.filter(|_| K::SURVIVES_BULK_DELETION);
     if crd.is_some_and(|crd| crd.metadata.deletion_timestamp.is_some()) {

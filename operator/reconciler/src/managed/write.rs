@@ -90,7 +90,8 @@ async fn patch<E: Env, K: Kind>(
     patch["metadata"]["uid"] = resource.uid.clone().into();
     let api = context.namespaced::<RawResource>(&resource.key.namespace, &K::api_resource());
     let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
-    let (name, patch) = (&resource.key.name, Patch::Merge(&patch));
+    let name = &resource.key.name;
+    let patch = Patch::Merge(&patch);
     match is_status {
         true => api.patch_status(name, &params, &patch).await,
         false => api.patch(name, &params, &patch).await,

@@ -151,7 +151,8 @@ mod tests {
 
     #[test]
     fn a_cluster_has_only_the_series_of_its_latest_status() {
-        let (metrics, key) = (Metrics::default(), Key { namespace: "shop".into(), name: "main".into() });
+        let metrics = Metrics::default();
+        let key = Key { namespace: "shop".into(), name: "main".into() };
         metrics.cluster_status(&key, &status("Starting"));
         metrics.cluster_status(&key, &status("Restarting"));
         let text = metrics.text().replace(r#"cluster_namespace="shop",cluster="main""#, "@");

@@ -67,7 +67,8 @@ pub(super) async fn reconcile<E: Env>(
     resources: Vec<Arc<Resource>>,
     reports: &mut Vec<Report>,
 ) {
-    let (context, client) = (batch.context, batch.client);
+    let context = batch.context;
+    let client = batch.client;
     let Some(cluster) = resources.first().map(|resource| resource.cluster()) else { return };
     let names: Vec<String> =
         resources.iter().map(|resource| resource.object.topic_name().to_owned()).collect();
@@ -168,7 +169,8 @@ pub(super) async fn reconcile<E: Env>(
     kafka::describe_risk_configs(client, &wanted, &mut found).await;
     for task in tasks {
         let on_copy = task.changes.as_ref().and_then(|(live, _)| task.resource.object.verdict_on_copy(live));
-        let (new_replication_factor, Task { resource, event, .. }) = (task.new_replication_factor(), task);
+        let new_replication_factor = task.new_replication_factor();
+        let Task { resource, event, .. } = task;
         match (found.remove(resource.object.topic_name()), new_replication_factor) {
             (Some(found), Some(to)) => {
                 let message = format!(

@@ -206,7 +206,8 @@ pub(super) async fn change<E: Env>(
     client: &Client<E>,
     wanted: &[(Wanted<'_>, &[Change])],
 ) -> BTreeMap<String, Failure> {
-    let (mut growths, mut alterations) = (Vec::new(), BTreeMap::new());
+    let mut growths = Vec::new();
+    let mut alterations = BTreeMap::new();
     for ((name, _), changes) in wanted {
         let mut configs = Vec::new();
         for change in *changes {

@@ -61,7 +61,9 @@ pub(super) async fn revoke<E: Env>(context: &Context<E>, reports: &mut [Report])
                 ),
             ),
         };
-        (report.verdict, report.is_released, report.requeue) = (Some(failure), false, Requeue::Failed);
+        report.verdict = Some(failure);
+        report.is_released = false;
+        report.requeue = Requeue::Failed;
     }
 }
 
@@ -75,12 +77,14 @@ async fn write<E: Env>(
     cluster: &Key,
     reports: &[&mut Report],
 ) -> kube::Result<Vec<bool>> {
-    let (api, name) = (config_maps(context, cluster), refused_certificates(&cluster.name));
+    let api = config_maps(context, cluster);
+    let name = refused_certificates(&cluster.name);
     let live = api.get_opt(&name).await?;
     let mut refused = RefusedList::parse(list(live.as_ref()), context.timestamp());
     let mut added = Vec::new();
     for report in reports {
-        let (principal, tenant) = (report.resource.object.principal_name(), report.resource.object.tenant());
+        let principal = report.resource.object.principal_name();
+        let tenant = report.resource.object.tenant();
         added.push(revoked(report).all(|certificate| refused.add(&principal, tenant, certificate)));
     }
     let field_manager = Some(FIELD_MANAGER.to_owned());

@@ -97,7 +97,8 @@ impl Sealer {
         );
         for report in revoked {
             report.verdict = Some(Verdict::reconciling(Reason::SecretFails, &message));
-            (report.is_released, report.requeue) = (false, Requeue::Failed);
+            report.is_released = false;
+            report.requeue = Requeue::Failed;
         }
     }
 

@@ -75,7 +75,8 @@ pub(super) async fn write<E: Env>(
     wanted: &Secret,
     live: Option<&Secret>,
 ) -> kube::Result<String> {
-    let (api, field_manager) = (api(context, &resource.key.namespace), Some(FIELD_MANAGER.to_owned()));
+    let api = api(context, &resource.key.namespace);
+    let field_manager = Some(FIELD_MANAGER.to_owned());
     let written = match live {
         Some(live) if live == wanted => return Ok(live.version.clone()),
         Some(live) => {

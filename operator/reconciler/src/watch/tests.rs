@@ -53,7 +53,8 @@ fn resources(plural: &str) -> Vec<Value> {
 impl ApiServer {
     async fn respond(self: Arc<Self>, request: Request<Body>) -> Result<Response<Body>, Infallible> {
         let (head, body) = request.into_parts();
-        let (path, query) = (head.uri.path(), head.uri.query().unwrap_or_default());
+        let path = head.uri.path();
+        let query = head.uri.query().unwrap_or_default();
         let parts: Vec<&str> = path.split('/').skip_while(|part| *part != "namespaces").skip(1).collect();
         let error = |code, reason| (code, json!({"status": "Failure", "code": code, "reason": reason}));
         let (code, body) = match parts[..] {

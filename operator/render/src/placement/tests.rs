@@ -112,7 +112,8 @@ fn an_assigned_address_takes_precedence_and_needs_a_newer_reader() {
     let assigned = |address: &str| {
         let mut placement = placement();
         let external = placement.listeners.get_mut("external").unwrap();
-        (external.addresses, external.source) = ([(0, address.to_owned())].into(), Some("1".to_owned()));
+        external.addresses = [(0, address.to_owned())].into();
+        external.source = Some("1".to_owned());
         placement.update_version();
         assert_eq!(placement.version, 4);
         placement

@@ -142,7 +142,8 @@ fn larger_clusters_get_more_replicas_and_roles_can_be_separate() {
 #[test]
 fn inconsistent_specs_and_facts_are_rejected() {
     let check = |change: fn(&mut NodeSpec, &mut LocalFacts), expected: RenderError| {
-        let (mut spec, mut facts) = (spec("{}"), facts());
+        let mut spec = spec("{}");
+        let mut facts = facts();
         change(&mut spec, &mut facts);
         assert_eq!(server_properties(&spec, &facts), Err(expected));
     };
@@ -274,7 +275,8 @@ fn tokens_add_scram_without_passwords_to_a_kerberos_listener() {
         listener.authentication = serde_json::from_str(login).unwrap();
     }
     cluster.spec.delegation_tokens = Some(api::DelegationTokens { enabled: None });
-    let (spec, mut facts) = (NodeSpec::of_pool(&cluster, &cluster.spec.pools[0]), facts());
+    let spec = NodeSpec::of_pool(&cluster, &cluster.spec.pools[0]);
+    let mut facts = facts();
     facts.certificates = Some(CertificateFiles::of_dir("/c"));
     facts.listeners.insert(REPLICATION_LISTENER.to_owned(), facts.listeners["internal"].clone());
     facts.listener_paths.dir = "/a\"b".to_owned();

@@ -26,7 +26,10 @@ pub(in crate::producer) async fn result_of(
         match completion.ok_or(ClientError::ShutDown)? {
             Completion::Done(outcome) => return outcome.map(|acked| (acked, index)),
             Completion::Split(count, [first, _]) if index < count => result = first,
-            Completion::Split(count, [_, second]) => (result, index) = (second, index - count),
+            Completion::Split(count, [_, second]) => {
+                result = second;
+                index = index - count;
+            }
         }
     }
 }
@@ -48,7 +51,8 @@ impl Batch {
         let mut halves =
             [0, first_count].map(|skipped| Batch::new(self.id + skipped as u64, self.created_at));
         for (index, record) in RecordIter::new(bytes, usize::MAX).ok()?.enumerate() {
-            let (half, record) = (&mut halves[usize::from(index as i32 >= first_count)], record.ok()?);
+            let half = &mut halves[usize::from(index as i32 >= first_count)];
+            let record = record.ok()?;
             if let Payload::Collecting(builder) = &mut half.payload {
                 builder.push(
                     record.timestamp,

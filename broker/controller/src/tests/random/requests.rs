@@ -97,7 +97,8 @@ impl Draw {
                 configs: if draw.one_in(3) { draw.some(2, config) } else { Vec::new() },
             }
         };
-        let (topics, validate_only) = (self.some(3, topic), self.one_in(8));
+        let topics = self.some(3, topic);
+        let validate_only = self.one_in(8);
         CreateTopicsRequest { topics, validate_only, ..Default::default() }
     }
 

@@ -45,7 +45,8 @@ impl LowWater {
     }
 
     fn set(&self, level: c_int, option: c_int, value: c_int) -> io::Result<()> {
-        let (pointer, size) = ((&raw const value).cast(), size_of_val(&value) as libc::socklen_t);
+        let pointer = (&raw const value).cast();
+        let size = size_of_val(&value) as libc::socklen_t;
         // SAFETY: the kernel only reads `value`, which outlives the call. rustix lacks `SO_RCVLOWAT`.
         #[allow(unsafe_code)]
         let result = unsafe { libc::setsockopt(self.socket, level, option, pointer, size) };
@@ -77,7 +78,8 @@ impl RecordPosition {
             }
             let size = RECORD_HEADER_BYTES + usize::from(self.length);
             let count = if is_header { 1 } else { bytes.len().min(size - self.offset) };
-            (self.offset, bytes) = ((self.offset + count) % size, &bytes[count..]);
+            self.offset = (self.offset + count) % size;
+            bytes = &bytes[count..];
         }
         mark.held_bytes.store(self.offset, Ordering::Relaxed);
     }

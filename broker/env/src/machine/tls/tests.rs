@@ -29,7 +29,8 @@ impl Pem {
         authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         let key = KeyPair::generate().unwrap();
         let truststore = authority.self_signed(&key).unwrap().pem();
-        let (issuer, key) = (Issuer::new(authority, key), KeyPair::generate().unwrap());
+        let issuer = Issuer::new(authority, key);
+        let key = KeyPair::generate().unwrap();
         let own = CertificateParams::new(["localhost".to_owned()]).unwrap().signed_by(&key, &issuer).unwrap();
         Self { keystore: key.serialize_pem() + &own.pem(), truststore }
     }
@@ -130,7 +131,8 @@ fn memory_and_ranges_of_files_arrive_in_order() {
 #[test]
 fn certificates_of_another_ca_are_refused() {
     check(|machine| async move {
-        let (own, sibling) = (Pem::new(), Pem::new());
+        let own = Pem::new();
+        let sibling = Pem::new();
         let port = echo(&machine.with_tls(own.tls(MUTUAL))).await;
         greet(&machine.with_tls(own.tls(MUTUAL)), port).await.unwrap();
 
@@ -166,7 +168,8 @@ fn the_host_name_is_verified_if_the_policy_requires_it() {
 #[test]
 fn open_connections_survive_a_certificate_change() {
     check(|machine| async move {
-        let (before, after) = (Pem::new(), Pem::new());
+        let before = Pem::new();
+        let after = Pem::new();
         let tls = before.tls(MUTUAL);
         let machine = machine.with_tls(Arc::clone(&tls));
         let port = echo(&machine).await;
@@ -202,7 +205,8 @@ fn an_idle_client_does_not_delay_other_handshakes() {
 fn each_listener_is_protected_as_configured() {
     check(|machine| async move {
         let machine = machine.with_tls_listeners([("INNER".to_owned(), Pem::new().tls(MUTUAL))].into());
-        let (inner, outer) = (machine.protected_as("INNER"), machine.protected_as("OUTER"));
+        let inner = machine.protected_as("INNER");
+        let outer = machine.protected_as("OUTER");
         let ports = (echo(&inner).await, echo(&outer).await);
         greet(&inner, ports.0).await.unwrap();
         greet(&outer, ports.1).await.unwrap();
@@ -217,8 +221,8 @@ fn issue(
     issuer: Option<&Issuer<'_, KeyPair>>,
     change: impl FnOnce(&mut CertificateParams),
 ) -> (Pem, Issuer<'static, KeyPair>) {
-    let (mut params, key) =
-        (CertificateParams::new(["localhost".to_owned()]).unwrap(), KeyPair::generate().unwrap());
+    let mut params = CertificateParams::new(["localhost".to_owned()]).unwrap();
+    let key = KeyPair::generate().unwrap();
     change(&mut params);
     let truststore = issuer
         .map_or_else(|| params.self_signed(&key), |issuer| params.signed_by(&key, issuer))
@@ -299,7 +303,8 @@ fn only_the_enabled_versions_and_cipher_suites_are_negotiated() {
                 TlsAlgorithms::default().with_versions(versions).unwrap().with_suites(suites).unwrap();
             machine.with_tls(Arc::new(Tls::with_algorithms(MUTUAL, algorithms, pem.identity()).unwrap()))
         };
-        let (old, new) = (with(&["TLSv1.2"], &[]), with(&["TLSv1.3"], &[]));
+        let old = with(&["TLSv1.2"], &[]);
+        let new = with(&["TLSv1.3"], &[]);
         let [short, long] =
             ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384"].map(|name| with(&[], &[name]));
         for (server, client) in [(&old, &old), (&new, &short), (&with(&[], &[]), &old)] {

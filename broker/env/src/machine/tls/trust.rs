@@ -50,7 +50,8 @@ pub(super) struct Refusal(String);
 
 impl TrustStore {
     pub(super) fn new(entries: Vec<CertificateDer<'static>>) -> Result<Self, TlsError> {
-        let (mut subjects, mut anchors) = (Vec::new(), RootCertStore::empty());
+        let mut subjects = Vec::new();
+        let mut anchors = RootCertStore::empty();
         for der in &entries {
             let Ok(entry) = parse(der) else { continue };
             subjects.push(DistinguishedName::from(entry.subject().as_raw().to_vec()));
@@ -98,8 +99,8 @@ impl TrustStore {
             })
         };
         let verified = EndEntityCert::try_from(der).and_then(|certificate| {
-            let (anchors, check) =
-                (&self.anchors.roots, Some(&check_issuers as &dyn Fn(&VerifiedPath<'_>) -> _));
+            let anchors = &self.anchors.roots;
+            let check = Some(&check_issuers as &dyn Fn(&VerifiedPath<'_>) -> _);
             certificate
                 .verify_for_usage(algorithms, anchors, intermediates, now, purpose, None, check)
                 .map(drop)

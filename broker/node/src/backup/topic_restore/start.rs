@@ -315,7 +315,8 @@ impl<E: Env> Backup<E> {
             return Err(Problem::waiting(format!("{UNFINISHED_COUNT_MAX} other topics are being restored")));
         }
 
-        let (config, env) = (&self.node.config, &self.node.env);
+        let config = &self.node.config;
+        let env = &self.node.env;
         let context = controller::Context {
             node: config.node_id,
             image: &image,

@@ -31,7 +31,8 @@ impl<E: Env> Groups<E> {
         logs: &Logs<E>,
         request: &CopyGroupOffsetsRequest,
     ) -> Result<Vec<GroupOffset>, ErrorCode> {
-        let (image, index) = (self.metadata.image(), PartitionIndex(request.partition));
+        let image = self.metadata.image();
+        let index = PartitionIndex(request.partition);
         let (shard, topic) =
             self.runtime.shard(index).zip(image.topic(OFFSETS_TOPIC)).ok_or(ErrorCode::NotCoordinator)?;
         shard.partition().check_leader(request.leader_epoch)?;
@@ -68,8 +69,10 @@ impl<E: Env> Groups<E> {
         let read = |state: &GroupCoordinator| {
             let topics = ImageTopics(&image);
             let start_offset = |(group, topic, partition): (&str, &str, i32)| {
-                let (group, topic, offset, epoch) =
-                    (group.to_owned(), topic.to_owned(), Offset::UNKNOWN, LeaderEpoch::NONE);
+                let group = group.to_owned();
+                let topic = topic.to_owned();
+                let offset = Offset::UNKNOWN;
+                let epoch = LeaderEpoch::NONE;
                 GroupOffset {
                     group,
                     topic,

@@ -59,9 +59,11 @@ impl<E: Env> OffsetMover<E> {
 
     /// Returns when the shard has no misplaced offsets, or is not loaded.
     pub(super) async fn run(mut self, shard: Arc<Shard<E, GroupCoordinator>>) {
-        let (mut backoff, mut reported) = (BACKOFF_MIN, BTreeSet::new());
+        let mut backoff = BACKOFF_MIN;
+        let mut reported = BTreeSet::new();
         loop {
-            let (image, at) = (self.metadata.image(), &shard.partition().at);
+            let image = self.metadata.image();
+            let at = &shard.partition().at;
             let Some(count) = image.topic(OFFSETS_TOPIC).map(|topic| topic.partitions.len() as i32) else {
                 return;
             };
@@ -95,7 +97,8 @@ impl<E: Env> OffsetMover<E> {
         image: &MetadataImage,
     ) -> Result<(), ClientError> {
         let unavailable = |reason: &str| ClientError::NotAvailable(reason.to_owned());
-        let (limit, mut moved_count) = (self.node.config.request_timeout, 0);
+        let limit = self.node.config.request_timeout;
+        let mut moved_count = 0;
         loop {
             let read =
                 self.runtime.read(shard, |state| state.misplaced_offsets(group_id, &ImageTopics(image)));

@@ -96,7 +96,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     }
 
     fn is_warning_due(&self, key: &str) -> bool {
-        let (mut last, now) = (self.last_rejected.lock(), self.node.env.now());
+        let mut last = self.last_rejected.lock();
+        let now = self.node.env.now();
         let is_due = last.0 != key || now >= last.1 + WARNING_INTERVAL;
         if is_due {
             *last = (key.to_owned(), now);

@@ -30,7 +30,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         let shard =
             Arc::new(Shard { partition: Arc::clone(partition), state, deadlines_changed, listed_end });
         self.shards.write().insert(partition.at.partition, Arc::clone(&shard));
-        let (load, after_load) = (Arc::clone(self).load(Arc::clone(&shard)), after_load(shard));
+        let load = Arc::clone(self).load(Arc::clone(&shard));
+        let after_load = after_load(shard);
         self.node.spawn("load-coordinator", async move {
             load.await;
             after_load.await;
@@ -42,7 +43,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if partition.at.topic != S::TOPIC {
             return;
         }
-        let (runtime, index) = (Arc::clone(self), partition.at.partition);
+        let runtime = Arc::clone(self);
+        let index = partition.at.partition;
         let Some(shard) = self.shards.write().remove(&index) else { return };
         self.unloading.lock().insert(index);
         self.node.spawn("unload-coordinator", async move {

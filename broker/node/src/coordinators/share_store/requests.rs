@@ -121,10 +121,8 @@ impl<E: Env> ShareStore<E> {
                     .leader,
             )
         });
-        let (broker, batchers) = (
-            leader.filter(|id| *id != NodeId::NONE).ok_or(ErrorCode::CoordinatorNotAvailable)?,
-            &self.batchers,
-        );
+        let broker = leader.filter(|id| *id != NodeId::NONE).ok_or(ErrorCode::CoordinatorNotAvailable)?;
+        let batchers = &self.batchers;
         match operation {
             _ if broker == self.node.config.node_id => self.handle(key, operation).await,
             Operation::Initialize { .. } => send(&batchers.initialize, broker, key, operation).await,

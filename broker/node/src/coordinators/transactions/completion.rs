@@ -46,7 +46,9 @@ impl<E: Env> Coordinators<E> {
 impl<E: Env> Transactions<E> {
     async fn complete(&self, groups: &Groups<E>, completion: &Arc<Completion>) {
         let env = &self.replicas.node.env;
-        let (mut backoff, mut warn_at, mut remaining) = (BACKOFF_MIN, env.now() + WARNING_INTERVAL, None);
+        let mut backoff = BACKOFF_MIN;
+        let mut warn_at = env.now() + WARNING_INTERVAL;
+        let mut remaining = None;
         while let Err(error) = self.try_to_complete(groups, completion, &mut remaining).await {
             if env.now() >= warn_at {
                 warn_at = env.now() + WARNING_INTERVAL;

@@ -62,7 +62,8 @@ fn dead_letter_denial(
 impl RequiredRights for wire::DescribeConfigsRequest {
     fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
         let denied = remove_denied(&mut self.resources, |resource| {
-            let (resource_type, name) = (resource.resource_type, &resource.resource_name);
+            let resource_type = resource.resource_type;
+            let name = &resource.resource_name;
             let (error_code, error_message) =
                 denial(access, Operation::DescribeConfigs, resource_type, name)?;
             Some(DescribeConfigsResult {

@@ -40,7 +40,8 @@ impl<E: Env> Connection<E> {
     /// Whether the connection is served: at once if it is a broker's, and otherwise as [`wait_for_admission`] decides.
     pub(super) async fn admit_excess(&mut self, excess: ExcessConnection) -> Result<bool, CloseReason> {
         let env = self.server.node.env.clone();
-        let (mut deadline, mut unhandled) = (excess.until, None);
+        let mut deadline = excess.until;
+        let mut unhandled = None;
         for _ in 0..OPENING_REQUEST_COUNT_MAX {
             let limit = deadline.saturating_since(env.now());
             let Some(read) = env::timeout(&env, limit, self.frames.next_frame()).await else { break };

@@ -138,7 +138,8 @@ impl Session {
         else {
             return Ok(());
         };
-        let (version, env) = (server.credentials.version(), &server.node.env);
+        let version = server.credentials.version();
+        let env = &server.node.env;
         if std::mem::replace(seen, version) == version {
             return Ok(());
         }
@@ -154,7 +155,8 @@ impl Session {
         let Some((mechanism, seen)) = self.login.as_mut().and_then(|login| login.credential.as_mut()) else {
             return Ok(());
         };
-        let (version, principal) = (server.credentials.version(), self.requester.principal());
+        let version = server.credentials.version();
+        let principal = self.requester.principal();
         let seen = std::mem::replace(seen, version);
         if seen == version || server.credentials.exists_since(*mechanism, principal.name(), seen) {
             return Ok(());

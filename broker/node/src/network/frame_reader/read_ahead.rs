@@ -31,7 +31,8 @@ impl ReadAhead {
 
     /// Whether `buffer`, which starts with the frame's length, can take more bytes. It grows by half if it is full.
     pub(super) fn make_room(&mut self, buffer: &mut BytesMut, pool: &Arc<Pool>, now: Instant) -> bool {
-        let (arrived, frame_size) = (buffer.len(), self.progress.frame_size);
+        let arrived = buffer.len();
+        let frame_size = self.progress.frame_size;
         if arrived < buffer.capacity() {
             return true;
         }

@@ -101,7 +101,8 @@ fn slow_senders_delay_no_quick_frame_and_all_complete() {
         let bytes = frame(1 << 20);
         let slow = (0..60).map(async |_| {
             let mut peer = Peer::new(&env, &memory);
-            let (wire, pieces) = (peer.wire.clone(), bytes.chunks(20_000));
+            let wire = peer.wire.clone();
+            let pieces = bytes.chunks(20_000);
             let sending = async {
                 for piece in pieces {
                     wire.send(Bytes::copy_from_slice(piece)).unwrap();
@@ -268,7 +269,8 @@ fn a_queue_of_stalled_frames_is_cleared_soon() {
         // This one has only filled its socket's buffer, and needs time for the rest.
         sending[0].announce(LARGE, 3 * BUFFER_BYTES_MAX);
         sending[1].send(&frame(LARGE));
-        let (wire, started) = (sending[0].wire.clone(), env.now());
+        let wire = sending[0].wire.clone();
+        let started = env.now();
         let rest = async {
             env.sleep(STALL_MAX * 2).await;
             wire.send(Bytes::from(vec![0; LARGE - 3 * BUFFER_BYTES_MAX])).unwrap();

@@ -116,8 +116,8 @@ impl UnsentResponses {
 
     pub(super) fn view(&self, name: &'static str) -> MemoryPoolView {
         let state = self.state.lock();
-        let (used_bytes, waiting_count) =
-            (state.size_bytes + state.exempt_bytes, self.waiting_count.load(Ordering::Relaxed));
+        let used_bytes = state.size_bytes + state.exempt_bytes;
+        let waiting_count = self.waiting_count.load(Ordering::Relaxed);
         MemoryPoolView { name, bytes_max: self.bytes_max, used_bytes, waiting_count }
     }
 

@@ -38,7 +38,9 @@ impl<E: Env> ActiveController<E> {
                 };
                 // Brokers may have exited together with the previous controller.
                 for broker in self.metadata.image().cluster.brokers.values() {
-                    let (this, node, epoch) = (Arc::clone(&self), broker.id, broker.epoch);
+                    let this = Arc::clone(&self);
+                    let node = broker.id;
+                    let epoch = broker.epoch;
                     self.node.spawn_reserved("probe-liveness", async move {
                         this.probe_liveness(node, epoch).await
                     });

@@ -72,7 +72,8 @@ impl<E: Env> ActiveController<E> {
         commits.mark_changed();
         while commits.changed().await.is_ok() {
             for other in self.metadata.image().cluster.brokers.values() {
-                let (node, epoch) = (other.id, other.epoch);
+                let node = other.id;
+                let epoch = other.epoch;
                 if node != self.node.config.node_id && self.reachable_brokers.track((node, epoch)) {
                     self.node.spawn_reserved("probe-broker", Arc::clone(&self).probe_listeners(node, epoch));
                 }

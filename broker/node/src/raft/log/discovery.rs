@@ -44,7 +44,8 @@ impl<E: Env> MetadataLog<E> {
     /// The voters that this node needs for an election; none if it is not a voter.
     fn other_voters(&self) -> Vec<NodeId> {
         let state = self.state.lock();
-        let (own, voters) = (state.quorum.replica(), state.quorum.voters());
+        let own = state.quorum.replica();
+        let voters = state.quorum.voters();
         let others = voters.iter().map(|voter| voter.key.id).filter(|id| *id != own.id);
         if voters.contains(own) { others.collect() } else { Vec::new() }
     }

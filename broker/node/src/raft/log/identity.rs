@@ -52,7 +52,8 @@ impl Identity {
         node: NodeId,
         learn: impl Fn(NodeId, ControllerAddress),
     ) -> Result<Reply, ClientError> {
-        let (mut epoch, mut attempts) = (LeaderEpoch(0), 0);
+        let mut epoch = LeaderEpoch(0);
+        let mut attempts = 0;
         loop {
             let request = Request::Vote {
                 epoch,

@@ -167,12 +167,15 @@ pub(super) async fn send_request<E: Env>(
                 Some(Records::Bytes(bytes)) => bytes,
                 _ => Bytes::new(),
             };
-            let (snapshot, diverging) = (partition.snapshot_id, partition.diverging_epoch);
+            let snapshot = partition.snapshot_id;
+            let diverging = partition.diverging_epoch;
             let fetched = if snapshot.epoch >= 0 {
-                let (end_offset, epoch) = (Offset(snapshot.end_offset), LeaderEpoch(snapshot.epoch));
+                let end_offset = Offset(snapshot.end_offset);
+                let epoch = LeaderEpoch(snapshot.epoch);
                 Fetched::Snapshot(SnapshotId { end_offset, epoch })
             } else if diverging.epoch >= 0 {
-                let (epoch, offset) = (LeaderEpoch(diverging.epoch), Offset(diverging.end_offset));
+                let epoch = LeaderEpoch(diverging.epoch);
+                let offset = Offset(diverging.end_offset);
                 Fetched::Diverging(LogEnd { epoch, offset })
             } else if records.is_empty() {
                 Fetched::Nothing

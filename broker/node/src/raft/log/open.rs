@@ -185,7 +185,8 @@ impl<E: Env> OpenMetadataLog<E> {
         (snapshot, base): (Option<storage::SnapshotId>, MetadataImage),
         replayed: Replayed,
     ) -> Result<Arc<MetadataLog<E>>, MetadataLogError> {
-        let (start, end) = (log.log_start_offset(), log.log_end_offset());
+        let start = log.log_start_offset();
+        let end = log.log_end_offset();
         let snapshot = snapshot.map(|id| quorum::SnapshotId { end_offset: id.end_offset, epoch: id.epoch });
         let (log_start, log_epochs) = epochs_from(start, log.leader_epochs().clone(), snapshot);
         let is_bootstrap = replayed.voters.is_some() && !replayed.voters_are_recorded;

@@ -35,7 +35,8 @@ struct Unapplied {
 impl Publication {
     /// Begins to publish the image that ends at `end`.
     pub(super) fn begin(&self, end: Offset, now: Instant) -> Applying {
-        let ((tasks, applying), mut unapplied) = (watch::channel(()), self.unapplied.lock());
+        let (tasks, applying) = watch::channel(());
+        let mut unapplied = self.unapplied.lock();
         unapplied.retain(|image| !image.tasks.is_closed());
         unapplied.push(Unapplied { offsets: *self.end.borrow()..end, since: now, tasks });
         applying

@@ -299,7 +299,8 @@ impl<E: Env> Driver<E> {
     }
 
     async fn on_flushed(&mut self, end: Offset) -> Result<(), MetadataLogError> {
-        (self.flushed, self.retry_count) = (Some(end), 0);
+        self.flushed = Some(end);
+        self.retry_count = 0;
         self.step(Event::Flushed { end }).await
     }
 
@@ -313,7 +314,8 @@ impl<E: Env> Driver<E> {
             Action::Resign { epoch } => {
                 tracing::info!(epoch = epoch.0, "resigned as the leader of the metadata quorum");
                 let mut state = log.state.lock();
-                (state.leadership, state.is_active) = (None, false);
+                state.leadership = None;
+                state.is_active = false;
                 let end = state.log.log_end_offset();
                 events.push_back(Event::Appended { epoch, end, size_bytes: 0, voters: Vec::new() });
             }
@@ -416,7 +418,9 @@ impl<E: Env> Driver<E> {
         let epoch = self.log.leader.borrow().epoch;
         let nothing =
             Event::Replicated { batches: Vec::new(), end: start, size_bytes: 0, voters: Vec::new() };
-        let (mut batches, mut voters, mut contents) = (Vec::new(), Vec::new(), Vec::new());
+        let mut batches = Vec::new();
+        let mut voters = Vec::new();
+        let mut contents = Vec::new();
         for batch in Batches::new(&records) {
             let Ok(batch) = batch.and_then(|batch| batch.verify_crc().map(|()| batch)) else {
                 tracing::warn!(offset = start.0, "fetched metadata records are corrupt; fetching them again");

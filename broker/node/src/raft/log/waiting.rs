@@ -19,14 +19,17 @@ impl<E: Env> MetadataLog<E> {
     pub(super) async fn report_waiting(&self) {
         let mut has_leader = self.has_leader.subscribe();
         while has_leader.wait_for(|has_leader| !has_leader).await.is_ok() {
-            let (since, mut interval, mut has_warned) = (self.env.now(), FIRST_WARNING_AFTER, false);
+            let since = self.env.now();
+            let mut interval = FIRST_WARNING_AFTER;
+            let mut has_warned = false;
             let waited_s = || self.env.now().saturating_since(since).as_secs();
             while env::timeout(&self.env, interval, has_leader.wait_for(|has_leader| *has_leader))
                 .await
                 .is_none()
             {
                 self.warn_of_waiting(waited_s());
-                (interval, has_warned) = ((interval * 2).min(WARNING_INTERVAL_MAX), true);
+                interval = (interval * 2).min(WARNING_INTERVAL_MAX);
+                has_warned = true;
             }
             if has_warned {
                 let leader = self.leader.borrow().node.map(|leader| leader.0);

@@ -42,8 +42,9 @@ impl<E: Env> Assigner<E> {
         });
         if is_due == Some(true) {
             self.cutting.lock().insert(partition.key());
-            let (replicas, partition, cutting) =
-                (Arc::clone(&self.replicas), Arc::clone(partition), Arc::clone(&self.cutting));
+            let replicas = Arc::clone(&self.replicas);
+            let partition = Arc::clone(partition);
+            let cutting = Arc::clone(&self.cutting);
             self.replicas.node.env.spawn("cut-log", async move {
                 truncate(&replicas, &partition, cut.offset).await;
                 cutting.lock().remove(&partition.key());
@@ -54,7 +55,8 @@ impl<E: Env> Assigner<E> {
 }
 
 async fn truncate<E: Env>(replicas: &ReplicaManager<E>, partition: &Arc<Partition<E>>, offset: Offset) {
-    let (truncation, from) = (Truncation::begin(partition), partition.with(|log| log.log_end_offset()).0);
+    let truncation = Truncation::begin(partition);
+    let from = partition.with(|log| log.log_end_offset()).0;
     tracing::info!(partition = %partition.at, from, to = offset.0, "truncating the log for a mirror link");
     if let Err(error) = storage::truncate_to(&**partition, offset, || !replicas.node.is_stopping()).await {
         replicas.logs.failures.log_failed(&partition.at, &error);

@@ -31,7 +31,8 @@ impl<E: Env> Assigner<E> {
     /// Retries the logs that could not be opened: a random one first, and the others if that succeeds. Trying all at once
     /// could recover each of them in vain.
     pub(crate) async fn retry_unopened(self: Arc<Self>) {
-        let (node, unopened) = (&self.replicas.node, &self.replicas.logs.unopened);
+        let node = &self.replicas.node;
+        let unopened = &self.replicas.logs.unopened;
         let mut others = unopened.due(node.env.now());
         if others.is_empty() {
             return;
@@ -54,7 +55,8 @@ impl<E: Env> Assigner<E> {
     }
 
     pub(super) fn start_disk_work(self: &Arc<Self>, changes: Changes<E>) {
-        let (node, Changes { image, applying, openings, removals, .. }) = (&self.replicas.node, changes);
+        let node = &self.replicas.node;
+        let Changes { image, applying, openings, removals, .. } = changes;
         if !openings.is_empty() || !removals.is_empty() {
             let logs = &self.replicas.logs;
             logs.producers.set_log_count(logs.table.len() + openings.len());
@@ -63,7 +65,8 @@ impl<E: Env> Assigner<E> {
             node.env.spawn("remove-logs", Arc::clone(self).remove_logs(removals, applying.clone()));
         }
         let task_count = node.dynamic.borrow().recovery_concurrency.min(openings.len());
-        let (queue, placement) = (Mutex::new(openings.into_iter()), LogPlacement::new());
+        let queue = Mutex::new(openings.into_iter());
+        let placement = LogPlacement::new();
         let openings = Arc::new(Openings { image, queue, placement, applying });
         for _ in 0..task_count {
             node.env.spawn("open-logs", Arc::clone(self).open_logs(Arc::clone(&openings)));
@@ -71,7 +74,8 @@ impl<E: Env> Assigner<E> {
     }
 
     async fn open_logs(self: Arc<Self>, openings: Arc<Openings>) {
-        let (logs, next) = (&self.replicas.logs, || openings.queue.lock().next());
+        let logs = &self.replicas.logs;
+        let next = || openings.queue.lock().next();
         while let Some(opening) = next() {
             let log = logs.open(&openings.placement, &opening).await;
             let exclusive = logs.unopened.hold().await;
@@ -98,7 +102,8 @@ impl<E: Env> Assigner<E> {
         log: Option<Log<E>>,
     ) -> Option<Arc<Partition<E>>> {
         let ReplicaManager { node, logs, truncations, .. } = &*self.replicas;
-        let (at, topic_id) = (TopicPartition::new(&*opening.topic.name, opening.index), opening.topic.id);
+        let at = TopicPartition::new(&*opening.topic.name, opening.index);
+        let topic_id = opening.topic.id;
         let partition = log.map(|mut log| {
             if !before.configs.ptr_eq(&changes.image.configs) {
                 log.set_config(self.config_of(changes, topic_id, &at.topic).0);
@@ -129,11 +134,13 @@ impl<E: Env> Assigner<E> {
         removals: Vec<(TopicPartition, Option<Arc<Partition<E>>>)>,
         applying: Option<Applying>,
     ) {
-        let (ReplicaManager { node, logs, .. }, mut turn) = (&*self.replicas, Turn::default());
+        let ReplicaManager { node, logs, .. } = &*self.replicas;
+        let mut turn = Turn::default();
         let (sender, mut retired) = tokio::sync::mpsc::unbounded_channel();
         for (at, partition) in removals {
             turn.step().await;
-            let (retiring, sender) = (Arc::clone(&self).retire(at, partition), sender.clone());
+            let retiring = Arc::clone(&self).retire(at, partition);
+            let sender = sender.clone();
             node.env.spawn("retire-log", async move { drop(sender.send(retiring.await)) });
         }
         drop(sender);

@@ -152,7 +152,8 @@ fn an_error_and_the_recovery_from_it_are_both_sent() {
 
 #[test]
 fn an_idle_partition_is_read_again_only_if_it_is_named_or_the_conditions_change() {
-    let (sessions, now) = (FetchSessions::new(2, SIZE_BYTES_MAX), Instant::default());
+    let sessions = FetchSessions::new(2, SIZE_BYTES_MAX);
+    let now = Instant::default();
     let id = open(&sessions, 3, now, 1);
     let with_acls = ReadConditions { acl_version: Some(1), ..CONSUMER.clone() };
     let rounds = [
@@ -173,7 +174,8 @@ fn an_idle_partition_is_read_again_only_if_it_is_named_or_the_conditions_change(
 
 #[test]
 fn a_follower_gets_the_memory_of_consumers_and_of_its_previous_process() {
-    let (sessions, now) = (FetchSessions::new(10, 10 * fetch(0, 0).size_bytes()), Instant::default());
+    let sessions = FetchSessions::new(10, 10 * fetch(0, 0).size_bytes());
+    let now = Instant::default();
     assert_eq!(
         [open(&sessions, 6, now, 1), open(&sessions, 3, now, 2), open(&sessions, 3, now, 3)],
         [1, 2, 0]
@@ -190,7 +192,8 @@ fn a_follower_gets_the_memory_of_consumers_and_of_its_previous_process() {
 
 #[test]
 fn the_limits_hold_across_shards_and_threads() {
-    let (sessions, now) = (FetchSessions::new(100, SIZE_BYTES_MAX), Instant::default());
+    let sessions = FetchSessions::new(100, SIZE_BYTES_MAX);
+    let now = Instant::default();
     std::thread::scope(|scope| {
         for thread in 0..32 {
             let sessions = &sessions;

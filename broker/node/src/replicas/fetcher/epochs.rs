@@ -36,7 +36,8 @@ pub(crate) async fn epochs_in_gaps<E: Env>(
         let header = &batch.header;
         if header.leader_epoch > latest && header.base_offset > end {
             // From newest to oldest: each epoch starts where the previous one ends.
-            let (mut starts, mut next) = (Vec::new(), header.leader_epoch);
+            let mut starts = Vec::new();
+            let mut next = header.leader_epoch;
             loop {
                 let before =
                     leader_epoch_end(node, connection, partition, following, LeaderEpoch(next.0 - 1)).await?;
@@ -54,7 +55,8 @@ pub(crate) async fn epochs_in_gaps<E: Env>(
                 found.assign(epoch, start);
             }
         }
-        (end, latest) = (header.next_offset(), latest.max(header.leader_epoch));
+        end = header.next_offset();
+        latest = latest.max(header.leader_epoch);
     }
     Ok(found)
 }

@@ -31,7 +31,8 @@ pub(super) fn must_restart<E: Env>(
         return false;
     }
     let source = NodeId(partition.first_copy_source.load(Ordering::Relaxed));
-    let (image, own_id) = (manager.metadata.image(), manager.node.config.node_id);
+    let image = manager.metadata.image();
+    let own_id = manager.node.config.node_id;
     let topic = image.topic_by_id(partition.topic_id).filter(|_| source != leader);
     topic.and_then(|topic| topic.partitions.get(&partition.at.partition)).is_some_and(|registration| {
         let mut candidates =

@@ -148,8 +148,10 @@ impl<E: Env> Followed<E> {
             return None;
         };
         let log = locked.log();
-        (requested.following, requested.dir) = (following, manager.logs.dirs.of(log).index);
-        (requested.is_full, requested.has_files) = (log.space().is_full(), log.has_files());
+        requested.following = following;
+        requested.dir = manager.logs.dirs.of(log).index;
+        requested.is_full = log.space().is_full();
+        requested.has_files = log.has_files();
         if lanes.is_stalled(requested.dir) {
             paused.has_stalled = true;
             return None;

@@ -30,7 +30,8 @@ pub(super) fn flushes<E: Env>(
 ) -> Vec<Job> {
     let job = |key: &PartitionKey| {
         let requested = followed.get(key)?;
-        let (manager, partition) = (Arc::clone(manager), Arc::clone(&requested.partition));
+        let manager = Arc::clone(manager);
+        let partition = Arc::clone(&requested.partition);
         let work = async move {
             let needs_flush = || partition.with(|log| log.needs_flush());
             let is_flushed =
@@ -93,10 +94,13 @@ fn append<E: Env>(
     requested: &Requested<E>,
     data: PartitionData,
 ) -> Job {
-    let (partition, following) = (Arc::clone(&requested.partition), requested.following);
+    let partition = Arc::clone(&requested.partition);
+    let following = requested.following;
     // Apache Kafka sends a full follower one batch anyway; Ottla sends it only what a marker waits for.
     let precede_marker = requested.is_full && manager.is_ottla(following.leader);
-    let (manager, connection, keys) = (Arc::clone(manager), connection.clone(), vec![partition.key()]);
+    let manager = Arc::clone(manager);
+    let connection = connection.clone();
+    let keys = vec![partition.key()];
     let work = async move {
         let processed =
             process_partition(&manager, &connection, &partition, following, data, precede_marker).await;
@@ -113,7 +117,8 @@ async fn truncate<E: Env>(
     manager: Arc<FetcherManager<E>>,
     partitions: Vec<Diverged<E>>,
 ) -> Vec<PartitionKey> {
-    let (mut truncations, mut failures) = (Vec::new(), Vec::new());
+    let mut truncations = Vec::new();
+    let mut failures = Vec::new();
     for (partition, following, data) in partitions {
         let Some(truncation) = Truncation::begin_as_follower(&partition, following) else { continue };
         let end = common_end(&partition, &data);

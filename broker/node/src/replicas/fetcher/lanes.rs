@@ -197,7 +197,8 @@ impl<E: Env> Lanes<E> {
 
 /// Runs the jobs of a directory until there are none.
 async fn work<E: Env>(env: E, shared: Arc<Shared>, dir: usize, task: u64) {
-    let (mut keys, mut failed) = (Vec::new(), Vec::new());
+    let mut keys = Vec::new();
+    let mut failed = Vec::new();
     loop {
         let job = {
             let State { lanes, ended, .. } = &mut *shared.state.lock();
@@ -211,7 +212,8 @@ async fn work<E: Env>(env: E, shared: Arc<Shared>, dir: usize, task: u64) {
             lane.tasks.push((task, Some(env.now())));
             job
         };
-        (keys, failed) = (job.keys, job.work.await);
+        keys = job.keys;
+        failed = job.work.await;
     }
     shared.drained.notify_one();
 }

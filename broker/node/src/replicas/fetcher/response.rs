@@ -43,7 +43,8 @@ fn check_epochs<E: Env>(
     let last = partition.with(|log| log.leader_epochs().epoch_of(log.log_end_offset().plus(-1)));
     let mut last = last.unwrap_or(LeaderEpoch::NONE);
     for header in Batches::new(records).flatten().map(|batch| batch.header) {
-        let (offset, epoch) = (header.base_offset, header.leader_epoch);
+        let offset = header.base_offset;
+        let epoch = header.leader_epoch;
         if epoch != LeaderEpoch::NONE && !(last..=following.epoch).contains(&epoch) {
             return Err(format!(
                 "the batch at offset {offset} has leader epoch {epoch}, not one from {last} to {}",
@@ -84,7 +85,8 @@ pub(super) async fn process_partition<E: Env>(
                 Some(Records::Bytes(bytes)) => bytes,
                 _ => Bytes::new(),
             };
-            let (high_watermark, log_start) = (Offset(data.high_watermark), Offset(data.log_start_offset));
+            let high_watermark = Offset(data.high_watermark);
+            let log_start = Offset(data.log_start_offset);
             if first_copy::must_restart(manager, partition, following.leader, (&records, high_watermark)) {
                 let Some(truncation) = Truncation::begin_as_follower(partition, following) else {
                     return Ok(());

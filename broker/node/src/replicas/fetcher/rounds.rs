@@ -109,7 +109,8 @@ impl<E: Env> Rounds<E> {
         let Some(connection) = self.connection.clone().filter(|connection| !connection.is_closed()) else {
             // Earlier restarts do not affect the new connection.
             self.fetcher.restarted.notified().now_or_never();
-            let (manager, purpose) = (&self.manager, format!("fetcher-{}", self.fetcher.index));
+            let manager = &self.manager;
+            let purpose = format!("fetcher-{}", self.fetcher.index);
             self.connection = Some(
                 connect_to_broker(&manager.node, &manager.metadata, self.fetcher.leader, &purpose).await?,
             );
@@ -139,7 +140,8 @@ impl<E: Env> Rounds<E> {
         paused: &Paused,
     ) -> Result<FetchResponse, ClientError> {
         let node = &self.manager.node;
-        let (config, left) = (&node.config.cluster, |until: Instant| until.saturating_since(node.env.now()));
+        let config = &node.config.cluster;
+        let left = |until: Instant| until.saturating_since(node.env.now());
         // The request must not outlast the pause of a partition that it lacks.
         let throttled = paused.throttled_until.map(left);
         mistakes::inject!(ThrottledFetchSleepsOn => let throttled = None);

@@ -34,7 +34,8 @@ pub(super) async fn skip_uploaded<E: Env>(
     let remote = manager.remote.clone().ok_or("the topic is tiered, and this broker has no bucket")?;
     let listed = list_offset(&manager.node, connection, partition, following, LATEST_TIERED).await;
     let (last, epoch) = listed.map_err(|error| error.to_string())?;
-    let ((sender, receiver), partition) = (oneshot::channel(), Arc::clone(partition));
+    let (sender, receiver) = oneshot::channel();
+    let partition = Arc::clone(partition);
     *partition.tiered().history.lock() = Some((following, receiver));
     manager.node.spawn("remote-history", async move {
         match remote.history_through(&partition, last, epoch).await {

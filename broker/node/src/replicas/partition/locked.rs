@@ -110,7 +110,8 @@ impl<E: Env> Locked<'_, E> {
         now: Instant,
         may_join: impl FnOnce() -> bool,
     ) -> Option<bool> {
-        let (high_watermark, leader_end) = (self.state.log.high_watermark(), self.state.log.log_end_offset());
+        let high_watermark = self.state.log.high_watermark();
+        let leader_end = self.state.log.log_end_offset();
         let Role::Leader(view) = &mut self.state.role else { return None };
         let has_start_changed = view.on_fetch(follower, log, leader_end, now)?;
         view.set_follower_full(follower.0, is_full);

@@ -90,7 +90,8 @@ fn a_leader_deposed_after_an_append_does_not_acknowledge_it() {
     world.block_on(async {
         let env = host.boot();
         let config = Arc::new(LogConfig::default());
-        let (partition, batch) = (partition(&env, &config).await, batch(&config));
+        let partition = partition(&env, &config).await;
+        let batch = batch(&config);
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
         let info = storage::append_as_leader(&partition, &batch, || partition.leader_epoch()).await.unwrap();
         partition.follow(NodeId(2), LeaderEpoch(6));
@@ -106,7 +107,8 @@ fn nothing_is_appended_before_a_truncation_is_checkpointed() {
     world.block_on(async {
         let env = host.boot();
         let config = Arc::new(LogConfig::default());
-        let (partition, batch) = (Arc::new(partition(&env, &config).await), batch(&config));
+        let partition = Arc::new(partition(&env, &config).await);
+        let batch = batch(&config);
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 1, env.now());
         partition.append_inline(&batch, true).unwrap();
         partition.follow(NodeId(2), LeaderEpoch(6));
@@ -116,7 +118,8 @@ fn nothing_is_appended_before_a_truncation_is_checkpointed() {
         partition.follow(NodeId(3), LeaderEpoch(7));
         let mut fetched = BatchBuilder::new();
         fetched.push(TimestampMs(1), None, None, &[]);
-        let (fetched, epochs) = (fetched.build(), LeaderEpochs::default());
+        let fetched = fetched.build();
+        let epochs = LeaderEpochs::default();
         let following = partition.following().unwrap();
         assert!(
             partition.replicate(following, (&fetched, false), &epochs, Offset(0), Offset(0)).await.is_err()

@@ -70,7 +70,8 @@ impl<E: Env> PartitionRead<E> {
 
     /// Leaves the records out of the response.
     pub(crate) fn withhold_records(&mut self) {
-        (self.parts, self.size_bytes) = (Vec::new(), 0);
+        self.parts = Vec::new();
+        self.size_bytes = 0;
         self.aborted.iter_mut().for_each(Vec::clear);
     }
 
@@ -104,7 +105,8 @@ enum Attempt<E: Env> {
 
 impl<E: Env> PartitionQuery<'_, E> {
     pub(super) async fn read(&self) -> PartitionRead<E> {
-        let (topic, index) = (&self.fetch.topic, self.fetch.partition);
+        let topic = &self.fetch.topic;
+        let index = self.fetch.partition;
         let is_visible = |it: &Arc<Partition<E>>| {
             self.conditions.follower.is_some() || !self.replicas.metadata.is_hidden(it.topic_id)
         };
@@ -167,7 +169,8 @@ impl<E: Env> PartitionQuery<'_, E> {
             Ok(read) if read.0.is_verified() => {
                 let is_idle = request.offset == request.upper_bound && self.watch(&mut locked);
                 let activity = if is_idle { Activity::Idle } else { Activity::Active };
-                let (is_news, read) = (self.announces_commit(&mut locked), found(&request, read));
+                let is_news = self.announces_commit(&mut locked);
+                let read = found(&request, read);
                 Attempt::Done(PartitionRead { activity, ends_wait: read.ends_wait || is_news, ..read })
             }
             Ok(_) | Err(ReadError::Missing(_)) => Attempt::Read(request),
@@ -256,7 +259,9 @@ impl<E: Env> PartitionQuery<'_, E> {
 
     /// What to read from the log, unless the client gets no records.
     fn request(&self, partition: &Partition<E>, locked: &mut Locked<'_, E>) -> Attempt<E> {
-        let (conditions, offset, log) = (self.conditions, Offset(self.fetch.fetch_offset), locked.log());
+        let conditions = self.conditions;
+        let offset = Offset(self.fetch.fetch_offset);
+        let log = locked.log();
         let upper_bound = match conditions.follower {
             Some(_) => log.log_end_offset(),
             None if conditions.reads_committed => log.last_stable_offset(),
@@ -285,10 +290,8 @@ impl<E: Env> PartitionQuery<'_, E> {
                 if self.skips_uploaded(locked, follower.0) {
                     return Attempt::Done(PartitionRead::failed(ErrorCode::OffsetMovedToTieredStorage));
                 }
-                let (limits, throttle) = (
-                    self.admit_follower(locked, follower, upper_bound),
-                    self.replicas.leader_throttle(partition),
-                );
+                let limits = self.admit_follower(locked, follower, upper_bound);
+                let throttle = self.replicas.leader_throttle(partition);
                 let throttled_until =
                     throttle.throttled_until().filter(|_| throttle.applies_to(partition, follower.0));
                 if limits.is_ok() && throttled_until.is_some() {
@@ -319,7 +322,8 @@ impl<E: Env> PartitionQuery<'_, E> {
         follower: (NodeId, BrokerEpoch),
         mut upper_bound: Offset,
     ) -> Result<Option<(Offset, i32)>, ErrorCode> {
-        let (replicas, fetch) = (self.replicas, self.fetch);
+        let replicas = self.replicas;
+        let fetch = self.fetch;
         let log = Offset(fetch.log_start_offset)..Offset(fetch.fetch_offset);
         let may_join = || may_join(&replicas.metadata.image(), follower.0, follower.1);
         let is_full = fetch.max_bytes == FULL_FOLLOWER_BYTES_MAX;

@@ -63,7 +63,8 @@ impl Cluster {
         let mut config = NodeConfig { log_dirs: vec![self.dir(node).into()], ..config(node) };
         let own = [Some(client_ports + node as u16), ports.get(node as usize - 1).copied()];
         let listeners = config.listeners.into_iter().zip(own).filter_map(|(listener, port)| {
-            let (port, advertised_host) = (port?, HOST.to_owned());
+            let port = port?;
+            let advertised_host = HOST.to_owned();
             Some(ListenerConfig { port, advertised_port: port, advertised_host, ..listener })
         });
         config.listeners = listeners.collect();
@@ -168,7 +169,8 @@ fn another_cluster_at_the_old_addresses_is_not_joined() {
     for seed in 0..3 {
         let (world, _) = new_world(seed, 60);
         world.block_on(async {
-            let (ours, other) = (Cluster::new(&world, 1), Cluster::new(&world, 2));
+            let ours = Cluster::new(&world, 1);
+            let other = Cluster::new(&world, 2);
             ours.run_once(&world).await;
             for node in NODES {
                 other.format(node, HOST, &FIRST_PORTS).await;
@@ -202,7 +204,8 @@ fn a_node_logs_what_it_waits_for() {
         let (log, _guard) = LogLines::of("ottla_node::raft::log::waiting");
         let (world, _) = new_world(1, 120);
         world.block_on(async {
-            let (ours, other) = (Cluster::new(&world, 1), Cluster::new(&world, 2));
+            let ours = Cluster::new(&world, 1);
+            let other = Cluster::new(&world, 2);
             other.format(1, HOST, &[9002]).await;
             other.start(&world, &[1], &[9002], 8100).await;
             for node in ALL {

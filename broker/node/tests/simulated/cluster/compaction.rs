@@ -18,7 +18,8 @@ async fn write_and_clean(world: &World, client: &Client<SimEnv>, key: &str) {
 /// The keys of a node's records, with whether each has a value.
 async fn keys_on(client: &Client<SimEnv>, node: i32) -> Vec<(String, bool)> {
     let connection = client.broker(NodeId(node), client::Lane::Shared).await.unwrap();
-    let (mut keys, mut offset) = (Vec::new(), 0);
+    let mut keys = Vec::new();
+    let mut offset = 0;
     loop {
         let request = wire::FetchRequest { max_wait_ms: 0, ..crate::fetch(offset) };
         let mut response = connection.request_at(&request, 12, Duration::from_secs(20)).await.unwrap();

@@ -183,7 +183,8 @@ fn fetch_snapshot_responses_name_the_leader() {
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
         let quorum = client.describe_quorum().await.unwrap();
-        let (config, leader) = (ConnectionConfig::default(), name(quorum.leader.0));
+        let config = ConnectionConfig::default();
+        let leader = name(quorum.leader.0);
         let connection = Connection::connect(client.env(), &leader, 9093, &config).await.unwrap();
         for (epoch, expected) in [
             (quorum.leader_epoch.0, ErrorCode::SnapshotNotFound),
@@ -243,7 +244,8 @@ fn a_cordoned_broker_gets_no_new_partitions() {
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
         for (topic, dirs, is_cordoned) in [("while", "*", true), ("after", "", false)] {
-            let (name, value) = ("cordoned.log.dirs".to_owned(), Some(dirs.to_owned()));
+            let name = "cordoned.log.dirs".to_owned();
+            let value = Some(dirs.to_owned());
             let change = vec![AlterConfig { name, op: AlterConfigOp::Set, value }];
             let changes = [(ConfigResource::broker(Some(NodeId(3))), change)].into();
             client.incremental_alter_configs(&changes, false).await.remove(0).1.unwrap();

@@ -65,7 +65,8 @@ fn a_commit_that_times_out_on_a_follower_gets_coordinator_not_available() {
         create(&client, TOPIC, 3).await;
         commit(&client, 1).await;
         let controller = client.describe_quorum().await.unwrap().leader.0;
-        let (coordinator, follower) = (controller % 3 + 1, (controller + 1) % 3 + 1);
+        let coordinator = controller % 3 + 1;
+        let follower = (controller + 1) % 3 + 1;
         let at = TopicPartition::new("__consumer_offsets", model::group_partition("group", 50));
         reassign(&world, &client, &at, &[coordinator]).await;
         reassign(&world, &client, &at, &[coordinator, follower]).await;

@@ -57,8 +57,8 @@ fn one_of_two_disks_is_replaced() {
                 assert_eq!(result.unwrap_err().code(), Some(ErrorCode::ReplicaNotAvailable));
             }
             // This rate effectively stops moves between the directories.
-            let (name, value) =
-                ("replica.alter.log.dirs.io.max.bytes.per.second".to_owned(), Some("1".to_owned()));
+            let name = "replica.alter.log.dirs.io.max.bytes.per.second".to_owned();
+            let value = Some("1".to_owned());
             let rate = vec![client::AlterConfig { name, op: client::AlterConfigOp::Set, value }];
             let configs = [(client::ConfigResource::broker(None), rate)].into();
             client.incremental_alter_configs(&configs, false).await.remove(0).1.unwrap();
@@ -89,7 +89,9 @@ fn a_start_without_a_directory_is_not_a_clean_one() {
     };
     for (dirs, led_count) in [(&[DIR, "/second"][..], PARTITION_COUNT as usize), (&[DIR], 0)] {
         let (world, controllers) = new_world(1, 120);
-        let (broker, other, nodes) = (world.host(&name(4)), world.host(&name(5)), Nodes::default());
+        let broker = world.host(&name(4));
+        let other = world.host(&name(5));
+        let nodes = Nodes::default();
         world.block_on(async {
             for (host, node) in controllers.iter().zip(NODES) {
                 format(host, node).await;

@@ -188,7 +188,8 @@ fn full_brokers_keep_their_roles_until_retention_frees_them() {
         scene.world.sleep(Duration::from_secs(40)).await;
         scene.expect_no_changes().await;
         commit(&scene.client, 2).await;
-        let (name, value) = ("retention.ms".to_owned(), Some("1000".to_owned()));
+        let name = "retention.ms".to_owned();
+        let value = Some("1000".to_owned());
         let changes = vec![AlterConfig { name, op: AlterConfigOp::Set, value }];
         let configs = [(ConfigResource::topic(HOG), changes)].into();
         scene.client.incremental_alter_configs(&configs, false).await.remove(0).1.unwrap();

@@ -85,7 +85,8 @@ fn fetches_of_followers_and_consumers_do_not_visit_idle_partitions() {
             max_wait_ms: 20_000,
             ..request.clone()
         };
-        let (pending, began) = (connection.send(&waiting, 12).unwrap(), world.now());
+        let pending = connection.send(&waiting, 12).unwrap();
+        let began = world.now();
         write(&client, IDLE, 0..30).await;
         assert!(!pending.wait().await.unwrap().responses.is_empty());
         assert!(world.now().saturating_since(began) < Duration::from_secs(10));
@@ -156,7 +157,8 @@ fn after_all_nodes_were_killed_no_broker_waits_for_its_old_session() {
         create(&client, TOPIC, 3).await;
         write(&client, TOPIC, 0..30).await;
         hosts.iter().for_each(Host::kill);
-        let (nodes, began) = (Nodes::default(), world.now());
+        let nodes = Nodes::default();
+        let began = world.now();
         hosts.iter().zip(NODES).for_each(|(host, node)| start_into(host, node, &nodes));
         while nodes.lock().unwrap().len() < NODES.len() {
             world.sleep(Duration::from_millis(50)).await;

@@ -82,7 +82,8 @@ fn a_refused_port_does_not_fence_a_healthy_broker() {
     const BROKER: i32 = 4;
     const ADVERTISED_PORT: u16 = 19092;
     for seed in 0..4 {
-        let (is_dedicated, had_proxy) = (seed % 2 == 0, seed / 2 == 0);
+        let is_dedicated = seed % 2 == 0;
+        let had_proxy = seed / 2 == 0;
         let (world, controllers) = new_world(seed, 120);
         let broker = world.host(&name(BROKER));
         world.block_on(async {

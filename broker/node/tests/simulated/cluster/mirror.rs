@@ -21,7 +21,8 @@ fn at() -> TopicPartition {
 fn builder(offsets: &[i64]) -> BatchBuilder {
     let mut builder = BatchBuilder::new().base_offset(Offset(offsets[0]));
     for offset in offsets {
-        let (key, value) = ((offset % 1000).to_string(), offset.to_string());
+        let key = (offset % 1000).to_string();
+        let value = offset.to_string();
         let delta = (offset - offsets[0]) as i32;
         builder.push_at(delta, TimestampMs(offset % 1000), Some(key.as_bytes()), Some(value.as_bytes()), &[]);
     }
@@ -123,7 +124,9 @@ async fn wait_until_in_sync(world: &World, client: &Client<SimEnv>) {
 fn gaps_of_any_size_survive_crashes_and_are_not_taken_for_damage() {
     const MAX: i64 = i32::MAX as i64;
     // The largest gap that a batch spans, the smallest that none does, and larger ones.
-    let (a, b, c) = (FAR + 21 + MAX, FAR + 23 + 2 * MAX, 3 * FAR + 900);
+    let a = FAR + 21 + MAX;
+    let b = FAR + 23 + 2 * MAX;
+    let c = 3 * FAR + 900;
     let written = [FAR + 1, FAR + 2, FAR + 7, FAR + 20, a, b, c];
     for seed in 0..6 {
         let (world, hosts) = new_world(seed, 900);

@@ -89,7 +89,8 @@ fn a_quorum_grows_and_shrinks_under_load() {
             }
             let client = client_of_all(&world, &NODES).await;
             create(&client, TOPIC, 3).await;
-            let (written, is_done) = (Cell::new(0), Cell::new(false));
+            let written = Cell::new(0);
+            let is_done = Cell::new(false);
             let writing = async {
                 while !is_done.get() {
                     write(&client, TOPIC, written.get()..written.get() + 60).await;

@@ -223,7 +223,8 @@ fn a_single_replica_rejects_writes_until_the_loss_is_accepted() {
             let end = client.list_offsets(&latest, IsolationLevel::ReadUncommitted).await.remove(0).1;
             assert_eq!(end.unwrap().offset, Some(Offset(10)));
             assert_eq!(host.file_contents(&segment()), corrupt);
-            let (name, value) = ("unclean.leader.election.enable".to_owned(), Some("true".to_owned()));
+            let name = "unclean.leader.election.enable".to_owned();
+            let value = Some("true".to_owned());
             let change = vec![client::AlterConfig { name, op: client::AlterConfigOp::Set, value }];
             let configs = [(client::ConfigResource::topic(TOPIC), change)].into();
             client.incremental_alter_configs(&configs, false).await.remove(0).1.unwrap();

@@ -164,7 +164,8 @@ fn a_follower_flushes_everything_below_its_fetch_offset() {
         let client = start_all(&world, &hosts).await;
         create(&client, TOPIC, 3).await;
         write(&client, TOPIC, 0..60).await;
-        let (name, value) = ("flush.messages".to_owned(), Some("1".to_owned()));
+        let name = "flush.messages".to_owned();
+        let value = Some("1".to_owned());
         let changes =
             [(ConfigResource::topic(TOPIC), vec![AlterConfig { name, op: AlterConfigOp::Set, value }])];
         client.incremental_alter_configs(&changes.into(), false).await;

@@ -9,7 +9,8 @@ const SECOND: Duration = Duration::from_secs(1);
 /// Creates a topic and writes to it every second, for longer than a broker's session.
 async fn assert_others_go_on(world: &World, client: &Client<SimEnv>) {
     for round in 0..15 {
-        let (topic, began) = (format!("other-{round}"), world.now());
+        let topic = format!("other-{round}");
+        let began = world.now();
         create(client, &topic, 3).await;
         write(client, &topic, 0..30).await;
         let took = world.now().saturating_since(began);
@@ -47,7 +48,8 @@ fn a_stalled_partition_holds_up_neither_the_controller_nor_a_controlled_shutdown
         .await;
         assert_others_go_on(&world, &client).await;
 
-        let (node, began) = (nodes.lock().unwrap().remove(position), world.now());
+        let node = nodes.lock().unwrap().remove(position);
+        let began = world.now();
         assert!(!node.stop().await, "a log that was not closed must be recovered");
         assert!(world.now().saturating_since(began) < 20 * SECOND);
         host.kill();

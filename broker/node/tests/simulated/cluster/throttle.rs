@@ -40,7 +40,8 @@ fn move_topic(side: &str, bytes_per_second: &str) -> Duration {
 #[test]
 fn a_reassignment_respects_its_throttle() {
     for side in ["leader", "follower"] {
-        let (fast, slow) = (move_topic(side, "1000000000"), move_topic(side, "200"));
+        let fast = move_topic(side, "1000000000");
+        let slow = move_topic(side, "200");
         assert!(slow > fast + Duration::from_secs(4), "{side}: {fast:?} {slow:?}");
     }
 }

@@ -89,7 +89,9 @@ fn markers_that_wait_for_a_partition_do_not_hold_up_other_transactions() {
             format(host, node).await;
             let mut config = config(node);
             let state = &mut config.transactions;
-            (state.topic_partition_count, state.topic_replication_factor, state.topic_isr_min) = (1, 1, 1);
+            state.topic_partition_count = 1;
+            state.topic_replication_factor = 1;
+            state.topic_isr_min = 1;
             start_with(host, config);
         }
         let mut writer = Writer { client: client_of_all(&world, &NODES).await, id: -1, epoch: -1 };

@@ -61,7 +61,8 @@ impl Writer {
         let (error, response) =
             self.ask(Target::TransactionCoordinator, &init, 5, |response| response.error_code).await;
         assert_eq!(error, ErrorCode::None);
-        (self.id, self.epoch) = (response.producer_id, response.producer_epoch);
+        self.id = response.producer_id;
+        self.epoch = response.producer_epoch;
     }
 
     pub(super) async fn find(&self, target: Target) -> Option<NodeId> {
@@ -167,7 +168,8 @@ impl Writer {
             self.ask(Target::TransactionCoordinator, &request, version, |response| response.error_code).await;
         assert_eq!(error, ErrorCode::None);
         if version >= 5 {
-            (self.id, self.epoch) = (response.producer_id, response.producer_epoch);
+            self.id = response.producer_id;
+            self.epoch = response.producer_epoch;
         }
         while !self
             .client

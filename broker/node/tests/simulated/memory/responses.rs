@@ -46,7 +46,8 @@ impl Fixture {
     /// If it `denies` every request, it stays empty.
     fn new(memory: MemoryConfig, denies: bool) -> Self {
         let world = World::new(1);
-        let (host, env) = (world.host(HOST), world.host("sockets").boot());
+        let host = world.host(HOST);
+        let env = world.host("sockets").boot();
         let mut config =
             NodeConfig { memory, auto_create_topics: false, offsets_topic_partition_count: 1, ..config() };
         config.security.authorizer =
@@ -159,7 +160,8 @@ fn every_api_stays_within_the_limit() {
     let schemas = schema::read_all(Path::new("../wire/schemas")).unwrap();
     let memory = MemoryConfig { response_bytes_max: RESPONSE_BYTES_MAX, ..MemoryConfig::default() };
     let count_accepted = &|port, denies| {
-        let (mut excesses, mut accepted_count) = (Vec::new(), 0);
+        let mut excesses = Vec::new();
+        let mut accepted_count = 0;
         let fixture = Fixture::new(memory.clone(), denies);
         let request = async { fixture.connect(port).await.request(&ApiVersionsRequest::default(), 0).await };
         for api in fixture.world.block_on(request).unwrap().api_keys {
@@ -211,8 +213,10 @@ fn large_requests_are_served_under_a_small_limit() {
         |number| MetadataRequestTopic { name: Some(format!("orders.region-{number}")), ..Default::default() };
     let metadata = MetadataRequest { topics: Some((0..COUNT).map(named).collect()), ..Default::default() };
     let offsets = offset_fetch((0..COUNT).collect());
-    let (mut fetch, mut produce) = (fetch(0), produce());
-    let (read, written) = (&mut fetch.topics[0].partitions, &mut produce.topic_data[0].partition_data);
+    let mut fetch = fetch(0);
+    let mut produce = produce();
+    let read = &mut fetch.topics[0].partitions;
+    let written = &mut produce.topic_data[0].partition_data;
     *read = (0..COUNT)
         .map(|partition| wire::fetch_request::FetchPartition { partition, ..read[0].clone() })
         .collect();

@@ -98,8 +98,10 @@ fn every_version_is_forwarded() {
 fn a_session_lasts_as_long_as_its_token() {
     with_cluster(enable, async |cluster| {
         let admin = &cluster.admin;
-        let (renewed, shortened) = (create(admin, None).await, create(admin, None).await);
-        let (removed, short) = (create(admin, None).await, create(admin, Some(10 * SECOND)).await);
+        let renewed = create(admin, None).await;
+        let shortened = create(admin, None).await;
+        let removed = create(admin, None).await;
+        let short = create(admin, Some(10 * SECOND)).await;
         admin.renew_delegation_token(&renewed.hmac, Some(10 * SECOND)).await.unwrap();
         cluster.world.sleep(SECOND).await;
         let mut sessions = Vec::new();
@@ -130,7 +132,8 @@ fn a_rolling_restart_brings_the_key() {
         |_| {},
         async |cluster| {
             let restart = async |node: i32| {
-                let (host, mut config) = (cluster.world.host(&format!("node-{node}")), config(node));
+                let host = cluster.world.host(&format!("node-{node}"));
+                let mut config = config(node);
                 host.kill();
                 enable(&mut config);
                 start_with(&host, config);
@@ -159,7 +162,8 @@ fn tokens_survive_failovers_and_a_restart_from_snapshots() {
         };
         quorum.start_changed(&[1, 2, 3], "admin", configure).await;
         let admin = quorum.admin("admin");
-        let (kept, removed) = (create(&admin, None).await, create(&admin, None).await);
+        let kept = create(&admin, None).await;
+        let removed = create(&admin, None).await;
         create(&admin, Some(30 * SECOND)).await;
         admin.expire_delegation_token(&removed.hmac, None).await.unwrap();
         let mut expiry = kept.expires;

@@ -66,7 +66,8 @@ fn a_failed_login_is_delayed_and_ends_the_connection() {
     with_cluster(
         |_| {},
         async |cluster| {
-            let (mut socket, started) = (Socket::open(cluster).await, cluster.env.now());
+            let mut socket = Socket::open(cluster).await;
+            let started = cluster.env.now();
             assert_eq!(socket.plain("nobody").await.error_code, ErrorCode::SaslAuthenticationFailed.code());
             assert!(cluster.env.now().saturating_since(started) >= SECOND / 10);
             assert!(!socket.is_served().await);
@@ -107,7 +108,8 @@ fn a_refused_client_has_a_second_to_read_the_refusal_and_counts_as_unauthenticat
             socket.handshake("PLAIN", 0).await;
             assert_eq!(tenths_until_closed(socket).await, 1, "without a response, only the delay applies");
 
-            let (oldest, mut newer) = (refused().await, Vec::new());
+            let oldest = refused().await;
+            let mut newer = Vec::new();
             for _ in 0..8 {
                 newer.push(Socket::open(cluster).await);
             }
@@ -215,7 +217,8 @@ fn a_new_password_keeps_a_users_sessions_and_its_deletion_ends_them() {
     with_cluster(
         |_| {},
         async |cluster| {
-            let (shop, idle) = (cluster.shop().await, cluster.shop().await);
+            let shop = cluster.shop().await;
+            let idle = cluster.shop().await;
             cluster
                 .change_user(ScramChange::Set {
                     mechanism: MECHANISM,

@@ -15,8 +15,10 @@ const FRAME_BYTES: usize = 400 << 10;
 
 /// The pools of a limit of 32 MiB.
 fn small_pools(config: &mut NodeConfig) {
-    (config.request_memory_bytes, config.request_bytes_max) = (8 << 20, 4 << 20);
-    (config.memory.node_request_bytes, config.memory.login_request_bytes) = (1 << 20, 256 << 10);
+    config.request_memory_bytes = 8 << 20;
+    config.request_bytes_max = 4 << 20;
+    config.memory.node_request_bytes = 1 << 20;
+    config.memory.login_request_bytes = 256 << 10;
     config.memory.connection_buffer_bytes = 8 << 10;
     config.security.unauthenticated_count_max = 2048;
 }

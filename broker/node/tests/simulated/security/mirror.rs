@@ -13,7 +13,8 @@ fn each_mirror_api_needs_its_right_and_appends_count_as_produce() {
         |_| {},
         async |cluster| {
             let denied = ErrorCode::TopicAuthorizationFailed;
-            let (shop, connection) = (client(&cluster.env, Some(scram("shop"))), cluster.shop().await);
+            let shop = client(&cluster.env, Some(scram("shop")));
+            let connection = cluster.shop().await;
             let grant =
                 async |operation| cluster.grant(&[allow(operation, ResourceType::Topic, TOPIC)]).await;
             let change = [MirrorChange {
@@ -71,7 +72,8 @@ fn each_mirror_api_needs_its_right_and_appends_count_as_produce() {
             );
             assert_eq!(send(append).await, (ErrorCode::None, true));
 
-            let (expected, mut mark) = (change[0].mark.clone(), change[0].mark.clone());
+            let expected = change[0].mark.clone();
+            let mut mark = change[0].mark.clone();
             mark.info.push_str("truncated");
             let cuts = [(
                 MirrorChange { expected, mark, ..change[0].clone() },

@@ -22,10 +22,12 @@ fn a_client_that_ignores_its_throttle_time_still_gets_only_its_byte_rate() {
             set_quota(cluster, QuotaEntity::user("shop"), "producer_byte_rate", 10_000.0).await;
             set_quota(cluster, QuotaEntity::user("shop"), "consumer_byte_rate", 10_000.0).await;
             let request = produce_of(TimestampMs(1), &[0; 10_000]);
-            let (shop, admin) = (cluster.shop().await, cluster.connect(Some(scram("admin"))).await.unwrap());
+            let shop = cluster.shop().await;
+            let admin = cluster.connect(Some(scram("admin"))).await.unwrap();
             // 400 kB, of which the first 100 kB are the burst.
             for (connection, seconds) in [(&shop, 28..32), (&admin, 0..2)] {
-                let (started, mut throttle) = (cluster.env.now(), 0);
+                let started = cluster.env.now();
+                let mut throttle = 0;
                 for _ in 0..40 {
                     throttle = connection
                         .request_at(&request, PRODUCE_VERSION, LIMIT)
@@ -36,7 +38,8 @@ fn a_client_that_ignores_its_throttle_time_still_gets_only_its_byte_rate() {
                 assert!(seconds.contains(&cluster.env.now().saturating_since(started).as_secs()));
                 assert_eq!(throttle > 900, seconds.start > 0, "{throttle}");
             }
-            let (started, mut bytes) = (cluster.env.now(), 0);
+            let started = cluster.env.now();
+            let mut bytes = 0;
             while bytes < 400_000 {
                 let response = shop.request_at(&fetch(0), FETCH_VERSION, LIMIT).await.unwrap();
                 bytes +=
@@ -140,7 +143,8 @@ fn the_topics_that_a_broker_creates_count_towards_no_mutation_quota() {
         };
         with_cluster(large_topics, async |cluster| {
             set_default_quota(cluster, entity_type, "controller_mutation_rate", 1.0).await;
-            let (shop, started) = (cluster.shop().await, cluster.env.now());
+            let shop = cluster.shop().await;
+            let started = cluster.env.now();
             for name in ["first", "second"] {
                 let topic = wire::metadata_request::MetadataRequestTopic {
                     name: Some(name.to_owned()),
@@ -184,7 +188,9 @@ fn only_a_request_of_a_node_exempts_a_connection_and_never_from_the_produce_quot
         let is_throttled = async |connection: &Connection<SimEnv>| {
             connection.request_at(&fetch(0), FETCH_VERSION, LIMIT).await.unwrap().throttle_time_ms > 0
         };
-        let (client, broker, producer) = (connect().await, connect().await, connect().await);
+        let client = connect().await;
+        let broker = connect().await;
+        let producer = connect().await;
         for connection in [&broker, &producer] {
             connection.request_at(&replica_fetch(), FETCH_VERSION, LIMIT).await.unwrap();
         }

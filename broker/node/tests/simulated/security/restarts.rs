@@ -52,7 +52,8 @@ impl Quorum<'_> {
         change: impl Fn(&mut NodeConfig),
     ) {
         for &node in nodes {
-            let (mut config, broker) = (config(1), config(2));
+            let broker = config(2);
+            let mut config = config(1);
             config.node_id = NodeId(node);
             if node == 1 {
                 config.listeners.extend(broker.listeners);

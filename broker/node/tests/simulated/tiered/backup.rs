@@ -90,7 +90,8 @@ impl Cluster {
     }
 
     pub(super) async fn put(&self, key: i64, value: Option<i64>) {
-        let (mut batch, value) = (BatchBuilder::new(), value.map(|it| format!("{it:0100}")));
+        let mut batch = BatchBuilder::new();
+        let value = value.map(|it| format!("{it:0100}"));
         batch.push(
             self.env.wall_clock(),
             Some(key.to_string().as_bytes()),
@@ -108,8 +109,8 @@ impl Cluster {
     }
 
     pub(super) async fn table(&self) -> BTreeMap<i64, i64> {
-        let (mut fetcher, mut table) =
-            (Fetcher::new(self.client.clone(), Default::default()), BTreeMap::new());
+        let mut fetcher = Fetcher::new(self.client.clone(), Default::default());
+        let mut table = BTreeMap::new();
         let number = |bytes: Bytes| str::from_utf8(&bytes).unwrap().parse::<i64>().unwrap();
         fetcher.assign(partition(), Offset(0));
         while fetcher.position(&partition()) < self.offset(OffsetSpec::Latest).await.map(Offset) {

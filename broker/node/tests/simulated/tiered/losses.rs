@@ -54,7 +54,8 @@ fn an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes() {
     with_cluster(async |cluster| {
         cluster.write(0..20).await;
         for id in 20..23 {
-            let (mut batch, mut request) = (of_producer(id).transactional(true), crate::produce());
+            let mut batch = of_producer(id).transactional(true);
+            let mut request = crate::produce();
             batch.push(cluster.env.wall_clock(), None, Some(format!("{id:0100}").as_bytes()), &[]);
             request.transactional_id = Some(id.to_string());
             request.topic_data[0].partition_data[0].records = Some(wire::Records::Bytes(batch.build()));

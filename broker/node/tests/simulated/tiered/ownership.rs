@@ -8,8 +8,8 @@ fn a_second_cluster_writes_only_after_a_takeover_and_keeps_the_first_ones_topics
         first.write_remote(0..50).await;
         first.world.sleep(5 * SECOND).await;
         // It has the same cluster id, as a copy of the volumes would.
-        let (stored, mut second) =
-            (first.objects(""), Cluster::start(&first.world, "b", &first.bucket).await);
+        let stored = first.objects("");
+        let mut second = Cluster::start(&first.world, "b", &first.bucket).await;
         second.write(0..50).await;
         first.world.sleep(45 * SECOND).await;
         assert_eq!(second.offset(OffsetSpec::EarliestLocal).await, Some(0));
@@ -70,7 +70,8 @@ fn a_head_with_other_records_in_the_same_epoch_stops_uploads_until_a_takeover() 
         cluster.write(50..70).await;
         cluster.until(async || cluster.head().unwrap().end() == Offset(70)).await;
         cluster.host(1).kill();
-        let (key, mut head) = (cluster.objects("/head").remove(0).0, cluster.head().unwrap());
+        let key = cluster.objects("/head").remove(0).0;
+        let mut head = cluster.head().unwrap();
         head.objects.last_mut().unwrap().last_crc ^= 1;
         cluster.bucket.with_objects(|objects| objects.insert(key, head.encode().unwrap()));
         cluster.boot(1);
@@ -112,9 +113,12 @@ fn a_conflict_outlasts_its_leader_and_a_takeover_keeps_no_unproven_batch() {
         cluster.write(50..53).await;
         cluster.until(async || cluster.head().unwrap().end() == Offset(53)).await;
         // As if the lost volumes had uploaded other and more records in this epoch, in an object that must not be used.
-        let (key, mut head) = (cluster.objects("/head").remove(0).0, cluster.head().unwrap());
+        let key = cluster.objects("/head").remove(0).0;
+        let mut head = cluster.head().unwrap();
         let last = head.objects.last_mut().unwrap();
-        (last.end, last.random, head.random) = (Offset(90), 1, 1);
+        last.end = Offset(90);
+        last.random = 1;
+        head.random = 1;
         cluster.bucket.with_objects(|objects| objects.insert(key, head.encode().unwrap()));
         cluster.write(53..54).await;
         cluster.world.sleep(5 * SECOND).await;

@@ -65,7 +65,8 @@ fn an_outage_delays_only_remote_reads_and_sends_nobody_past_a_record() {
 fn a_fetch_gets_all_blocks_that_were_read_ahead() {
     with_cluster(async |cluster| {
         cluster.write_remote(0..100).await;
-        let (mut offset, mut counts) = (Offset(0), Vec::new());
+        let mut offset = Offset(0);
+        let mut counts = Vec::new();
         while offset < Offset(100) {
             let next = cluster.client.fetch_batches(&partition(), offset).await.unwrap().next_offset;
             counts.push(next.0 - std::mem::replace(&mut offset, next).0);

@@ -81,8 +81,8 @@ fn a_drill_has_the_records_defaults_and_offsets_and_writes_nothing() {
         first.point().await;
         first.destroy().await;
         first.bucket.with_objects(|objects| objects.remove("owner"));
-        let (stored, second) =
-            (first.bucket.with_objects(|it| it.clone()), first.restored("b", |_| {}).await);
+        let stored = first.bucket.with_objects(|it| it.clone());
+        let second = first.restored("b", |_| {}).await;
         second.back_up("true").await;
         second.write(60..70).await;
         second.world.sleep(60 * SECOND).await;
@@ -144,8 +144,12 @@ fn a_deleted_topic_comes_back_from_an_older_point_until_the_delay_ends() {
             50
         );
         first.until(async || first.objects("").is_empty()).await;
-        let late =
-            first.restoring("d", |it| (it.point, it.takes_over) = (PointChoice::Named(point), true)).await;
+        let late = first
+            .restoring("d", |it| {
+                it.point = PointChoice::Named(point);
+                it.takes_over = true;
+            })
+            .await;
         late.until(async || late.status().await.restore.unwrap().reason == "RecoveryPointNotFound").await;
         first.world.sleep(10 * SECOND).await;
         first.point().await;

@@ -37,7 +37,8 @@ fn an_old_timestamp_on_the_disk_expires_no_newer_record_in_the_bucket() {
 #[test]
 fn a_slow_partition_keeps_one_small_object() {
     with_cluster(async |cluster| {
-        (cluster.remote.object_bytes_max, cluster.remote.memory_bytes) = (1 << 20, 8 << 20);
+        cluster.remote.object_bytes_max = 1 << 20;
+        cluster.remote.memory_bytes = 8 << 20;
         cluster.host(1).kill();
         cluster.boot(1);
         cluster.configure(&[("local.retention.bytes", "-2")]).await;

@@ -427,7 +427,8 @@ fn a_time_leaves_out_tombstones_even_of_a_topic_that_is_newer_than_the_base_poin
 fn the_points_around_a_time_bound_what_false_timestamps_can_do() {
     with_backup(async |cluster| {
         let now = cluster.env.wall_clock().0;
-        let (past, future) = (now - 600_000, now + 600_000);
+        let past = now - 600_000;
+        let future = now + 600_000;
         let plan = async |time| {
             cluster.client.plan_topic_restore(&until(time)).await.unwrap().0.unwrap().partitions.remove(0)
         };
@@ -443,7 +444,8 @@ fn the_points_around_a_time_bound_what_false_timestamps_can_do() {
         let second_time = cluster.quiet_time().await;
         cluster.requested_point().await;
 
-        let (first, second) = (plan(first_time).await, plan(second_time).await);
+        let first = plan(first_time).await;
+        let second = plan(second_time).await;
         assert_eq!((first.end_offset, first.shortfall.as_str()), (2, ""));
         assert_eq!(
             (second.end_offset, second.shortfall.as_str()),

@@ -139,7 +139,8 @@ impl Identity {
     pub(super) async fn operations(&self, topics: &[String]) -> Result<Vec<(String, i32)>> {
         match self {
             Self::Described(client, principal) => {
-                let (principal, topics) = (Some(principal.clone()), topics.to_vec());
+                let principal = Some(principal.clone());
+                let topics = topics.to_vec();
                 let request = DescribeAccessRequest { principal, topics, ..Default::default() };
                 let response = describe(client, &request).await?;
                 let response =

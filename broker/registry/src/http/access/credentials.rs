@@ -59,7 +59,8 @@ impl Credentials {
         let mut request = DescribeAccessRequest::default();
         match self {
             Self::Password { user, password } => {
-                (request.user, request.password) = (Some(user.clone()), Some(password.expose().to_owned()));
+                request.user = Some(user.clone());
+                request.password = Some(password.expose().to_owned());
             }
             Self::Token(token) => request.token = Some(token.expose().to_owned()),
             Self::Certificate(chain) => {

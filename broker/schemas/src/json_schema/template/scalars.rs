@@ -58,7 +58,10 @@ fn matching(pattern: &str) -> Option<String> {
         other => other,
     };
     // `groups` and `operand` are positions in `out`.
-    let (mut rest, mut out, mut groups, mut operand) = (pattern.chars(), String::new(), Vec::new(), 0);
+    let mut rest = pattern.chars();
+    let mut out = String::new();
+    let mut groups = Vec::new();
+    let mut operand = 0;
     while let Some(character) = rest.next().filter(|_| out.len() <= MATCH_BYTES_MAX) {
         let start = std::mem::replace(&mut operand, out.len()).min(out.len());
         match character {
@@ -75,7 +78,8 @@ fn matching(pattern: &str) -> Option<String> {
                 let count: usize = counts.split(',').next()?.parse().ok()?;
                 let unit = out.split_off(start);
                 out.push_str(&unit.repeat(count.min(MATCH_BYTES_MAX / unit.len().max(1))));
-                (rest, operand) = (after.chars(), out.len());
+                rest = after.chars();
+                operand = out.len();
             }
             '[' => {
                 let (class, after) = rest.as_str().split_once(']')?;

@@ -63,7 +63,8 @@ impl Value {
             Self::List(items) => return Self::List(items.into_iter().map(Self::with_lists).collect()),
             Self::Message(fields) => fields,
         };
-        let (mut joined, mut positions) = (Vec::<(String, Self)>::new(), HashMap::new());
+        let mut joined = Vec::<(String, Self)>::new();
+        let mut positions = HashMap::new();
         for (name, value) in fields {
             let position = *positions.entry(name.clone()).or_insert(joined.len());
             match joined.get_mut(position) {

@@ -26,8 +26,9 @@ impl Printer<'_> {
             |field: &&FieldDescriptorProto| is_group(field) && inlined.contains_key(simple_type_name(field));
         let declaring: HashMap<_, _> =
             all().filter(declares).map(|field| (simple_type_name(field), field)).collect();
-        let (late, mut oneofs, mut early) =
-            (oneofs_with_groups(owner), HashMap::<_, Vec<_>>::new(), Vec::new());
+        let late = oneofs_with_groups(owner);
+        let mut oneofs = HashMap::<_, Vec<_>>::new();
+        let mut early = Vec::new();
         for field in &owner.field {
             match field.oneof_index.filter(|index| late.contains(index)) {
                 Some(index) => oneofs.entry(index).or_default().push(field),

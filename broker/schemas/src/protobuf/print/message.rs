@@ -61,7 +61,8 @@ impl Printer<'_> {
         if self.form != Form::Descriptor {
             self.inline_map_entries(message, scope, &mut inlined);
         }
-        let (mut nested, mut group_count) = (Nested::new(), 0);
+        let mut nested = Nested::new();
+        let mut group_count = 0;
         for inner in &message.nested_type {
             match inlined.contains_key(inner.name()) {
                 true => group_count += usize::from(!is_map_entry(inner)),
@@ -244,7 +245,8 @@ impl Printer<'_> {
             Label::Optional => "",
         };
         let options = self.field_options(field, scope);
-        let (name, number) = (field.name(), field.number());
+        let name = field.name();
+        let number = field.number();
         match inlined.get(simple_type_name(field)) {
             Some(group) if is_group(field) && !is_map_entry(group) => {
                 self.start(format_args!("{label}group {} = {number}", group.name()));

@@ -82,7 +82,8 @@ impl Printer<'_> {
             |name: &&String| name.match_indices(".(").any(|(dot, _)| !name[..dot].ends_with(')'));
         let names = options.iter().map(|(name, _)| name).filter(is_unreadable);
         let merged: HashSet<_> = names.map(|name| self.option_path(name, scope).remove(0)).collect();
-        let (mut list, mut positions) = (Vec::<(String, Value)>::new(), HashMap::new());
+        let mut list = Vec::<(String, Value)>::new();
+        let mut positions = HashMap::new();
         for (name, value) in options {
             let mut path = self.option_path(&name, scope);
             let first = path.remove(0);
@@ -120,7 +121,8 @@ impl Printer<'_> {
 
 /// The tokens of a statement's head, with the usual spaces between them.
 fn spaced(head: &[&str]) -> String {
-    let (mut out, mut before) = (String::new(), ["(", "("]);
+    let mut out = String::new();
+    let mut before = ["(", "("];
     for run in head.chunk_by(|a, b| is_string(a) && is_string(b)) {
         let token = run[0];
         let starts_type = before[1] == "," || (before[0] == "(" && BEFORE_TYPE.contains(&before[1]));

@@ -54,7 +54,8 @@ pub(super) fn challenge(
             ));
         }
     };
-    let (is_known, credential) = (stored.is_some(), stored.unwrap_or(decoy));
+    let is_known = stored.is_some();
+    let credential = stored.unwrap_or(decoy);
     let nonce = format!("{client_nonce}{}", messages::nonce(context.random));
     let challenge = format!("r={nonce},s={},i={}", messages::encode(&credential.salt), credential.iterations);
     let state = ScramState {

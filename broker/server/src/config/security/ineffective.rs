@@ -72,8 +72,8 @@ impl Setup<'_> {
 
     /// Keys that do something elsewhere, but not what one would expect on this listener.
     fn weaker_than_it_appears(&self, listener: &str) -> Vec<String> {
-        let (keys, protocol) =
-            (ListenerKeys::new(self.entries, listener), self.listeners.protocols[listener]);
+        let keys = ListenerKeys::new(self.entries, listener);
+        let protocol = self.listeners.protocols[listener];
         let mut warnings = Vec::new();
         let wants_certificates = keys.given(CLIENT_AUTH).is_some_and(|value| value.starts_with("requ"));
         if protocol == SecurityProtocol::SaslSsl && wants_certificates && !keys.is_own(CLIENT_AUTH) {
@@ -109,7 +109,8 @@ impl Setup<'_> {
         // A file that brokers and controllers share also has keys of listeners that this node does not use.
         let (name, protocol) = self.listeners.protocols.get_key_value(&listener.to_uppercase())?;
         self.why_not_on(name, *protocol, key).or_else(|| {
-            let (mechanism, enabled) = (mechanism?, &self.config.listeners.get(name)?.sasl.mechanisms);
+            let mechanism = mechanism?;
+            let enabled = &self.config.listeners.get(name)?.sasl.mechanisms;
             let is_enabled = enabled.iter().any(|it| it.name().eq_ignore_ascii_case(mechanism));
             (!is_enabled).then(|| format!("{mechanism} is not in {MECHANISMS} of listener {name}"))
         })

@@ -143,7 +143,8 @@ impl TransactionHistory {
 
     /// The writes to the ledger that are or may be committed.
     pub(super) fn ledger_writes(&self, partition: &TopicPartition) -> KeyedWrites {
-        let (inner, mut writes) = (self.0.lock(), KeyedWrites::new());
+        let inner = self.0.lock();
+        let mut writes = KeyedWrites::new();
         for (offset, value) in inner.acknowledged.get(partition).into_iter().flatten() {
             let Transaction { progress, result } =
                 &inner.transactions[inner.records[value.number as usize].transaction.0];
@@ -173,7 +174,8 @@ impl TransactionHistory {
     pub(super) fn check_processed(&self, committed: &BTreeMap<TopicPartition, Offset>) {
         let inner = self.0.lock();
         for (input, (partition, offset)) in &inner.inputs {
-            let (next, output) = (committed.get(partition), inner.outputs.get(input));
+            let next = committed.get(partition);
+            let output = inner.outputs.get(input);
             assert!(
                 output.is_some() == next.is_some_and(|next| offset < next),
                 "exactly once: input {input} at {partition}@{offset} has the output {output:?}, but the group's \

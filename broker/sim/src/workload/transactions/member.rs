@@ -101,7 +101,8 @@ pub(super) struct ConsumerMember {
 
 impl ConsumerMember {
     fn new(shared: &Transactions, client: Client<SimEnv>, instance_id: &str, rng: &mut Rng) -> Self {
-        let (topic, has_regex) = (&shared.input.name, rng.one_in(4));
+        let topic = &shared.input.name;
+        let has_regex = rng.one_in(4);
         let request = ConsumerGroupHeartbeatRequest {
             group_id: GROUP.to_owned(),
             member_id: new_member_id(rng),

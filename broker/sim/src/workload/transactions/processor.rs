@@ -56,7 +56,9 @@ struct Processor {
 /// Processes the partitions that the group assigns until the workload stops.
 pub(super) async fn process(shared: Transactions, writer: u32) {
     let context = shared.context.clone();
-    let (name, client, mut rng) = (format!("processor-{writer}"), context.client(), context.rng());
+    let name = format!("processor-{writer}");
+    let client = context.client();
+    let mut rng = context.rng();
     let protocol = Protocol::any(&shared, &mut rng);
     let mut processor = Processor {
         coordinator: Coordinator::of_group(&context, &client, GROUP),
@@ -96,7 +98,8 @@ impl Processor {
             Some((fetcher, previous)) if previous == membership => fetcher,
             _ => self.rewind(&membership).await?,
         };
-        let (mut inputs, mut offsets) = (Vec::new(), Offsets::new());
+        let mut inputs = Vec::new();
+        let mut offsets = Offsets::new();
         for fetched in fetcher.poll(POLL_LIMIT).await.partitions {
             inputs.extend(check_committed(&self.shared, &fetched).into_values());
             offsets.insert(fetched.partition, fetched.next_offset);

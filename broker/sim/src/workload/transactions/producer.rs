@@ -93,7 +93,8 @@ impl TransactionalProducer {
         protocol: Protocol,
         timeout: Duration,
     ) -> Self {
-        let (context, client) = (&shared.context, shared.context.client());
+        let context = &shared.context;
+        let client = shared.context.client();
         context.history.mark_idempotent(writer);
         Self {
             shared: shared.clone(),
@@ -122,7 +123,8 @@ impl TransactionalProducer {
             let Err(error) = self.init().await else { return };
             if !is_retriable(&error) {
                 // It was fenced, perhaps by a delayed request of its own, and restarts.
-                (self.producer_id, self.epoch) = (-1, -1);
+                self.producer_id = -1;
+                self.epoch = -1;
             }
             if !self.shared.is_healed() {
                 deadline = env.now() + OPEN_LIMIT;
@@ -151,9 +153,12 @@ impl TransactionalProducer {
 
     fn start_epoch(&mut self, producer_id: i64, epoch: i16) {
         tracing::debug!(transactional_id = self.transactional_id, producer_id, epoch, "new producer epoch");
-        (self.producer_id, self.epoch) = (producer_id, epoch);
-        (self.needs_init, self.has_failure) = (false, false);
-        (self.coordinator.has_unanswered, self.group_coordinator.has_unanswered) = (false, false);
+        self.producer_id = producer_id;
+        self.epoch = epoch;
+        self.needs_init = false;
+        self.has_failure = false;
+        self.coordinator.has_unanswered = false;
+        self.group_coordinator.has_unanswered = false;
         self.sequences.clear();
     }
 
@@ -220,7 +225,8 @@ impl TransactionalProducer {
             let value = value.flatten().map(Value::encode);
             batch.push(context.env.wall_clock(), key.as_deref().map(str::as_bytes), value.as_deref(), &[]);
         }
-        let (batch, deadline) = (batch.build(), context.env.now() + DEADLINE);
+        let batch = batch.build();
+        let deadline = context.env.now() + DEADLINE;
         let options = ProduceOptions {
             acks: -1,
             topic_id: None,

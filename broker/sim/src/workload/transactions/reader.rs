@@ -44,7 +44,8 @@ fn partitions(shared: &Transactions) -> Vec<TopicPartition> {
 /// Reads all partitions from their start, and occasionally reads some records again.
 pub(super) async fn tail_committed(shared: Transactions) {
     let context = &shared.context;
-    let (mut rng, client) = (context.rng(), context.client());
+    let mut rng = context.rng();
+    let client = context.client();
     let mut positions: BTreeMap<_, _> = partitions(&shared).into_iter().map(|at| (at, Offset(0))).collect();
     while context.is_running() {
         let mut fetcher = committed_fetcher(&client, &mut rng);
@@ -65,7 +66,8 @@ pub(super) async fn tail_committed(shared: Transactions) {
 
 /// Reads every partition to its end. No transaction may be open.
 pub(super) async fn drain_committed(shared: &Transactions) {
-    let (context, client) = (&shared.context, shared.context.client());
+    let context = &shared.context;
+    let client = shared.context.client();
     for partition in partitions(shared) {
         let offsets = loop {
             match bounds(context, &client, &partition).await {

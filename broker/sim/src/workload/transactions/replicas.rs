@@ -22,7 +22,8 @@ type Contents = BTreeMap<Bytes, Option<Bytes>>;
 
 /// Compares the replicas of a partition to which no client writes any more.
 pub(super) async fn compare_committed(shared: &Transactions, partition: &TopicPartition) {
-    let (env, client) = (&shared.context.env, shared.context.client());
+    let env = &shared.context.env;
+    let client = shared.context.client();
     let deadline = env.now() + OPEN_LIMIT;
     let replicas = loop {
         match read_replicas(shared, &client, partition).await {
@@ -54,7 +55,8 @@ async fn read_replicas(
         latest_offset(client, partition, IsolationLevel::ReadUncommitted).await.ok_or("has no leader")?;
     let mut replicas = Vec::new();
     for node in &topic.partition(partition.partition).ok_or("is unknown")?.replicas {
-        let (mut offset, mut contents) = (Offset(0), Contents::new());
+        let mut offset = Offset(0);
+        let mut contents = Contents::new();
         while offset < end {
             let data = fetch(client, *node, (partition, topic.id), offset).await;
             let data = data.ok_or_else(|| format!("cannot be read on node {node}"))?;
@@ -81,7 +83,8 @@ async fn fetch(
     (at, topic_id): (&TopicPartition, Uuid),
     offset: Offset,
 ) -> Option<PartitionData> {
-    let (partition, fetch_offset) = (at.partition.0, offset.0);
+    let partition = at.partition.0;
+    let fetch_offset = offset.0;
     let wanted =
         FetchPartition { partition, fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() };
     let topics = vec![FetchTopic { topic: at.topic.clone(), topic_id, partitions: vec![wanted] }];
@@ -95,7 +98,9 @@ async fn fetch(
 fn committed_records(data: PartitionData) -> (Option<Offset>, Vec<Record>) {
     let Some(Records::Bytes(bytes)) = data.records else { return (None, Vec::new()) };
     let mut aborted = data.aborted_transactions.unwrap_or_default();
-    let (mut next, mut committed, mut aborting) = (None, Vec::new(), BTreeSet::new());
+    let mut next = None;
+    let mut committed = Vec::new();
+    let mut aborting = BTreeSet::new();
     for batch in Batches::new(&bytes) {
         let records =
             batch.and_then(|batch| RecordIter::new(&bytes.slice_ref(batch.bytes), DECOMPRESSED_BYTES_MAX));

@@ -117,8 +117,8 @@ impl Writer {
         let mut producer =
             TransactionalProducer::new(&self.shared, &transactional_id, self.id, protocol, TIMEOUT);
         producer.begin().await;
-        let (partition, values) =
-            (self.shared.input.any_partition(&mut self.rng), [producer.new_value(None)]);
+        let partition = self.shared.input.any_partition(&mut self.rng);
+        let values = [producer.new_value(None)];
         // Whatever the response, the last stable offset must advance.
         let _ = match is_added {
             true => producer.write(&partition, &values).await,

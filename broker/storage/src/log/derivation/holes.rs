@@ -43,7 +43,8 @@ impl<E: Env> LogFiles<E> {
         span: &Span,
         first_pass: Derivation,
     ) -> Result<Derived, StorageError> {
-        let (evidence, from) = (self.evidence(span, &first_pass.certain_aborts).await?, first_pass.from);
+        let evidence = self.evidence(span, &first_pass.certain_aborts).await?;
+        let from = first_pass.from;
         let mut derivation = first_pass.restart();
         let mut survey = Survey::new(&evidence, from, derivation.producers.open_transactions().into_keys());
         self.visit_parts(span, from, |part| match part {
@@ -113,11 +114,13 @@ impl<E: Env> LogFiles<E> {
         from: Offset,
         mut on_part: impl FnMut(Part),
     ) -> Result<(), StorageError> {
-        let (path, epochs) = (self.location.path(span.base, "log"), LeaderEpochs::default());
+        let path = self.location.path(span.base, "log");
+        let epochs = LeaderEpochs::default();
         let file = self.location.file(span.base, FileKind::Log)?;
         let mut pieces = Salvage::new(&*file, span.bounds(&epochs));
         // The end of the last part, and that of the last batch including fillers.
-        let (mut next, mut reached) = (from, from);
+        let mut next = from;
+        let mut reached = from;
         let gap = |offsets: Range<Offset>| {
             let is_hole = !offsets.is_empty() && self.may_have_hole(offsets.clone());
             is_hole.then_some(Part::Hole(Hole { offsets, is_corrupt: false, is_of_segment: true }))

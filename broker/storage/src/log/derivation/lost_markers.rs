@@ -147,13 +147,15 @@ impl<'a> Survey<'a> {
         // An abort marker without an entry has ended no transaction.
         let is_unlisted =
             next_offset < *complete_end && next.is_some_and(|(next, body)| is_abort(next, body));
-        let (mut continues, mut has_ended) = (false, is_unlisted);
+        let mut continues = false;
+        let mut has_ended = is_unlisted;
         for entry in aborted {
             if entry.first_offset > last {
                 has_ended |= entry.first_offset <= next_offset && entry.last_offset >= hole.offsets.start;
             } else if let Some(hole) = holes.iter().find(|hole| hole.offsets.contains(&entry.last_offset)) {
                 let outcome = if entry.is_presumed() { Outcome::Unknown } else { Outcome::Aborted };
-                let (offset, hole) = (entry.last_offset, hole.clone());
+                let offset = entry.last_offset;
+                let hole = hole.clone();
                 return self.lost.push(LostMarker { producer_id, outcome, offset, hole });
             } else {
                 continues = true;

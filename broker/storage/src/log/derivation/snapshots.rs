@@ -136,7 +136,8 @@ impl<E: Env> LogFiles<E> {
     ) -> Result<Found, StorageError> {
         let file = self.location.file(base, FileKind::Log)?;
         let mut batches = BatchScanner::new(&*file, position, size_bytes, Some(Offset(i64::MIN)));
-        let (mut has_start, mut next_offset) = (position == 0, (position == 0).then_some(base));
+        let mut has_start = position == 0;
+        let mut next_offset = (position == 0).then_some(base);
         loop {
             let header = match batches.next().await {
                 Ok(Scanned::Batch { header, .. }) => header,

@@ -141,8 +141,8 @@ impl Options {
             }
             _ => Wanted::Topic(topic),
         };
-        let (creates_topics, has_id) =
-            (settings.boolean("allow.auto.create.topics")?, settings.text("client.id").is_some());
+        let creates_topics = settings.boolean("allow.auto.create.topics")?;
+        let has_id = settings.text("client.id").is_some();
         let client = settings.client(env, &self.bootstrap_server, |config| {
             config.auto_create_topics = creates_topics.unwrap_or(true);
             if !has_id {

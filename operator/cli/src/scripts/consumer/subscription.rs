@@ -111,7 +111,8 @@ impl Subscription {
         if let Err(error) = self.close().await {
             note(&format!("warning: the last offsets may not be committed: {error}"));
         }
-        let (client, mut config) = (self.client.clone(), self.config.clone());
+        let client = self.client.clone();
+        let mut config = self.config.clone();
         // All records of a partition that appeared later were written after the start.
         let is_later = self.next_check.is_some() && config.start == OffsetSpec::Latest;
         let start = |partition: &TopicPartition| match (positions.get(partition), &self.wanted) {

@@ -37,7 +37,8 @@ fn exception(error: &ClientError) -> Exception {
 }
 
 pub async fn offsets(client: &Client<Machine>, group: &str, topics: &[String]) -> Result<(), Error> {
-    let (mut partitions, mut unknown) = (Vec::new(), Vec::new());
+    let mut partitions = Vec::new();
+    let mut unknown = Vec::new();
     for value in topics {
         match listed_partitions(value)? {
             Some(listed) => partitions.extend(listed),

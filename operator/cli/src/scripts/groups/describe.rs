@@ -101,7 +101,8 @@ async fn offsets(
     }
     let ends = end_offsets(client, owners.iter().map(|(partition, _)| *partition).collect()).await?;
     let rows = owners.into_iter().map(|(partition, member)| {
-        let (commit, end) = (committed.get(partition), ends.get(partition));
+        let commit = committed.get(partition);
+        let end = ends.get(partition);
         [
             group.id.clone(),
             partition.topic.clone(),

@@ -39,7 +39,8 @@ pub fn parse(text: &str, only_group: Option<&str>) -> Result<Plan, String> {
             ([group, topic, partition, offset], _) => entry(group, topic, partition, offset),
             _ => None,
         };
-        let (number, form) = (index + 1, if only_group.is_some() { "" } else { "GROUP," });
+        let number = index + 1;
+        let form = if only_group.is_some() { "" } else { "GROUP," };
         let (group, partition, offset) = parsed.ok_or_else(|| {
             format!("line {number} is not {form}TOPIC,PARTITION,OFFSET with commas and plain numbers; the file has no header")
         })?;

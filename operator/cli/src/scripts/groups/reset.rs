@@ -267,7 +267,8 @@ async fn require_leaders(
     client: &Client<Machine>,
     partitions: &BTreeSet<TopicPartition>,
 ) -> Result<(), Error> {
-    let (mut missing, mut leaderless) = (Vec::new(), Vec::new());
+    let mut missing = Vec::new();
+    let mut leaderless = Vec::new();
     for partition in partitions {
         match client.topic(&partition.topic).await?.partition(partition.partition) {
             None => missing.push(partition),

@@ -139,7 +139,8 @@ impl Options {
         let ignores_keys = settings.boolean("partitioner.ignore.keys")? == Some(true);
         let partitioner =
             partitioner.unwrap_or(if ignores_keys { Partitioner::RoundRobin } else { Partitioner::ByKey });
-        let (block_max, has_id) = (settings.millis("max.block.ms")?, settings.text("client.id").is_some());
+        let block_max = settings.millis("max.block.ms")?;
+        let has_id = settings.text("client.id").is_some();
         let client = settings.client(env, &self.bootstrap_server, |config| {
             config.auto_create_topics = true;
             config.deadline = block_max.unwrap_or(config.deadline);

@@ -30,8 +30,8 @@ pub async fn run(client: &Client<Machine>, options: &Options, target: &Target) -
     let mut lines = Vec::new();
     for (broker, paths) in &target.log_dirs {
         for (partition, wanted) in paths {
-            let (current, future) =
-                (placement.current(*broker, partition), placement.future(*broker, partition));
+            let current = placement.current(*broker, partition);
+            let future = placement.future(*broker, partition);
             is_running |= current.is_none() || future.is_some();
             lines.push(match (current, future) {
                 (None, _) => format!("Partition {partition} is not found in any live log dir on broker {broker}. There is likely an offline log directory on the broker."),

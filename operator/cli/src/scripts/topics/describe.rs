@@ -128,7 +128,8 @@ impl Only {
             );
         }
         for partition in topic.partitions.iter().filter(|_| !self.topics_with_overrides) {
-            let (is_offline, isr) = (partition.leader == NodeId::NONE, partition.isr.len());
+            let is_offline = partition.leader == NodeId::NONE;
+            let isr = partition.isr.len();
             if shows_all
                 || (self.under_replicated_partitions && isr < replication_factor(partition))
                 || (self.unavailable_partitions && is_offline)

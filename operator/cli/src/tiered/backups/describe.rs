@@ -21,7 +21,8 @@ pub struct Describe {
 }
 
 pub(super) async fn run(Describe { args }: Describe) -> Outcome {
-    let (source, mut damage) = (&args.source.open()?, Vec::new());
+    let source = &args.source.open()?;
+    let mut damage = Vec::new();
     let point = match points::choose(source, &args.point).await?.1 {
         Ok(point) => point,
         Err(damage) => return Ok(report(&[damage])),
@@ -70,8 +71,8 @@ pub(super) async fn run(Describe { args }: Describe) -> Outcome {
             "endOffsets": it.partitions.iter().map(|partition| partition.end.0).collect::<Vec<_>>(),
         }),
     };
-    let (columns, rows) =
-        (&["TOPIC", "PARTITIONS", "REPLICAS", "TIERED", "TOPIC-ID"], topics.iter().map(row).collect());
+    let columns = &["TOPIC", "PARTITIONS", "REPLICAS", "TIERED", "TOPIC-ID"];
+    let rows = topics.iter().map(row).collect();
     output::print(
         &View { kind: "RecoveryPointTopic", columns, wide_columns: &["END-OFFSETS", "START-OFFSETS"], rows },
         args.output,

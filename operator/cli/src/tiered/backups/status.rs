@@ -35,7 +35,8 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
         (None, None) => ("Unknown".to_owned(), "no broker is active".to_owned()),
     };
     let mut json = recovery.as_ref().map_or(json!({}), backup::to_json);
-    (json["state"], json["message"]) = (json!(state), json!(message));
+    json["state"] = json!(state);
+    json["message"] = json!(message);
     let topic_lines = recovery.as_ref().map(backup::topic_restore_lines).unwrap_or_default();
     let Recovery { backup, restore, topic_restores, .. } = recovery.unwrap_or_default();
     let warning = restore.as_ref().and_then(|restore| restore.warning.clone());
@@ -47,10 +48,8 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
         join(restore.and_then(|restore| restore.point).map(|point| point.name)),
         join(backup.verified_point.and(backup.verified_age).map(backup::format_age)),
     ];
-    let (columns, rows) = (
-        &["STATE", "POINT", "AGE", "RESTORE", "RESTORED-FROM", "VERIFIED-AGE"],
-        vec![Row { name: state.clone(), cells, json }],
-    );
+    let columns = &["STATE", "POINT", "AGE", "RESTORE", "RESTORED-FROM", "VERIFIED-AGE"];
+    let rows = vec![Row { name: state.clone(), cells, json }];
     output::print(&View { kind: "BackupStatus", columns, wide_columns: &[], rows }, args.output)?;
     note(&message);
     topic_lines.iter().for_each(|line| note(line));

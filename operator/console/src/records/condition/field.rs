@@ -32,7 +32,8 @@ enum Step {
 
 impl Field {
     pub(super) fn parse(input: &mut Input<'_>) -> Result<Self, String> {
-        let (start, mut steps) = (input.0.trim_start(), Vec::new());
+        let start = input.0.trim_start();
+        let mut steps = Vec::new();
         input.0 = start.strip_prefix('$').filter(|rest| rest.starts_with(['.', '['])).unwrap_or(start);
         loop {
             if input.take("[") {

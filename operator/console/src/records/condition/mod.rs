@@ -58,7 +58,8 @@ pub fn parse(text: &str) -> Result<Option<Condition>, String> {
 
 /// Fields with commas between them.
 pub fn columns(text: &str) -> Result<Vec<Field>, String> {
-    let (mut input, mut fields) = (Input(text), Vec::new());
+    let mut input = Input(text);
+    let mut fields = Vec::new();
     while !input.is_done() {
         fields.push(Field::parse(&mut input)?);
         if !input.take(",") && !input.is_done() {

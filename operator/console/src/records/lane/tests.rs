@@ -37,7 +37,8 @@ fn fetch(log: &[Stored], lane: &Lane<()>, from: Offset, matches_max: usize) -> C
 fn search(log: &[Stored], direction: Direction, step: usize, count: usize) -> (Vec<i64>, usize) {
     let range = LogRange { start: Offset(0), end: Offset(log[log.len() - 1].0 + 1) };
     let mut position = if direction == Direction::Forward { range.start } else { range.end };
-    let (mut found, mut fetches) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut fetches = 0;
     loop {
         let mut lane =
             Lane::new(TopicPartition::new("t", model::PartitionIndex(0)), range, position, direction);

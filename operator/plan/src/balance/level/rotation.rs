@@ -42,8 +42,8 @@ impl Draft<'_> {
 
     /// The partitions with their new leaders, none of which becomes overloaded.
     fn find_rotation(&self, busy: usize, fixed: &[usize]) -> Option<Vec<(usize, usize)>> {
-        let (source, weight) =
-            (self.partitions[busy].replicas[0], |it: usize| self.partitions[it].burden.leadership);
+        let source = self.partitions[busy].replicas[0];
+        let weight = |it: usize| self.partitions[it].burden.leadership;
         let is_free = |it: &usize| !self.partitions[*it].is_pinned && !fixed.contains(it);
         let topic = self.topics[self.partitions[busy].topic?].partitions.clone();
         if !is_free(&busy) || topic.len() > CHAINED_PARTITIONS_MAX {

@@ -38,7 +38,8 @@ impl Draft<'_> {
         let partition = match measure {
             Measure::Bytes => self.best_fit(from, desired, most, is_allowed),
             Measure::Replicas => {
-                let (donor, receiver) = (self.brokers[from].bytes, self.brokers[to].bytes);
+                let donor = self.brokers[from].bytes;
+                let receiver = self.brokers[to].bytes;
                 let spare = (donor.load - donor.bounds(Threshold::Stop).0)
                     .min(receiver.bounds(Threshold::Stop).1 - receiver.load);
                 let smallest =
@@ -102,7 +103,8 @@ impl Draft<'_> {
 
     fn keeps_rules(&self, need: &Need<'_>, (given, returned): Exchange) -> bool {
         let Need { measure, from, to, .. } = *need;
-        let (donor, receiver) = (&self.brokers[from], &self.brokers[to]);
+        let donor = &self.brokers[from];
+        let receiver = &self.brokers[to];
         let keeps_topics = |role, given: Option<usize>, returned: Option<usize>| {
             let topic = |partition: Option<usize>| self.partitions[partition?].topic;
             topic(given) == topic(returned)
@@ -113,7 +115,8 @@ impl Draft<'_> {
             let led = |partition: Option<usize>, broker| {
                 partition.filter(|it| self.partitions[*it].replicas[0] == broker)
             };
-            let (given, returned) = (led(Some(given), from), led(returned, to));
+            let given = led(Some(given), from);
+            let returned = led(returned, to);
             let count = i64::from(given.is_some()) - i64::from(returned.is_some());
             donor.leaders.cost_of_giving(count, receiver.leaders) <= 0
                 && keeps_topics(Role::Leader, given, returned)
@@ -122,8 +125,8 @@ impl Draft<'_> {
             Measure::Bytes | Measure::Replicas => keeps_topics(Role::Replica, Some(given), returned),
             Measure::LeaderTraffic => keeps_leaders(),
             Measure::ReplicaTraffic => {
-                let (out, back) =
-                    (self.partitions[given].bytes, returned.map_or(0, |it| self.partitions[it].bytes));
+                let out = self.partitions[given].bytes;
+                let back = returned.map_or(0, |it| self.partitions[it].bytes);
                 self.traffic_bytes + (out + back) as u64 <= self.options.traffic_bytes_max
                     && donor.bytes.cost_of_giving(out - back, receiver.bytes) <= 0
                     && donor.replicas.cost_of_giving(returned.is_none().into(), receiver.replicas) <= 0
@@ -142,7 +145,8 @@ impl Draft<'_> {
         most: i64,
         is_allowed: impl Fn(usize) -> bool,
     ) -> Option<usize> {
-        let (hosted, most) = (&self.brokers[from].hosted, most.max(0));
+        let hosted = &self.brokers[from].hosted;
+        let most = most.max(0);
         let middle = desired.min(self.brokers[from].bytes.load / hosted.len().max(1) as i64).min(most);
         let mut smaller = hosted.range((1, 0)..(middle + 1, 0)).rev().peekable();
         let mut larger = hosted.range((middle, usize::MAX)..=(most, usize::MAX)).peekable();

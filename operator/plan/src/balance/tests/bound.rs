@@ -76,14 +76,16 @@ impl Network {
 
     /// Saturates the cheapest augmenting path. Returns whether there was one.
     fn augment(&mut self) -> bool {
-        let (mut costs, mut by) = (vec![i64::MAX; self.from.len()], vec![None; self.from.len()]);
+        let mut costs = vec![i64::MAX; self.from.len()];
+        let mut by = vec![None; self.from.len()];
         costs[SOURCE] = 0;
         let mut open = VecDeque::from([SOURCE]);
         while let Some(vertex) = open.pop_front() {
             for arc in &self.from[vertex] {
                 let Arc { to, capacity, cost } = self.arcs[*arc];
                 if capacity > 0 && costs[vertex] + cost < costs[to] {
-                    (costs[to], by[to]) = (costs[vertex] + cost, Some(*arc));
+                    costs[to] = costs[vertex] + cost;
+                    by[to] = Some(*arc);
                     open.push_back(to);
                 }
             }

@@ -128,7 +128,8 @@ fn a_full_volume_is_relieved_unless_all_are_full() {
 
 #[test]
 fn no_volume_is_filled_to_spread_a_partition_over_racks() {
-    let (all, mut partitions) = (brokers(0..3, 2), topic("t", 300, &[&[0, 2]]));
+    let all = brokers(0..3, 2);
+    let mut partitions = topic("t", 300, &[&[0, 2]]);
     for (other_bytes, copied) in [(740, 0), (400, 300)] {
         let options = Options { volumes: volumes(&[(1000, 0), (1000, other_bytes), (1000, 0)]), ..by_load() };
         assert_eq!(warnings_of(&partitions, &all, &options).contains("share a rack"), copied == 0);
@@ -141,8 +142,8 @@ fn a_full_log_directory_is_relieved_within_its_broker() {
     let partitions = topic("t", 10, &[&[0][..]; 20]);
     let half = |skip| partitions.keys().skip(skip).take(10).cloned().collect();
     let log_dirs = [(NodeId(0), [("/0".to_owned(), half(0)), ("/1".to_owned(), half(10))].into())].into();
-    let (mut options, mut moves) =
-        (Options { volumes: volumes(&[(1000, 720)]), ..by_load() }, Moves::default());
+    let mut options = Options { volumes: volumes(&[(1000, 720)]), ..by_load() };
+    let mut moves = Moves::default();
     options
         .volumes
         .entry(NodeId(0))

@@ -35,7 +35,8 @@ impl Cluster {
         );
         let partitions =
             topic("t", 1000, &Vec::from_iter(assignment.iter().map(|it| &it[..replication_factor])));
-        let (occasion, strategy) = (Occasion::Drift, RebalanceStrategy::Load);
+        let occasion = Occasion::Drift;
+        let strategy = RebalanceStrategy::Load;
         Cluster {
             counters: brokers.keys().map(|id| (*id, ClientTraffic::default())).collect(),
             policy: Policy { brokers, occasion, strategy, traffic_bytes_per_day: 0 },
@@ -227,7 +228,8 @@ fn a_plan_waits_for_a_calm_cluster_and_is_frozen_once_it_begins() {
     cluster.observed.lagging.insert(NodeId(1));
     assert_eq!(cluster.moves(), Moves::default());
     cluster.observed.lagging.clear();
-    let (mut rest, explanation) = (cluster.moves().targets, cluster.balancer.explanation());
+    let mut rest = cluster.moves().targets;
+    let explanation = cluster.balancer.explanation();
     cluster.carry_out(&Moves { targets: rest.pop_first().into_iter().collect(), ..Moves::default() });
     cluster.observed.partitions.values_mut().step_by(5).for_each(|it| it.bytes *= 50);
     assert_eq!((cluster.moves().targets, cluster.balancer.explanation()), (rest, explanation));

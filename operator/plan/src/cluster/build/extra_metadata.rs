@@ -46,7 +46,8 @@ pub(in crate::cluster) fn apply_to_pvc(cluster: &KafkaCluster, pool: &Pool, meta
 
 /// The patches that give the existing PVCs their pool's `storage.metadata`.
 pub(in crate::cluster) fn pvc_changes(facts: &Facts) -> Vec<ObjectChange> {
-    let (cluster, mut changes) = (&facts.cluster, Vec::new());
+    let cluster = &facts.cluster;
+    let mut changes = Vec::new();
     // A pool that is being removed has no metadata in the spec any more, and its PVCs keep theirs.
     for pool in cluster.spec.pools.iter().filter(|pool| !cluster.spec.paused && facts.running(pool).is_some())
     {

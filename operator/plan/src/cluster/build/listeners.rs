@@ -44,7 +44,8 @@ pub struct CertificateStep {
 
 /// The objects that [`certificate_step`] reads, beside those of [`crate::cluster::object_ids`].
 pub fn certificate_ids(facts: &Facts) -> Vec<ObjectId> {
-    let (cluster, name) = (&facts.cluster, &facts.cluster.metadata.name);
+    let cluster = &facts.cluster;
+    let name = &facts.cluster.metadata.name;
     let mut ids = cert_manager::requested_before(facts);
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(cluster)) {
         ids.extend([role.private_secret(name), role.public_secret(name)].map(secret_id));
@@ -98,9 +99,12 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
 
 /// The public Secret of the stored CA, and the private Secret with the CA's next state.
 fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Result<Vec<Secret>, Problem> {
-    let (cluster, name) = (&facts.cluster, &facts.cluster.metadata.name);
-    let (private_id, public_id) = (secret_id(role.private_secret(name)), secret_id(role.public_secret(name)));
-    let (private, public) = (writable(facts, &private_id)?, writable(facts, &public_id)?);
+    let cluster = &facts.cluster;
+    let name = &facts.cluster.metadata.name;
+    let private_id = secret_id(role.private_secret(name));
+    let public_id = secret_id(role.public_secret(name));
+    let private = writable(facts, &private_id)?;
+    let public = writable(facts, &public_id)?;
     let failed = |error: PkiError| {
         Problem::transient(Reason::IssuingFailed, format!("{private_id}: {error}; retrying"))
     };

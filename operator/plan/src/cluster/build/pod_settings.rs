@@ -22,7 +22,8 @@ pub(in crate::cluster) fn apply(
     placement: &Placement,
     pod: &mut PodTemplateSpec,
 ) {
-    let (policy, template) = (&facts.namespace_policy, pool.template.as_ref());
+    let policy = &facts.namespace_policy;
+    let template = pool.template.as_ref();
     policy.fit_user(pod.spec.get_or_insert_default());
     template::apply(pod, template);
     let spec = pod.spec.get_or_insert_default();

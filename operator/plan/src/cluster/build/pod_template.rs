@@ -24,7 +24,8 @@ const FENCE_SECONDS_MAX: i32 = i32::MAX;
 
 /// The template of the pool's StatefulSet.
 pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &Placement) -> PodTemplateSpec {
-    let (cluster, image) = (&facts.cluster, facts.image());
+    let cluster = &facts.cluster;
+    let image = facts.image();
     let template = Settings::for_cluster(&cluster.spec).pod_template(pool.template.as_ref());
     let pool = &Pool { template, ..pool.clone() };
 

@@ -28,7 +28,8 @@ pub(in crate::cluster) fn changes(facts: &Facts, identity: Option<&Identity>) ->
             // The data is known to be this cluster's once a broker is ready on the volume.
             let is_pod_ready = find(facts, &names.pod(pool, node_id)).is_some_and(is_ready);
             let is_labelled = pvc.label(CLUSTER).is_some();
-            let (mut labels, mut annotations) = (StringMap::new(), StringMap::new());
+            let mut labels = StringMap::new();
+            let mut annotations = StringMap::new();
             if let Some(identity) = identity.filter(|_| is_pod_ready) {
                 if found.is_none() {
                     annotations.insert(CLUSTER_ID.into(), identity.cluster_id.clone());
@@ -76,7 +77,8 @@ fn attributes_class(pool: &Pool, pvc: &PersistentVolumeClaim) -> Option<String> 
 
 /// The size to expand to. A PVC that is already larger than the spec stays as it is.
 fn growth<'a>(pool: &'a Pool, pvc: &PersistentVolumeClaim) -> Option<&'a Quantity> {
-    let (requested, wanted) = (requested(pvc)?.bytes(), pool.storage.size.bytes());
+    let requested = requested(pvc)?.bytes();
+    let wanted = pool.storage.size.bytes();
     // Kubernetes allows lowering the request of an expansion that has not happened, if it stays above the capacity.
     let is_lowered = pool.storage.auto_expand.is_none()
         && requested > wanted

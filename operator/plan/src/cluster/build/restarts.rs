@@ -242,7 +242,8 @@ pub(in crate::cluster) fn reasons(
         reasons.push(RestartReason::Image { to: wanted.image.unwrap_or_default() });
     }
     // Admission adds the ServiceAccount's pull Secrets.
-    let (has, wants) = (pull_secrets(pod.spec.as_ref()), pull_secrets(template.spec.as_ref()));
+    let has = pull_secrets(pod.spec.as_ref());
+    let wants = pull_secrets(template.spec.as_ref());
     if wants.iter().any(|secret| !has.contains(secret)) && matches!(state(pod), PodState::Failing { .. }) {
         reasons.push(RestartReason::ImagePullSecrets);
     }

@@ -37,7 +37,8 @@ pub(in crate::cluster) fn of_nodes(cluster: &KafkaCluster, identity: &Identity) 
 
 /// The Secret that stores the certificates.
 pub(in crate::cluster) fn of_certificates(facts: &Facts) -> Option<Secret> {
-    let (cluster, certificates) = (&facts.cluster, facts.certificates.as_ref()?);
+    let cluster = &facts.cluster;
+    let certificates = facts.certificates.as_ref()?;
     let truststore = certificates.truststore();
     let mut data = vec![(KEYSTORE, &certificates.keystore), (TRUSTSTORE, &truststore)];
     // The nodes' key store stands in until a rotation brings the registry's own, which its pods load without a restart.

@@ -10,7 +10,8 @@ use crate::{Kind, ObjectId};
 
 /// Makes the planned objects use the [`fallback_account`] if the cluster's name is taken, or was taken before.
 pub(in crate::cluster) fn avoid_conflict(facts: &Facts, objects: &mut [Object]) {
-    let (usual, fallback) = (&facts.cluster.metadata.name, fallback_account(&facts.cluster));
+    let usual = &facts.cluster.metadata.name;
+    let fallback = fallback_account(&facts.cluster);
     let live = facts.objects.get(&ObjectId::new(Kind::ServiceAccount, usual));
     if live.is_none_or(|live| owner(facts, live) != Owner::Other) && facts.own(&fallback).is_none() {
         return;

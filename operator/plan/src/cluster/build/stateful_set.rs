@@ -85,7 +85,8 @@ pub(in crate::cluster) fn held_update(
     may_grow: bool,
 ) -> Option<StatefulSet> {
     let placed = |set: &StatefulSet| Placement::from_json(set.template()?.annotation(PLACEMENT)?).ok();
-    let (was, wanted) = (placed(live)?, placed(planned)?);
+    let was = placed(live)?;
+    let wanted = placed(planned)?;
     let mut is = was.clone();
     is.formed_nodes.extend(&wanted.formed_nodes);
     exposure::placement::update_held(&mut is, &wanted);
@@ -222,7 +223,8 @@ fn existing_claim_template(live: &PersistentVolumeClaim) -> PersistentVolumeClai
 /// The StatefulSets to scale to zero for a stopped cluster; empty once that is done. Controllers stop after the brokers,
 /// which need them to shut down.
 pub fn stopped_sets(facts: &Facts) -> Vec<(ObjectId, Object)> {
-    let (names, spec) = (Names(&facts.cluster), &facts.cluster.spec);
+    let names = Names(&facts.cluster);
+    let spec = &facts.cluster.spec;
     if spec.state == ClusterState::Running {
         return Vec::new();
     }

@@ -55,7 +55,8 @@ pub fn revised_pods(facts: &Facts) -> Vec<ObjectChange> {
 /// The StatefulSets whose pods all have the newest revision, each with that revision, if it is not the current one yet.
 pub fn rolled_out_sets(facts: &Facts) -> Vec<(&StatefulSet, &str)> {
     let sets = facts.own_stateful_sets().filter_map(|set| {
-        let (revision, status) = (update_revision(facts, set)?, set.status.as_ref()?);
+        let revision = update_revision(facts, set)?;
+        let status = set.status.as_ref()?;
         let is_rolled_out = status.updated_replicas.unwrap_or_default() == set.replicas()?;
         (is_rolled_out && status.current_revision.as_deref() != Some(revision)).then_some((set, revision))
     });

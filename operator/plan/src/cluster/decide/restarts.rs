@@ -17,7 +17,8 @@ pub(in crate::cluster) fn listed(
     desired: &Desired,
     allowed: Pods,
 ) -> (Vec<Restart>, Vec<Problem>) {
-    let (mut restarts, mut problems) = (desired.restarts.clone(), Vec::new());
+    let mut restarts = desired.restarts.clone();
+    let mut problems = Vec::new();
     restarts.retain(|restart| allowed == Pods::All || allowed == Pods::Failing && restart.is_failing);
     for (index, pool) in facts.cluster.spec.pools.iter().enumerate() {
         let id = set_id(facts, pool);

@@ -148,7 +148,8 @@ fn decide(facts: &Facts) -> Result<Adoption, Problem> {
 
 /// The volumes of all nodes, once every agent has reported.
 fn volumes(facts: &Facts) -> Result<Vec<Volume<'_>>, Problem> {
-    let (names, mut volumes) = (Names(&facts.cluster), Vec::new());
+    let names = Names(&facts.cluster);
+    let mut volumes = Vec::new();
     for (pool, node_id) in nodes(facts) {
         let name = names.pod(pool, node_id);
         let pod = pods::find(facts, &name).filter(|pod| !pod.is_terminating());
@@ -262,7 +263,8 @@ fn image<'a>(volumes: &'a [Volume<'_>]) -> Option<&'a str> {
 /// The patch that makes a PVC say what its volume holds, unless it does already.
 fn mark(facts: &Facts, volume: &Volume<'_>, cluster_id: &str, image: Option<&str>) -> Option<ObjectChange> {
     let pvc = facts.own(&volume.pvc)?;
-    let (mut labels, mut annotations) = (StringMap::new(), StringMap::new());
+    let mut labels = StringMap::new();
+    let mut annotations = StringMap::new();
     if volume.cluster_id().is_some() {
         annotations = string_map([(CLUSTER_ID, cluster_id), (FORMED, "true")]);
         annotations.extend(image.map(|image| (IMAGE.to_owned(), image.to_owned())));

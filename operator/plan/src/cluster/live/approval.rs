@@ -10,7 +10,8 @@ use crate::{FIELD_MANAGER_FLAG, Reason};
 
 /// Why the running cluster must not be changed now, if it must not.
 pub(in crate::cluster) fn hold(facts: &Facts) -> Option<Problem> {
-    let (spec, metadata) = (&facts.cluster.spec, &facts.cluster.metadata);
+    let spec = &facts.cluster.spec;
+    let metadata = &facts.cluster.metadata;
     if spec.paused {
         let message = "spec.paused is true; status.plan lists the pending changes";
         return Some(Problem::transient(Reason::Paused, message));

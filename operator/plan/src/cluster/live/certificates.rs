@@ -222,7 +222,8 @@ mod tests {
     /// At each step every node trusts every certificate in use, even if it is one step behind.
     #[test]
     fn nodes_trust_each_other_throughout_a_rotation() {
-        let (first, second) = (issued("a", "2026-12-31T00:00:00Z"), issued("b", "2027-06-30T00:00:00Z"));
+        let first = issued("a", "2026-12-31T00:00:00Z");
+        let second = issued("b", "2027-06-30T00:00:00Z");
         let before = Certificates::first(first.clone(), None);
         assert_eq!(before.step("2026-06-28T23:59:59Z", None), Step::None);
         assert_eq!(before.step("2026-06-29T00:00:00Z", None), Step::Renew);

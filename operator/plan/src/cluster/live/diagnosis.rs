@@ -144,7 +144,8 @@ fn refused(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
     if node.pod.is_some() {
         return None;
     }
-    let (set, subject) = (node.set(facts), format!("Pod {} ", node.name));
+    let set = node.set(facts);
+    let subject = format!("Pod {} ", node.name);
     let last = events(facts, &set).find(|event| event.note.contains(&subject))?;
     let error = last.note.split_once("failed error: ").map_or(last.note.as_str(), |(_, error)| error).trim();
     let has = |parts: &[&str]| parts.iter().any(|part| error.contains(part));
@@ -195,7 +196,8 @@ fn out_of_memory(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
 
 /// A scheduled pod whose volume cannot be attached or mounted.
 fn not_mounted(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
-    let (pod, id) = (node.mounting_pod()?, ObjectId::new(Kind::Pod, &node.name));
+    let pod = node.mounting_pod()?;
+    let id = ObjectId::new(Kind::Pod, &node.name);
     let last = |reasons: &[&str]| events(facts, &id).find(|event| reasons.contains(&event.reason.as_str()));
     // A volume that is not attached also fails to mount, with a message that says less.
     let attach = last(&["FailedAttachVolume", "SuccessfulAttachVolume"])
@@ -222,7 +224,9 @@ fn not_provisioned(
     let pod = node.pod.filter(|_| is_unused(pvc))?;
     let event = events(facts, id)
         .find(|event| ["ProvisioningFailed", "FailedBinding"].contains(&event.reason.as_str()))?;
-    let (name, pool, note) = (&id.name, &node.pool.name, event.note.trim());
+    let name = &id.name;
+    let pool = &node.pool.name;
+    let note = event.note.trim();
     let class = pvc.spec.as_ref().and_then(|spec| spec.storage_class_name.as_deref());
     let is_missing = note.starts_with("storageclass.") && note.ends_with("not found");
     let problem = match class {

@@ -20,7 +20,8 @@ const DISK_ERRORS: [i32; 8] = [5, 6, 19, 30, 74, 107, 116, 117];
 
 /// A failure, and whether its pod still suffers from it.
 fn failures(facts: &Facts) -> Vec<(FailedVolume, bool)> {
-    let (names, mut found) = (Names(&facts.cluster), Vec::new());
+    let names = Names(&facts.cluster);
+    let mut found = Vec::new();
     for (pool, id) in
         facts.cluster.spec.pools.iter().flat_map(|pool| node_ids(pool).map(move |id| (pool, id)))
     {

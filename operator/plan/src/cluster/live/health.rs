@@ -328,7 +328,8 @@ impl Assessment {
 
 /// The [`CONDITIONS`]. One that the assessment says nothing about keeps its previous value.
 pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 4] {
-    let (previous, generation) = (&facts.status.conditions, facts.generation);
+    let previous = &facts.status.conditions;
+    let generation = facts.generation;
     let topology = Topology::of(facts);
     // Without a running broker there is nothing to probe.
     let unprobed =

@@ -120,7 +120,8 @@ pub(in crate::cluster) fn awaited(facts: &Facts) -> Option<String> {
     if super::restore::unfinished(facts).is_some() {
         return Some("the end of the restore".to_owned());
     }
-    let (spec, files) = (&facts.cluster.spec, Files::stored(facts));
+    let spec = &facts.cluster.spec;
+    let files = Files::stored(facts);
     let with_tls = spec.registry_login_listener().filter(|listener| listener.tls).map(|it| it.name.as_str());
     let mut with_tls = with_tls.into_iter().chain(spec.registry_has_tls().then_some(REGISTRY_LISTENER));
     if !certificates::are_stored(facts)

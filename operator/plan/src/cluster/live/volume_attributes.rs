@@ -32,7 +32,8 @@ pub fn dropped_attributes_class(change: &ObjectChange, stored: &Object) -> Optio
 
 /// What the storage driver reports about a change to the pool's class.
 pub(super) fn problem(pool: &Pool, id: &ObjectId, pvc: &PersistentVolumeClaim) -> Option<Problem> {
-    let (wanted, status) = (pool.storage.volume_attributes_class_name.as_ref()?, pvc.status.as_ref()?);
+    let wanted = pool.storage.volume_attributes_class_name.as_ref()?;
+    let status = pvc.status.as_ref()?;
     let change = status.modify_volume_status.as_ref();
     let change =
         change.filter(|change| change.target_volume_attributes_class_name.as_ref() == Some(wanted))?;

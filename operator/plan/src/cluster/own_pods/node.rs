@@ -29,8 +29,10 @@ const STOP_SECONDS_MAX: i64 = 60;
 
 /// The operator's own pod spec, before [`pod_settings`].
 pub(in crate::cluster) fn pod_spec(facts: &Facts, pool: &Pool, start_seconds_max: i32) -> PodSpec {
-    let (cluster, image) = (&facts.cluster, facts.image());
-    let (mut agent, mut broker) = (agent(pool, &image, start_seconds_max), broker(cluster, pool, &image));
+    let cluster = &facts.cluster;
+    let image = facts.image();
+    let mut agent = agent(pool, &image, start_seconds_max);
+    let mut broker = broker(cluster, pool, &image);
     let node_spec = NodeSpec::of_pool(cluster, pool);
     let mut volumes = volumes(cluster, node_spec.rack.is_some());
     if let Some(remote) = &node_spec.remote {
@@ -156,7 +158,8 @@ fn add_security(
     agent: &mut Container,
     broker: &mut Container,
 ) {
-    let (name, security) = (&cluster.metadata.name, NodeSecurity::of(&cluster.spec, true));
+    let name = &cluster.metadata.name;
+    let security = NodeSecurity::of(&cluster.spec, true);
     if security.files().next().is_some() || security.delegation_tokens {
         volumes.push(Volume { secret: Some(secret_source(listener_files(name))), ..volume("listeners") });
         for container in [agent, &mut *broker] {

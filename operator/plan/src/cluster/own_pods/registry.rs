@@ -50,7 +50,8 @@ pub(in crate::cluster) fn pod_spec(
         timeout_seconds: Some(5),
         ..http_probe(path, HTTP_PORT, period, failures)
     };
-    let (config, http) = (format!("{CONFIG_DIR}/{CONFIG_FILE}"), format!(":{HTTP_PORT}"));
+    let config = format!("{CONFIG_DIR}/{CONFIG_FILE}");
+    let http = format!(":{HTTP_PORT}");
     let pre_stop =
         LifecycleHandler { sleep: Some(SleepAction { seconds: PRE_STOP_SECONDS }), ..Default::default() };
     let main = Container {

@@ -86,9 +86,11 @@ pub fn relocation_batch(
 ) -> Destinations {
     relocations.retain(|broker, paths| {
         paths.retain(|at, path| fits(at, *broker, path));
-        let (mut count, mut bytes) = (0, 0);
+        let mut count = 0;
+        let mut bytes = 0;
         paths.retain(|at, _| {
-            (count, bytes) = (count + 1, bytes + partitions[at].bytes);
+            count = count + 1;
+            bytes = bytes + partitions[at].bytes;
             count == 1 || (bytes <= bytes_max && count <= BATCH_COUNT_MAX)
         });
         !busy.contains(broker) && !paths.is_empty()

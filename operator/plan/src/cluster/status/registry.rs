@@ -106,7 +106,8 @@ pub(in crate::cluster) fn condition(facts: &Facts) -> Option<Condition> {
         }
         (None, ClusterState::Running) => (Reason::Ready, "all schema registry pods are ready".to_owned()),
     };
-    let (previous, is_ready) = (&facts.status.conditions, reason == Reason::Ready);
+    let previous = &facts.status.conditions;
+    let is_ready = reason == Reason::Ready;
     Some(crate::condition(
         previous,
         CONDITION,

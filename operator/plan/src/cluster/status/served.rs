@@ -34,7 +34,8 @@ impl Settings {
             true => listener.authentication.clone(),
             false => kind.and_then(|kind| serde_json::from_value(json!({"type": kind})).ok()),
         };
-        let (port, tls) = (self.1.listeners.get(&listener.name)?.port, security.is_some_and(|it| it.tls));
+        let port = self.1.listeners.get(&listener.name)?.port;
+        let tls = security.is_some_and(|it| it.tls);
         Some(Listener { port, tls, authentication, ..listener.clone() })
     }
 
@@ -51,7 +52,8 @@ impl Settings {
 }
 
 fn brokers(facts: &Facts) -> Vec<Settings> {
-    let (names, mut all) = (Names(&facts.cluster), Vec::new());
+    let names = Names(&facts.cluster);
+    let mut all = Vec::new();
     for pool in broker_pools(&facts.cluster) {
         let set = facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
         let of_node = |id| match pods::find(facts, &names.pod(pool, id)) {
@@ -105,7 +107,8 @@ pub(super) fn statuses(facts: &Facts) -> Vec<ListenerStatus> {
 
 /// What the users and links of a cluster with this `status.listeners` need to know.
 pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFacts {
-    let (cluster, brokers) = (&facts.cluster, brokers(facts));
+    let cluster = &facts.cluster;
+    let brokers = brokers(facts);
     let mut users = ClusterFacts::new(&cluster.metadata.name, &cluster.spec, statuses, clients_ca(facts));
     users.serve(&served(facts, &brokers), statuses);
     users.registry = registry::for_users(facts);

@@ -27,7 +27,8 @@ impl World {
 #[test]
 fn a_new_listener_ca_is_published_before_it_is_used_and_the_old_one_is_dropped() {
     let mut world = World::serving(cluster(SCRAM, ""));
-    let (old, old_certificate) = (world.published(), world.presented());
+    let old = world.published();
+    let old_certificate = world.presented();
     let password = world.entry("demo-cluster-ca-cert", "ca.password");
     world.annotate("ottla.dev/replace-listener-ca", "1");
     world.after_minutes(0);
@@ -127,7 +128,8 @@ fn a_ca_is_replaced_before_it_expires_and_at_once_if_it_has() {
 #[test]
 fn a_damaged_ca_is_reported_and_not_replaced() {
     let mut world = World::serving(cluster(SCRAM, ""));
-    let (published, presented) = (world.published(), world.presented());
+    let published = world.published();
+    let presented = world.presented();
     world.edit(Kind::Secret, "demo-cluster-ca")["data"]["ca.key"] = json!("");
     world.after_minutes(1);
     assert_eq!(world.health(), "False InvalidCertificate Stalled");

@@ -25,8 +25,9 @@ pub(super) fn restoring() -> World {
 
 pub(super) fn probe(world: &mut World, recovery: Option<ProbedRecovery>) -> Plan {
     let has_owner = recovery.as_ref().is_some_and(|recovery| recovery.restore.is_none());
-    let (voters, partitions, buckets) =
-        (Some([0].into()), Some(Vec::new()), [(0, ProbedBucket { has_owner, problem: None })].into());
+    let voters = Some([0].into());
+    let partitions = Some(Vec::new());
+    let buckets = [(0, ProbedBucket { has_owner, problem: None })].into();
     let probe = Probe { responding: [0].into(), voters, partitions, buckets, recovery, ..Probe::default() };
     world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile()
@@ -129,7 +130,8 @@ fn a_drill_is_healthy_and_starts_workers_only_on_request() {
 
 #[test]
 fn a_complete_restore_names_what_it_lacks() {
-    let (mut world, warning) = (restoring(), Some("records are missing".to_owned()));
+    let mut world = restoring();
+    let warning = Some("records are missing".to_owned());
     let restore = Some(RestoreStatus { phase: "Complete".to_owned(), warning, ..RestoreStatus::default() });
     probe(&mut world, Some(ProbedRecovery { restore, ..ProbedRecovery::default() }));
     let message = &world.condition("Restored").unwrap().message;

@@ -86,7 +86,8 @@ fn the_pdbs_follow_the_pools_and_never_leave_a_pod_unprotected() {
     assert_eq!(selecting(&world), [["demo"]; 3]);
 
     world.facts.objects.retain(|id, _| id.name != "demo-both");
-    (world.facts.cluster, world.facts.leaving) = (mixed([0, 1, 2]), BTreeSet::new());
+    world.facts.cluster = mixed([0, 1, 2]);
+    world.facts.leaving = BTreeSet::new();
     let mut plan = world.plan();
     plan.objects.retain(|(id, _)| id.name != "demo-controllers");
     world.carry_out(&plan);

@@ -7,7 +7,8 @@ fn a_config_is_changed_dynamically_or_by_an_announced_restart() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
-    let (voters, partitions) = (Some([0].into()), Some(Vec::new()));
+    let voters = Some([0].into());
+    let partitions = Some(Vec::new());
     let probe = Probe { responding: [0].into(), voters, partitions, ..Probe::default() };
     world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile();
@@ -265,7 +266,8 @@ fn certificates_are_renewed_while_changes_wait() {
     renews_certificates("Paused", |spec| spec.paused = true);
     renews_certificates("WaitingForApproval", |spec| spec.changes.mode = api::ChangesMode::Approve);
     renews_certificates("WaitingForWindow", |spec| {
-        let (cron, duration) = ("0 2 * * sat".to_owned(), "4h".to_owned());
+        let cron = "0 2 * * sat".to_owned();
+        let duration = "4h".to_owned();
         spec.changes.windows = vec![api::Window { cron, duration, time_zone: None }];
     });
 }
@@ -332,7 +334,8 @@ fn authorizer_keys_without_authorization_warn_and_restart_nothing() {
         world.start_pod("demo");
         assert!(configuration::running_spec(&world.facts, "demo-nodes-0").unwrap().config.contains_key(key));
         world.reconcile();
-        (world.facts.operator_image, world.facts.upgrades_clusters) = ("ottla:2".to_owned(), false);
+        world.facts.operator_image = "ottla:2".to_owned();
+        world.facts.upgrades_clusters = false;
         assert_eq!(restarts(&world.reconcile()), [""; 0]);
         assert_eq!(world.health(), "True Ready -");
         let conditions = &world.facts.status.conditions;

@@ -27,7 +27,8 @@ fn unbound() -> World {
     world.reconcile();
     world.start_pod("demo");
     let mut pod = world.edit(Kind::Pod, "demo-nodes-0");
-    (pod["spec"], pod["status"]) = (json!({}), json!({"phase": "Pending"}));
+    pod["spec"] = json!({});
+    pod["status"] = json!({"phase": "Pending"});
     drop(pod);
     let mut pvc = world.edit(Kind::PersistentVolumeClaim, PVC);
     pvc["status"] = json!({"phase": "Pending"});
@@ -87,7 +88,8 @@ fn a_failed_volume_is_named_while_its_broker_is_down_and_listed_for_a_while_afte
     let mut world = three_nodes();
     let message =
         "stopped\nottla-broker: the node failed: log directory /var/lib/ottla/data failed: I/O error\n";
-    let (waiting, running) = (json!({"waiting": {"reason": "CrashLoopBackOff"}}), json!({"running": {}}));
+    let waiting = json!({"waiting": {"reason": "CrashLoopBackOff"}});
+    let running = json!({"running": {}});
     for (state, finished_at, is_stalled, is_listed) in [
         (&waiting, "2025-12-31T23:00:00Z", true, true),
         (&running, "2026-01-01T00:00:00Z", false, true),

@@ -148,7 +148,8 @@ fn a_cluster_stays_available_without_a_follower() {
 
 #[test]
 fn a_full_follower_that_is_needed_for_the_minimum_isr_makes_the_cluster_unavailable() {
-    let (mut world, mut probe) = (spread_nodes(), healthy());
+    let mut world = spread_nodes();
+    let mut probe = healthy();
     probe.volumes.insert(0, space(100));
     observe(&mut world, &probe, LONG);
     assert_condition(&world, AVAILABLE, "True AllNodesReady", &[]);
@@ -173,7 +174,8 @@ fn a_broker_that_only_lags_does_not_block_reassignments() {
 #[test]
 fn an_outage_corrects_the_status_without_a_reconciliation() {
     let world = spread_nodes();
-    let (topology, stored) = (Topology::of(&world.facts), &world.facts.status.conditions);
+    let topology = Topology::of(&world.facts);
+    let stored = &world.facts.status.conditions;
     assert_eq!(topology.assess(&healthy(), LONG).corrected(stored, 1, "now"), None);
     let corrected = topology.assess(&without(&[1]), LONG).corrected(stored, 1, "now").unwrap();
     for kind in ["Ready", AVAILABLE] {

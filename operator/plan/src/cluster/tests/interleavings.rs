@@ -59,7 +59,8 @@ impl Simulation {
         let mut wanted = demo();
         wanted.spec.pools[0].roles = vec![Role::Broker];
         let mut quorum = wanted.spec.pools[0].clone();
-        (quorum.name, quorum.first_node_id) = ("quorum".to_owned(), 100);
+        quorum.name = "quorum".to_owned();
+        quorum.first_node_id = 100;
         quorum.roles = vec![Role::Controller];
         wanted.spec.pools.push(quorum);
         Self { world: World::new(wanted.clone()), wanted }

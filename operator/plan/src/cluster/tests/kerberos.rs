@@ -72,9 +72,11 @@ fn the_status_names_the_principals_before_there_is_a_keytab_and_until_it_has_all
 
 #[test]
 fn an_unusable_keytab_never_reaches_the_brokers() {
-    let (mut world, good) = (running(cluster(KERBEROS, "")), test_keytab(&NEEDED, AES));
+    let mut world = running(cluster(KERBEROS, ""));
+    let good = test_keytab(&NEEDED, AES);
     give(&mut world, &good);
-    let (twice_encoded, weak) = (BASE64_STANDARD.encode(&good), test_keytab(&NEEDED, RC4));
+    let twice_encoded = BASE64_STANDARD.encode(&good);
+    let weak = test_keytab(&NEEDED, RC4);
     let large = test_keytab(&[NEEDED[0]; 5000], AES);
     for bad in [b"", &good[..2], &good[..good.len() - 9], twice_encoded.as_bytes(), &weak, &large] {
         give(&mut world, bad);

@@ -93,8 +93,8 @@ fn it_is_as_secure_as_the_cluster() {
         ("authentication: {type: plain}", "https", Some("SASL_PLAINTEXT")),
     ] {
         let world = World::with_registry(listener);
-        let (config, status) =
-            (world.registry_config(), world.facts.status.schema_registry.as_ref().unwrap());
+        let config = world.registry_config();
+        let status = world.facts.status.schema_registry.as_ref().unwrap();
         assert!(config.starts_with(&format!("listeners={scheme}://:8081\n")), "{config}");
         assert_eq!(
             config.lines().find_map(|line| line.strip_prefix("authentication.security.protocol=")),
@@ -127,7 +127,8 @@ fn it_is_as_secure_as_the_cluster() {
 #[test]
 fn its_certificate_is_renewed_without_a_restart_and_it_sees_no_listener_key() {
     let mut world = World::with_registry(SCRAM);
-    let (first, pod) = (world.registry_certificate(), world.registry_pod());
+    let first = world.registry_certificate();
+    let pod = world.registry_pod();
     let ca = CertificateInfo::parse(&world.facts.status.schema_registry.as_ref().unwrap().certificates[0])
         .unwrap();
     assert!(first.is_issued_by(&ca) && first.covers(NAME) && first.covers(&format!("{NAME}.ns.svc")));
@@ -170,7 +171,8 @@ fn it_is_not_opened_before_the_brokers_are() {
 #[test]
 fn an_operator_upgrade_restarts_it_only_if_it_is_failing_or_restarts_anyway() {
     let mut world = World::with_registry("");
-    (world.facts.upgrades_clusters, world.facts.operator_image) = (false, "ottla:2".to_owned());
+    world.facts.upgrades_clusters = false;
+    world.facts.operator_image = "ottla:2".to_owned();
     let before = world.registry_pod();
     world.set_spec("", "schemaRegistry: {enabled: true, replicas: 2}");
     assert_eq!(world.registry_pod(), before);

@@ -21,11 +21,13 @@ fn keystore(world: &World) -> String {
 /// A registry as release 0.2.0 deploys it, after an operator upgrade.
 fn released(listener: &str) -> World {
     let mut world = World::with_registry(listener);
-    let (mut deployment, facts) = (world.get(Kind::Deployment, NAME), &world.facts);
+    let mut deployment = world.get(Kind::Deployment, NAME);
+    let facts = &world.facts;
     deployment["spec"]["template"] =
         json!(template_as(facts, facts.cluster.spec.enabled_registry().unwrap(), Identity::Node));
     world.put(Kind::Deployment, NAME, deployment);
-    (world.facts.upgrades_clusters, world.facts.operator_image) = (false, "ottla:2".to_owned());
+    world.facts.upgrades_clusters = false;
+    world.facts.operator_image = "ottla:2".to_owned();
     world.facts.certificates.as_mut().unwrap().registry_keystore = None;
     let before = world.registry_pod();
     world.start_registry(&ready());

@@ -35,7 +35,8 @@ pub(super) fn report(world: &mut World, problem: Option<(&str, &str)>) -> String
 }
 
 fn probe(world: &mut World, buckets: BTreeMap<i32, ProbedBucket>) -> String {
-    let (voters, partitions) = (Some([0].into()), Some(Vec::new()));
+    let voters = Some([0].into());
+    let partitions = Some(Vec::new());
     let probe = Probe { responding: [0].into(), voters, partitions, buckets, ..Probe::default() };
     world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile();
@@ -78,7 +79,8 @@ fn a_used_bucket_changes_only_with_confirmation_and_without_pods() {
     let mut world = running(BUCKET, 1);
     report(&mut world, None);
     report(&mut world, Some(("BucketUnreachable", "")));
-    let (template, other) = (world.template(), BUCKET.replace("demo", "other"));
+    let template = world.template();
+    let other = BUCKET.replace("demo", "other");
     let endpoint = format!("{BUCKET}, endpoint: 'https://store.example.com'");
     let confirmed = |fields: &str| format!("{fields}, movedFrom: 's3://records/demo'");
     for fields in [&other, &endpoint, &confirmed(&other)] {
@@ -103,7 +105,8 @@ fn a_rollback_and_the_removal_wait_for_level_0() {
     for _ in 0..2 {
         assert_eq!(world.reconcile().restarts, []);
         assert_eq!((world.health().as_str(), &world.template()), (HELD, &template));
-        (world.facts.cluster.spec.remote_storage, world.facts.features) = (None, None);
+        world.facts.cluster.spec.remote_storage = None;
+        world.facts.features = None;
     }
     world.facts.cluster.spec.features.insert(RemoteStorage::FEATURE.to_owned(), 0);
     start(&mut world, 1);

@@ -18,7 +18,8 @@ fn logs(cluster_id: &str, node_id: i32) -> VolumeContents {
 /// A new cluster whose PVCs were written by hand, with the StatefulSet that inspects them.
 fn bare(replicas: u32, volumes: u8) -> World {
     let mut cluster = demo();
-    (cluster.spec.pools[0].replicas, cluster.spec.pools[0].storage.volumes) = (replicas, volumes);
+    cluster.spec.pools[0].replicas = replicas;
+    cluster.spec.pools[0].storage.volumes = volumes;
     cluster.spec.deletion_policy = api::DeletionPolicy::Delete;
     let mut world = World::new(cluster);
     world.facts.upgrades_clusters = false;
@@ -86,8 +87,10 @@ fn assert_waits(world: &World, reason: &str, parts: &[&str]) {
 fn restored(original: &World, namespace: &str, kinds: &[Kind]) -> World {
     let mut world = World::new(original.facts.cluster.clone());
     world.facts.cluster.metadata.namespace = Some(namespace.to_owned());
-    (world.facts.uid, world.facts.new_cluster_id) = ("uid-2".to_owned(), RESTORED.to_owned());
-    (world.facts.operator_image, world.facts.upgrades_clusters) = ("ottla:2".to_owned(), false);
+    world.facts.uid = "uid-2".to_owned();
+    world.facts.new_cluster_id = RESTORED.to_owned();
+    world.facts.operator_image = "ottla:2".to_owned();
+    world.facts.upgrades_clusters = false;
     for (id, object) in original.facts.objects.iter().filter(|(id, _)| kinds.contains(&id.kind)) {
         let mut object = object.clone();
         object.meta_mut().owner_references = None;
@@ -111,7 +114,8 @@ fn volumes_that_agree_are_adopted_after_one_confirmation_and_keep_their_image() 
     assert_waits(&world, "WaitingForAdoption", &[&command, "names another cluster"]);
 
     confirm(&mut world, RESTORED);
-    let (placement, set) = (placed(&world), world.get(Kind::StatefulSet, SET));
+    let placement = placed(&world);
+    let set = world.get(Kind::StatefulSet, SET);
     assert_eq!((placement.cluster_id.as_str(), placement.formed_nodes.len()), (RESTORED, 3));
     assert_eq!(placement.initial_controllers, Vec::<String>::new());
     assert_eq!(annotation(&set["spec"]["volumeClaimTemplates"][0], names::CLUSTER_ID), Some(RESTORED));

@@ -116,7 +116,9 @@ fn fifty_brokers_in_five_racks_restart_in_some_ten_steps() {
     cluster.spec.pools[0].roles = vec![api::Role::Broker];
     cluster.spec.pools[0].replicas = 50;
     let mut quorum = cluster.spec.pools[0].clone();
-    (quorum.name, quorum.first_node_id, quorum.replicas) = ("quorum".to_owned(), 100, 1);
+    quorum.name = "quorum".to_owned();
+    quorum.first_node_id = 100;
+    quorum.replicas = 1;
     quorum.roles = vec![api::Role::Controller];
     cluster.spec.pools.push(quorum);
     let mut world = World::new(cluster);

@@ -63,7 +63,9 @@ fn scaling_up_restarts_no_pod_and_a_removed_broker_runs_until_it_is_empty() {
     cluster.spec.pools[0].roles = vec![Role::Broker];
     cluster.spec.pools[0].replicas = 3;
     let mut quorum = cluster.spec.pools[0].clone();
-    (quorum.name, quorum.first_node_id, quorum.replicas) = ("quorum".to_owned(), 100, 1);
+    quorum.name = "quorum".to_owned();
+    quorum.first_node_id = 100;
+    quorum.replicas = 1;
     quorum.roles = vec![Role::Controller];
     cluster.spec.pools.push(quorum);
     let mut world = World::new(cluster);
@@ -183,8 +185,9 @@ fn a_topic_with_many_partitions_does_not_hide_the_others() {
 
 #[test]
 fn replicas_that_do_not_fit_are_not_copied() {
-    let (world, brokers, mut partitions) =
-        (four_brokers(), in_racks(&["north"; 4]), partitions(&[&[0], &[1], &[2], &[3]]));
+    let world = four_brokers();
+    let brokers = in_racks(&["north"; 4]);
+    let mut partitions = partitions(&[&[0], &[1], &[2], &[3]]);
     partitions.values_mut().for_each(|it| it.replication_factor = 3);
     for (total_bytes, expected) in [(2 << 20, Err((Reason::VolumeFull, true))), (4 << 20, Ok(4))] {
         let volume = [("/".to_owned(), model::VolumeSpace { total_bytes, other_bytes: 0 })];

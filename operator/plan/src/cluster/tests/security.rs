@@ -176,7 +176,8 @@ fn a_node_port_certificate_follows_the_pods_to_their_kubernetes_nodes() {
 #[test]
 fn a_certificate_is_renewed_by_age_or_on_request_without_a_restart() {
     let mut world = World::serving(cluster(SCRAM, ""));
-    let (first, template) = (world.presented().serial, world.template());
+    let first = world.presented().serial;
+    let template = world.template();
     world.after_minutes(179 * 24 * 60);
     assert_eq!(world.presented().serial, first);
     world.after_minutes(24 * 60);
@@ -229,7 +230,8 @@ fn a_given_certificate_is_checked_before_brokers_get_it() {
     assert_eq!(world.facts.status.listeners[0].certificates, [world.entry("own", "ca.crt")]);
     assert!(needs_polling(&world.facts) && !world.has(Kind::Secret, "demo-cluster-ca"));
 
-    let (certificate, key) = (world.entry("own", "tls.crt"), world.entry("own", "tls.key"));
+    let certificate = world.entry("own", "tls.crt");
+    let key = world.entry("own", "tls.key");
     let other = CertifiedKey::new_ca("other", world.time(), 1).unwrap();
     for (entries, says) in [
         (&[("tls.crt", &*certificate), ("tls.key", &*other.key)][..], "does not belong"),
@@ -252,7 +254,8 @@ fn a_given_certificate_is_checked_before_brokers_get_it() {
 #[test]
 fn another_source_of_a_certificate_waits_for_approval_and_restarts_nothing() {
     let mut world = World::serving(cluster("tls: true", ""));
-    let (issued, own) = (world.presented().serial, world.give_certificate("own", &[]));
+    let issued = world.presented().serial;
+    let own = world.give_certificate("own", &[]);
     world.facts.cluster = cluster(OWN, "changes: {mode: Approve}");
     world.after_minutes(1);
     assert_eq!(world.presented().serial, issued);

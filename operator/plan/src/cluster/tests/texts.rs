@@ -24,7 +24,8 @@ fn no_string_in_a_resource_allows_injection() {
     let mut cluster = parse(EVERYTHING);
     cluster.metadata.annotations.insert(RESTART.to_owned(), "now".to_owned());
     let harmless = rendered(cluster.clone()).expect("the example is valid");
-    let (mut refused, mut taken) = (0, 0);
+    let mut refused = 0;
+    let mut taken = 0;
     for variant in ENDINGS.iter().flat_map(|ending| variants(&json!(cluster), ending)) {
         let Some(rendered) = serde_json::from_value(variant.clone()).ok().and_then(rendered) else {
             refused += 1;

@@ -56,7 +56,8 @@ impl Conflicts {
 
     /// Reports the PVCs that have the names of a pool's volumes, but the label or the cluster ID of another cluster.
     fn add_foreign_pvcs(&mut self, facts: &Facts, pool: &Pool, cluster_id: Option<&str>) {
-        let (mut by_name, mut by_id) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        let mut by_name = BTreeMap::<_, Vec<_>>::new();
+        let mut by_id = BTreeMap::<_, Vec<_>>::new();
         let mut of_strimzi = Vec::new();
         for node_id in node_ids(pool) {
             for id in Names(&facts.cluster).pvcs(pool, node_id) {
@@ -75,7 +76,8 @@ impl Conflicts {
                 self.blocked_nodes.insert(node_id);
             }
         }
-        let (name, pool) = (&facts.cluster.metadata.name, &pool.name);
+        let name = &facts.cluster.metadata.name;
+        let pool = &pool.name;
         let of_other_name = by_name.into_iter().map(|(other, ids)| {
             format!(
                 "pool {pool} needs the same PVC names as KafkaCluster {other}, which has data on {}: recreate this \

@@ -15,7 +15,8 @@ use crate::{Kind, ObjectId, Reason};
 
 /// The problem of a pool whose name or node IDs are still used by a removed pool. The ambiguity blocks the whole spec.
 pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
-    let (pools, names) = (&facts.cluster.spec.pools, Names(&facts.cluster));
+    let pools = &facts.cluster.spec.pools;
+    let names = Names(&facts.cluster);
     let set_of = |pool: &Pool| {
         facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)))
     };

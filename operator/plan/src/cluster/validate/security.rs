@@ -123,7 +123,8 @@ fn restricts_tls(spec: &KafkaClusterSpec) -> bool {
 
 /// Why pods with the current spec could not start. A paused cluster starts none.
 pub(in crate::cluster) fn missing_files(facts: &Facts) -> Option<Problem> {
-    let (files, security) = (Files::stored(facts), NodeSecurity::of(&facts.cluster.spec, true));
+    let files = Files::stored(facts);
+    let security = NodeSecurity::of(&facts.cluster.spec, true);
     let awaited = match security.files().find(|(listener, file)| !files.contains(&file.name(listener))) {
         Some((listener, render::ListenerFile::Keytab)) => format!("listener {listener} has its keytab"),
         Some((listener, _)) => format!("listener {listener} has its certificates"),

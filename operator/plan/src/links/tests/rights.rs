@@ -235,7 +235,8 @@ fn no_other_user_can_have_the_principal_of_a_link() {
         };
         user.denial(&cluster(SCRAM, cluster_fields).1).map(|verdict| verdict.reason.as_str())
     };
-    let (own, granted) = (link(FOREIGN).user_name(UID, Side::Source), grant("shop.", "Read"));
+    let own = link(FOREIGN).user_name(UID, Side::Source);
+    let granted = grant("shop.", "Read");
     assert_eq!(denial("prod", &own, "", &granted), None);
     assert_eq!(denial("prod", &own, "", ""), Some("NotGranted"));
     assert_eq!(denial("prod", "other", "adopt: true", &granted), Some("ReservedName"));
@@ -278,10 +279,8 @@ fn the_rights_to_translate_offsets_back_stay_within_the_grant() {
         ["Topic mm2-offset-syncs.main.internal [Read]", "Topic orders [Read]"]
     );
     assert!(optional(FOREIGN, Side::Source, &grant("orders", "Read")).is_empty());
-    let (target, prefixes) = (
-        "target: {cluster: standby, clusterNamespace: prod}",
-        "main., heartbeats, mm2-offset-syncs.main., orders",
-    );
+    let target = "target: {cluster: standby, clusterNamespace: prod}";
+    let prefixes = "main., heartbeats, mm2-offset-syncs.main., orders";
     assert!(optional(target, Side::Target, &grant(prefixes, "Write")).is_empty());
     assert_eq!(optional(target, Side::Target, &grant(prefixes, "Read, Write")), ["Topic orders [Read]"]);
 }

@@ -175,7 +175,8 @@ fn a_restored_link_takes_over_its_objects_and_recognizes_its_former_users() {
     let taken = objects("", "first", &live, &RUNTIME).unwrap();
     assert!(crate::ObjectExt::is_owned_by(taken.deployment.as_ref().unwrap(), UID));
 
-    let (link, former) = (link(EXTERNAL), "00000000-0000-0000-0000-00000000000f");
+    let link = link(EXTERNAL);
+    let former = "00000000-0000-0000-0000-00000000000f";
     let name = link.user_name(former, Side::Target);
     assert!(link.is_former_user(UID, &name) && !link.is_former_user(former, &name));
     assert!(!link.is_former_user(UID, &format!("{name}-of-another-namespace")));

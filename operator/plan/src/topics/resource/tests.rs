@@ -133,7 +133,8 @@ fn a_resource_waits_for_its_cluster() {
 
 #[test]
 fn a_topic_name_belongs_to_its_owner_or_else_the_oldest_resource() {
-    let (old, young) = (with_topic_name("t", resource("b", 1)), with_topic_name("t", resource("a", 2)));
+    let old = with_topic_name("t", resource("b", 1));
+    let young = with_topic_name("t", resource("a", 2));
     let two = |one: &KafkaTopic, other: &KafkaTopic| {
         (
             approach(one, ClusterAvailability::Reachable, &[other]),
@@ -193,7 +194,9 @@ fn drift_is_kept_where_the_spec_allows_it() {
         let keys = keys.iter().map(|(key, mode)| ((*key).to_owned(), *mode)).collect();
         KafkaTopic { spec: KafkaTopicSpec { drift: Drift { mode, keys }, ..topic.spec }, ..topic }
     };
-    let (same, other, more) = (live("a", 3, "5"), live("a", 3, "6"), live("a", 4, "5"));
+    let same = live("a", 3, "5");
+    let other = live("a", 3, "6");
+    let more = live("a", 4, "5");
     let observing = with(settled("a"), DriftMode::Observe, &[]);
     assert_eq!(next(&observing, Some(&same)), ("keep", None));
     assert_eq!(next(&observing, Some(&other)), ("keep", Some("Drift")));
@@ -373,7 +376,8 @@ fn a_topic_of_a_stopped_cluster_is_not_ready_and_keeps_its_finalizer() {
 
 #[test]
 fn a_risk_keeps_the_topic_ready_and_is_published_once() {
-    let (topic, risks) = (settled("a"), [Risk::UncleanElection]);
+    let topic = settled("a");
+    let risks = [Risk::UncleanElection];
     let mut verdict = ready();
     assert_eq!((topic.warn(&mut verdict, &[]), &verdict), (None, &ready()));
     let event = topic.warn(&mut verdict, &risks).unwrap();

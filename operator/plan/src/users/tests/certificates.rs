@@ -56,7 +56,8 @@ fn one_secret_has_all_that_a_certificate_client_needs() {
 #[test]
 fn a_certificate_is_renewed_in_time_and_the_old_one_stays_valid() {
     let mut world = World::ready("authentication: {type: tls, validityDays: 10, renewalDays: 3}");
-    let (first, password) = (world.certificate(), world.text("user.password"));
+    let first = world.certificate();
+    let password = world.text("user.password");
     world.wait_days(6);
     world.assert_settled();
     world.wait_days(1);

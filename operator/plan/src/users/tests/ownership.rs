@@ -191,7 +191,8 @@ fn revoking_a_grant_deletes_its_users() {
     let mut world = World::new(user("shop", "shop.app", SCRAM));
     assert_eq!(approach(&world.user, ClusterAvailability::Reachable, &Grants::default(), &[]), "NotGranted");
     world.reconcile();
-    let (mut narrowed, mut promoted) = (world.grants.clone(), world.grants.clone());
+    let mut narrowed = world.grants.clone();
+    let mut promoted = world.grants.clone();
     narrowed.user_namespaces[0].prefixes.remove(0);
     promoted.super_users.push("shop.app".to_owned());
     for grants in [Grants::default(), narrowed, promoted] {
@@ -209,7 +210,8 @@ fn revoking_a_grant_deletes_its_users() {
 #[test]
 fn a_status_outside_the_clusters_namespace_counts_only_as_the_operator_sealed_it() {
     let new_key = || SealKey::from_secret(&SealKey::new_secret("demo").unwrap().into()).unwrap();
-    let (key, mut world) = (new_key(), World::new(user("shop", "shop.app", TLS)));
+    let key = new_key();
+    let mut world = World::new(user("shop", "shop.app", TLS));
     assert!(!world.user.needs_seal() && !World::ready(TLS).user.needs_seal());
     world.reconcile();
     assert!(world.user.needs_seal() && !key.verifies(UID, &world.user.status));
@@ -242,7 +244,8 @@ fn a_stored_seal_stays_valid() {
 
 #[test]
 fn a_status_from_before_a_revocation_does_not_verify() {
-    let (mut secret, mut world) = (secret_with("key", "key"), World::new(user("shop", "shop.app", SCRAM)));
+    let mut secret = secret_with("key", "key");
+    let mut world = World::new(user("shop", "shop.app", SCRAM));
     world.reconcile();
     let mut saved = Vec::new();
     for _ in 0..2 {
@@ -263,7 +266,8 @@ fn an_older_status_outranks_no_owner_that_has_a_better_right() {
         world.reconcile();
         world.user
     };
-    let (restored, grants) = (owner("shop", 0), World::ready("").grants);
+    let restored = owner("shop", 0);
+    let grants = World::ready("").grants;
     for is_deleting in [false, true] {
         let denied = KafkaUser { is_deleting, ..restored.clone() };
         let expected = if is_deleting { "release" } else { "NotGranted" };

@@ -5,7 +5,8 @@ use super::*;
 const URL: &str = "schema.registry.url";
 
 fn enable(world: &mut World, certificates: &str, authentication: Listener) {
-    let (url, certificates) = ("https://registry:8081".to_owned(), certificates.to_owned());
+    let url = "https://registry:8081".to_owned();
+    let certificates = certificates.to_owned();
     world.cluster.registry =
         Some(UserRegistry { url, certificates, authentication: Some(authentication), ..Default::default() });
     world.reconcile();
@@ -14,7 +15,8 @@ fn enable(world: &mut World, certificates: &str, authentication: Listener) {
 #[test]
 fn a_secret_has_the_settings_of_the_registry_while_it_is_enabled() {
     let mut world = World::ready(SCRAM);
-    let (before, ca) = (world.secret().data.clone(), world.listener_ca.certificate.clone());
+    let before = world.secret().data.clone();
+    let ca = world.listener_ca.certificate.clone();
     enable(&mut world, &ca, Listener::ScramSha512);
     let properties = world.properties();
     for (key, value) in [
@@ -64,7 +66,8 @@ fn a_user_of_any_listener_gets_a_login_and_the_url_for_where_it_runs() {
         let ca = world.listener_ca.certificate.clone();
         enable(&mut world, &ca, Listener::OAuth);
         let registry = world.cluster.registry.as_mut().unwrap();
-        (registry.accepts_all_listeners, registry.external_url) = (true, Some("https://outside".to_owned()));
+        registry.accepts_all_listeners = true;
+        registry.external_url = Some("https://outside".to_owned());
         for (kind, url) in [
             (api::ListenerType::Internal, "https://registry:8081"),
             (api::ListenerType::NodePort, "https://outside"),

@@ -66,7 +66,8 @@ fn the_owner_in_a_backup_gets_back_only_its_own_parts() {
     for (namespace, has_secret) in [("kafka", false), ("shop", false), ("shop", true)] {
         let mut world = restored(namespace, SCRAM);
         world.reconcile();
-        let (inheritance, password) = (inherited(&world.user), world.password.clone());
+        let inheritance = inherited(&world.user);
+        let password = world.password.clone();
         (world.user.status, world.user.has_finalizer) = Default::default();
         world.edit_secret(|secret| secret.owners.clear());
         world.secrets.retain(|_, _| has_secret);

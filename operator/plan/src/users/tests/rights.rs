@@ -116,7 +116,8 @@ fn a_narrowed_grant_withdraws_acls_whatever_else_is_wrong() {
 #[test]
 fn acls_wait_for_an_authorizer_and_the_rest_does_not() {
     let mut world = World::new(user("kafka", "app", &format!("{SCRAM}, {}", acls(READ_SHOP))));
-    (world.account.acls, world.cluster.has_authorization) = (None, false);
+    world.account.acls = None;
+    world.cluster.has_authorization = false;
     assert_eq!(world.reconcile().0, "AuthorizationDisabled");
     assert!(world.password.is_some() && world.user.status.managed == [UserPart::Credentials]);
     world.cluster.has_authorization = true;

@@ -17,7 +17,8 @@ const SAMPLE_LIMIT: Duration = Duration::from_secs(5);
 
 /// Reads the brokers' traffic counters, if that is due. The next sample covers the time of one that fails.
 pub(super) async fn sample_traffic<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &Client<E>) {
-    let (env, brokers) = (&worker.context.env, plan::cluster::measured_brokers(facts));
+    let env = &worker.context.env;
+    let brokers = plan::cluster::measured_brokers(facts);
     if brokers.is_empty()
         || !plan::cluster::are_all_serving(facts)
         || !worker.balancers.lock().entry(key.clone()).or_default().take_sampling_turn(env.now())

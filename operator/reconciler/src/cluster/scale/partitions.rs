@@ -61,11 +61,12 @@ pub(super) async fn move_partitions<E: Env>(
     if backlog.is_running || backlog.is_waiting {
         let pace = adapt_throttle(worker, key, facts, &layout, &moves);
         let rebalance = plan::cluster::rebalances(facts, &observed.partitions);
-        (backlog.is_announced, bytes_per_second) =
-            (is_announced(scaled.moves.as_ref(), &pace), pace.bytes_per_second);
+        backlog.is_announced = is_announced(scaled.moves.as_ref(), &pace);
+        bytes_per_second = pace.bytes_per_second;
         let mut status = status(&layout, &moves, pace, rebalance);
         if !backlog.is_refused {
-            (status.reasons, status.brokers) = (reasons, brokers);
+            status.reasons = reasons;
+            status.brokers = brokers;
         }
         scaled.moves = Some(with_stable_names(status, scaled.moves.as_ref()));
     }
@@ -90,7 +91,8 @@ pub(super) async fn move_partitions<E: Env>(
                 gate::finish_reassignments(client).await.map_err(|error| unreachable(&error))?;
             }
             worker.throttles.lock().remove(key);
-            (scaled.moves, scaled.is_balanced) = (None, step == Reassignment::Complete);
+            scaled.moves = None;
+            scaled.is_balanced = step == Reassignment::Complete;
         }
         Reassignment::OutOfSpace => {
             gate::finish_reassignments(client).await.map_err(|error| unreachable(&error))?;
@@ -252,7 +254,8 @@ async fn reassign<E: Env>(
     if batch.is_empty() && !is_outdated(facts, gate::THROTTLE_RATES[0], bytes_per_second) {
         return Ok(());
     }
-    let (cluster, partitions) = (&facts.cluster.metadata.name, batch.len());
+    let cluster = &facts.cluster.metadata.name;
+    let partitions = batch.len();
     tracing::info!(cluster, partitions, bytes_per_second, "reassigning partitions");
     arrivals.values_mut().for_each(|paths| paths.retain(|at, _| batch.contains_key(at)));
     gate::assign_log_dirs(client, &arrivals).await?;
@@ -276,8 +279,8 @@ async fn relocate<E: Env>(
     if batch.is_empty() && !is_outdated(facts, gate::RELOCATION_RATE, bytes_per_second) {
         return Ok(());
     }
-    let (cluster, replicas) =
-        (&facts.cluster.metadata.name, batch.values().map(BTreeMap::len).sum::<usize>());
+    let cluster = &facts.cluster.metadata.name;
+    let replicas = batch.values().map(BTreeMap::len).sum::<usize>();
     tracing::info!(cluster, replicas, bytes_per_second, "moving replicas between log directories");
     gate::throttle_relocations(client, bytes_per_second).await?;
     gate::assign_log_dirs(client, &batch).await
@@ -295,7 +298,8 @@ fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
 
 /// The running and planned transfers, and whether a replica that is not throttled is out of sync.
 fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool) {
-    let (mut transfers, mut is_strained) = (Transfers::new(), false);
+    let mut transfers = Transfers::new();
+    let mut is_strained = false;
     for (at, gate::Partition { replicas, in_sync, leader, bytes, remaining_bytes, .. }) in &layout.partitions
     {
         let lacks = |id: &&NodeId| layout.brokers.contains_key(id) && !in_sync.contains(id);
@@ -323,7 +327,8 @@ pub(in crate::cluster) fn with_stable_names(
     {
         moves.names.clone_from(&before.names);
         if !before.reasons.is_empty() {
-            (moves.reasons, moves.brokers) = (before.reasons.clone(), before.brokers.clone());
+            moves.reasons = before.reasons.clone();
+            moves.brokers = before.brokers.clone();
         }
     }
     moves

@@ -16,9 +16,11 @@ async fn pair() -> (TcpStream, TcpStream) {
 #[test]
 fn a_request_that_trickles_in_takes_few_reads_and_is_complete() {
     check(|_| async {
-        let (tls, (client, inlet), (outlet, server)) = (Pem::new().tls(MUTUAL), pair().await, pair().await);
-        let ((mut from_client, mut to_client), (mut from_server, mut to_server)) =
-            (inlet.into_split(), outlet.into_split());
+        let tls = Pem::new().tls(MUTUAL);
+        let (client, inlet) = pair().await;
+        let (outlet, server) = pair().await;
+        let (mut from_client, mut to_client) = inlet.into_split();
+        let (mut from_server, mut to_server) = outlet.into_split();
         tokio::spawn(async move { tokio::io::copy(&mut from_server, &mut to_client).await });
         tokio::spawn(async move {
             let mut piece = [0; 1009];
@@ -39,7 +41,9 @@ fn a_request_that_trickles_in_takes_few_reads_and_is_complete() {
         for (size, record_size) in
             [(100_000, 1000), (1, 1), (60_000, 16_384), (16_000, 16_000), (70_001, 12_000), (9, 9)]
         {
-            let (sent, mut received, mut read_count) = (vec![7; size], BytesMut::with_capacity(size), 0);
+            let sent = vec![7; size];
+            let mut received = BytesMut::with_capacity(size);
+            let mut read_count = 0;
             let sending = async {
                 for record in sent.chunks(record_size) {
                     client.write_all(record).await.unwrap();

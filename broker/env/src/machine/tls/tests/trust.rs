@@ -27,7 +27,8 @@ fn ca(params: &mut CertificateParams) {
 /// The certificate without its version and extensions, signed again.
 fn as_version_1(certificate: &CertificateDer<'_>, issuer: &Signer) -> CertificateDer<'static> {
     fn fields(der: &[u8]) -> Vec<Vec<u8>> {
-        let (mut rest, mut fields) = (Any::from_der(der).unwrap().1.data, Vec::new());
+        let mut rest = Any::from_der(der).unwrap().1.data;
+        let mut fields = Vec::new();
         while let Ok((after, _)) = Any::from_der(rest) {
             fields.push(rest[..rest.len() - after.len()].to_vec());
             rest = after;
@@ -93,7 +94,8 @@ fn an_entry_that_is_no_ca_cannot_sign_a_server_or_a_client() {
         let (shop, signer) = issue(None, |params| params.distinguished_name.push(DnType::CommonName, "shop"));
         let forged =
             Pem { keystore: issue(Some(&signer), |_| {}).0.keystore, truststore: shop.truststore.clone() };
-        let (shop, forged) = (machine.with_tls(shop.tls(MUTUAL)), machine.with_tls(forged.tls(MUTUAL)));
+        let shop = machine.with_tls(shop.tls(MUTUAL));
+        let forged = machine.with_tls(forged.tls(MUTUAL));
         greet(&shop, echo(&shop).await).await.unwrap();
         greet(&forged, echo(&shop).await).await.unwrap_err();
         let error = greet(&shop, echo(&forged).await).await.unwrap_err().to_string();

@@ -25,7 +25,8 @@ pub(super) fn node_address_type(listener: &Listener) -> Option<NodeAddressType> 
 /// The address that the operator assigns to a broker; `None` if the broker advertises its pod's name or its node's
 /// address, or while its load balancer or Route has no address.
 pub(super) fn of_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i32) -> Option<Address> {
-    let (names, pod) = (Names(&facts.cluster), Names(&facts.cluster).pod(pool, id));
+    let names = Names(&facts.cluster);
+    let pod = Names(&facts.cluster).pod(pool, id);
     let applied = || placement::applied(facts, pool)?.listeners.remove(&listener.name);
     // The spec need not describe a broker that is being removed.
     if facts.leaving.contains(&id)

@@ -149,7 +149,8 @@ pub(in crate::cluster) fn needs_restart(
 /// The patches that give running pods the addresses of their template, and those of their Kubernetes nodes.
 pub(in crate::cluster) fn pod_changes(facts: &Facts) -> Vec<ObjectChange> {
     let change = |(pool, id, name, pod): (&Pool, i32, String, &Pod)| {
-        let (was, template) = (of(pod).filter(|_| !pod.is_terminating())?, applied(facts, pool)?);
+        let was = of(pod).filter(|_| !pod.is_terminating())?;
+        let template = applied(facts, pool)?;
         let mut is = was.clone();
         for (name, at) in &mut is.listeners {
             let wanted = template.listeners.get(name).filter(|wanted| wanted.port == at.port);

@@ -202,7 +202,8 @@ pub(in crate::cluster) fn external_url(facts: &Facts, scheme: &str) -> Option<St
 
 /// What the registry's address outside waits for.
 pub(in crate::cluster) fn awaited_address(facts: &Facts) -> Option<String> {
-    let (registry, name) = (facts.cluster.spec.enabled_registry()?, Names(&facts.cluster).registry());
+    let registry = facts.cluster.spec.enabled_registry()?;
+    let name = Names(&facts.cluster).registry();
     let kind = registry.service_type();
     if live_type(facts) != Some(&spelling(kind)) {
         return Some(format!("Service {name} to get the type {}", spelling(kind)));

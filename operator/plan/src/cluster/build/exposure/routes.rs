@@ -154,7 +154,8 @@ pub(super) fn ingress_spec(
 
 /// Why the routes of a `gateway` listener carry no connections. An Ingress has no status that would tell.
 pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
-    let (name, route_kind) = (&listener.name, spelling(listener.route_kind()?));
+    let name = &listener.name;
+    let route_kind = spelling(listener.route_kind()?);
     if kind(facts, listener).is_none() {
         let message = format!(
             "listener {name} needs {route_kind}s, which the API server does not serve: install the Gateway API's CRD \
@@ -162,7 +163,8 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
         );
         return Some(Problem::stalled(Reason::GatewayApiMissing, message));
     }
-    let (mut waiting, mut unresolved) = (Vec::new(), None);
+    let mut waiting = Vec::new();
+    let mut unresolved = None;
     for id in of_listener(facts, listener).iter().map(Object::id) {
         // The failure to create one is reported separately.
         let Some(live) = facts.own(&id) else { continue };

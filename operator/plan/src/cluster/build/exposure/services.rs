@@ -17,7 +17,8 @@ pub(super) const BROKER_PORT: &str = "broker-";
 
 /// For each listener, one Service for bootstrapping and one for each broker, or else one that they share.
 pub(in crate::cluster) fn all(facts: &Facts) -> Vec<Service> {
-    let (cluster, names) = (&facts.cluster, Names(&facts.cluster));
+    let cluster = &facts.cluster;
+    let names = Names(&facts.cluster);
     let mut services = Vec::new();
     for listener in cluster.spec.listeners.iter().filter(|listener| listener.kind != ListenerType::Internal) {
         if listener.is_shared() {
@@ -42,7 +43,8 @@ pub(in crate::cluster) fn all(facts: &Facts) -> Vec<Service> {
             // A pod of another cluster can have the same name.
             let mut one = cluster_selector(cluster);
             one.insert("statefulset.kubernetes.io/pod-name".into(), pod);
-            let (name, spec) = (names.external(listener, id), spec(one, true, listener.given_node_port(id)));
+            let name = names.external(listener, id);
+            let spec = spec(one, true, listener.given_node_port(id));
             services.push(service(
                 listener,
                 listener.broker(id),
@@ -74,8 +76,8 @@ fn shared(facts: &Facts, listener: &Listener) -> Service {
             number.map(|number| named(format!("{BROKER_PORT}{id}"), number, listener.given_node_port(id))),
         );
     }
-    let (name, spec) =
-        (Names(&facts.cluster).shared(listener), ServiceSpec { ports: Some(ports), ..Default::default() });
+    let name = Names(&facts.cluster).shared(listener);
+    let spec = ServiceSpec { ports: Some(ports), ..Default::default() };
     service(listener, bootstrap, name, labels(&facts.cluster), StringMap::new(), spec)
 }
 
@@ -89,7 +91,8 @@ fn service(
     spec: ServiceSpec,
 ) -> Service {
     let settings = listener.service.clone().unwrap_or_default();
-    let (mut labels, mut annotations) = (settings.labels, settings.annotations);
+    let mut labels = settings.labels;
+    let mut annotations = settings.annotations;
     annotations.extend(own_annotations);
     if let Some(endpoint) = endpoint.filter(|_| {
         !matches!(listener.kind, ListenerType::Gateway | ListenerType::Ingress | ListenerType::Route)

@@ -29,7 +29,8 @@ pub(super) fn requested_before(facts: &Facts) -> Vec<ObjectId> {
 /// The Certificates that the spec needs. Adds to `step` the deletion of others, and the problems.
 pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Object> {
     let files = Files::stored(facts);
-    let (mut objects, mut wanted) = (Vec::new(), Vec::new());
+    let mut objects = Vec::new();
+    let mut wanted = Vec::new();
     for listener in &facts.cluster.spec.listeners {
         let Some(issuer) = listener.certificate.as_ref().and_then(|it| it.issuer_ref.as_ref()) else {
             continue;

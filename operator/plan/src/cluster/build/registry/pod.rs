@@ -79,7 +79,8 @@ pub(super) fn restart(facts: &Facts) -> Option<String> {
 
 /// The registry reads its topic at the replication listener. The headless Service has the addresses of all nodes.
 fn registry_facts(facts: &Facts, identity: Identity) -> RegistryFacts {
-    let (names, paths) = (Names(&facts.cluster), ListenerPaths::of_pod());
+    let names = Names(&facts.cluster);
+    let paths = ListenerPaths::of_pod();
     let login_bootstrap = |listener: &Listener| {
         let own = Address::new(format!("{}.{}.svc", names.bootstrap(), names.namespace()), listener.port);
         // A certificate from a Secret may have only the name that clients use.

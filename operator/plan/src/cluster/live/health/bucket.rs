@@ -43,7 +43,9 @@ impl PartialEq for Detail {
 }
 
 pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
-    let (mut owned, mut unknown, mut failing) = (BTreeSet::new(), Vec::new(), Vec::new());
+    let mut owned = BTreeSet::new();
+    let mut unknown = Vec::new();
+    let mut failing = Vec::new();
     for (id, node) in topology.nodes.iter().filter(|(_, node)| node.is_broker) {
         let Some((location, bucket)) = node.bucket.as_ref().zip(probe.buckets.get(id)) else {
             unknown.push(node.pod.clone());
@@ -80,7 +82,9 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
 
 /// The condition, if the spec has a bucket or the cluster still needs one.
 pub(in crate::cluster) fn bucket_condition(facts: &Facts) -> Option<Condition> {
-    let (spec, level, previous) = (&facts.cluster.spec, remote::level(facts), &facts.status.conditions);
+    let spec = &facts.cluster.spec;
+    let level = remote::level(facts);
+    let previous = &facts.status.conditions;
     if spec.remote_storage.is_none() && level.unwrap_or(0) == 0 {
         return None;
     }

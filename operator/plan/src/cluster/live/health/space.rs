@@ -64,7 +64,8 @@ fn growth(facts: &Facts, pool: &Pool, pvc: &PersistentVolumeClaim) -> Growth {
     let (Some(limit), Some(capacity), Some(requested)) = (limit, capacity(pvc), requested(pvc)) else {
         return Growth::Disabled;
     };
-    let (capacity_bytes, maximum) = (capacity.bytes(), &limit.max_size);
+    let capacity_bytes = capacity.bytes();
+    let maximum = &limit.max_size;
     if requested.bytes() > capacity_bytes {
         // A request beyond the maximum is left from a size that was taken back.
         return if requested.bytes() <= maximum.bytes() { Growth::InProgress } else { Growth::AtMaximum };
@@ -86,8 +87,10 @@ fn is_used(space: &DiskSpace, percent: u128) -> bool {
 
 pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
     let mut report = Report::default();
-    let (mut full, mut nearly_full) = (Vec::new(), Vec::new());
-    let (mut has_measured, mut misses_reported) = (false, false);
+    let mut full = Vec::new();
+    let mut nearly_full = Vec::new();
+    let mut has_measured = false;
+    let mut misses_reported = false;
     for (id, node) in &topology.nodes {
         let spaces = probe.volumes.get(id).map(Vec::as_slice).unwrap_or_default();
         for (index, volume) in node.volumes.iter().enumerate() {
