@@ -138,9 +138,10 @@ fn measure(context: &Context, case: &Case, kinds: &[Kind], report: &mut Report) 
             }
             let has_both = readings.iter().any(|reading| reading.kind.is_some());
             for reading in readings {
-                match reading.is_limit {
-                    true => report.add_limit(case, reading.metric, reading.value),
-                    false => report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value),
+                if reading.is_limit {
+                    report.add_limit(case, reading.metric, reading.value)
+                } else {
+                    report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value)
                 }
             }
             let seconds = started.elapsed().as_secs_f64();

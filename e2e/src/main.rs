@@ -171,9 +171,10 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
         }
         Command::Demo { keep, kubernetes, image } => {
             let context = Context::new(Build::Dev, programs)?;
-            match kubernetes {
-                true => demo::kubernetes::run(&context, image.as_deref(), keep)?,
-                false => demo::run(&context, keep)?,
+            if kubernetes {
+                demo::kubernetes::run(&context, image.as_deref(), keep)?
+            } else {
+                demo::run(&context, keep)?
             }
             Ok(true)
         }

@@ -150,11 +150,10 @@ impl<E: Env> Connection<E> {
         };
         let timed_out = || ClientError::Connect {
             address: address.to_string(),
-            reason: match is_accepted.load(Ordering::Relaxed) {
-                true => {
-                    format!("it accepted the connection but did not respond to {awaited} within {limit:?}")
-                }
-                false => format!("timed out after {limit:?}"),
+            reason: if is_accepted.load(Ordering::Relaxed) {
+                format!("it accepted the connection but did not respond to {awaited} within {limit:?}")
+            } else {
+                format!("timed out after {limit:?}")
             },
             is_refused: false,
         };

@@ -199,9 +199,10 @@ impl<E: Env> GroupMember<E> {
         ClientError::check(|| self.subject(), joined.error_code, None)?;
         self.member_id = joined.member_id.clone();
         self.generation = joined.generation_id;
-        let assignments = match joined.leader == joined.member_id && !joined.skip_assignment {
-            true => self.assign(&joined).await?,
-            false => Vec::new(),
+        let assignments = if joined.leader == joined.member_id && !joined.skip_assignment {
+            self.assign(&joined).await?
+        } else {
+            Vec::new()
         };
         self.sync(joined.protocol_name.unwrap_or_default(), assignments).await
     }

@@ -206,9 +206,10 @@ fn validate_filter(request: &DescribeClientQuotasRequest) -> Result<(), ApiError
             )));
         }
     }
-    match types.contains(IP) && types.len() > 1 {
-        true => Err(invalid("an ip filter cannot be combined with a user or a client-id")),
-        false => Ok(()),
+    if types.contains(IP) && types.len() > 1 {
+        Err(invalid("an ip filter cannot be combined with a user or a client-id"))
+    } else {
+        Ok(())
     }
 }
 

@@ -76,10 +76,8 @@ fn assign(
     target.isr.retain(|id| *id != broker.id || !is_lost || is_online && is_last_complete);
     target.lost = Some(broker.id).filter(|_| is_lost);
     target.abandoned = target.lost;
-    let can_lead = |id| match id == broker.id {
-        true => is_online && broker.is_active(),
-        false => can_lead(context, partition, id),
-    };
+    let can_lead =
+        |id| if id == broker.id { is_online && broker.is_active() } else { can_lead(context, partition, id) };
     let rules = TopicRules::of(context, &topic.name);
     Ok(change_partition(context, (topic, index), partition, target, (rules, rules.election), can_lead))
 }

@@ -183,12 +183,13 @@ pub fn decide_elect_leaders(
     for (topic, partitions) in wanted {
         let mut partition_result = Vec::new();
         for partition_id in partitions {
-            let outcome = match records.contains_key(&(topic, partition_id)) {
-                true => Err(ApiError::new(
+            let outcome = if records.contains_key(&(topic, partition_id)) {
+                Err(ApiError::new(
                     ErrorCode::ElectionNotNeeded,
                     "the partition is listed twice in the request",
-                )),
-                false => elect(context, topic, partition_id, election),
+                ))
+            } else {
+                elect(context, topic, partition_id, election)
             };
             let outcome = outcome.map(|record| drop(records.insert((topic, partition_id), record)));
             let is_needed = !matches!(&outcome, Err(error) if error.code == ErrorCode::ElectionNotNeeded);

@@ -132,9 +132,10 @@ impl PartitionTarget {
     /// The replicas outside the ISR that have all committed records (rule 2).
     fn elr(&self, partition: &PartitionRegistration, rules: TopicRules) -> Vec<NodeId> {
         // Without the feature no replica becomes eligible, but a partition with an empty ISR keeps its ELR.
-        let has_enough = match rules.has_elr {
-            true => self.can_commit(rules),
-            false => !partition.isr.is_empty() || !self.isr.is_empty(),
+        let has_enough = if rules.has_elr {
+            self.can_commit(rules)
+        } else {
+            !partition.isr.is_empty() || !self.isr.is_empty()
         };
         mistakes::inject!(EligibilityIsNeverTakenBack if rules.has_elr => let has_enough = false);
         if has_enough {

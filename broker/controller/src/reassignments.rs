@@ -52,12 +52,10 @@ pub fn decide_alter_partition_reassignments(
         let mut partitions = Vec::new();
         for requested in &topic.partitions {
             let key = (topic.name.as_str(), requested.partition_index);
-            let outcome = match records.contains_key(&key) {
-                true => Err(ApiError::new(
-                    ErrorCode::InvalidRequest,
-                    "the partition is listed twice in the request",
-                )),
-                false => reassign(context, &topic.name, requested, request.allow_replication_factor_change),
+            let outcome = if records.contains_key(&key) {
+                Err(ApiError::new(ErrorCode::InvalidRequest, "the partition is listed twice in the request"))
+            } else {
+                reassign(context, &topic.name, requested, request.allow_replication_factor_change)
             };
             let outcome = outcome.map(|record| records.extend(record.map(|record| (key, record))));
             let (error_code, error_message) = outcome_fields(outcome);

@@ -72,11 +72,10 @@ fn removal(
 ) -> Result<MetadataRecord, ApiError> {
     let known = mechanism_of(name, *mechanism)?;
     // Kafka's controller fails when it replays the removal of a credential that does not exist.
-    match image.scram.contains_key(&(*mechanism, name.clone())) {
-        true => Ok(RemoveUserScramCredentialRecord { name: name.clone(), mechanism: *mechanism }.into()),
-        false => {
-            Err(ApiError::new(ErrorCode::ResourceNotFound, format!("the user has no {known} credential")))
-        }
+    if image.scram.contains_key(&(*mechanism, name.clone())) {
+        Ok(RemoveUserScramCredentialRecord { name: name.clone(), mechanism: *mechanism }.into())
+    } else {
+        Err(ApiError::new(ErrorCode::ResourceNotFound, format!("the user has no {known} credential")))
     }
 }
 

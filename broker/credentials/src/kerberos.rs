@@ -134,11 +134,10 @@ impl<'a> Options<'a> {
                 path = path.replace(&format!("%{{{token}}}"), value);
             }
         }
-        match path.contains("%{") {
-            true => Err(in_entry(format!(
-                "cannot expand the ticket cache's name {name}; set KRB5CCNAME=FILE:<path>"
-            ))),
-            false => Ok(path.into()),
+        if path.contains("%{") {
+            Err(in_entry(format!("cannot expand the ticket cache's name {name}; set KRB5CCNAME=FILE:<path>")))
+        } else {
+            Ok(path.into())
         }
     }
 

@@ -12,9 +12,10 @@ pub const PASSWORD_BYTES_MAX: usize = 4096;
 pub fn password_in(bytes: &[u8]) -> Result<Secret, String> {
     let text = crate::text::decode(bytes)?;
     let password = text.trim_end_matches(['\r', '\n']);
-    match (1..=PASSWORD_BYTES_MAX).contains(&password.len()) && !password.contains(['\r', '\n']) {
-        true => Ok(password.into()),
-        false => Err(format!("the password must be one line of 1 to {PASSWORD_BYTES_MAX} bytes")),
+    if (1..=PASSWORD_BYTES_MAX).contains(&password.len()) && !password.contains(['\r', '\n']) {
+        Ok(password.into())
+    } else {
+        Err(format!("the password must be one line of 1 to {PASSWORD_BYTES_MAX} bytes"))
     }
 }
 

@@ -181,9 +181,10 @@ impl<E: Env> ReplicaManager<E> {
         if written.info.is_flush_due {
             self.logs.flush(partition, end).await.map_err(|error| error.code())?;
         }
-        match written.awaits_followers {
-            true => partition.wait_for_commit(&self.node.env, written.epoch, end, deadline).await,
-            false => Ok(()),
+        if written.awaits_followers {
+            partition.wait_for_commit(&self.node.env, written.epoch, end, deadline).await
+        } else {
+            Ok(())
         }
     }
 

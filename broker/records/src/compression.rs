@@ -125,9 +125,10 @@ impl Compression {
     /// Rejects, with `TooLarge`, snappy data with a block that decompresses to more than `limit_bytes`. The other codecs
     /// do not need a whole block in memory, or limit its size themselves.
     pub fn check_block_size(self, data: &[u8], limit_bytes: usize) -> Result<(), BatchError> {
-        match self == Compression::Snappy && xerial::largest_block_bytes(data) > limit_bytes {
-            true => Err(BatchError::TooLarge { codec: self, limit_bytes }),
-            false => Ok(()),
+        if self == Compression::Snappy && xerial::largest_block_bytes(data) > limit_bytes {
+            Err(BatchError::TooLarge { codec: self, limit_bytes })
+        } else {
+            Ok(())
         }
     }
 

@@ -146,10 +146,12 @@ impl LeaderView {
             return None;
         }
         let has_start_changed = follower.log_start != log.start;
-        let caught_up_at = match () {
-            () if log.end >= leader_end => now,
-            () if log.end >= follower.leader_end => follower.fetched_at,
-            () => follower.caught_up_at,
+        let caught_up_at = if log.end >= leader_end {
+            now
+        } else if log.end >= follower.leader_end {
+            follower.fetched_at
+        } else {
+            follower.caught_up_at
         };
         let log_start = log.start;
         let log_end = log.end;
@@ -259,14 +261,11 @@ impl LeaderView {
         }
         let belongs = |id: &&NodeId| {
             let Some(follower) = self.followers.get(*id) else { return true };
-            match self.assignment.isr.contains(id) {
-                true => {
-                    follower.log_end >= leader_end || now.saturating_since(follower.caught_up_at) <= lag_max
-                }
-                false => {
-                    mistakes::inject!(ReplicaJoinsBeforeItHasCaughtUp => return may_join(**id, follower.epoch));
-                    self.has_caught_up_with(follower, high_watermark) && may_join(**id, follower.epoch)
-                }
+            if self.assignment.isr.contains(id) {
+                follower.log_end >= leader_end || now.saturating_since(follower.caught_up_at) <= lag_max
+            } else {
+                mistakes::inject!(ReplicaJoinsBeforeItHasCaughtUp => return may_join(**id, follower.epoch));
+                self.has_caught_up_with(follower, high_watermark) && may_join(**id, follower.epoch)
             }
         };
         let mut isr: Vec<NodeId> = self.assignment.replicas.iter().filter(belongs).copied().collect();

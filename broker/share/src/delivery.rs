@@ -248,9 +248,12 @@ impl Delivery {
     }
 
     fn release(&mut self, range: Range<i64>, limits: &Limits) {
-        self.store(range, |span| match span.delivery_count < limits.delivery_count_max {
-            true => Status::Available,
-            false => Status::failed(DeadLetterCause::Exhausted, limits),
+        self.store(range, |span| {
+            if span.delivery_count < limits.delivery_count_max {
+                Status::Available
+            } else {
+                Status::failed(DeadLetterCause::Exhausted, limits)
+            }
         });
     }
 

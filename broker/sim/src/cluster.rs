@@ -301,9 +301,10 @@ fn format(plan: &Plan, node_id: NodeId) -> Format {
         )
         .chain(plan.is_tiered.then(|| ("ottla.remote.version".to_owned(), plan.remote_level)))
         .collect(),
-        controllers: match plan.controllers().any(|id| id == node_id) && !plan.has_static_voters {
-            true => InitialControllers::Listed(plan.controllers().map(controller).collect()),
-            false => InitialControllers::External,
+        controllers: if plan.controllers().any(|id| id == node_id) && !plan.has_static_voters {
+            InitialControllers::Listed(plan.controllers().map(controller).collect())
+        } else {
+            InitialControllers::External
         },
         ignore_formatted: false,
     }

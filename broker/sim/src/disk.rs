@@ -201,10 +201,10 @@ impl DiskState {
 
     fn check_readable(&self, id: FileId, position: u64, size_bytes: usize) -> io::Result<()> {
         let end = position.saturating_add(size_bytes as u64);
-        match self.bad_sectors.iter().any(|(file, bad)| *file == id && bad.start < end && position < bad.end)
-        {
-            true => Err(io::Error::from_raw_os_error(INPUT_OUTPUT_ERROR)),
-            false => Ok(()),
+        if self.bad_sectors.iter().any(|(file, bad)| *file == id && bad.start < end && position < bad.end) {
+            Err(io::Error::from_raw_os_error(INPUT_OUTPUT_ERROR))
+        } else {
+            Ok(())
         }
     }
 

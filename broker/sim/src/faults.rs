@@ -374,9 +374,10 @@ fn start_fault(
         }
         Fault::DelayedRestart => {
             cluster.set_held_down(index, true);
-            match rng.one_in(2) {
-                true => cut_power(member),
-                false => host.kill(),
+            if rng.one_in(2) {
+                cut_power(member)
+            } else {
+                host.kill()
             }
             let cluster = cluster.clone();
             return Box::new(move || cluster.set_held_down(index, false));

@@ -45,9 +45,10 @@ impl InvariantChecker {
                         checker.heads.lock().check_producers(node, process, log);
                     }
                 }
-                match log.dir().as_os_str() == metadata_dir.as_os_str() {
-                    true => checker.voters.lock().check_log(node, log),
-                    false => checker.partitions.lock().check_log(node, process, log),
+                if log.dir().as_os_str() == metadata_dir.as_os_str() {
+                    checker.voters.lock().check_log(node, log)
+                } else {
+                    checker.partitions.lock().check_log(node, process, log)
                 }
             } else if let Some(quorum) = state.downcast_ref::<Quorum>() {
                 checker.voters.lock().check_quorum(node, quorum);

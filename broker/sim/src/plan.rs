@@ -341,13 +341,15 @@ impl Plan {
         let mut config = NodeConfig {
             security: if self.is_secured { crate::secured::config(names) } else { Default::default() },
             listeners,
-            static_voters: match self.has_static_voters {
-                true => self.controllers().map(|id| (id, controller(id))).collect(),
-                false => BTreeMap::new(),
+            static_voters: if self.has_static_voters {
+                self.controllers().map(|id| (id, controller(id))).collect()
+            } else {
+                BTreeMap::new()
             },
-            bootstrap_controllers: match self.has_static_voters {
-                true => Vec::new(),
-                false => self.controllers().map(controller).collect(),
+            bootstrap_controllers: if self.has_static_voters {
+                Vec::new()
+            } else {
+                self.controllers().map(controller).collect()
             },
             static_config,
             log_dirs: self.log_dirs.iter().map(PathBuf::from).collect(),
@@ -377,9 +379,10 @@ impl Plan {
             high_watermark_checkpoint_interval: span(500, 10_000),
             flush_check_interval: span(500, 5_000),
             producer_expiration_check_interval: span(1_000, 10_000),
-            metadata_snapshot: match self.has_snapshots {
-                true => SnapshotPolicy { record_bytes_max: 4 << 10, interval_max: Some(span(2_000, 20_000)) },
-                false => SnapshotPolicy::default(),
+            metadata_snapshot: if self.has_snapshots {
+                SnapshotPolicy { record_bytes_max: 4 << 10, interval_max: Some(span(2_000, 20_000)) }
+            } else {
+                SnapshotPolicy::default()
             },
             metadata_retention: RetentionPolicy { bytes_max: Some(16 << 10), ..RetentionPolicy::default() },
             metadata_segment_bytes: 8 << 10,

@@ -82,13 +82,14 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
         let newer = replicas.iter().filter(|_| is_compacted);
         let newer = newer.flat_map(|replica| records(replica, committed..Offset(i64::MAX)));
         let replaced: BTreeSet<Vec<u8>> = newer.map(|(key, _)| key).collect();
-        let content = |replica: &Replica| match is_compacted {
-            true => {
+        let content = |replica: &Replica| {
+            if is_compacted {
                 let mut values = newest_values(replica, committed);
                 values.retain(|key, _| !replaced.contains(key));
                 values
+            } else {
+                hashes(replica, bounds.clone())
             }
-            false => hashes(replica, bounds.clone()),
         };
         // Some replicas may have deleted more, if their leader failed before the others learned of it.
         let deleted_to = history.deleted_to(at);

@@ -83,9 +83,10 @@ impl Disaster {
             world.sleep(world.random(|rng| rng.duration(Duration::ZERO..Duration::from_secs(8)))).await;
             let host = &world.random(|rng| rng.choose(cluster.members())).host;
             // Afterwards the usual limits of durability apply.
-            match phase() < Some(RestorePhase::Complete) && world.random(|rng| rng.one_in(2)) {
-                true => host.lose_power(),
-                false => host.kill(),
+            if phase() < Some(RestorePhase::Complete) && world.random(|rng| rng.one_in(2)) {
+                host.lose_power()
+            } else {
+                host.kill()
             }
         }
         bucket.set_mode(BucketMode::Healthy);

@@ -259,10 +259,11 @@ pub fn run_in(
         if checks_reads {
             read_everything(&context, &shared, &expected).await;
         }
-        let original = match disaster.is_some() && checks_reads {
-            true => Some(Original::read(&context, &shared, &expected.tables, transactions.as_ref()).await),
-            false => None,
-        };
+        let original = if disaster.is_some() && checks_reads {
+Some(Original::read(&context, &shared, &expected.tables, transactions.as_ref()).await)
+} else {
+None
+};
         cluster.stop().await;
         replicas::compare(&cluster, &plan, &history).await;
         if let Some(disaster) = disaster {

@@ -63,9 +63,12 @@ pub async fn append_as_follower<E: Env>(
     epochs: &LeaderEpochs,
     is_allowed: impl Fn() -> bool,
 ) -> Result<AppendInfo, AppendError> {
-    let append = |log: &mut Log<E>, pages: &Pages| match is_allowed() {
-        true => log.append_as_follower(records, epochs, pages),
-        false => Err(AppendError::NotLeader),
+    let append = |log: &mut Log<E>, pages: &Pages| {
+        if is_allowed() {
+            log.append_as_follower(records, epochs, pages)
+        } else {
+            Err(AppendError::NotLeader)
+        }
     };
     attempt(log, append).await
 }

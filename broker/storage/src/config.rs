@@ -150,9 +150,10 @@ pub struct LogConfig {
 impl LogConfig {
     /// The age at which a segment is rolled. In a compacted log, `max.compaction.lag.ms` also limits it.
     pub(crate) fn segment_ms_max(&self) -> i64 {
-        match self.cleanup_policy.compact {
-            true => self.segment_ms.min(self.compaction_lag_max_ms),
-            false => self.segment_ms,
+        if self.cleanup_policy.compact {
+            self.segment_ms.min(self.compaction_lag_max_ms)
+        } else {
+            self.segment_ms
         }
     }
 

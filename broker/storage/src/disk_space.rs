@@ -86,9 +86,10 @@ impl DiskSpace {
         let SpaceMeasurement { usage, reserve_bytes, written_bytes } = *measured;
         let is_full = measured.is_low() && (self.is_full() || usage.usable_bytes <= reserve_bytes);
         // Indexes and partly used blocks are not counted, so measure again well before the reserve is reached.
-        let measure_at = match is_full || reserve_bytes == 0 {
-            true => u64::MAX,
-            false => written_bytes.saturating_add(usage.usable_bytes.saturating_sub(reserve_bytes) / 2),
+        let measure_at = if is_full || reserve_bytes == 0 {
+            u64::MAX
+        } else {
+            written_bytes.saturating_add(usage.usable_bytes.saturating_sub(reserve_bytes) / 2)
         };
         self.exhausted_at.store(written_bytes.saturating_add(usage.usable_bytes), Relaxed);
         self.total_bytes.store(usage.total_bytes, Relaxed);

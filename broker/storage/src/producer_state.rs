@@ -79,11 +79,10 @@ impl ProducerEntry {
     }
 
     fn check_epoch(&self, producer_id: ProducerId, batch_epoch: ProducerEpoch) -> Result<(), AppendError> {
-        match batch_epoch < self.epoch {
-            true => {
-                Err(AppendError::InvalidProducerEpoch { producer_id, batch_epoch, current_epoch: self.epoch })
-            }
-            false => Ok(()),
+        if batch_epoch < self.epoch {
+            Err(AppendError::InvalidProducerEpoch { producer_id, batch_epoch, current_epoch: self.epoch })
+        } else {
+            Ok(())
         }
     }
 

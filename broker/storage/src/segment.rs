@@ -307,10 +307,7 @@ impl Segment {
         active: bool,
     ) -> Result<Vec<NamedFile<E>>, StorageError> {
         let all = [FileKind::Log, FileKind::OffsetIndex, FileKind::TimeIndex, FileKind::AbortedTransactions];
-        let count = match active {
-            true => 1,
-            false => 3 + usize::from(self.transactions.has_file()),
-        };
+        let count = if active { 1 } else { 3 + usize::from(self.transactions.has_file()) };
         let open = |kind: &FileKind| {
             Ok((location.path(self.base, suffix_of(*kind)), location.file(self.base, *kind)?))
         };
@@ -486,12 +483,12 @@ impl Segment {
             return;
         }
         let step = self.appended_bytes.min(RESERVE_STEP_BYTES_MAX);
-        let reserved_bytes = match config.preallocate {
-            true => u64::from(config.segment_bytes),
-            false if self.appended_bytes >= RESERVE_AFTER_BYTES => {
-                (needed + step).min(u64::from(config.segment_bytes))
-            }
-            false => needed,
+        let reserved_bytes = if config.preallocate {
+            u64::from(config.segment_bytes)
+        } else if self.appended_bytes >= RESERVE_AFTER_BYTES {
+            (needed + step).min(u64::from(config.segment_bytes))
+        } else {
+            needed
         };
         let mut extra_bytes = reserved_bytes.saturating_sub(needed);
         if extra_bytes == 0 || !space.may_preallocate(extra_bytes) {

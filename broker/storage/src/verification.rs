@@ -130,10 +130,7 @@ impl<F: File> Unverified<F> {
         let intact = start..batches.position;
         let is_same = log
             .with(|log| log.mark_verified(self.base, (intact, has_transactions), suspect, self.generation));
-        match is_same {
-            true => verified.map(|()| Some(batches.position - start)),
-            false => Ok(None),
-        }
+        if is_same { verified.map(|()| Some(batches.position - start)) } else { Ok(None) }
     }
 }
 

@@ -137,9 +137,8 @@ impl Row {
             }
             None => (String::new(), None),
         };
-        let is_within = |ours: f64, bound: f64, factor: f64| match is_minimum {
-            true => ours * factor >= bound,
-            false => ours <= bound * factor,
+        let is_within = |ours: f64, bound: f64, factor: f64| {
+            if is_minimum { ours * factor >= bound } else { ours <= bound * factor }
         };
         let met = match (bound, median(&self.ottla)) {
             (None, _) => "",

@@ -261,9 +261,10 @@ fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -
             Outcome::Failed(why) => Err(anyhow::anyhow!("{why}")),
             Outcome::Skipped(why) => Err(anyhow::anyhow!("it skipped itself and is not excluded: {why}")),
         };
-        match checks.check(name, result) {
-            true => score.passed += 1,
-            false => score.failed += 1,
+        if checks.check(name, result) {
+            score.passed += 1;
+        } else {
+            score.failed += 1;
         }
     }
     let excluded = list.exclusions.len();

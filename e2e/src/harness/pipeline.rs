@@ -22,10 +22,11 @@ pub fn files(dir: &Path) -> Result<Vec<PathBuf>> {
     let mut all = Vec::new();
     for entry in std::fs::read_dir(dir).with_context(|| dir.display().to_string())? {
         let path = entry?.path();
-        match path.is_dir() {
-            true if path.ends_with("target") || path.ends_with("data") => {}
-            true => all.extend(files(&path)?),
-            false => all.push(path),
+        if !path.is_dir() {
+            all.push(path)
+        } else if path.ends_with("target") || path.ends_with("data") {
+        } else {
+            all.extend(files(&path)?)
         }
     }
     all.sort();

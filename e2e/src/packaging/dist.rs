@@ -103,10 +103,11 @@ fn add_directory(archive: &mut Archive, dir: &Path, name_in_archive: &str) -> Re
             continue;
         }
         let name = format!("{name_in_archive}/{name}");
-        match path.is_dir() {
-            true => add_directory(archive, &path, &name)?,
-            false if name == CHART_METADATA => {}
-            false => archive.add(&name, 0o644, &read(&path)?)?,
+        if path.is_dir() {
+            add_directory(archive, &path, &name)?
+        } else if name == CHART_METADATA {
+        } else {
+            archive.add(&name, 0o644, &read(&path)?)?
         }
     }
     Ok(())

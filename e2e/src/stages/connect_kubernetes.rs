@@ -55,9 +55,10 @@ pub fn run(context: &Context) -> Result<Tally> {
         check(&shop, checks, ("a missing right is named, and no worker starts", missing_right));
         let is_running = check(&shop, checks, ("the example becomes ready and copies the table", example));
         for step in steps {
-            match is_running {
-                true => _ = check(&shop, checks, *step),
-                false => _ = checks.that(step.0, false, "did not run, because the example failed"),
+            if is_running {
+                _ = check(&shop, checks, *step);
+            } else {
+                _ = checks.that(step.0, false, "did not run, because the example failed");
             }
         }
         Ok(())

@@ -58,9 +58,10 @@ pub fn run(context: &Context) -> Result<Tally> {
             lab.check("the log has no key and no HMAC", lab.find_no_secret());
         }
         checks.add(lab.tally());
-        let stopped = match context.full() {
-            true => tokens::survive_a_change_of_broker(lab),
-            false => lab.broker.stop(&[]).map(drop),
+        let stopped = if context.full() {
+            tokens::survive_a_change_of_broker(lab)
+        } else {
+            lab.broker.stop(&[]).map(drop)
         };
         checks.check(
             format_args!("{kind}: stops cleanly, and with --full the other broker takes its tokens"),

@@ -179,27 +179,23 @@ impl Side {
             })?;
             Ok(is_settled.then_some(()))
         })?;
-        match check_running {
-            true => self.cluster.wait_until_in_sync(),
-            false => Ok(()),
-        }
+        if check_running { self.cluster.wait_until_in_sync() } else { Ok(()) }
     }
 }
 
 impl Step {
     /// The parts of a script's output that must be equal. Its errors have no stack trace.
     fn of_script(&self, printed: &str) -> Vec<String> {
-        match self.is_error {
-            true => [printed.split(':').next(), printed.lines().last()]
+        if self.is_error {
+            [printed.split(':').next(), printed.lines().last()]
                 .into_iter()
                 .flatten()
                 .map(str::to_owned)
-                .collect(),
-            false => {
-                let is_trace =
-                    |line: &str| line.starts_with("at ") || line.starts_with("org.apache.kafka.tools.");
-                self.normalized(printed).into_iter().filter(|line| !is_trace(line)).collect()
-            }
+                .collect()
+        } else {
+            let is_trace =
+                |line: &str| line.starts_with("at ") || line.starts_with("org.apache.kafka.tools.");
+            self.normalized(printed).into_iter().filter(|line| !is_trace(line)).collect()
         }
     }
 

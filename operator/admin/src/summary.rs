@@ -120,21 +120,24 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
         .is_some_and(|nodes| (nodes.iter().filter(|node| node["ready"] == true).count() as u64) < wanted);
     let bucket = condition(cluster, plan::cluster::REMOTE_STORAGE_READY);
     let backup = condition(cluster, "BackupReady");
-    let (health, cause) = match () {
-        () if ready["reason"] == "Stopped" => ("Stopped", ready),
-        () if !available.is_null() && available["status"] != "True" => {
-            ("Unavailable", if ready["status"] == "True" { available } else { ready })
-        }
-        () if condition(cluster, "Stalled")["status"] == "True" => ("Stalled", ready),
-        () if ready["status"] != "True" => ("Reconciling", ready),
-        () if lacks_pods => {
-            let message = "not all pods are ready, but the status does not say so yet; if that lasts, check that the \
+    let (health, cause) = if ready["reason"] == "Stopped" {
+        ("Stopped", ready)
+    } else if !available.is_null() && available["status"] != "True" {
+        ("Unavailable", if ready["status"] == "True" { available } else { ready })
+    } else if condition(cluster, "Stalled")["status"] == "True" {
+        ("Stalled", ready)
+    } else if ready["status"] != "True" {
+        ("Reconciling", ready)
+    } else if lacks_pods {
+        let message = "not all pods are ready, but the status does not say so yet; if that lasts, check that the \
                            operator is running";
-            return ("Degraded", "PodsNotReady", message);
-        }
-        () if bucket["status"] == "False" => ("Degraded", bucket),
-        () if backup["status"] == "False" => ("Degraded", backup),
-        () => ("Ready", ready),
+        return ("Degraded", "PodsNotReady", message);
+    } else if bucket["status"] == "False" {
+        ("Degraded", bucket)
+    } else if backup["status"] == "False" {
+        ("Degraded", backup)
+    } else {
+        ("Ready", ready)
     };
     (health, text(&cause["reason"]), text(&cause["message"]))
 }
@@ -162,12 +165,14 @@ fn node(pod: &Value) -> Value {
         let state = &container["state"];
         state["waiting"]["reason"].as_str().or(state["terminated"]["reason"].as_str()).map(str::to_owned)
     };
-    let state = match () {
-        () if is_terminating => "Terminating".to_owned(),
-        () if is_ready => "Ready".to_owned(),
-        () => containers().find_map(reason).unwrap_or_else(|| {
+    let state = if is_terminating {
+        "Terminating".to_owned()
+    } else if is_ready {
+        "Ready".to_owned()
+    } else {
+        containers().find_map(reason).unwrap_or_else(|| {
             condition(pod, "PodScheduled")["reason"].as_str().unwrap_or("NotReady").to_owned()
-        }),
+        })
     };
     json!({
         "pod": pod["metadata"]["name"],
@@ -188,9 +193,10 @@ fn resources(listed: &Listed, belongs: impl Fn(&Value) -> bool) -> Value {
     };
     let describe = |resource: &&Value| {
         let ready = condition(resource, "Ready");
-        let (reason, message) = match is_observed(resource) {
-            true => (text(&ready["reason"]), text(&ready["message"])),
-            false => ("NotObserved", NOT_OBSERVED),
+        let (reason, message) = if is_observed(resource) {
+            (text(&ready["reason"]), text(&ready["message"]))
+        } else {
+            ("NotObserved", NOT_OBSERVED)
         };
         json!({
             "namespace": resource["metadata"]["namespace"],

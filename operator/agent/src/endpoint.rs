@@ -91,12 +91,13 @@ impl Endpoint {
     }
 
     async fn unready_reason(&self) -> Option<String> {
-        let reason = match self.is_stopping.load(Relaxed) {
-            true => Some("the broker is about to stop".to_owned()),
-            false => match self.broker.unready_reason().await {
+        let reason = if self.is_stopping.load(Relaxed) {
+            Some("the broker is about to stop".to_owned())
+        } else {
+            match self.broker.unready_reason().await {
                 None => self.checks.lag_reason().await,
                 reason => reason,
-            },
+            }
         };
         if self.was_ready.swap(reason.is_none(), Relaxed) != reason.is_none() {
             match &reason {

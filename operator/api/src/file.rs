@@ -36,9 +36,10 @@ impl ManifestFile {
         let name = if is_stdin { "<stdin>".to_owned() } else { path.display().to_string() };
         let limit = LIMITS.bytes as u64 + 1;
         let mut bytes = Vec::new();
-        let read = match is_stdin {
-            true => io::stdin().take(limit).read_to_end(&mut bytes),
-            false => std::fs::File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes)),
+        let read = if is_stdin {
+            io::stdin().take(limit).read_to_end(&mut bytes)
+        } else {
+            std::fs::File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes))
         };
         let Err(error) = read else { return Ok(Self { name, bytes }) };
         let reason = match error.kind() {

@@ -215,12 +215,11 @@ async fn open(
         let indexes = known.partitions.iter().map(|partition| partition.index).filter(|index| wanted(*index));
         partitions.extend(indexes.map(|index| TopicPartition::new(topic, index)));
     }
-    let ends = match args.exit_at_end {
-        true => {
-            let ends = log_range::look_up(client, &partitions, OffsetSpec::Latest).await?;
-            Some(ends.into_iter().map(|(partition, end)| (partition, end.unwrap_or_default())).collect())
-        }
-        false => None,
+    let ends = if args.exit_at_end {
+        let ends = log_range::look_up(client, &partitions, OffsetSpec::Latest).await?;
+        Some(ends.into_iter().map(|(partition, end)| (partition, end.unwrap_or_default())).collect())
+    } else {
+        None
     };
     let reader = match &args.share_group {
         Some(group) => Reader::ShareGroup(group.clone()),

@@ -52,9 +52,10 @@ pub struct Elect {
 
 pub async fn run(env: Machine, args: Elect) -> Outcome {
     let client = args.connect.client(env)?;
-    let named: Option<BTreeSet<TopicPartition>> = match args.all_topics {
-        true => None,
-        false => Some(named_partitions(&client, &args.partitions).await?.into_iter().collect()),
+    let named: Option<BTreeSet<TopicPartition>> = if args.all_topics {
+        None
+    } else {
+        Some(named_partitions(&client, &args.partitions).await?.into_iter().collect())
     };
     if args.unclean && !args.accept_data_loss {
         return show_leaderless(&client, &args, named.as_ref()).await;
@@ -166,12 +167,11 @@ async fn show_leaderless(
         }
     };
     let rows: Vec<Row> = partitions.iter().map(row).collect();
-    note(match rows.is_empty() {
-        true => "every partition has a leader: an unclean election would change nothing",
-        false => {
-            "nothing was changed. If possible, restart a broker in the COMPLETE column, which has all records. Otherwise add \
+    note(if rows.is_empty() {
+        "every partition has a leader: an unclean election would change nothing"
+    } else {
+        "nothing was changed. If possible, restart a broker in the COMPLETE column, which has all records. Otherwise add \
              --accept-data-loss: another replica becomes the leader, and the records it is missing are lost permanently"
-        }
     });
     let columns = &["TOPIC", "PARTITION", "REPLICAS", "COMPLETE"];
     output::print(&View { kind: "Partition", columns, wide_columns: &[], rows }, args.output)?;

@@ -43,9 +43,8 @@ pub async fn run(client: Client<Machine>, args: Export) -> Outcome {
     if let Some(unknown) = args.names.iter().find(|name| !metadata.topics.contains_key(*name)) {
         return Err(Failure::new(format!("there is no topic {unknown}"), "ottla topics list"));
     }
-    let is_wanted = |name: &String, is_internal: bool| match args.names.is_empty() {
-        true => !is_internal,
-        false => args.names.contains(name),
+    let is_wanted = |name: &String, is_internal: bool| {
+        if args.names.is_empty() { !is_internal } else { args.names.contains(name) }
     };
     let topics: Vec<_> =
         metadata.topics.values().filter(|topic| is_wanted(&topic.name, topic.is_internal)).collect();

@@ -137,9 +137,10 @@ async fn update(env: Machine, args: Update, direction: UpgradeType) -> Outcome {
         Some(Failure::new(format!("{name} is at level {from}, so level {to} needs 'features {verb}'"), next))
     };
     precheck::fail_on(levels.iter().filter_map(problem), "no feature was changed")?;
-    match args.validate_only {
-        true => client.validate_feature_update(&levels).await?,
-        false => client.update_features(&levels).await?,
+    if args.validate_only {
+        client.validate_feature_update(&levels).await?
+    } else {
+        client.update_features(&levels).await?
     }
     let row = |(name, (to, _)): (String, (i16, UpgradeType))| {
         let from = current[&name].finalized;

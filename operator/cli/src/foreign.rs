@@ -119,9 +119,10 @@ fn split_flag(word: &str) -> (&str, Option<&str>) {
     if word.starts_with("--") {
         return word.split_once('=').map_or((word, None), |(flag, value)| (flag, Some(value)));
     }
-    match is_flag(word) && word.len() > 2 {
-        true => (&word[..2], Some(word[2..].trim_start_matches('='))),
-        false => (word, None),
+    if is_flag(word) && word.len() > 2 {
+        (&word[..2], Some(word[2..].trim_start_matches('=')))
+    } else {
+        (word, None)
     }
 }
 

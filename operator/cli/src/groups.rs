@@ -175,9 +175,10 @@ struct Position {
 }
 
 async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
-    let ids = match args.groups.is_empty() {
-        true => client.list_groups(&[], &[]).await?.into_iter().map(|group| group.id).collect(),
-        false => args.groups,
+    let ids = if args.groups.is_empty() {
+        client.list_groups(&[], &[]).await?.into_iter().map(|group| group.id).collect()
+    } else {
+        args.groups
     };
     let mut rows = Vec::new();
     let mut unavailable = BTreeSet::new();
@@ -192,27 +193,30 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
                 group.id
             ));
         }
-        match args.members {
-            true => rows.extend(member_rows(&group, has_tasks)),
-            false => rows.extend(offset_rows(&group, &positions(&client, &group, &mut unavailable).await?)),
+        if args.members {
+            rows.extend(member_rows(&group, has_tasks))
+        } else {
+            rows.extend(offset_rows(&group, &positions(&client, &group, &mut unavailable).await?))
         }
     }
-    let view = match args.members {
-        true => View {
+    let view = if args.members {
+        View {
             kind: "Member",
-            columns: match has_tasks {
-                true => &["GROUP", "MEMBER", "HOST", "PARTITIONS", "ASSIGNED", "ACTIVE", "STANDBY"],
-                false => &["GROUP", "MEMBER", "HOST", "PARTITIONS", "ASSIGNED"],
+            columns: if has_tasks {
+                &["GROUP", "MEMBER", "HOST", "PARTITIONS", "ASSIGNED", "ACTIVE", "STANDBY"]
+            } else {
+                &["GROUP", "MEMBER", "HOST", "PARTITIONS", "ASSIGNED"]
             },
             wide_columns: &["CLIENT", "INSTANCE", "STATE", "ASSIGNOR"],
             rows,
-        },
-        false => View {
+        }
+    } else {
+        View {
             kind: "GroupOffset",
             columns: &["GROUP", "STATE", "TOPIC", "PARTITION", "COMMITTED", "END", "LAG", "MEMBER"],
             wide_columns: &["HOST", "CLIENT", "METADATA"],
             rows,
-        },
+        }
     };
     output::print(&view, args.output)?;
     Ok(0)

@@ -79,12 +79,11 @@ impl Kubectl {
         let output = output.map_err(|error| {
             Failure::new(format!("cannot run kubectl: {error}; install it, or add its directory to PATH"), "")
         })?;
-        match output.status.success() {
-            true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
-            false => {
-                let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-                Err(Failure::new(format!("kubectl: {stderr}"), hint_after(&stderr)))
-            }
+        if output.status.success() {
+            Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+        } else {
+            let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+            Err(Failure::new(format!("kubectl: {stderr}"), hint_after(&stderr)))
         }
     }
 }

@@ -353,10 +353,8 @@ impl Produce {
             }
         };
         record.topic.clone_from(&self.topic);
-        record.partition = match self.keep_partitions {
-            true => record.partition,
-            false => self.partition.map(PartitionIndex),
-        };
+        record.partition =
+            if self.keep_partitions { record.partition } else { self.partition.map(PartitionIndex) };
         record.key = self.key.clone().map(Bytes::from).or(record.key);
         let header = |(key, value): &(String, String)| Header {
             key: Bytes::from(key.clone()),

@@ -133,12 +133,13 @@ async fn versions(args: Versions) -> Outcome {
     let registry = args.connect.client()?;
     let subject = args.subject.as_str();
     let all = registry.versions(subject, args.deleted).await.map_err(about(subject))?;
-    let live = match args.deleted {
-        true => registry.versions(subject, false).await.or_else(|error| match error.code() {
+    let live = if args.deleted {
+        registry.versions(subject, false).await.or_else(|error| match error.code() {
             Some(registry_client::code::SUBJECT_NOT_FOUND) => Ok(Vec::new()),
             _ => Err(error),
-        })?,
-        false => all.clone(),
+        })?
+    } else {
+        all.clone()
     };
     let mut rows = Vec::new();
     for version in all {

@@ -152,11 +152,10 @@ pub async fn run(env: Machine, command: Tokens) -> Outcome {
 async fn hmac_of(client: &Client<Machine>, id: &str) -> Result<Secret, Failure> {
     let token = client.describe_delegation_tokens(None).await?.into_iter().find(|token| token.id == id);
     token.map(|token| token.hmac).ok_or_else(|| {
-        let message = match id.ends_with("==") {
-            true => "give the token's id, not its HMAC".to_owned(),
-            false => {
-                format!("token {} does not exist, or you are neither its owner nor a renewer", quote(id))
-            }
+        let message = if id.ends_with("==") {
+            "give the token's id, not its HMAC".to_owned()
+        } else {
+            format!("token {} does not exist, or you are neither its owner nor a renewer", quote(id))
         };
         Failure::new(message, "ottla tokens list")
     })

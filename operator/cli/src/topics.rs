@@ -318,9 +318,10 @@ async fn warn_of_unresponsive(client: &Client<Machine>) {
 }
 
 async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
-    let names = match args.names.is_empty() {
-        true => client.all_topics().await?.topics.keys().cloned().collect(),
-        false => args.names,
+    let names = if args.names.is_empty() {
+        client.all_topics().await?.topics.keys().cloned().collect()
+    } else {
+        args.names
     };
     let mut topics: Vec<DescribedTopic> = Vec::new();
     for (_, outcome) in client.describe_topics(&names).await {

@@ -117,9 +117,10 @@ impl Call<'_> {
         struct Confirmed {
             confirmation: String,
         }
-        match parse_body::<Confirmed>(&self.body)?.confirmation == name {
-            true => Ok(()),
-            false => Err(Kind::Invalid.error(format!("Type {name} to confirm that {consequence}."))),
+        if parse_body::<Confirmed>(&self.body)?.confirmation == name {
+            Ok(())
+        } else {
+            Err(Kind::Invalid.error(format!("Type {name} to confirm that {consequence}.")))
         }
     }
 

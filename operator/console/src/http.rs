@@ -44,13 +44,14 @@ pub async fn respond(console: Arc<Console>, request: Request<Incoming>) -> Respo
             Err(Kind::Unavailable
                 .error(format!("The request did not finish within {REQUEST_TIME_MAX:?}. Try again.")))
         });
-    let mut response = result.unwrap_or_else(|error| match is_api {
-        true => {
+    let mut response = result.unwrap_or_else(|error| {
+        if is_api {
             let mut response = reply(&error);
             *response.status_mut() = error.kind.status();
             response
+        } else {
+            process::http::text(error.kind.status(), error.message)
         }
-        false => process::http::text(error.kind.status(), error.message),
     });
     let headers = response.headers_mut();
     headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static("text/plain; charset=utf-8"));

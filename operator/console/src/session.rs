@@ -269,9 +269,10 @@ async fn maintain(session: Weak<Session>) {
             session.log_in_again().await;
             logged_in = Instant::now();
         }
-        match session.idle_time() < SAMPLING_MAX {
-            true => session.snapshots.sample(&session).await,
-            false => session.snapshots.forget(),
+        if session.idle_time() < SAMPLING_MAX {
+            session.snapshots.sample(&session).await
+        } else {
+            session.snapshots.forget()
         }
         drop(session);
         tokio::time::sleep(SAMPLE_INTERVAL).await;

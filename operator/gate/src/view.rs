@@ -43,10 +43,8 @@ pub(crate) struct View {
 impl View {
     /// Reads the partitions of the nodes in `stop`, and the quorum.
     pub(crate) async fn read<E: Env>(client: &Client<E>, stop: &Stop) -> Result<View, ClientError> {
-        let partitions = match stop.includes_brokers {
-            true => partitions(client, &stop.nodes).await?,
-            false => Vec::new(),
-        };
+        let partitions =
+            if stop.includes_brokers { partitions(client, &stop.nodes).await? } else { Vec::new() };
         Ok(View { partitions, voters: voters(client).await? })
     }
 }

@@ -151,11 +151,11 @@ fn read_node_pools<'a>(kafka: &'a Source, sources: &[&'a Source]) -> Vec<Pool<'a
         let spec = source.root().get("spec");
         let inherited = inventory::inherited_labels(source);
         for (key, label) in source.root().get("metadata").get("labels").entries() {
-            match inherited.contains_key(key) {
-                true => label.mark(),
-                false if !label.is_read() => label.omit(),
-                false => {}
-            }
+            if inherited.contains_key(key) {
+label.mark()
+} else if !label.is_read() {
+label.omit()
+}
         }
         for name in ["perPodService", "perPodIngress", "perPodRoute"] {
             let template = spec.get("template").get(name);

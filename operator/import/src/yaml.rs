@@ -103,8 +103,9 @@ fn string(text: &str) -> String {
     let is_plain = text.starts_with(|first: char| first.is_ascii_alphabetic())
         && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._/-".contains(&byte))
         && !WORDS.iter().any(|word| word.eq_ignore_ascii_case(text));
-    match is_plain || ["Ki", "Mi", "Gi", "Ti", "m"].contains(&unit) {
-        true => text.to_owned(),
-        false => one_line(&Value::from(text).to_string()),
+    if is_plain || ["Ki", "Mi", "Gi", "Ti", "m"].contains(&unit) {
+        text.to_owned()
+    } else {
+        one_line(&Value::from(text).to_string())
     }
 }

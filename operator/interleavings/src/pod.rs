@@ -122,9 +122,10 @@ impl Pod {
                 log_dirs: vec![log_dir.into()],
                 metadata_log_dir: log_dir.into(),
                 feature_levels: levels.map(|(name, level)| (name.to_owned(), level)).into(),
-                controllers: match is_voter {
-                    true => InitialControllers::Listed(voters.clone()),
-                    false => InitialControllers::External,
+                controllers: if is_voter {
+                    InitialControllers::Listed(voters.clone())
+                } else {
+                    InitialControllers::External
                 },
                 ignore_formatted: false,
             };

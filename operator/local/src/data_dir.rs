@@ -240,10 +240,7 @@ impl DataDir {
 
     /// Records that a node's volume is formatted.
     pub(crate) fn record_formatted(&mut self, id: NodeId) -> Result<(), UpError> {
-        match self.state.formatted_nodes.insert(id.0) {
-            true => self.save(),
-            false => Ok(()),
-        }
+        if self.state.formatted_nodes.insert(id.0) { self.save() } else { Ok(()) }
     }
 
     /// Records the topics that manifests have declared.

@@ -57,9 +57,10 @@ impl From<FileError> for UpError {
 
 impl From<ClientError> for UpError {
     fn from(error: ClientError) -> Self {
-        match error.is_timeout() {
-            true => Self::Timeout(error.to_string()),
-            false => Self::other(error.to_string(), "ottla up --verbose"),
+        if error.is_timeout() {
+            Self::Timeout(error.to_string())
+        } else {
+            Self::other(error.to_string(), "ottla up --verbose")
         }
     }
 }

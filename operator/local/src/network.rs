@@ -47,13 +47,12 @@ impl Network {
         let mut addresses = (host.as_str(), 0).to_socket_addrs().map_err(|error| {
             invalid(format!("--advertise: the brokers and the console connect to {host} too, but it does not resolve here ({error}); add it to /etc/hosts"))
         })?;
-        match bind.is_unspecified()
+        if bind.is_unspecified()
             || addresses.any(|it| it.ip() == bind || !bind.is_loopback() && !it.ip().is_loopback())
         {
-            true => Ok(Self { bind, host }),
-            false => {
-                Err(invalid(format!("--advertise: {host} does not lead to {bind}, the address of --bind")))
-            }
+            Ok(Self { bind, host })
+        } else {
+            Err(invalid(format!("--advertise: {host} does not lead to {bind}, the address of --bind")))
         }
     }
 

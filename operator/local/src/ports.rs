@@ -38,10 +38,11 @@ impl Ports {
     ) -> Result<Vec<Self>, UpError> {
         let spec = &resources.cluster.spec;
         let node_count = resources.cluster.node_count();
-        match use_free_ports {
-            true => Self::free(&spec.listeners, spec.is_secured(), node_count, held)
-                .map_err(|error| UpError::other(format!("no free ports: {error}"), "ss -ltn")),
-            false => Self::derived(spec, node_count, &resources.place, held),
+        if use_free_ports {
+            Self::free(&spec.listeners, spec.is_secured(), node_count, held)
+                .map_err(|error| UpError::other(format!("no free ports: {error}"), "ss -ltn"))
+        } else {
+            Self::derived(spec, node_count, &resources.place, held)
         }
     }
 

@@ -117,9 +117,10 @@ pub(crate) fn localize(remote: &mut NodeRemote, data_dir: &DataDir) -> Result<()
     remote.dir = path.join(FILES_DIR).display().to_string();
     // A copy of the data directory has its own copy of a bucket inside it.
     let is_inside = remote.storage.directory().is_some_and(|dir| Path::new(dir).is_relative());
-    remote.owner = match is_inside {
-        true => "ottla-up".to_owned(),
-        false => identity(path).map_err(|error| failed("read", path, &error))?,
+    remote.owner = if is_inside {
+        "ottla-up".to_owned()
+    } else {
+        identity(path).map_err(|error| failed("read", path, &error))?
     };
     if let Some(dir) = remote.storage.directory().map(|dir| path.join(BUCKETS_DIR).join(dir)) {
         // One that was in use may be on a volume that is not mounted. The brokers report it.

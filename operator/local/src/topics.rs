@@ -277,9 +277,10 @@ async fn apply(
 ) -> Result<(), UpError> {
     let mut failed: Vec<(String, ClientError)> = Vec::new();
     let partitions = |count: i32| usize::try_from(count).unwrap_or_default();
-    let default_count = match plan.creations.iter().any(|topic| topic.partition_count.is_none()) {
-        true => gate::default_partition_count(client).await,
-        false => 1,
+    let default_count = if plan.creations.iter().any(|topic| topic.partition_count.is_none()) {
+        gate::default_partition_count(client).await
+    } else {
+        1
     };
     let records = |topic: &CreateTopic| {
         1 + partitions(topic.partition_count.unwrap_or(default_count)) + topic.configs.len()

@@ -246,10 +246,14 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
                     continue;
                 };
                 set.extend(applied.get_key_value(&change.name).map(|(key, was)| (key.clone(), *was)));
-                match error.retry_class() == RetryClass::Never && error.code().is_some() && !is_denied(&error)
-                {
-                    true if !error.is_timeout() => warn(&change.name, error.to_string()),
-                    _ => failed(Side::Target, ALTER, error),
+                if error.retry_class() == RetryClass::Never && error.code().is_some() && !is_denied(&error) {
+                    if !error.is_timeout() {
+                        warn(&change.name, error.to_string())
+                    } else {
+                        failed(Side::Target, ALTER, error)
+                    }
+                } else {
+                    failed(Side::Target, ALTER, error)
                 }
             }
         }

@@ -417,9 +417,10 @@ impl<'a, E: Env> Copier<'a, E> {
         let position = FetchPosition { offset: Offset(next), epoch: started.epoch };
         let is_paused = route.state == LinkState::Paused;
         let target = route.target_of(at);
-        slot.phase = match is_paused {
-            true => Phase::Paused,
-            false => Phase::Copying(Box::new(Copying {
+        slot.phase = if is_paused {
+            Phase::Paused
+        } else {
+            Phase::Copying(Box::new(Copying {
                 target: target.clone(),
                 batch_bytes_max: started.batch_bytes_max,
                 queued_end: next,
@@ -431,7 +432,7 @@ impl<'a, E: Env> Copier<'a, E> {
                 obstacle: None,
                 unsent: Vec::new(),
                 stored: None,
-            })),
+            }))
         };
         let now = Now::read(self.session.link.env());
         let behind_since_ms = started.history.map_or(now.wall_ms, History::behind_since_ms);

@@ -73,9 +73,10 @@ fn compile(path: &str, patterns: &[String]) -> Result<RegexSet, Violation> {
         if let Err(error) = RegexBuilder::new(pattern).size_limit(COMPILED_BYTES_MAX.0).build() {
             let error = error.to_string();
             let cause = error.lines().last().unwrap_or_default().trim_start_matches("error: ");
-            let advice = match cause.contains("look-around") {
-                true => "use the list of exclusions instead",
-                false => "write, for example, 'orders\\..*' for all names that start with 'orders.'",
+            let advice = if cause.contains("look-around") {
+                "use the list of exclusions instead"
+            } else {
+                "write, for example, 'orders\\..*' for all names that start with 'orders.'"
             };
             let message = format!("'{pattern}' is not a supported regular expression ({cause}): {advice}");
             return Err(Violation { path: format!("{path}[{index}]"), message });

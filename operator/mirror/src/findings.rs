@@ -75,12 +75,10 @@ impl Finding {
 
     /// Its entry in a report; `topic` is the name on the source.
     pub(crate) fn reported(&self, topic: &str) -> Problem {
-        let message = match self.is_problem() {
-            true => self.message.clone(),
-            false => format!(
-                "{}; the approval '{ACCEPT}{}' clears this and older warnings",
-                self.message, self.at_ms
-            ),
+        let message = if self.is_problem() {
+            self.message.clone()
+        } else {
+            format!("{}; the approval '{ACCEPT}{}' clears this and older warnings", self.message, self.at_ms)
         };
         Problem { reason: self.reason, topic: Some(topic.to_owned()), partition: self.partition, message }
     }

@@ -19,13 +19,12 @@ pub(crate) fn progress_record<E: Env>(
     progress: &Progress,
 ) -> Pair {
     let key = Progress::key(&route.copy_id, at.partition.0);
-    match session.link.keeps_offsets() {
+    if session.link.keeps_offsets() {
         // Any worker may append, so the one that has seen the latest epoch is right.
-        true => {
-            let epoch = progress.epochs.last().map_or(-1, |(epoch, _)| i64::from(*epoch));
-            Store::<E>::versioned(key, (epoch, progress.next), progress)
-        }
-        false => session.store.record(key, progress),
+        let epoch = progress.epochs.last().map_or(-1, |(epoch, _)| i64::from(*epoch));
+        Store::<E>::versioned(key, (epoch, progress.next), progress)
+    } else {
+        session.store.record(key, progress)
     }
 }
 

@@ -133,12 +133,12 @@ async fn sync<E: Env>(
         &routes.values().filter(|_| is_final).flat_map(|route| route.source_partitions()).collect();
     let mut fetches = Vec::new();
     for group in selected {
-        fetches.push(match is_final {
-            true if pending.may_have(&group.id) => {
-                async move { (group, link.source.fetch_stable_offsets(&group.id, all).await) }.boxed()
-            }
-            true => async move { (group, link.source.fetch_all_stable_offsets(&group.id).await) }.boxed(),
-            false => async move { (group, link.source.fetch_offsets(&group.id, None).await) }.boxed(),
+        fetches.push(if !is_final {
+            async move { (group, link.source.fetch_offsets(&group.id, None).await) }.boxed()
+        } else if pending.may_have(&group.id) {
+            async move { (group, link.source.fetch_stable_offsets(&group.id, all).await) }.boxed()
+        } else {
+            async move { (group, link.source.fetch_all_stable_offsets(&group.id).await) }.boxed()
         });
     }
     let fetched = stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect().boxed().await;
@@ -220,9 +220,10 @@ async fn apply<E: Env>(
         );
         synced.warnings.push(of_link(Reason::GroupActiveOnSource, message));
     }
-    let mut gone = match synced.problems.is_empty() {
-        true => deleted::find(session, routes, kind, &present).boxed().await,
-        false => deleted::Partitions::new(),
+    let mut gone = if synced.problems.is_empty() {
+        deleted::find(session, routes, kind, &present).boxed().await
+    } else {
+        deleted::Partitions::new()
     };
     let partitions =
         committed.iter().flat_map(|(_, offsets)| offsets.keys()).chain(gone.values().flatten()).collect();

@@ -71,9 +71,10 @@ pub(crate) async fn held_back<E: Env>(
         let Some(stable) = stable.filter(|stable| stable.0 < end && stable.0 <= copied) else { continue };
         // Kafka before 3.0 does not name the producers.
         let open = source.open_transactions(&at).await.unwrap_or_default();
-        let producers = match open.is_empty() {
-            true => String::new(),
-            false => format!(" of producer id {}", some_of(open.iter().map(|open| open.producer_id))),
+        let producers = if open.is_empty() {
+            String::new()
+        } else {
+            format!(" of producer id {}", some_of(open.iter().map(|open| open.producer_id)))
         };
         let message = format!(
             "an open transaction{producers} holds back {at} at offset {stable}; commit or abort it, or wait for its timeout"

@@ -241,16 +241,17 @@ fn without_source<'a>(
             Stage::FailedOver => TopicState::FailedOver,
             _ if !facts.source.metadata.topics.contains_key(source) => {
                 let keep = keep_advice(facts.config.settings.mode);
-                let message = match *source_cluster_id == facts.source.id {
-                    true => format!(
+                let message = if *source_cluster_id == facts.source.id {
+                    format!(
                         "topic {source} was deleted on the source, or the link may not describe it; delete its copy \
                          {target}, or {keep}"
-                    ),
-                    false => format!(
+                    )
+                } else {
+                    format!(
                         "the copy of topic {source} was made from cluster {source_cluster_id}, but the source is cluster \
                          {}; correct the source's address, or {keep}",
                         facts.source.id
-                    ),
+                    )
                 };
                 refused.push((
                     source.as_str(),

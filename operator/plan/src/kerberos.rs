@@ -36,9 +36,10 @@ pub fn listener_keytab<'a>(source: &KeytabSource, value: Option<&'a [u8]>) -> Re
     }
     let keytab = Keytab::parse(bytes).map_err(|error| format!("key {key}: {error}"))?;
     let mut names = keytab.principals().into_iter().filter_map(|name| PrincipalName::parse(&name, None).ok());
-    match names.any(|name| keytab.has_key_for(&name)) {
-        true => Ok(bytes),
-        false => Err(format!("the keytab in key {key} has no AES key, and RC4 and DES are refused")),
+    if names.any(|name| keytab.has_key_for(&name)) {
+        Ok(bytes)
+    } else {
+        Err(format!("the keytab in key {key} has no AES key, and RC4 and DES are refused"))
     }
 }
 

@@ -124,17 +124,18 @@ impl KafkaMirrorLink {
     /// The verdict on a request of the operator that the target failed, or does not support.
     pub fn target_failed(&self, error: &str, is_unsupported: bool) -> Verdict {
         let cluster = self.cluster_name(Side::Target);
-        match is_unsupported {
-            true => Verdict::stalled(
+        if is_unsupported {
+            Verdict::stalled(
                 Reason::TargetUnsupported,
                 format!(
                     "the image of {cluster} is too old for mode OffsetPreserving: set a newer spec.image there"
                 ),
-            ),
-            false => Verdict::reconciling(
+            )
+        } else {
+            Verdict::reconciling(
                 Reason::TargetUnavailable,
                 format!("a request to {cluster} failed; retrying: {error}"),
-            ),
+            )
         }
     }
 

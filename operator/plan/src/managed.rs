@@ -263,9 +263,10 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
 
     /// The name of another resource in this one's messages: with its namespace, if that differs.
     pub(crate) fn name_of(&self, other: &Self) -> String {
-        match other.namespace == self.namespace {
-            true => other.name.clone(),
-            false => format!("{}/{}", other.namespace, other.name),
+        if other.namespace == self.namespace {
+            other.name.clone()
+        } else {
+            format!("{}/{}", other.namespace, other.name)
         }
     }
 

@@ -90,9 +90,10 @@ pub(crate) fn files(dir: &Path) -> Vec<String> {
         let name = entry.file_name().into_string().unwrap();
         let path = entry.path();
         assert!(!path.is_symlink());
-        match path.is_dir() {
-            true => found.extend(files(&path).iter().map(|file| format!("{name}/{file}"))),
-            false => found.push(name),
+        if path.is_dir() {
+            found.extend(files(&path).iter().map(|file| format!("{name}/{file}")))
+        } else {
+            found.push(name)
         }
     }
     found.sort();

@@ -12,9 +12,10 @@ use crate::context::Context;
 
 /// Binds the endpoint. `[::]` means all addresses.
 pub async fn bind(address: SocketAddr) -> anyhow::Result<TcpListener> {
-    let listener = match address.ip() == Ipv6Addr::UNSPECIFIED {
-        true => bind_all(address.port()).await,
-        false => TcpListener::bind(address).await,
+    let listener = if address.ip() == Ipv6Addr::UNSPECIFIED {
+        bind_all(address.port()).await
+    } else {
+        TcpListener::bind(address).await
     };
     let listener = listener.with_context(|| format!("failed to listen on {address}; check --http"))?;
     tracing::info!(address = %listener.local_addr()?, "serving metrics and health checks");

@@ -180,9 +180,10 @@ impl<E: Env> Lease<E> {
         annotations
             .extend(self.context.options.deployment.clone().map(|own| (name::DEPLOYMENT.to_owned(), own)));
         let write = async {
-            match exists {
-                true => self.api.replace(&name, &params(), &lease).await,
-                false => self.api.create(&params(), &lease).await,
+            if exists {
+                self.api.replace(&name, &params(), &lease).await
+            } else {
+                self.api.create(&params(), &lease).await
             }
         };
         let tried = self.context.env.now();
@@ -204,10 +205,12 @@ impl<E: Env> Lease<E> {
             let deadline = renewed + self.renew_limit;
             let mut timer = pin!(env.sleep_until(deadline));
             // After the process was suspended, the clock is ahead of the timers.
-            let expired = poll_fn(|context| match env.now() >= deadline {
-                true => Poll::Ready(()),
-                false => timer.as_mut().poll(context),
-            });
+            let expired =
+                poll_fn(
+                    |context| {
+                        if env.now() >= deadline { Poll::Ready(()) } else { timer.as_mut().poll(context) }
+                    },
+                );
             let outcome = tokio::select! {
                 biased;
                 () = expired => Err(anyhow::anyhow!(

@@ -192,9 +192,10 @@ impl Placement {
         let mut listeners = BTreeMap::new();
         for (name, listener) in &self.listeners {
             let advertised = self.advertised(listener, node_id, pod.name, pod.host_ip).ok_or_else(|| {
-                match listener.addresses.contains_key(&node_id.0) {
-                    true => PlacementError::Address { listener: name.clone(), node_id },
-                    false => PlacementError::NoNodePort { listener: name.clone(), node_id },
+                if listener.addresses.contains_key(&node_id.0) {
+                    PlacementError::Address { listener: name.clone(), node_id }
+                } else {
+                    PlacementError::NoNodePort { listener: name.clone(), node_id }
                 }
             })?;
             listeners.insert(name.clone(), at(listener.port, advertised));

@@ -162,10 +162,12 @@ impl NodeSecurity {
         let needs_third = |listener: &ListenerSecurity| {
             listener.requires_tls13 || listener.oauth.as_ref().is_some_and(|oauth| oauth.audience.is_none())
         };
-        match self.listeners.values().any(needs_third) {
-            true => 3,
-            false if self.is_empty() => 1,
-            false => 2,
+        if self.listeners.values().any(needs_third) {
+            3
+        } else if self.is_empty() {
+            1
+        } else {
+            2
         }
     }
 

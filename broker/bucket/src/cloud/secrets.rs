@@ -146,9 +146,10 @@ fn from_path(names: Names, path: &Path) -> Result<Values, String> {
         let mut values =
             assignments(&content).filter(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value);
         let first = values.next();
-        match values.all(|value| Some(value) == first) {
-            true => Ok(first.map(str::to_owned)),
-            false => Err(format!("{place} has several values of {name}; keep one")),
+        if values.all(|value| Some(value) == first) {
+            Ok(first.map(str::to_owned))
+        } else {
+            Err(format!("{place} has several values of {name}; keep one"))
         }
     })
 }

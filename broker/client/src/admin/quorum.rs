@@ -131,10 +131,7 @@ impl<E: Env> Client<E> {
         match self.call(Route::Any, i16::MAX, build, check).await {
             // An earlier attempt may have succeeded and lost its response.
             Err(error) if error.code() == Some(ErrorCode::DuplicateVoter) => {
-                match self.has_voter(id, directory_id).await? {
-                    true => Ok(()),
-                    false => Err(error),
-                }
+                if self.has_voter(id, directory_id).await? { Ok(()) } else { Err(error) }
             }
             added => added.map(drop),
         }

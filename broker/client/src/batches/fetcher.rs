@@ -161,9 +161,10 @@ impl<E: Env> BatchFetcher<E> {
     /// Pauses or resumes a partition; it keeps its position.
     pub fn set_paused(&mut self, partition: &TopicPartition, is_paused: bool) {
         if self.paused.contains(partition) != is_paused && self.partitions.contains_key(partition) {
-            match is_paused {
-                true => self.paused.insert(partition.clone()),
-                false => self.paused.remove(partition),
+            if is_paused {
+                self.paused.insert(partition.clone())
+            } else {
+                self.paused.remove(partition)
             };
             self.update_session(partition);
         }
@@ -405,9 +406,10 @@ impl<E: Env> BatchFetcher<E> {
         leader.window.on_transferred(size_bytes, self.client.env().now().saturating_since(leader.sent_at));
 
         for topic in response.responses {
-            let name = match topic.topic.is_empty() {
-                true => self.names.get(&topic.topic_id).cloned().unwrap_or_default(),
-                false => topic.topic,
+            let name = if topic.topic.is_empty() {
+                self.names.get(&topic.topic_id).cloned().unwrap_or_default()
+            } else {
+                topic.topic
             };
             for data in topic.partitions {
                 let partition = TopicPartition::new(name.clone(), PartitionIndex(data.partition_index));

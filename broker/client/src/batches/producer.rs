@@ -419,9 +419,10 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                         continue;
                     };
                     size_bytes += part.bytes.len();
-                    match has_more {
-                        true => leader.ready.push_back(partition.clone()),
-                        false => drop(leader.is_ready.remove(&partition)),
+                    if has_more {
+                        leader.ready.push_back(partition.clone())
+                    } else {
+                        drop(leader.is_ready.remove(&partition))
                     }
                     parts.insert(partition, part);
                 }

@@ -213,8 +213,8 @@ impl<E: Env> Client<E> {
             let refresh = failed.values().any(|error| error.retry_class() == RetryClass::AfterRefresh);
             if let Err(last) = attempts.back_off(self.env(), error).await {
                 let timed_out = matches!(last, ClientError::Deadline { .. });
-                completed.extend(failed.into_iter().map(|(key, error)| match timed_out {
-                    true => {
+                completed.extend(failed.into_iter().map(|(key, error)| {
+                    if timed_out {
                         let limit = self.config().deadline;
                         (
                             key,
@@ -224,8 +224,9 @@ impl<E: Env> Client<E> {
                                 last: Box::new(error),
                             }),
                         )
+                    } else {
+                        (key, Err(error))
                     }
-                    false => (key, Err(error)),
                 }));
                 break;
             }

@@ -138,9 +138,10 @@ fn host_of(address: &str) -> &str {
 }
 
 fn failure(address: &str, reason: String, is_retriable: bool) -> ClientError {
-    match is_retriable {
-        true => ClientError::Connect { address: address.to_owned(), reason, is_refused: false },
-        false => ClientError::Authentication { address: address.to_owned(), reason },
+    if is_retriable {
+        ClientError::Connect { address: address.to_owned(), reason, is_refused: false }
+    } else {
+        ClientError::Authentication { address: address.to_owned(), reason }
     }
 }
 

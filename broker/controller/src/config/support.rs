@@ -27,10 +27,7 @@ pub fn has_effect(key: &ConfigKey) -> bool {
 /// Whether a topic key has an effect in this version.
 pub fn topic_key_has_effect(key: &ConfigKey) -> bool {
     let defaults: Vec<_> = key.synonyms.iter().filter_map(|(name, _)| broker_key(name)).collect();
-    match defaults.is_empty() {
-        true => key.has_effect(),
-        false => defaults.into_iter().any(has_effect),
-    }
+    if defaults.is_empty() { key.has_effect() } else { defaults.into_iter().any(has_effect) }
 }
 
 const APPLIED_LIVE: &[&str] = &[

@@ -67,9 +67,12 @@ fn translate(mut rest: &str) -> String {
 /// Translates a character class after its `[`. RE2 has no nested classes or set operations, and a `-` that forms no range
 /// is a literal, as in `[\w-.]`.
 fn translate_class(rest: &mut &str, translated: &mut String) {
-    let push = |translated: &mut String, token: &str| match token.starts_with('\\') {
-        true => translated.push_str(token),
-        false => translated.push_str(&regex::escape(token)),
+    let push = |translated: &mut String, token: &str| {
+        if token.starts_with('\\') {
+            translated.push_str(token)
+        } else {
+            translated.push_str(&regex::escape(token))
+        }
     };
     translated.push('[');
     if rest.starts_with('^') {

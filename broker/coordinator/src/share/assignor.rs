@@ -31,12 +31,13 @@ impl ShareGroup {
                     .iter()
                     .filter_map(move |partition| Some((partitions.binary_search(partition).ok()?, at)))
             });
-            let pairs: Vec<(usize, usize)> = match partitions.len() >= members.len() {
-                true => spread(partitions.len(), members.len(), held).into_iter().enumerate().collect(),
-                false => spread(members.len(), partitions.len(), held.map(|(a, b)| (b, a)))
+            let pairs: Vec<(usize, usize)> = if partitions.len() >= members.len() {
+                spread(partitions.len(), members.len(), held).into_iter().enumerate().collect()
+            } else {
+                spread(members.len(), partitions.len(), held.map(|(a, b)| (b, a)))
                     .into_iter()
                     .zip(0..)
-                    .collect(),
+                    .collect()
             };
             for (partition, member) in pairs {
                 targets[members[member]].insert(partitions[partition]);

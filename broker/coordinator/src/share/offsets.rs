@@ -29,12 +29,10 @@ impl Draft<ShareGroup> {
         if !self.group.members.is_empty() {
             return reject(ErrorCode::NonEmptyGroup, "The group has members; stop them first.");
         }
-        match self.is_changing() {
-            true => reject(
-                ErrorCode::CoordinatorLoadInProgress,
-                "The group's offsets are being changed; try again.",
-            ),
-            false => Ok(()),
+        if self.is_changing() {
+            reject(ErrorCode::CoordinatorLoadInProgress, "The group's offsets are being changed; try again.")
+        } else {
+            Ok(())
         }
     }
 }

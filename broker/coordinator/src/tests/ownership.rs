@@ -86,9 +86,10 @@ impl Run {
         }
         if self.fault(30) {
             let count = self.harness.cluster.topics.topic("v").map_or(0, |topic| topic.partitions.len());
-            match count > 6 {
-                true => self.harness.cluster.delete_topic("v"),
-                false => self.harness.cluster.put_topic("v", count as i32 + 3),
+            if count > 6 {
+                self.harness.cluster.delete_topic("v")
+            } else {
+                self.harness.cluster.put_topic("v", count as i32 + 3)
             }
         }
         if self.fault(40) {

@@ -113,9 +113,10 @@ impl Disk for MachineDisk {
 
     fn stalled_call_count(&self, path: &Path) -> usize {
         // Every append calls this, and comparing paths takes longer.
-        match self.volumes.iter().any(|volume| volume.stalled_call_count() > 0) {
-            true => self.volume(path).stalled_call_count(),
-            false => 0,
+        if self.volumes.iter().any(|volume| volume.stalled_call_count() > 0) {
+            self.volume(path).stalled_call_count()
+        } else {
+            0
         }
     }
 

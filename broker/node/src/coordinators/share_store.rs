@@ -100,9 +100,12 @@ impl<E: Env> ShareStore<E> {
             .read(shard, |state| (Vec::from_iter(state.keys().cloned()).into_iter(), state.cold_end()))
             .await?;
         let next = |state: &ShareCoordinator, now: Now| {
-            let record = keys.find_map(|key| match self.exists(&key) {
-                true => state.refresh(&key, cold_end, now.wall),
-                false => state.decide(&key, &Operation::Delete, now.wall).0,
+            let record = keys.find_map(|key| {
+                if self.exists(&key) {
+                    state.refresh(&key, cold_end, now.wall)
+                } else {
+                    state.decide(&key, &Operation::Delete, now.wall).0
+                }
             });
             record.is_some().then_some(Decision { record, reply: None })
         };

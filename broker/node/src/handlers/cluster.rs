@@ -93,9 +93,10 @@ pub(crate) async fn describe<E: Env>(
         cluster_id: call.node().cluster_id().to_owned(),
         controller_id: controller,
         brokers,
-        cluster_authorized_operations: match request.include_cluster_authorized_operations {
-            true => CLUSTER_OPERATIONS,
-            false => NO_OPERATIONS,
+        cluster_authorized_operations: if request.include_cluster_authorized_operations {
+            CLUSTER_OPERATIONS
+        } else {
+            NO_OPERATIONS
         },
         ..DescribeClusterResponse::default()
     }
@@ -117,17 +118,19 @@ pub(crate) async fn describe_quorum<E: Env>(
     let topics = request.topics.into_iter().map(|mut topic| {
         let is_metadata = topic.topic_name == METADATA_TOPIC;
         topic.partitions.retain(|requested| !is_metadata || is_within_limit(requested.partition_index));
-        let partitions =
-            topic.partitions.iter().map(|requested| match is_metadata && requested.partition_index == 0 {
-                true => quorum_partition(&call),
-                false => PartitionData {
+        let partitions = topic.partitions.iter().map(|requested| {
+            if is_metadata && requested.partition_index == 0 {
+                quorum_partition(&call)
+            } else {
+                PartitionData {
                     partition_index: requested.partition_index,
                     error_code: ErrorCode::UnknownTopicOrPartition.code(),
                     error_message: (version >= DIRECTORIES_VERSION)
                         .then(|| format!("{METADATA_TOPIC} has one partition, 0, and is the only quorum")),
                     ..PartitionData::default()
-                },
-            });
+                }
+            }
+        });
         TopicData { partitions: partitions.collect(), topic_name: topic.topic_name }
     });
     let topics: Vec<TopicData> = topics.collect();
@@ -146,10 +149,7 @@ pub(crate) async fn describe_quorum<E: Env>(
             })
             .collect(),
     });
-    let nodes = match version >= DIRECTORIES_VERSION && is_described {
-        true => nodes.collect(),
-        false => Vec::new(),
-    };
+    let nodes = if version >= DIRECTORIES_VERSION && is_described { nodes.collect() } else { Vec::new() };
     DescribeQuorumResponse { topics, nodes, ..DescribeQuorumResponse::default() }
 }
 

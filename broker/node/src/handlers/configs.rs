@@ -274,11 +274,10 @@ pub(crate) async fn alter_incrementally<E: Env>(
         |resource: &&Resource| is_logger(resource) && resource.resource_name.parse() == Ok(own_id);
     let is_repeated = request.resources.iter().filter(is_own_logger).count() > 1;
     let local_result = |resource: &Resource| {
-        let own = match is_logger(resource) {
-            true => loggers::alter(&call, resource, is_repeated, validate_only),
-            false => {
-                call.local_refusal(resource.resource_type, &resource.resource_name, &resource.configs)?
-            }
+        let own = if is_logger(resource) {
+            loggers::alter(&call, resource, is_repeated, validate_only)
+        } else {
+            call.local_refusal(resource.resource_type, &resource.resource_name, &resource.configs)?
         };
         Some(result(resource, own))
     };

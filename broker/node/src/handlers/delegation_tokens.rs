@@ -30,9 +30,10 @@ fn check_login<E: Env>(call: &Call<E>) -> Result<(), ErrorCode> {
     let is_authenticated = call.is_forwarded
         || call.peer.listener.security_protocol.has_sasl()
         || *call.requester.principal() != Principal::anonymous();
-    match is_authenticated && !call.requester.has_token_login() {
-        true => Ok(()),
-        false => Err(ErrorCode::DelegationTokenRequestNotAllowed),
+    if is_authenticated && !call.requester.has_token_login() {
+        Ok(())
+    } else {
+        Err(ErrorCode::DelegationTokenRequestNotAllowed)
     }
 }
 

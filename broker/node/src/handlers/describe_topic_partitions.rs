@@ -21,9 +21,10 @@ pub(crate) async fn handle<E: Env>(
     let image = call.image();
     let start = request.cursor.as_ref().map(|cursor| (cursor.topic_name.as_str(), cursor.partition_index));
     let lists_all_topics = request.topics.is_empty();
-    let mut names: BTreeSet<&str> = match lists_all_topics {
-        true => image.topics.by_name.keys().map(|name| &**name).collect(),
-        false => request.topics.iter().map(|topic| topic.name.as_str()).collect(),
+    let mut names: BTreeSet<&str> = if lists_all_topics {
+        image.topics.by_name.keys().map(|name| &**name).collect()
+    } else {
+        request.topics.iter().map(|topic| topic.name.as_str()).collect()
     };
     if let Some((first, partition)) = start {
         // A page continues where the previous one ended, so the cursor's topic must be among the requested ones.
@@ -38,9 +39,10 @@ pub(crate) async fn handle<E: Env>(
     let mut response = DescribeTopicPartitionsResponse::default();
     let mut denied = Vec::new();
     if let Some(access) = call.access() {
-        names.retain(|name| match lists_all_topics {
-            true => access.reveals(Operation::Describe, ResourceType::Topic, name),
-            false => {
+        names.retain(|name| {
+            if lists_all_topics {
+                access.reveals(Operation::Describe, ResourceType::Topic, name)
+            } else {
                 let checked = access.check_topic(Operation::Describe, name, model::Uuid::ZERO);
                 checked.map_err(|error| denied.push(hidden((*name).to_owned(), error))).is_ok()
             }

@@ -88,9 +88,10 @@ async fn fetch<E: Env>(
             reads_committed: request.isolation_level == READ_COMMITTED,
             follower,
             reads_followers: may_choose,
-            preferred_brokers: match may_choose {
-                true => preferred_brokers(replicas, &request.rack_id, &peer.listener.name),
-                false => Vec::new(),
+            preferred_brokers: if may_choose {
+                preferred_brokers(replicas, &request.rack_id, &peer.listener.name)
+            } else {
+                Vec::new()
             },
             acl_version: access.as_ref().map(|access| access.control.version()),
             deposed_count: replicas.deposed_count.load(Ordering::Acquire),

@@ -112,9 +112,12 @@ pub(crate) async fn describe<E: Env>(
                 error_code: error.code(),
                 ..Default::default()
             });
-        described.authorized_operations = match request.include_authorized_operations {
-            true if described.error_code == 0 => GROUP_OPERATIONS,
-            _ => NO_OPERATIONS,
+        described.authorized_operations = if !request.include_authorized_operations {
+            NO_OPERATIONS
+        } else if described.error_code == 0 {
+            GROUP_OPERATIONS
+        } else {
+            NO_OPERATIONS
         };
         groups.push(described);
     }

@@ -62,10 +62,8 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> M
         }
     }
     let image = call.image();
-    let cluster_operations = match request.include_cluster_authorized_operations {
-        true => CLUSTER_OPERATIONS,
-        false => NO_OPERATIONS,
-    };
+    let cluster_operations =
+        if request.include_cluster_authorized_operations { CLUSTER_OPERATIONS } else { NO_OPERATIONS };
     MetadataResponse {
         brokers: brokers(&image, &call.peer.listener.name, &call.node().config.peer_domain),
         cluster_id: Some(call.node().cluster_id().to_owned()),

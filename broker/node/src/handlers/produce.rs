@@ -197,12 +197,13 @@ fn append<E: Env>(
         Err(AppendError::LargeRecords) => return Appended::ToValidate(partition, records.clone(), index),
         Err(error) => return rejected(replicas, head, &partition, index, records, error),
     };
-    let (partition, batch) = match batch.header().attributes.is_transactional() {
-        false => (partition, batch),
-        true => match transaction::admit(replicas, head, transaction, (partition, batch, index)) {
+    let (partition, batch) = if batch.header().attributes.is_transactional() {
+        match transaction::admit(replicas, head, transaction, (partition, batch, index)) {
             Appended::ToAppend(partition, batch, _) => (partition, batch),
             other => return other,
-        },
+        }
+    } else {
+        (partition, batch)
     };
     if replicas.node.env.buggify(50) {
         return Appended::ToAppend(partition, batch, index);
@@ -239,9 +240,10 @@ fn appended<E: Env>(
     };
     // It starts now, so that the flushes of all partitions overlap.
     let flush = info.is_flush_due.then(|| replicas.logs.flush(&partition, info.last_offset.plus(1)).boxed());
-    match info.is_flush_due || (policy.needs_all && written.awaits_followers) {
-        true => Appended::ToCommit(partition, written, flush, response),
-        false => Appended::Done(response),
+    if info.is_flush_due || (policy.needs_all && written.awaits_followers) {
+        Appended::ToCommit(partition, written, flush, response)
+    } else {
+        Appended::Done(response)
     }
 }
 

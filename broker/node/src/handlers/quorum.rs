@@ -151,9 +151,12 @@ pub(crate) async fn begin_epoch<E: Env>(
             let own = call.raft().own_key();
             let is_for_this = [-1, own.id.0].contains(&request.voter_id)
                 && [Uuid::ZERO, own.directory_id].contains(&requested.voter_directory_id);
-            replied.map(|reply| match reply.error.is_none() && !is_for_this {
-                true => Reply { error: ErrorCode::InvalidVoterKey, ..reply },
-                false => reply,
+            replied.map(|reply| {
+                if reply.error.is_none() && !is_for_this {
+                    Reply { error: ErrorCode::InvalidVoterKey, ..reply }
+                } else {
+                    reply
+                }
             })
         }
         (checked, _) => Err(checked.err().unwrap_or(ErrorCode::InvalidRequest)),
@@ -224,10 +227,7 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
             let bytes_max = request.max_bytes;
             drop(request);
             call.memory.release();
-            let reply = match is_valid {
-                true => submit(&call, fetch).await,
-                false => Err(ErrorCode::InvalidRequest),
-            };
+            let reply = if is_valid { submit(&call, fetch).await } else { Err(ErrorCode::InvalidRequest) };
             let leader = reply.as_ref().ok().and_then(|reply| reply.leader);
             response.node_endpoints =
                 endpoints(&call, leader, |node_id, address| fetch_response::NodeEndpoint {
@@ -324,9 +324,10 @@ pub(crate) async fn fetch_snapshot<E: Env>(
         return FetchSnapshotResponse { error_code: error.code(), ..Default::default() };
     };
     let leader = *call.raft().leader().borrow();
-    let part = match name == METADATA_TOPIC && requested.partition == 0 {
-        true => snapshot_part(&call, leader, &requested, (request.replica_id, request.max_bytes)).await,
-        false => Err(ErrorCode::UnknownTopicOrPartition),
+    let part = if name == METADATA_TOPIC && requested.partition == 0 {
+        snapshot_part(&call, leader, &requested, (request.replica_id, request.max_bytes)).await
+    } else {
+        Err(ErrorCode::UnknownTopicOrPartition)
     };
     let (error, (bytes, size_bytes)) = match part {
         Ok(part) => (ErrorCode::None, part),

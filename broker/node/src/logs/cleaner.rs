@@ -251,8 +251,9 @@ fn replicated_end<E: Env>(raft: &MetadataLog<E>, partition: &impl LogOwner<E>) -
     let Some(image) = raft.current_image() else { return Offset(0) };
     let topic = image.topic_by_id(partition.key().0);
     let registration = topic.and_then(|topic| topic.partitions.get(&partition.at().partition));
-    match registration.is_some_and(|it| it.replicas.iter().all(|replica| it.isr.contains(replica))) {
-        true => high_watermark,
-        false => Offset(0),
+    if registration.is_some_and(|it| it.replicas.iter().all(|replica| it.isr.contains(replica))) {
+        high_watermark
+    } else {
+        Offset(0)
     }
 }

@@ -46,9 +46,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 .map(|log| (&log.at, log.dirs.contains(&dir.index).then_some(log.checkpoint)))
                 .collect();
             let writing = dir.checkpoints.write_last(&dir.log_dir, &entries);
-            is_clean &= match has_stalled.load(Ordering::Relaxed) {
-                true => env::timeout(&self.node.env, STALL_WAIT_MAX, writing).await.unwrap_or(false),
-                false => writing.await,
+            is_clean &= if has_stalled.load(Ordering::Relaxed) {
+                env::timeout(&self.node.env, STALL_WAIT_MAX, writing).await.unwrap_or(false)
+            } else {
+                writing.await
             };
         }
         for at in self.unopened.all() {

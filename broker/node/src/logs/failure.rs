@@ -52,9 +52,10 @@ impl<E: Env> DiskFailures<E> {
             let count = self.transient_count.fetch_add(1, Ordering::Relaxed) + 1;
             // Clients keep retrying, so log at exponentially growing intervals.
             if count.is_power_of_two() {
-                let problem = match error.is_disk_full() {
-                    true => "failed to write to the log directory, which may be full",
-                    false => "ran out of file descriptors; raise the process's limit (ulimit -n)",
+                let problem = if error.is_disk_full() {
+                    "failed to write to the log directory, which may be full"
+                } else {
+                    "ran out of file descriptors; raise the process's limit (ulimit -n)"
                 };
                 tracing::warn!(partition = %at, %error, count, "{problem}; clients get a retriable error");
             }

@@ -38,9 +38,12 @@ pub(crate) async fn prepare_space<E: Env>(env: &E, log_dirs: &[LogDir<E>], confi
 }
 
 fn fit_metadata_log(config: &mut NodeConfig, reserve_bytes: u64) {
-    let limit = |key: &str, bytes: u64| match reserve_bytes == 0 || config.static_config.contains_key(key) {
-        true => u64::MAX,
-        false => bytes.max(METADATA_LIMIT_BYTES_MIN),
+    let limit = |key: &str, bytes: u64| {
+        if reserve_bytes == 0 || config.static_config.contains_key(key) {
+            u64::MAX
+        } else {
+            bytes.max(METADATA_LIMIT_BYTES_MIN)
+        }
     };
     let segment_bytes = limit("metadata.log.segment.bytes", reserve_bytes / 12);
     let snapshot_bytes = limit("metadata.log.max.record.bytes.between.snapshots", reserve_bytes / 12);

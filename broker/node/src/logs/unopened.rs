@@ -87,9 +87,10 @@ impl Unopened {
 
     pub(crate) fn set_busy(&self, at: &TopicPartition, is_busy: bool) {
         self.busy.send_if_modified(|busy| {
-            match is_busy {
-                true => busy.insert(at.clone()),
-                false => busy.remove(at),
+            if is_busy {
+                busy.insert(at.clone())
+            } else {
+                busy.remove(at)
             };
             busy.is_empty()
         });

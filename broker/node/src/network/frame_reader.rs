@@ -75,10 +75,13 @@ impl FrameCosts {
     }
 
     fn of_request(self, frame_size: usize, api_key: i16) -> usize {
-        match [ApiKey::Produce.key(), ApiKey::MirrorAppend.key()].contains(&api_key) {
-            true if frame_size > self.uncounted_slices_bytes_max => frame_size,
-            false if frame_size > self.uncounted_bytes_max => frame_size * (1 + DECODED_FACTOR),
-            _ => 0,
+        let has_records = [ApiKey::Produce.key(), ApiKey::MirrorAppend.key()].contains(&api_key);
+        if has_records && frame_size > self.uncounted_slices_bytes_max {
+            frame_size
+        } else if !has_records && frame_size > self.uncounted_bytes_max {
+            frame_size * (1 + DECODED_FACTOR)
+        } else {
+            0
         }
     }
 

@@ -98,9 +98,6 @@ impl<E: Env> ActiveController<E> {
         }
         let (response, recorded) = outcome?;
         mistakes::inject!(ControllerWaitsForItsBroker => self.raft.applied_from(Offset(0)).await);
-        match self.raft.committed(recorded).await {
-            true => Ok(response),
-            false => Err(RecordError::NotLeader),
-        }
+        if self.raft.committed(recorded).await { Ok(response) } else { Err(RecordError::NotLeader) }
     }
 }

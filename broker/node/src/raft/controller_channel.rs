@@ -35,10 +35,7 @@ impl<E: Env> ControllerChannel<E> {
         request: &R,
         decide: impl FnOnce(&Context<'_>) -> Decision<R::Response>,
     ) -> Result<R::Response, RecordError> {
-        match self.raft.is_active() {
-            true => self.local.decide(decide).await,
-            false => self.forward(request).await,
-        }
+        if self.raft.is_active() { self.local.decide(decide).await } else { self.forward(request).await }
     }
 
     /// Makes later requests open a new connection, because the present one may be dead. The controller may also be only

@@ -252,9 +252,10 @@ impl<E: Env> MetadataLog<E> {
             }
             if let Err(error) = state.append(leadership.epoch(), &builder.build()) {
                 if let AppendError::Storage(error) = &error {
-                    match error.is_transient() {
-                        true => state.is_append_blocked = true,
-                        false => self.fail(state, error.clone().into()),
+                    if error.is_transient() {
+                        state.is_append_blocked = true;
+                    } else {
+                        self.fail(state, error.clone().into())
                     }
                 }
                 return Err(error.into());

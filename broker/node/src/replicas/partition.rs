@@ -258,10 +258,7 @@ impl<E: Env> Partition<E> {
             let corrupt = ReadError::Corrupt { path, segment, position: 0, reason };
             return Err(AppendError::from(corrupt).into());
         }
-        match self.is_truncating() {
-            true => Err(AppendError::Truncating.into()),
-            false => Ok(epoch),
-        }
+        if self.is_truncating() { Err(AppendError::Truncating.into()) } else { Ok(epoch) }
     }
 
     fn wake_all(&self) {

@@ -114,9 +114,12 @@ impl Quorum {
             }
             Role::Leader(leader) => {
                 let resend_interval = self.config.timeouts.fetch / 2;
-                let due = |voter| match leader.has_fetched(voter) {
-                    true => leader.last_contact(voter) + resend_interval,
-                    false => Instant::default(),
+                let due = |voter| {
+                    if leader.has_fetched(voter) {
+                        leader.last_contact(voter) + resend_interval
+                    } else {
+                        Instant::default()
+                    }
                 };
                 others.map(|voter| (voter.id, due(voter))).collect()
             }

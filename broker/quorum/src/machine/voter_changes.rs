@@ -89,9 +89,10 @@ impl Quorum {
                 let caught_up_at = leader.caught_up_at(voter.key);
                 let is_up_to_date =
                     caught_up_at.is_some_and(|at| now.saturating_since(at) < self.config.timeouts.fetch);
-                match is_up_to_date || stage == ChangeStage::Possible {
-                    true => Ok(voters.with(voter)),
-                    false => Err(ErrorCode::RequestTimedOut),
+                if is_up_to_date || stage == ChangeStage::Possible {
+                    Ok(voters.with(voter))
+                } else {
+                    Err(ErrorCode::RequestTimedOut)
                 }
             }
             VoterChange::Update(Voter { key, .. }) | VoterChange::Remove(key)

@@ -91,9 +91,10 @@ impl FromRequest<Arc<App>> for Call {
             |part: &str| ApiError::new(code::BAD_REQUEST, format!("The {part} is not percent-encoded UTF-8"));
         let path = RawPathParams::from_request_parts(&mut parts, app).await.map_err(|_| malformed("path"))?;
         let Query(query) = Query::try_from_uri(&parts.uri).map_err(|_| malformed("query"))?;
-        let (body, permit) = match body.is_end_stream() {
-            true => (Bytes::new(), None),
-            false => read_body(app, &parts.headers, body).await?,
+        let (body, permit) = if body.is_end_stream() {
+            (Bytes::new(), None)
+        } else {
+            read_body(app, &parts.headers, body).await?
         };
         Ok(Call {
             app: Arc::clone(app),

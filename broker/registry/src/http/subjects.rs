@@ -179,9 +179,10 @@ pub async fn compatibility(call: Call) -> Reply {
         Err(error) if error.code == code::INVALID_SCHEMA && call.flag("verbose") => vec![error.message],
         problems => problems?,
     };
-    match call.flag("verbose") {
-        true => reply(&json!({"is_compatible": problems.is_empty(), "messages": problems})),
-        false => reply(&json!({"is_compatible": problems.is_empty()})),
+    if call.flag("verbose") {
+        reply(&json!({"is_compatible": problems.is_empty(), "messages": problems}))
+    } else {
+        reply(&json!({"is_compatible": problems.is_empty()}))
     }
 }
 

@@ -56,9 +56,10 @@ pub fn one_version(
     }
     settings.require_writable(subject)?;
     require_unreferenced(state, subject, number, is_permanent, None)?;
-    let changes = match is_permanent {
-        true => removals(state, subject, &[number]),
-        false => vec![Change::Version(subject.to_owned(), Version { is_deleted: true, ..found.clone() })],
+    let changes = if is_permanent {
+        removals(state, subject, &[number])
+    } else {
+        vec![Change::Version(subject.to_owned(), Version { is_deleted: true, ..found.clone() })]
     };
     Ok((changes, number))
 }

@@ -46,14 +46,15 @@ pub fn register(
     let number = given_number.or(next).ok_or_else(|| {
         ApiError::not_permitted(format!("Subject '{subject}' has used up its version numbers"))
     })?;
-    let contract = match is_import {
-        true => candidate.contract.clone(),
-        false => candidate.contract.completed(
+    let contract = if is_import {
+        candidate.contract.clone()
+    } else {
+        candidate.contract.completed(
             &settings.config,
             previous,
             number,
             request.version.is_some_and(|number| number != 0),
-        ),
+        )
     };
 
     // With the version -1, an older version does not count: the schema is to be the latest.
@@ -116,11 +117,12 @@ fn require_free_version(state: &State, subject: &str, number: i32) -> Result<()>
     let is_taken = state
         .version(subject, number)
         .is_some_and(|version| !version.is_deleted || state.referrers(subject, number).next().is_some());
-    match is_taken || state.unreadable_versions(subject).any(|unreadable| unreadable == number) {
-        true => Err(ApiError::not_permitted(format!(
+    if is_taken || state.unreadable_versions(subject).any(|unreadable| unreadable == number) {
+        Err(ApiError::not_permitted(format!(
             "Version {number} of subject '{subject}' has another schema or id; delete it first"
-        ))),
-        false => Ok(()),
+        )))
+    } else {
+        Ok(())
     }
 }
 

@@ -63,9 +63,8 @@ impl LeaderView {
 
     /// The offset up to which a full follower gets records, if a marker cannot be committed without it.
     pub fn end_for_full_follower(&self, id: NodeId, is_leader_full: bool, isr_min: usize) -> Option<Offset> {
-        let has_space = |id: &&NodeId| match **id == self.own_id {
-            true => !is_leader_full,
-            false => !self.full.followers.contains(id),
+        let has_space = |id: &&NodeId| {
+            if **id == self.own_id { !is_leader_full } else { !self.full.followers.contains(id) }
         };
         let with_space_count = self.assignment.isr.iter().filter(has_space).count();
         let are_others_enough = with_space_count >= isr_min.min(self.assignment.replicas.len());

@@ -15,9 +15,10 @@ use crate::{Invalid, NESTING_MAX};
 impl Avro {
     pub(crate) fn decode(&self, input: &[u8], writes_times: bool) -> Result<String, Invalid> {
         let mut reader = Reader { schema: self, input, out: String::new(), writes_times };
-        match self.is_raw() {
-            true => reader.bytes(&self.types[self.root], input.len())?,
-            false => reader.value(self.root, 1)?,
+        if self.is_raw() {
+            reader.bytes(&self.types[self.root], input.len())?
+        } else {
+            reader.value(self.root, 1)?
         }
         match reader.input.len() {
             0 => Ok(reader.out),

@@ -119,9 +119,12 @@ impl<'a> Printer<'a> {
             aliases.sort();
         }
         // A leading dot keeps an alias in the null namespace.
-        let alias = |alias: &Name| match alias.namespace.is_empty() && !namespace.is_empty() {
-            true => format!(".{alias}"),
-            false => relative(alias, namespace),
+        let alias = |alias: &Name| {
+            if alias.namespace.is_empty() && !namespace.is_empty() {
+                format!(".{alias}")
+            } else {
+                relative(alias, namespace)
+            }
         };
         self.aliases(&aliases.into_iter().map(alias).collect::<Vec<_>>());
         self.out.push('}');

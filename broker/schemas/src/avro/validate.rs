@@ -31,13 +31,14 @@ impl Avro {
                 if self.is_valid_default(field.type_id, default, 0, &mut steps) {
                     continue;
                 }
-                let problem = match steps > STEPS_MAX {
-                    true => "expands to too many values; simplify it".to_owned(),
-                    false => format!(
+                let problem = if steps > STEPS_MAX {
+                    "expands to too many values; simplify it".to_owned()
+                } else {
+                    format!(
                         "must have the type {}, but is {}",
                         self.types[field.type_id].label(),
                         default.brief()
-                    ),
+                    )
                 };
                 return Err(Invalid::new(format!(
                     "the default of the field {} in {name} {problem}",

@@ -128,11 +128,14 @@ fn option_in_karapace(option: &mut UninterpretedOption) {
         option.string_value = Some(bytes);
     }
     let Some(value @ Value::Message(_)) = Value::of(option) else { return };
-    let as_string = |text: String| match tokens::is_string(&text) {
-        true => unquote(&text, Escapes::Protoc)
-            .and_then(|bytes| unescaped(&bytes))
-            .map_or(text, |bytes| quote(&bytes)),
-        false => quote(text.as_bytes()),
+    let as_string = |text: String| {
+        if tokens::is_string(&text) {
+            unquote(&text, Escapes::Protoc)
+                .and_then(|bytes| unescaped(&bytes))
+                .map_or(text, |bytes| quote(&bytes))
+        } else {
+            quote(text.as_bytes())
+        }
     };
     let mut text = String::new();
     value.map_scalars(&as_string).write(0, &mut text);

@@ -112,9 +112,10 @@ pub(super) fn unquote(literal: &str, escapes: Escapes) -> Option<Vec<u8>> {
             ('U', _) if escapes == Escapes::Protoc => (digits(1, 8, 16)?, false),
             _ => ((first.into(), first.len_utf8()), false),
         };
-        match is_byte && escapes == Escapes::Protoc {
-            true => out.push(code.try_into().ok()?),
-            false => out.extend(char::from_u32(code)?.encode_utf8(&mut [0; 4]).bytes()),
+        if is_byte && escapes == Escapes::Protoc {
+            out.push(code.try_into().ok()?)
+        } else {
+            out.extend(char::from_u32(code)?.encode_utf8(&mut [0; 4]).bytes())
         }
         rest = &after[length..];
     }

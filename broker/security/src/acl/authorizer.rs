@@ -138,9 +138,10 @@ impl Authorizer {
         }
         let has_no_acls =
             || self.by_type.get(&resource_type).is_none_or(|index| index.all.matching(name).next().is_none());
-        match is_allowed || (self.config.allows_resources_without_acls && has_no_acls()) {
-            true => Decision::Allowed,
-            false => Decision::NoMatchingAcl,
+        if is_allowed || (self.config.allows_resources_without_acls && has_no_acls()) {
+            Decision::Allowed
+        } else {
+            Decision::NoMatchingAcl
         }
     }
 

@@ -149,11 +149,10 @@ impl Acceptor {
         if !EncryptionType::AES.contains(&kind) {
             return Err(format!("the Kerberos ticket uses {}", kind.refusal()));
         }
-        match self.settings.conf.permits(kind) {
-            true => Ok(()),
-            false => Err(format!(
-                "the Kerberos ticket uses {kind}, which is not in the broker's permitted_enctypes"
-            )),
+        if self.settings.conf.permits(kind) {
+            Ok(())
+        } else {
+            Err(format!("the Kerberos ticket uses {kind}, which is not in the broker's permitted_enctypes"))
         }
     }
 

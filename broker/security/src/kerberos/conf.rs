@@ -149,14 +149,15 @@ fn without_comment(value: &str) -> &str {
 
 /// Reads `300`, `5m30s` or `0:05:00`.
 fn seconds(text: &str) -> Option<u32> {
-    let parts: Vec<(&str, u32)> = match text.contains(':') {
-        true => text.splitn(3, ':').zip([3600, 60, 1]).collect(),
-        false => (text.split_inclusive(['h', 'm', 's']))
+    let parts: Vec<(&str, u32)> = if text.contains(':') {
+        text.splitn(3, ':').zip([3600, 60, 1]).collect()
+    } else {
+        (text.split_inclusive(['h', 'm', 's']))
             .flat_map(|part| {
                 let units = [("h", 3600), ("m", 60), ("s", 1), ("", 1)];
                 units.into_iter().find_map(|(unit, factor)| Some((part.strip_suffix(unit)?, factor)))
             })
-            .collect(),
+            .collect()
     };
     let add = |sum: u32, (count, factor): (&str, u32)| {
         count.trim().parse::<u32>().ok()?.checked_mul(factor)?.checked_add(sum)

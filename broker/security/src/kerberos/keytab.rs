@@ -117,9 +117,8 @@ impl Keytab {
     /// Names that differ in case are different principals in MIT Kerberos, so they count only if no name is equal.
     pub(super) fn entries_of<'a>(&'a self, principal: &'a PrincipalName) -> impl Iterator<Item = &'a Entry> {
         let has_equal = self.entries.iter().any(|entry| entry.principal == *principal);
-        self.entries.iter().filter(move |entry| match has_equal {
-            true => entry.principal == *principal,
-            false => entry.principal.matches(principal),
+        self.entries.iter().filter(move |entry| {
+            if has_equal { entry.principal == *principal } else { entry.principal.matches(principal) }
         })
     }
 }

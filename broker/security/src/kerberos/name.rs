@@ -91,9 +91,12 @@ impl fmt::Display for PrincipalName {
         let escape = |part: &String| part.replace('\\', r"\\").replace('/', r"\/").replace('@', r"\@");
         let components: Vec<_> = self.components.iter().take(SHOWN_CHARACTERS_MAX).map(escape).collect();
         let text = format!("{}@{}", components.join("/"), escape(&self.realm));
-        text.chars().take(SHOWN_CHARACTERS_MAX).try_for_each(|character| match character.is_control() {
-            true => write!(f, "{}", character.escape_default()),
-            false => f.write_char(character),
+        text.chars().take(SHOWN_CHARACTERS_MAX).try_for_each(|character| {
+            if character.is_control() {
+                write!(f, "{}", character.escape_default())
+            } else {
+                f.write_char(character)
+            }
         })
     }
 }

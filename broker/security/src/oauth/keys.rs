@@ -60,11 +60,10 @@ impl KeySet {
         if candidates.peek().is_none() {
             return Err(TokenError::UnknownKey(id.unwrap_or_default().chars().take(200).collect()));
         }
-        match candidates.any(|key| key.verifies(algorithm, message, signature)) {
-            true => Ok(()),
-            false => {
-                Err(invalid("has an invalid signature, or one by an algorithm that does not fit its key"))
-            }
+        if candidates.any(|key| key.verifies(algorithm, message, signature)) {
+            Ok(())
+        } else {
+            Err(invalid("has an invalid signature, or one by an algorithm that does not fit its key"))
         }
     }
 }

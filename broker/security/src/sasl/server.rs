@@ -97,9 +97,10 @@ impl ServerContext<'_> {
             }
             _ => (false, Secret::default().matches(password), None),
         };
-        match is_known && is_valid {
-            true => Ok(Login { credential, ..Login::of(user) }),
-            false => Err(Failure::invalid_credentials(user, is_known)),
+        if is_known && is_valid {
+            Ok(Login { credential, ..Login::of(user) })
+        } else {
+            Err(Failure::invalid_credentials(user, is_known))
         }
     }
 
@@ -192,9 +193,10 @@ impl Failure {
 }
 
 fn check_authorization_id(authorization_id: Option<&str>, user: &str) -> Result<(), Failure> {
-    match authorization_id.is_none_or(|id| id == user) {
-        true => Ok(()),
-        false => Err(Failure::public("the authorization id differs from the user name")),
+    if authorization_id.is_none_or(|id| id == user) {
+        Ok(())
+    } else {
+        Err(Failure::public("the authorization id differs from the user name"))
     }
 }
 

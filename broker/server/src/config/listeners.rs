@@ -80,9 +80,10 @@ pub(super) fn read(
     let own = bound
         .iter()
         .map(|endpoint| {
-            let role = match controllers.contains(&endpoint.name) {
-                true => ListenerRole::Controller,
-                false => ListenerRole::Broker,
+            let role = if controllers.contains(&endpoint.name) {
+                ListenerRole::Controller
+            } else {
+                ListenerRole::Broker
             };
             let advertised = advertise(entries, endpoint, role, &advertised)?;
             Ok(ListenerConfig {

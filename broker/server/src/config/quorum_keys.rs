@@ -73,25 +73,21 @@ pub(super) fn static_voters(
     }
     let is_controller = only_role != Some(ListenerRole::Broker);
     if voters.is_empty() {
-        return match is_controller {
-            _ if !bootstrap_controllers.is_empty() => Ok(voters),
-            true => Ok(BTreeMap::from([(node_id, ControllerAddress::default())])),
-            false => {
-                let message = format!(
-                    "{SERVERS} is missing: a broker-only node needs the addresses of the controllers"
-                );
-                Err(entries.error("process.roles", message))
-            }
+        return if !bootstrap_controllers.is_empty() {
+            Ok(voters)
+        } else if is_controller {
+            Ok(BTreeMap::from([(node_id, ControllerAddress::default())]))
+        } else {
+            let message =
+                format!("{SERVERS} is missing: a broker-only node needs the addresses of the controllers");
+            Err(entries.error("process.roles", message))
         };
     }
     if voters.contains_key(&node_id) != is_controller {
-        let message = match is_controller {
-            true => {
-                format!("{VOTERS} must include node {node_id}, because its process.roles includes controller")
-            }
-            false => format!(
-                "{VOTERS} must not include node {node_id}, because its process.roles lacks controller"
-            ),
+        let message = if is_controller {
+            format!("{VOTERS} must include node {node_id}, because its process.roles includes controller")
+        } else {
+            format!("{VOTERS} must not include node {node_id}, because its process.roles lacks controller")
         };
         return Err(entries.error(VOTERS, message));
     }

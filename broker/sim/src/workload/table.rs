@@ -60,9 +60,10 @@ impl Table {
             let value = (!rng.one_in(8)).then_some(Value { writer: WRITER, number });
             let is_written = self.write(&context, &client, &key, value).await;
             let mut known = self.known.lock();
-            match is_written {
-                true => known.insert(key, value),
-                false => known.remove(&key),
+            if is_written {
+                known.insert(key, value)
+            } else {
+                known.remove(&key)
             };
             drop(known);
             if is_written {

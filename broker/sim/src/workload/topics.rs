@@ -78,12 +78,11 @@ pub(crate) async fn change_topics(context: WorkloadContext, topics: Topics) {
         if present.is_empty()
             || present.len() < TOPICS_MAX && rng.one_in(if deleted.is_empty() { 4 } else { 2 })
         {
-            let name = match deleted.is_empty() {
-                true => {
-                    names_count += 1;
-                    format!("{TRANSIENT_TOPIC_PREFIX}{names_count}")
-                }
-                false => rng.choose(&deleted).0.clone(),
+            let name = if deleted.is_empty() {
+                names_count += 1;
+                format!("{TRANSIENT_TOPIC_PREFIX}{names_count}")
+            } else {
+                rng.choose(&deleted).0.clone()
             };
             let created = create(&context, &client, &name, &mut rng).await;
             topics.record_outcome(&context, name, created.map(Some));

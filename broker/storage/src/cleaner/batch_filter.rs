@@ -123,9 +123,10 @@ impl BatchFilter<'_> {
             self.transactions.on_data_batch(batch)
         };
         let keeps_header = is_last || self.is_last_of_producer(batch);
-        let retained = match drops_all {
-            true => None,
-            false => self.retain_records(batch, body, is_discardable_marker, is_past_horizon)?,
+        let retained = if drops_all {
+            None
+        } else {
+            self.retain_records(batch, body, is_discardable_marker, is_past_horizon)?
         };
         let retained = match retained {
             Some(retained) => retained,
@@ -168,9 +169,10 @@ impl BatchFilter<'_> {
         if retained_count == batch.record_count && !wants_horizon {
             return Ok(Some(Retained::All));
         }
-        let horizon = match wants_horizon {
-            true => Some(TimestampMs(self.now.0.saturating_add(self.delete_retention_ms))),
-            false => batch.delete_horizon(),
+        let horizon = if wants_horizon {
+            Some(TimestampMs(self.now.0.saturating_add(self.delete_retention_ms)))
+        } else {
+            batch.delete_horizon()
         };
         let mut builder = StreamingBuilder::new(BatchBuilder::remainder_of(batch, horizon)?);
         let mut index = 0_usize;

@@ -106,9 +106,10 @@ impl<E: Env> OpenLog<E> {
             space: Arc::default(),
             reserve_access: ReserveAccess::None,
         };
-        let evicted_end = match listing.has_evicted_producers {
-            true => EVICTED_PRODUCERS.read(&self.env, &location.dir).await.unwrap_or_default(),
-            false => Offset(0),
+        let evicted_end = if listing.has_evicted_producers {
+            EVICTED_PRODUCERS.read(&self.env, &location.dir).await.unwrap_or_default()
+        } else {
+            Offset(0)
         };
         let mut log = Log {
             last_flush: self.env.now(),

@@ -100,9 +100,10 @@ impl<E: Env> Log<E> {
     pub(super) async fn recover(&mut self, listing: &Listing, was_shut_down: bool) -> Result<(), OpenError> {
         let first = self.first_unclean(self.recovery_point);
         let start = self.segments[first].base;
-        let recorded = match listing.has_flushed_offset {
-            true => FLUSHED_OFFSET.read(&self.env, &self.location.dir).await.unwrap_or_default(),
-            false => Offset(0),
+        let recorded = if listing.has_flushed_offset {
+            FLUSHED_OFFSET.read(&self.env, &self.location.dir).await.unwrap_or_default()
+        } else {
+            Offset(0)
         };
         // The cleaner flushes first, and its checkpoint is written more promptly than the recovery point.
         let flushed_end = self.recovery_point.max(recorded).max(self.first_dirty_offset);
@@ -189,9 +190,10 @@ impl<E: Env> Log<E> {
                 None if self.must_reach(scan.next_offset, certain_end) => certain_end.max(scan.next_offset),
                 _ => scan.next_offset,
             };
-            let index_state = match listing.has_bad_indexes(base) {
-                true => IndexState::Lost,
-                false => IndexState::FlushedUpTo(flushed_end),
+            let index_state = if listing.has_bad_indexes(base) {
+                IndexState::Lost
+            } else {
+                IndexState::FlushedUpTo(flushed_end)
             };
             let span = Span { index: index_state, ..Span::whole(base, scanned_bytes, end) };
             let derivation = std::mem::replace(&mut replay.derivation, files.begin(Default::default(), end));

@@ -109,10 +109,11 @@ impl<E: Env> Log<E> {
         let Some(tiering) = self.config.tiering.filter(|_| self.config.cleanup_policy.delete) else {
             return Ok(0);
         };
-        let count = match self.space().is_low() {
-            true => (0..self.segments.len()).take_while(|index| self.is_removable(*index)).count(),
-            false => (self.count_expired((tiering.local_retention_ms, true), now, pages)?)
-                .max(self.count_beyond_size(tiering.local_retention_bytes)),
+        let count = if self.space().is_low() {
+            (0..self.segments.len()).take_while(|index| self.is_removable(*index)).count()
+        } else {
+            (self.count_expired((tiering.local_retention_ms, true), now, pages)?)
+                .max(self.count_beyond_size(tiering.local_retention_bytes))
         };
         self.local_retention_end = count.checked_sub(1).map_or(Offset(0), |last| self.end_of(last));
         Ok(count.min(self.count_uploaded()))
@@ -156,9 +157,10 @@ pub async fn locate<E: Env>(
     attempt(log, |log, pages| {
         log.check_mutable()?;
         let segment = &log.segments[log.segment_of(offset)];
-        let found = match (segment.base..log.log_end_offset).contains(&offset) {
-            true => segment.batch_at_or_after(&log.location, pages, offset)?,
-            false => None,
+        let found = if (segment.base..log.log_end_offset).contains(&offset) {
+            segment.batch_at_or_after(&log.location, pages, offset)?
+        } else {
+            None
         };
         Ok(found.map_or((segment.size_bytes, None), |(position, header)| (position, Some(header))))
     })

@@ -95,9 +95,10 @@ impl<E: Env> Log<E> {
         {
             // Brokers before Kafka 4.2 do not say whether they bumped the epoch, so the marker may belong to the previous
             // transaction. The retry adds the partition again.
-            return Err(match guard.bumps_epoch {
-                true => AppendError::TransactionEnding { producer_id },
-                false => AppendError::TransactionNotOpen { producer_id },
+            return Err(if guard.bumps_epoch {
+                AppendError::TransactionEnding { producer_id }
+            } else {
+                AppendError::TransactionNotOpen { producer_id }
             });
         }
         self.check_forgotten_markers(producer_id, guard.log_end_offset)?;

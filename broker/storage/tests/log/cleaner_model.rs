@@ -465,9 +465,10 @@ impl Harness {
         let mut offset = start;
         while offset < end {
             let request = ReadRequest { offset, bytes_max: 1_000, upper_bound: end, at_least_one: true };
-            let (slice, listed) = match committed {
-                true => ottla_storage::read_committed(&*self.log, &request).await.unwrap(),
-                false => (ottla_storage::read(&*self.log, &request).await.unwrap(), Vec::new()),
+            let (slice, listed) = if committed {
+                ottla_storage::read_committed(&*self.log, &request).await.unwrap()
+            } else {
+                (ottla_storage::read(&*self.log, &request).await.unwrap(), Vec::new())
             };
             let bytes = bytes_of(&slice.parts).await;
             if bytes.is_empty() {

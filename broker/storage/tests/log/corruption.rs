@@ -17,14 +17,13 @@ async fn corrupt_log(env: &SimEnv, corrupts_header: bool) -> TestLog {
     }
     let checkpoint = log.close().await;
     let batch_bytes = contents(env, LOG).await.len() as u64 / 3;
-    match corrupts_header {
+    if corrupts_header {
         // The length and last offset now reach to the end of the third batch.
-        true => {
-            let length = 2 * batch_bytes as u32 - 12;
-            overwrite(env, LOG, batch_bytes + 8, &length.to_be_bytes());
-            overwrite(env, LOG, batch_bytes + 23, &5i32.to_be_bytes());
-        }
-        false => overwrite(env, LOG, batch_bytes + 61, &[0xff]),
+        let length = 2 * batch_bytes as u32 - 12;
+        overwrite(env, LOG, batch_bytes + 8, &length.to_be_bytes());
+        overwrite(env, LOG, batch_bytes + 23, &5i32.to_be_bytes());
+    } else {
+        overwrite(env, LOG, batch_bytes + 61, &[0xff])
     }
     let log = open(env, &config(), checkpoint, true).await;
     log.append(&[4, 5, 6]).await;

@@ -265,9 +265,10 @@ impl Harness {
 
     async fn read_somewhere(&mut self) {
         let somewhere = self.rng.below((self.log_end - self.log_start + 5) as u64) as i64;
-        let offset = match self.rng.one_in(2) {
-            true => self.consumer.clamp(self.log_start, self.log_end),
-            false => self.log_start - 2 + somewhere,
+        let offset = if self.rng.one_in(2) {
+            self.consumer.clamp(self.log_start, self.log_end)
+        } else {
+            self.log_start - 2 + somewhere
         };
         let upper_bound = if self.rng.one_in(2) { self.high_watermark } else { self.log_end };
         let bytes_max = self.rng.below(6_000);

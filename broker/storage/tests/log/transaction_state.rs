@@ -326,9 +326,10 @@ async fn corrupt_and_repair(host: Host, env: SimEnv, seed: u64) {
     for offset in 0..30 {
         let producer = rng.below(3) as usize;
         is_open[producer] = !is_open[producer] || rng.one_in(2);
-        match is_open[producer] {
-            true => log.append_in_transaction(producer as i64, 0).await,
-            false => log.end_transaction(producer as i64, *rng.choose(&[Abort, Commit])).await,
+        if is_open[producer] {
+            log.append_in_transaction(producer as i64, 0).await
+        } else {
+            log.end_transaction(producer as i64, *rng.choose(&[Abort, Commit])).await
         }
         if offset == roll_at {
             log.log.lock().roll().unwrap();

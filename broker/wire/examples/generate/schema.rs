@@ -190,11 +190,14 @@ impl Schema {
             Type::Struct(name) => {
                 let fields = self.fields_of(name).iter();
                 let untagged = fields.filter(|f| f.tag.is_none() && f.versions.contains(version));
-                let sizes = untagged.map(|f| match f.array {
-                    true if flexible => 1,
-                    true => 4,
-                    false if f.nullable.is_some() && matches!(f.ty, Type::Struct(_)) => 1,
-                    false => self.size_min(&f.ty, version),
+                let sizes = untagged.map(|f| {
+                    if f.array {
+                        if flexible { 1 } else { 4 }
+                    } else if f.nullable.is_some() && matches!(f.ty, Type::Struct(_)) {
+                        1
+                    } else {
+                        self.size_min(&f.ty, version)
+                    }
                 });
                 sizes.sum::<usize>() + usize::from(flexible)
             }

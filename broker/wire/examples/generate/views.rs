@@ -31,9 +31,10 @@ fn write_struct(out: &mut String, name: &str, fields: &[Field]) {
         );
         let differs = field.tag.map(|_| types::differs(field));
         let checks: Vec<_> = types::version_check(field).into_iter().chain(differs).collect();
-        let _ = match checks.is_empty() {
-            true => writeln!(out, "{put}"),
-            false => writeln!(out, "if {} {{ {put} }}", checks.join(" && ")),
+        let _ = if checks.is_empty() {
+            writeln!(out, "{put}")
+        } else {
+            writeln!(out, "if {} {{ {put} }}", checks.join(" && "))
         };
     }
     let _ = writeln!(out, "Value::Object(object) }} }}\n");

@@ -302,10 +302,7 @@ impl Registry {
     }
 
     pub fn find(&self, name: &str) -> Result<Option<Instance>> {
-        match self.root.join(checked(name)?).exists() {
-            true => Instance::open(name).map(Some),
-            false => Ok(None),
-        }
+        if self.root.join(checked(name)?).exists() { Instance::open(name).map(Some) } else { Ok(None) }
     }
 
     /// A new instance in a free slot.

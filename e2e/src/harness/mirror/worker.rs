@@ -101,9 +101,10 @@ impl Worker {
     /// Stops it with SIGTERM, after which it must exit with 0.
     pub fn stop(mut self) -> Result<()> {
         let (status, _) = self.process.stop(LIMIT)?;
-        match status.success() {
-            true => Ok(()),
-            false => self.explain(Err(anyhow::anyhow!("the worker exited with {status} after SIGTERM"))),
+        if status.success() {
+            Ok(())
+        } else {
+            self.explain(Err(anyhow::anyhow!("the worker exited with {status} after SIGTERM")))
         }
     }
 }

@@ -288,9 +288,10 @@ pub fn pages_work(lab: &Lab) -> Result<()> {
         pages::all(lab)?.into_iter().filter(|page| page.example == Example::SeparateControllers)
     {
         let started = Instant::now();
-        let result = match script.contains("Stopped") {
-            true => without_writing(lab, || shell.run(&script)),
-            false => while_writing(lab, || shell.run(&script)),
+        let result = if script.contains("Stopped") {
+            without_writing(lab, || shell.run(&script))
+        } else {
+            while_writing(lab, || shell.run(&script))
         };
         result.with_context(|| name.clone())?;
         println!("         {name}: {:.1} s", started.elapsed().as_secs_f64());

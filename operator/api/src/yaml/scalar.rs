@@ -69,9 +69,10 @@ fn integer(text: &str) -> Option<Number> {
         _ => (10, unsigned),
     };
     let magnitude = u64::from_str_radix(digits, radix).ok().filter(|_| !digits.starts_with('+'))?;
-    match text.starts_with('-') {
-        true => 0i64.checked_sub_unsigned(magnitude).map(Number::from),
-        false => Some(magnitude.into()),
+    if text.starts_with('-') {
+        0i64.checked_sub_unsigned(magnitude).map(Number::from)
+    } else {
+        Some(magnitude.into())
     }
 }
 

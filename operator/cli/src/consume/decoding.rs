@@ -93,17 +93,16 @@ impl Decoding {
         let Some(doubt) = self.registry.doubt(framed, topic, is_key).await else { return true };
         let is_number = self.registry.is_likely_number(framed, topic, is_key).await;
         if self.guesses.insert((framed.id, is_number)) {
-            note(&match is_number {
-                true => format!(
+            note(&if is_number {
+                format!(
                     "warning: did not decode {}: the schema is not registered for this part of this topic, and 8 bytes \
                      are more likely a number. Such data is printed as it is. To decode it, register the schema \
                      under {topic}-{}",
                     place(),
                     if is_key { "key" } else { "value" }
-                ),
-                false => {
-                    format!("warning: decoded {}. {doubt} This is reported once for each schema", place())
-                }
+                )
+            } else {
+                format!("warning: decoded {}. {doubt} This is reported once for each schema", place())
             });
         }
         !is_number

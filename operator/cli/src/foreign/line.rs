@@ -99,9 +99,12 @@ impl<'a> Line<'a> {
 
     /// The whole command line.
     pub fn words(&self) -> Vec<String> {
-        let name = |name: &String| match self.partitions.is_empty() {
-            true => name.clone(),
-            false => format!("{name}:{}", self.partitions.join(",")),
+        let name = |name: &String| {
+            if self.partitions.is_empty() {
+                name.clone()
+            } else {
+                format!("{name}:{}", self.partitions.join(","))
+            }
         };
         let command = ["ottla"].into_iter().chain(self.path.split(' ')).map(str::to_owned);
         command.chain(self.names.iter().map(name)).chain(self.options.iter().cloned()).collect()

@@ -46,9 +46,12 @@ const SCRIPTS: &[(&str, &str, &str)] = &[
 /// The error for an action that none of Ottla's own commands has.
 pub(super) fn for_action(words: &VecDeque<String>) -> Option<Failure> {
     let first = routes::without_affixes(words.front()?);
-    let has = |part: &str| match part.starts_with('-') {
-        true => words.iter().any(|word| split_flag(word).0 == part),
-        false => words.get(1).is_some_and(|second| second == part),
+    let has = |part: &str| {
+        if part.starts_with('-') {
+            words.iter().any(|word| split_flag(word).0 == part)
+        } else {
+            words.get(1).is_some_and(|second| second == part)
+        }
     };
     // Offering the command without the topic would delete the whole group.
     if is_among(GROUPS, first) && (has("delete") || has("--delete")) && (has("--topic") || has("-t")) {

@@ -85,12 +85,15 @@ impl Input {
             let (read, skipped): (Vec<_>, Vec<_>) =
                 directories.into_iter().partition(|path| is_recursive && !path.is_symlink());
             pending.extend(read.into_iter().rev());
-            self.notes.extend(skipped.iter().map(|path| match path.is_symlink() {
-                true => format!(
-                    "{}: not read: it is a symbolic link to a directory; name it with -f",
-                    path.display()
-                ),
-                false => format!("{}: not read: it is a subdirectory; add --recursive", path.display()),
+            self.notes.extend(skipped.iter().map(|path| {
+                if path.is_symlink() {
+                    format!(
+                        "{}: not read: it is a symbolic link to a directory; name it with -f",
+                        path.display()
+                    )
+                } else {
+                    format!("{}: not read: it is a subdirectory; add --recursive", path.display())
+                }
             }));
         }
         Ok(())

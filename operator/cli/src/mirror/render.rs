@@ -35,9 +35,10 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
         let topics: Vec<String> =
             recopy.topics.iter().map(|(name, count)| format!("{name}: {count}")).collect();
         let is_deleted = |name: &String| !recopy.ranges.iter().any(|range| range.topic == *name);
-        let action = match recopy.ranges.is_empty() {
-            true => "deleting these topics here and copying them again",
-            false => "removing the following",
+        let action = if recopy.ranges.is_empty() {
+            "deleting these topics here and copying them again"
+        } else {
+            "removing the following"
         };
         lines.push(format!(
             "Recopy:      {action} loses up to {} that the source lacks ({})",

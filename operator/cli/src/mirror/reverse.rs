@@ -58,11 +58,10 @@ fn reverse(file: &ManifestFile, wanted: Option<&str>, name: Option<&str>) -> Res
     let [link] =
         Vec::from_iter(links.iter().filter(|link| wanted.is_none_or(|wanted| name_of(link) == wanted)))[..]
     else {
-        return Err(match links.is_empty() {
-            true => format!("{} has no {KIND}; name the file of a link", file.name),
-            false => {
-                format!("name one of the links in {}: {}", file.name, output::join(links.iter().map(name_of)))
-            }
+        return Err(if links.is_empty() {
+            format!("{} has no {KIND}; name the file of a link", file.name)
+        } else {
+            format!("name one of the links in {}: {}", file.name, output::join(links.iter().map(name_of)))
         });
     };
     let old_name = name_of(link);

@@ -132,9 +132,8 @@ async fn select_brokers(
     for id in args.without.iter().filter(is_unknown) {
         note(&format!("warning: --without {id} names no registered broker; the brokers are {}", known()));
     }
-    let is_selected = |id: NodeId| match args.onto.is_empty() {
-        true => !args.without.contains(&id.0),
-        false => args.onto.contains(&id.0),
+    let is_selected = |id: NodeId| {
+        if args.onto.is_empty() { !args.without.contains(&id.0) } else { args.onto.contains(&id.0) }
     };
     let mut nodes = Brokers::new();
     for (broker, is_fenced) in brokers.iter().filter(|(broker, _)| is_selected(broker.id)) {

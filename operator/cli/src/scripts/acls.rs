@@ -103,9 +103,10 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         return list(&client, &options).await;
     }
     for (resource, entries) in &changes {
-        match options.add {
-            true => add(&client, resource, entries).await?,
-            false => remove(&client, resource, entries, options.force).await?,
+        if options.add {
+            add(&client, resource, entries).await?
+        } else {
+            remove(&client, resource, entries, options.force).await?
         }
     }
     Ok(())
@@ -294,12 +295,13 @@ async fn remove(
     entries: &BTreeSet<Entry>,
     is_forced: bool,
 ) -> Result<(), Error> {
-    let (question, filters) = match entries.is_empty() {
-        true => ("delete all ACLs for".to_owned(), vec![filter(resource)]),
-        false => (
+    let (question, filters) = if entries.is_empty() {
+        ("delete all ACLs for".to_owned(), vec![filter(resource)])
+    } else {
+        (
             format!("remove ACLs: \n {}\n from", lines(entries)),
             entries.iter().map(|one| AclFilter::from(acl(resource, one))).collect(),
-        ),
+        )
     };
     if !is_forced {
         print_line(&format!(

@@ -59,12 +59,11 @@ fn normalize(command: &Command, args: Vec<OsString>) -> Result<Vec<OsString>, Er
     while let Some(arg) = args.next() {
         let text = arg.to_string_lossy().into_owned();
         let Some(flag) = text.strip_prefix("--").or(text.strip_prefix('-')) else {
-            match takes_words {
-                true => normalized.push(arg),
-                false if text.is_empty() => {}
-                false => note(&format!(
-                    "warning: ignoring the argument '{text}', which follows no flag that takes it"
-                )),
+            if takes_words {
+                normalized.push(arg)
+            } else if text.is_empty() {
+            } else {
+                note(&format!("warning: ignoring the argument '{text}', which follows no flag that takes it"))
             }
             continue;
         };

@@ -97,9 +97,10 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
 
 /// The controllers if the client is pinned to one, or else the brokers.
 pub async fn describe(client: &Client<Machine>) -> Result<DescribedCluster, Error> {
-    Ok(match client.config().is_pinned {
-        true => client.describe_controllers().await?,
-        false => client.describe_cluster().await?,
+    Ok(if client.config().is_pinned {
+        client.describe_controllers().await?
+    } else {
+        client.describe_cluster().await?
     })
 }
 

@@ -97,9 +97,10 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     if options.list {
         return list(&client, &options).await;
     }
-    let groups = match options.all_groups {
-        true => consumer_groups(&client).await?.into_iter().map(|group| group.id).collect(),
-        false => crate::precheck::distinct(&options.group),
+    let groups = if options.all_groups {
+        consumer_groups(&client).await?.into_iter().map(|group| group.id).collect()
+    } else {
+        crate::precheck::distinct(&options.group)
     };
     if options.describe {
         describe::run(&client, &options, groups).await

@@ -14,9 +14,10 @@ pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -
         None => list(kubectl, &["kafkaclusters.ottla.dev"], all_namespaces).await?,
     };
     if clusters.is_empty() {
-        return Err(match all_namespaces {
-            true => Failure::new("there is no KafkaCluster", "ottla example quickstart | kubectl apply -f -"),
-            false => Failure::new("the namespace has no KafkaCluster", "ottla status --all-namespaces"),
+        return Err(if all_namespaces {
+            Failure::new("there is no KafkaCluster", "ottla example quickstart | kubectl apply -f -")
+        } else {
+            Failure::new("the namespace has no KafkaCluster", "ottla status --all-namespaces")
         });
     }
     let has_grants = |cluster: &Value| {

@@ -29,9 +29,10 @@ pub fn printable(text: &str) -> String {
 pub fn json(value: &Value) -> String {
     let mut json = String::new();
     for c in format!("{value:#}\n").chars() {
-        match c != '\n' && is_unsafe(c) {
-            true => json += &format!("\\u{:04x}", u32::from(c)),
-            false => json.push(c),
+        if c != '\n' && is_unsafe(c) {
+            json += &format!("\\u{:04x}", u32::from(c));
+        } else {
+            json.push(c)
         }
     }
     json
@@ -103,10 +104,12 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     // The message ends with what to do, so it gets more lines than the others.
     let lines = limit.unwrap_or(1).max(6);
     let is_blocked = !cluster["plan"].is_null() && is_blocking(cluster);
-    match () {
-        () if is_blocked => screen.entry("Health", health, 1),
-        () if reason == health => screen.entry("Health", &format!("{health}: {message}"), lines),
-        () => screen.entry("Health", &format!("{health} ({reason}): {message}"), lines),
+    if is_blocked {
+        screen.entry("Health", health, 1)
+    } else if reason == health {
+        screen.entry("Health", &format!("{health}: {message}"), lines)
+    } else {
+        screen.entry("Health", &format!("{health} ({reason}): {message}"), lines)
     }
     if cluster["brokers"].is_null() {
         nodes_and_listeners(&mut screen, cluster);

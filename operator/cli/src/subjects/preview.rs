@@ -80,9 +80,10 @@ impl<'a> Preview<'a> {
             references: request.references.clone(),
             schema: request.text.clone(),
         };
-        let reasons = match uses_planned || level_change.is_some() {
-            true => self.compare(schema, &new).await?,
-            false => registry.incompatibilities(subject, None, &request).await?,
+        let reasons = if uses_planned || level_change.is_some() {
+            self.compare(schema, &new).await?
+        } else {
+            registry.incompatibilities(subject, None, &request).await?
         };
         if !reasons.is_empty() {
             // A registry also calls a schema incompatible if it cannot parse it.

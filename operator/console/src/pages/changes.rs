@@ -96,12 +96,16 @@ fn nodes(fenced: &BTreeMap<NodeId, bool>, loads: &BTreeMap<NodeId, Load>, cluste
         let pod = pods.get(id);
         let restart = restarts.get(id);
         let load = loads.get(id).copied().unwrap_or_default();
-        let state = match () {
-            () if fenced.get(id) == Some(&true) || pod.is_some_and(|pod| pod["ready"] != true) => "down",
-            () if pod.is_none() && !fenced.contains_key(id) => "down",
-            () if load.out_of_sync > 0 => "catchingUp",
-            () if restart.is_some() => "waiting",
-            () => "ready",
+        let state = if fenced.get(id) == Some(&true) || pod.is_some_and(|pod| pod["ready"] != true) {
+            "down"
+        } else if pod.is_none() && !fenced.contains_key(id) {
+            "down"
+        } else if load.out_of_sync > 0 {
+            "catchingUp"
+        } else if restart.is_some() {
+            "waiting"
+        } else {
+            "ready"
         };
         json!({
             "id": id.0,

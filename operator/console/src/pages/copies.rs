@@ -76,9 +76,10 @@ async fn unmarked(call: &Call<'_>, snapshot: &Snapshot) -> Copies {
     for (id, link) in reports.into_iter().filter(|(id, link)| link.has_workers() || prefixes.contains_key(id))
     {
         for topic in link.report.topics.into_values() {
-            match is_switched(topic.state) {
-                true => copies.links.remove(&topic.target),
-                false => copies.links.insert(topic.target, id.clone()),
+            if is_switched(topic.state) {
+                copies.links.remove(&topic.target)
+            } else {
+                copies.links.insert(topic.target, id.clone())
             };
         }
     }

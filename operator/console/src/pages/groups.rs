@@ -90,9 +90,12 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         .filter_map(|(at, it)| Some(backlog(at, it.offset, *ranges.get(at)?)))
         .collect();
     let overheads = snapshot::overheads(&call.session, &metadata, backlogs).await;
-    let lag_of = |at: &TopicPartition| match share.contains_key(at) {
-        true => share_lag(&share, at, *ranges.get(at)?),
-        false => lag(at, committed.get(at).map(|it| it.offset), *ranges.get(at)?, &overheads),
+    let lag_of = |at: &TopicPartition| {
+        if share.contains_key(at) {
+            share_lag(&share, at, *ranges.get(at)?)
+        } else {
+            lag(at, committed.get(at).map(|it| it.offset), *ranges.get(at)?, &overheads)
+        }
     };
     let rows = call.page(&partitions, |at| {
         json!({

@@ -72,9 +72,10 @@ impl Candidates<'_> {
                 _ => Translation::Same,
             };
         }
-        let alternatives = match managed.iter().any(|it| it.is_positive) {
-            true => Some(self.describe(&managed)),
-            false => managed.iter().map(|it| self.exclusion(it)).collect::<Option<_>>().map(|all| vec![all]),
+        let alternatives = if managed.iter().any(|it| it.is_positive) {
+            Some(self.describe(&managed))
+        } else {
+            managed.iter().map(|it| self.exclusion(it)).collect::<Option<_>>().map(|all| vec![all])
         };
         let mut alternatives = alternatives.unwrap_or_default();
         alternatives.iter_mut().for_each(|alternative| alternative.extend_from_slice(&own));

@@ -161,12 +161,13 @@ pub(super) fn resolve(
         it.options.bucket.as_ref().map(|bucket| bucket.over(declared.as_ref())).or(declared.clone())
     };
     let Some(mut storage) = storage_of(&next) else {
-        return match next.is_applied {
-            true => Ok(next),
-            false => Err(UpError::other(
+        return if next.is_applied {
+            Ok(next)
+        } else {
+            Err(UpError::other(
                 "a restore needs a bucket: name it after --restore, or in the manifest's spec.remoteStorage",
                 "ottla up --help",
-            )),
+            ))
         };
     };
     if let Some(point) = &recorded.point {

@@ -53,9 +53,10 @@ pub(crate) fn declared(
         };
         let user = User { resource, password_secret: password_secret.map(Secret::from_json), place };
         let User { resource, place, .. } = &user;
-        let id = match resource.is_foreign() {
-            true => format!("{}@{}", resource.name, resource.namespace),
-            false => resource.name.clone(),
+        let id = if resource.is_foreign() {
+            format!("{}@{}", resource.name, resource.namespace)
+        } else {
+            resource.name.clone()
         };
         let is_repeated = declared.contains_key(&id);
         let error = if let Some(denial) = resource.denial(&grants) {

@@ -126,9 +126,10 @@ impl<E: Env> Copier<'_, E> {
         let link = self.session.link;
         let line = self.target_line(at);
         let Some(copying) = self.copying(at) else { return };
-        let converted = match link.keeps_offsets() {
-            true => convert::keeping_offsets(fetched, line),
-            false => convert::renumbering(fetched, copying.batch_bytes_max, line),
+        let converted = if link.keeps_offsets() {
+            convert::keeping_offsets(fetched, line)
+        } else {
+            convert::renumbering(fetched, copying.batch_bytes_max, line)
         };
         let mut expected_end = Offset(std::mem::replace(&mut copying.queued_end, converted.next));
         let start = fetched.log_start_offset.0.min(converted.next);

@@ -70,9 +70,10 @@ async fn try_start<E: Env>(
         let observed = observed?;
         let known = observed.known.clone();
         let peer = taken_over.as_ref().and_then(|peer| peer.partitions.get(at));
-        let decision = match link.keeps_offsets() {
-            true => resume::keeping_offsets(known, &observed.logs),
-            false => resume::renumbering(known, peer, link.is_transactional(), &observed.logs),
+        let decision = if link.keeps_offsets() {
+            resume::keeping_offsets(known, &observed.logs)
+        } else {
+            resume::renumbering(known, peer, link.is_transactional(), &observed.logs)
         };
         Ok((observed, decision))
     };

@@ -158,10 +158,12 @@ async fn delete_shared<E: Env>(
         }
         topics.insert(at.topic.clone());
     }
-    let outcomes = match current.keys().all(|at| topics.contains(&at.topic)) {
-        _ if topics.is_empty() => return Ok(false),
-        true => target.delete_groups(&[group.to_owned()]).await,
-        false => target.delete_share_offsets(group, &Vec::from_iter(topics)).await,
+    let outcomes = if topics.is_empty() {
+        return Ok(false);
+    } else if current.keys().all(|at| topics.contains(&at.topic)) {
+        target.delete_groups(&[group.to_owned()]).await
+    } else {
+        target.delete_share_offsets(group, &Vec::from_iter(topics)).await
     };
     outcomes.into_iter().try_for_each(|(_, outcome)| outcome).map(|()| true)
 }
@@ -181,13 +183,10 @@ async fn delete_committed<E: Env>(
     if partitions.is_empty() || !partitions.iter().all(is_copied) {
         return Ok(false);
     }
-    let outcome = match partitions.len() == current.len() {
-        true => {
-            target.delete_groups(&[group.to_owned()]).await.into_iter().try_for_each(|(_, outcome)| outcome)
-        }
-        false => {
-            target.delete_offsets(group, &partitions).await.into_iter().try_for_each(|(_, outcome)| outcome)
-        }
+    let outcome = if partitions.len() == current.len() {
+        target.delete_groups(&[group.to_owned()]).await.into_iter().try_for_each(|(_, outcome)| outcome)
+    } else {
+        target.delete_offsets(group, &partitions).await.into_iter().try_for_each(|(_, outcome)| outcome)
     };
     outcome.map(|()| true)
 }

@@ -26,16 +26,16 @@ async fn logs<E: Env>(
 ) -> BTreeMap<TopicPartition, Range<i64>> {
     let link = session.link;
     let starts = lag::offsets(&link.target, copies, OffsetSpec::Earliest).await;
-    let ends = match link.keeps_offsets() {
+    let ends = if link.keeps_offsets() {
         // Only while the topic is a mirror does its log end say what was copied.
-        true => link
-            .target
+        link.target
             .mirror_end_offsets(link.id(), copies)
             .await
             .into_iter()
             .map(|(at, end)| (at, end.map(|end| end.0)))
-            .collect(),
-        false => lag::offsets(&link.target, copies, OffsetSpec::Latest).await,
+            .collect()
+    } else {
+        lag::offsets(&link.target, copies, OffsetSpec::Latest).await
     };
     let mut logs = BTreeMap::new();
     for ((at, start), end) in starts.into_iter().zip(ends.into_values()) {

@@ -34,21 +34,16 @@ pub(super) fn positions<E: Env>(
     let position = |(at, partition): (&TopicPartition, &PartitionState)| {
         let progress = partition.progress.as_ref().filter(|_| partition.problem.is_none())?;
         let is_paused = partition.route.state == LinkState::Paused;
-        let target_end = match session.link.keeps_offsets() {
+        let target_end = if session.link.keeps_offsets() {
             // Before its first fetch, a copy may be shorter than where it starts.
-            true => progress
-                .epochs
-                .first()
-                .filter(|(_, first)| *first < progress.next)
-                .map_or(0, |_| progress.next),
+            progress.epochs.first().filter(|(_, first)| *first < progress.next).map_or(0, |_| progress.next)
+        } else if earlier.get(at).is_some_and(|it| it.next == progress.next)
+            && progress.map.last_marker().is_some()
+        {
             // A transaction's marker is written after its commit.
-            false
-                if earlier.get(at).is_some_and(|it| it.next == progress.next)
-                    && progress.map.last_marker().is_some() =>
-            {
-                progress.map.end()
-            }
-            false => progress.map.last_record().map_or(0, |(_, last)| last + 1),
+            progress.map.end()
+        } else {
+            progress.map.last_record().map_or(0, |(_, last)| last + 1)
         };
         let follows = partition.follows_log_start && partition.is_copying;
         let target_start = if follows { partition.lag.source_start.min(target_end) } else { 0 };
@@ -108,14 +103,11 @@ pub(super) fn kept_histories(positions: &BTreeMap<TopicPartition, Position>) -> 
         *follows.entry(&at.topic).or_insert(true) &= progress.history_follows;
     }
     let warning = |(topic, follows): (&str, bool)| {
-        let outlook = match follows {
-            true => {
-                "they go when the source next deletes records, unless you add retention.ms to configs.exclude"
-            }
-            false => {
-                "it does not follow the source's deletions until they have expired; to end that sooner, lower \
+        let outlook = if follows {
+            "they go when the source next deletes records, unless you add retention.ms to configs.exclude"
+        } else {
+            "it does not follow the source's deletions until they have expired; to end that sooner, lower \
                       the topic's retention.ms on the target"
-            }
         };
         let message = format!("topic {topic} on the target has older records than the source, and {outlook}");
         of_topic(Reason::OlderRecordsKept, topic, message)

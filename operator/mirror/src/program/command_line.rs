@@ -49,9 +49,10 @@ fn start(arguments: Arguments) -> Result<(), Failure> {
     let Arguments { config, http, check, stop_on_stdin_eof, log } = arguments;
     log.start().map_err(|error| Failure::new(Exit::Invalid, format!("{error:#}")))?;
     let main = move |env| async move {
-        match check {
-            true => super::check(&env, &config),
-            false => super::run(env, config, http, stop_on_stdin_eof).await,
+        if check {
+            super::check(&env, &config)
+        } else {
+            super::run(env, config, http, stop_on_stdin_eof).await
         }
     };
     env::machine::run(WORKER_THREADS, main)

@@ -225,17 +225,12 @@ impl Facts<'_> {
     fn changed(&self, topic: &Topic, cluster_id: &str, topic_id: &str) -> Option<Decision> {
         // A cluster gets topic ids when it is upgraded to Kafka 2.8.
         let has_ids = topic.id != Uuid::ZERO && topic_id != Uuid::ZERO.to_string();
-        let change = match () {
-            () if cluster_id != self.source.id => {
-                format!("cluster {cluster_id}, but the source is cluster {}", self.source.id)
-            }
-            () if has_ids && topic_id != topic.id.to_string() => {
-                format!(
-                    "a topic with id {topic_id}, but the source's topic was recreated with id {}",
-                    topic.id
-                )
-            }
-            () => return None,
+        let change = if cluster_id != self.source.id {
+            format!("cluster {cluster_id}, but the source is cluster {}", self.source.id)
+        } else if has_ids && topic_id != topic.id.to_string() {
+            format!("a topic with id {topic_id}, but the source's topic was recreated with id {}", topic.id)
+        } else {
+            return None;
         };
         let message = format!(
             "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; {}{}",

@@ -74,9 +74,10 @@ pub(super) async fn take<E: Env>(
         }
     }
     let ends = log_offsets(&link.target, existing, OffsetSpec::Latest).await.map_err(failed)?;
-    let starts = match link.keeps_offsets() {
-        true => vec![0; ends.len()],
-        false => log_offsets(&link.target, existing, OffsetSpec::Earliest).await.map_err(failed)?,
+    let starts = if link.keeps_offsets() {
+        vec![0; ends.len()]
+    } else {
+        log_offsets(&link.target, existing, OffsetSpec::Earliest).await.map_err(failed)?
     };
     if starts != ends {
         return Err(facts.exists(name, "has had records of its own"));

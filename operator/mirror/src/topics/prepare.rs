@@ -131,12 +131,13 @@ pub(super) async fn prepare<E: Env>(
             }
             (Decision::Copy(_), Some((copy, marked))) if copy.partitions.len() < topic.partitions.len() => {
                 let count = topic.partitions.len() as i32;
-                match link.keeps_offsets() {
-                    true => changes.push(MirrorChange {
+                if link.keeps_offsets() {
+                    changes.push(MirrorChange {
                         partition_count: Some(count),
                         ..switch::change(&marked, marked.mark.clone())
-                    }),
-                    false => growths.push(NewPartitions { topic: name, count, assignments: None }),
+                    })
+                } else {
+                    growths.push(NewPartitions { topic: name, count, assignments: None })
                 }
             }
             (Decision::Adopt { info, is_reversal }, Some((copy, marked))) => {

@@ -164,10 +164,12 @@ impl Facts<'_> {
             is_direct && original.is_some_and(|original| has_id(original) && self.may_be_original(original));
         let expiring = if is_overdue { Effect::Disregard } else { Effect::Wait };
         if record.topic_id.is_empty() {
-            return match () {
-                () if is_copied => Effect::Disregard,
-                () if has_original => Effect::Wait,
-                () => expiring,
+            return if is_copied {
+                Effect::Disregard
+            } else if has_original {
+                Effect::Wait
+            } else {
+                expiring
             };
         }
         if !record.origins.contains(&self.target.id) {
@@ -182,10 +184,12 @@ impl Facts<'_> {
         // With naming Identity, links that start together can each take over the other's source topic.
         let may_circle =
             self.mm2.is_some() && name == topic.name && (!would_see || copy.is_some_and(|copy| has_id(copy)));
-        match () {
-            () if is_copied && !may_circle => Effect::Disregard,
-            () if would_see && copy.is_none() => expiring,
-            () => Effect::Return { is_confirmed: !is_direct && self.has_ancestor(topic) },
+        if is_copied && !may_circle {
+            Effect::Disregard
+        } else if would_see && copy.is_none() {
+            expiring
+        } else {
+            Effect::Return { is_confirmed: !is_direct && self.has_ancestor(topic) }
         }
     }
 

@@ -89,14 +89,12 @@ pub(super) fn report<E: Env>(session: &Session<'_, E>, copies: &[Copy]) {
     for copy in copies.iter().filter(|copy| copy.stage != Stage::FailedOver) {
         let findings = session.findings(&copy.id);
         for finding in findings.all() {
-            match finding.is_problem() {
-                true => {
-                    problems.extend((copy.stage != Stage::Promoted).then(|| finding.reported(&copy.source)))
-                }
-                false if finding.is_accepted(session.link.config.approval.as_deref()) => {
-                    findings.clear(&finding)
-                }
-                false => warnings.push(finding.reported(&copy.source)),
+            if finding.is_problem() {
+                problems.extend((copy.stage != Stage::Promoted).then(|| finding.reported(&copy.source)))
+            } else if finding.is_accepted(session.link.config.approval.as_deref()) {
+                findings.clear(&finding)
+            } else {
+                warnings.push(finding.reported(&copy.source))
             }
         }
     }

@@ -33,9 +33,10 @@ impl Cluster {
                 entries.push((dir.clone(), None));
                 for entry in env.disk().list(&dir).await.unwrap() {
                     let path = dir.join(entry.name);
-                    match entry.is_dir {
-                        true => dirs.push(path),
-                        false => entries.push((path.clone(), Some(env.disk().read(&path).await.unwrap()))),
+                    if entry.is_dir {
+                        dirs.push(path)
+                    } else {
+                        entries.push((path.clone(), Some(env.disk().read(&path).await.unwrap())))
                     }
                 }
             }

@@ -221,10 +221,12 @@ impl Balancer {
 
     /// The status of a cluster that is balanced continuously.
     pub fn status(&self, now: Instant) -> BalancingStatus {
-        let traffic = match self.meter.covers(WINDOW, now) {
-            _ if self.is_traffic_unsupported => "Unsupported",
-            true => "Measured",
-            false => "Measuring",
+        let traffic = if self.is_traffic_unsupported {
+            "Unsupported"
+        } else if self.meter.covers(WINDOW, now) {
+            "Measured"
+        } else {
+            "Measuring"
         };
         BalancingStatus { traffic: Some(traffic.to_owned()), warnings: self.warnings.clone() }
     }

@@ -32,10 +32,14 @@ pub fn restart_candidates<'a>(
         None if !unready.is_empty() => return Ok(unready),
         None => {}
     }
-    let rank = |restart: &Restart| match restart.is_controller {
-        _ if restart.reasons.contains(&RestartReason::Fence) => 0,
-        true => 1 + u8::from(Some(restart.node_id) == active_controller),
-        false => 3,
+    let rank = |restart: &Restart| {
+        if restart.reasons.contains(&RestartReason::Fence) {
+            0
+        } else if restart.is_controller {
+            1 + u8::from(Some(restart.node_id) == active_controller)
+        } else {
+            3
+        }
     };
     let first = restarts.iter().map(rank).min();
     Ok(restarts.iter().filter(|restart| Some(rank(restart)) == first).collect())

@@ -143,9 +143,10 @@ pub fn may_need_reassignment(facts: &Facts) -> bool {
 /// stores them, so a new broker is rebalanced even if the operator missed its start or a new topic already uses it.
 pub fn balanced_brokers(facts: &Facts, have_arrived: bool) -> Vec<i32> {
     let before = &facts.status.balanced_brokers;
-    match have_arrived || before.is_empty() || facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
-        true => desired_brokers(facts).map(|id| id.0).collect(),
-        false => before.clone(),
+    if have_arrived || before.is_empty() || facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
+        desired_brokers(facts).map(|id| id.0).collect()
+    } else {
+        before.clone()
     }
 }
 

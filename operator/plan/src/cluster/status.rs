@@ -203,13 +203,14 @@ fn verdict(
         return (Health::Reconciling, Cause::Own(Reason::Restarting), message);
     }
     if facts.cluster.spec.state == ClusterState::Stopped {
-        return match pods().any(|pod| find(facts, &pod).is_some()) {
-            true => (
+        return if pods().any(|pod| find(facts, &pod).is_some()) {
+            (
                 Health::Reconciling,
                 Cause::Own(Reason::Stopping),
                 "spec.state is Stopped; waiting for all pods to terminate".to_owned(),
-            ),
-            false => (Health::Ready, Cause::Own(Reason::Stopped), stopped_message(facts)),
+            )
+        } else {
+            (Health::Ready, Cause::Own(Reason::Stopped), stopped_message(facts))
         };
     }
     if ready == all {

@@ -91,17 +91,18 @@ impl KafkaConnect {
         let (id, object) = needed.find(|(_, object)| !live.owns(object) || object.is_terminating())?;
         let is_former =
             object.owners().iter().any(|it| it.kind == "KafkaConnect" && it.api_version == api::API_VERSION);
-        Some(match is_former {
-            true => Verdict::reconciling(
+        Some(if is_former {
+            Verdict::reconciling(
                 Reason::WaitingForDeletion,
                 format!("waiting for Kubernetes to delete the former {id}"),
-            ),
-            false => Verdict::stalled(
+            )
+        } else {
+            Verdict::stalled(
                 Reason::NameConflict,
                 format!(
                     "{id} has another owner, such as Strimzi's KafkaConnect of this name: delete that, or use another name"
                 ),
-            ),
+            )
         })
     }
 

@@ -49,9 +49,12 @@ impl Redactor {
         let inner = embedded_passwords(value).into_iter().map(|range| &value[range]);
         let lines = value.lines().filter(|line| line.trim().len() >= SUBSTRING_BYTES_MIN);
         for part in lines.chain(inner).chain([value]).map(str::trim).filter(|part| !part.is_empty()) {
-            let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.*".contains(&byte) {
-                true => char::from(byte).to_string(),
-                false => format!("%{byte:02x}"),
+            let encode = |byte: u8| {
+                if byte.is_ascii_alphanumeric() || b"-_.*".contains(&byte) {
+                    char::from(byte).to_string()
+                } else {
+                    format!("%{byte:02x}")
+                }
             };
             let encoded: String = part.bytes().map(encode).collect();
             let quoted = part.replace('\\', "\\\\").replace('"', "\\\"");

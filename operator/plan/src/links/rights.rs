@@ -97,16 +97,17 @@ impl KafkaMirrorLink {
                         stored.into_iter().flatten().filter(|(_, state)| **state == TopicState::Promoting);
                     let begun = begun.map(|(topic, _)| topic);
                     let may_have_begun = stored.is_none() && count(&self.status, TopicState::Promoting) > 0;
-                    let fenced = match settings.state == LinkState::Promoted || may_have_begun {
-                        true => within(topics.iter().cloned().chain(single(begun.collect())), prefixes),
-                        false => single(
+                    let fenced = if settings.state == LinkState::Promoted || may_have_begun {
+                        within(topics.iter().cloned().chain(single(begun.collect())), prefixes)
+                    } else {
+                        single(
                             overrides
                                 .filter(is_due)
                                 .chain(begun)
                                 .collect::<BTreeSet<_>>()
                                 .into_iter()
                                 .collect(),
-                        ),
+                        )
                     };
                     if !fenced.is_empty() {
                         // To see which groups can have offsets in an open transaction.

@@ -205,14 +205,15 @@ impl KafkaMirrorLink {
             }
             let Some(other) = live.get(kind).filter(|_| live.own(kind, uid).is_none()) else { continue };
             let object = format!("{} {}", kind.name(), self.workers_name());
-            return Err(match other.owners().iter().any(|owner| owner.kind == "KafkaMirrorLink") {
-                true => Verdict::reconciling(
+            return Err(if other.owners().iter().any(|owner| owner.kind == "KafkaMirrorLink") {
+                Verdict::reconciling(
                     Reason::WaitingForDeletion,
                     format!(
                         "waiting for Kubernetes to delete {object}, which belongs to an earlier link of this name"
                     ),
-                ),
-                false => self.conflict(&object),
+                )
+            } else {
+                self.conflict(&object)
             });
         }
         let mut config = self.worker_config(source.endpoint, target.endpoint)?;

@@ -134,9 +134,10 @@ impl NamespacePolicy {
         if let Some((limit, ratio)) = limit.as_mut().zip(ratio) {
             // Memory has whole bytes.
             let unit = if resource == "memory" { 1000 } else { 1 };
-            match is_requested {
-                true => *limit = (*limit).min(request.saturating_mul(ratio) / 1000 / unit * unit),
-                false => request = request.max((*limit * 1000).div_ceil(ratio).next_multiple_of(unit)),
+            if is_requested {
+                *limit = (*limit).min(request.saturating_mul(ratio) / 1000 / unit * unit);
+            } else {
+                request = request.max((*limit * 1000).div_ceil(ratio).next_multiple_of(unit));
             }
         }
         if !is_requested && Some(request) != before {

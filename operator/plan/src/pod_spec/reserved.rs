@@ -174,9 +174,10 @@ impl Check<'_> {
 
     fn container(&mut self, path: &str, list: &str, container: &Value) {
         let is_own = self.own_containers().any(|own| own["name"] == container["name"]);
-        match is_own {
-            true => self.own_container(path, list, container),
-            false => self.extra_container(path, container),
+        if is_own {
+            self.own_container(path, list, container)
+        } else {
+            self.extra_container(path, container)
         }
         for (index, mount) in items(&container["volumeMounts"]).iter().enumerate() {
             let field = format!("volumeMounts[{index}].name");

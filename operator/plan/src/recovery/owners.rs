@@ -112,12 +112,12 @@ impl Inheritance {
         mut rivals: impl Iterator<Item = &'a R>,
     ) -> Option<Verdict> {
         let owner = self.other_owner(resource).filter(|_| !resource.has_claimed())?;
-        let advice = match rivals.any(|rival| self.of(rival).is_some()) {
-            true => "change that resource instead".to_owned(),
-            false if self.is_reserved(resource) => {
-                format!("apply that resource, or annotate this one with {}=true", super::ADOPT)
-            }
-            false => return None,
+        let advice = if rivals.any(|rival| self.of(rival).is_some()) {
+            "change that resource instead".to_owned()
+        } else if self.is_reserved(resource) {
+            format!("apply that resource, or annotate this one with {}=true", super::ADOPT)
+        } else {
+            return None;
         };
         let namespace = owner
             .namespace

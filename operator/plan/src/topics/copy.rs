@@ -50,9 +50,10 @@ impl CopyOf {
             Change::Grow { .. } | Change::Resize { .. } => None,
         });
         let differences: Vec<String> = partitions.into_iter().chain(configs).collect();
-        let end = match self.is_read_only {
-            true => "the topic is promoted or failed over",
-            false => "the link is deleted or excludes the topic",
+        let end = if self.is_read_only {
+            "the topic is promoted or failed over"
+        } else {
+            "the link is deleted or excludes the topic"
         };
         (!differences.is_empty()).then(|| {
             format!(

@@ -102,9 +102,10 @@ impl UserListener {
 
     /// What its clients wait for while it has no `bootstrap`.
     pub(crate) fn awaited(&self) -> String {
-        match self.is_pending {
-            true => format!("the rolling restart that gives the brokers listener '{}'", self.spec.name),
-            false => format!("the address and CA of listener '{}'", self.spec.name),
+        if self.is_pending {
+            format!("the rolling restart that gives the brokers listener '{}'", self.spec.name)
+        } else {
+            format!("the address and CA of listener '{}'", self.spec.name)
         }
     }
 }

@@ -237,12 +237,11 @@ impl KafkaUser {
             UserPart::Acls => "ACLs",
             UserPart::Quotas => "quotas",
         });
-        let advice = match self.is_foreign() {
-            true => {
-                "spec.adopt works only in the cluster's own namespace, so use another name, or ask the \
+        let advice = if self.is_foreign() {
+            "spec.adopt works only in the cluster's own namespace, so use another name, or ask the \
                      cluster's administrator who uses them"
-            }
-            false => "set spec.adopt to true to take them over, or use another name",
+        } else {
+            "set spec.adopt to true to take them over, or use another name"
         };
         let message = format!(
             "Kafka has {} for User:{} that this resource did not create: {advice}",

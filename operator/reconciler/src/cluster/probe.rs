@@ -58,9 +58,10 @@ pub(super) async fn probe<E: Env>(
     let buckets: Vec<_> = all.iter().filter_map(|(.., responses)| responses.bucket.as_ref()).collect();
     probe.recovery = bucket::recovery(&buckets);
     for (target, client, responses) in all {
-        match responses.has_responded {
-            true => probe.responding.insert(target.node_id),
-            false => probe.unresponsive.insert(target.node_id),
+        if responses.has_responded {
+            probe.responding.insert(target.node_id)
+        } else {
+            probe.unresponsive.insert(target.node_id)
         };
         probe.broker_error = probe.broker_error.or(responses.broker_error);
         probe.lags.extend(responses.lags.map(|lags| (target.node_id, lags)));

@@ -84,10 +84,12 @@ impl Next {
                     | Reason::WaitingForRouter
             )
         };
-        let latest = match plan::cluster::needs_polling(&outcome.facts) {
-            true if outcome.plan.problems.iter().any(|problem| affects_routes(problem.reason)) => Next::Soon,
-            true => Next::Polled,
-            false => Next::Late,
+        let latest = if !plan::cluster::needs_polling(&outcome.facts) {
+            Next::Late
+        } else if outcome.plan.problems.iter().any(|problem| affects_routes(problem.reason)) {
+            Next::Soon
+        } else {
+            Next::Polled
         };
         let is_settled = status::is(status, "Ready") && outcome.next_for_scaling != Next::AtOnce;
         if is_settled { latest } else { outcome.next_for_restarts.min(outcome.next_for_scaling).min(latest) }

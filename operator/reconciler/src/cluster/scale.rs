@@ -160,9 +160,10 @@ async fn change_voters<E: Env>(
     scaled: &mut Scaled,
 ) -> Result<(), Problem> {
     let leaving = facts.leaving.iter().copied().map(NodeId).collect::<BTreeSet<_>>();
-    let held = match leaving.is_empty() {
-        true => BTreeMap::new(),
-        false => gate::may_remove(client, &leaving).await.map_err(|error| unreachable(&error))?.1,
+    let held = if leaving.is_empty() {
+        BTreeMap::new()
+    } else {
+        gate::may_remove(client, &leaving).await.map_err(|error| unreachable(&error))?.1
     };
     let is_voter = |id: &NodeId| !leaving.contains(id) || held.get(id).is_some_and(|replicas| *replicas > 0);
     let listener = |Address { host, port }| {

@@ -162,9 +162,10 @@ pub(super) async fn write_status<E: Env>(
         return Ok(());
     }
     tracing::info!(cluster = key.name, namespace = key.namespace, reason, "{message}");
-    match is(status, "Stalled") {
-        true => context.events.warning(&resource.object, &kafka_clusters(), &reason, &message).await,
-        false => context.events.normal(&resource.object, &kafka_clusters(), &reason, &message).await,
+    if is(status, "Stalled") {
+        context.events.warning(&resource.object, &kafka_clusters(), &reason, &message).await
+    } else {
+        context.events.normal(&resource.object, &kafka_clusters(), &reason, &message).await
     }
     Ok(())
 }

@@ -109,26 +109,23 @@ where
     let mut updates = vec![];
     for Item { resource, mut rivals } in items {
         if let Some(verdict) = unverified.get(&resource.key) {
-            reports.push(match resource.object.is_deleting {
-                true => Report::released(resource),
+            reports.push(if resource.object.is_deleting {
+                Report::released(resource)
+            } else if inheritance.of(&resource.object).is_some() {
                 // It has outlived its cluster and the key of its seal, and starts again from what the backup says.
-                false if inheritance.of(&resource.object).is_some() => {
-                    let cleared = set_status(context, resource, &K::Status::default()).await;
-                    cleared.map_or_else(
-                        |report| *report,
-                        |it| Report::unchanged(it, Requeue::After(Duration::ZERO)),
-                    )
-                }
-                false => {
-                    let verdict = wait(&resource).unwrap_or_else(|| verdict.clone());
-                    Report::with_verdict(resource, verdict, Requeue::Blocked)
-                }
+                let cleared = set_status(context, resource, &K::Status::default()).await;
+                cleared
+                    .map_or_else(|report| *report, |it| Report::unchanged(it, Requeue::After(Duration::ZERO)))
+            } else {
+                let verdict = wait(&resource).unwrap_or_else(|| verdict.clone());
+                Report::with_verdict(resource, verdict, Requeue::Blocked)
             });
             continue;
         }
-        let resource = match K::has_lost_finalizer(&resource.object) {
-            true => add_finalizer(context, resource).await,
-            false => Ok(resource),
+        let resource = if K::has_lost_finalizer(&resource.object) {
+            add_finalizer(context, resource).await
+        } else {
+            Ok(resource)
         };
         let resource = match resource {
             Ok(resource) => resource,

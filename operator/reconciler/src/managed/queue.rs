@@ -403,12 +403,16 @@ impl<K: Kind> WorkQueue<K> {
 
 fn state<K: Kind>(resource: &Resource<K>) -> State {
     let is = |kind: &str| resource.object.has_condition(kind);
-    match () {
-        () if is("Stalled") => State::Stalled,
-        () if is("Reconciling") => State::Reconciling,
-        () if is("Ready") => State::Ready,
-        () if ["Paused", "Promoted", "FailedOver"].into_iter().any(is) => State::Inactive,
-        () => State::New,
+    if is("Stalled") {
+        State::Stalled
+    } else if is("Reconciling") {
+        State::Reconciling
+    } else if is("Ready") {
+        State::Ready
+    } else if ["Paused", "Promoted", "FailedOver"].into_iter().any(is) {
+        State::Inactive
+    } else {
+        State::New
     }
 }
 

@@ -113,8 +113,9 @@ pub(crate) async fn publish_event<E: Env, K: Kind>(
     about.metadata.uid = Some(resource.uid.clone());
     about.metadata.resource_version = Some(resource.version.to_string());
     let ResourceEvent { is_warning, reason, note } = event;
-    match is_warning {
-        true => context.events.warning(&about, &kind, reason.as_str(), note).await,
-        false => context.events.normal(&about, &kind, reason.as_str(), note).await,
+    if *is_warning {
+        context.events.warning(&about, &kind, reason.as_str(), note).await
+    } else {
+        context.events.normal(&about, &kind, reason.as_str(), note).await
     }
 }

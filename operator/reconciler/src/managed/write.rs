@@ -92,8 +92,9 @@ async fn patch<E: Env, K: Kind>(
     let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
     let name = &resource.key.name;
     let patch = Patch::Merge(&patch);
-    match is_status {
-        true => api.patch_status(name, &params, &patch).await,
-        false => api.patch(name, &params, &patch).await,
+    if is_status {
+        api.patch_status(name, &params, &patch).await
+    } else {
+        api.patch(name, &params, &patch).await
     }
 }

@@ -173,9 +173,10 @@ pub(super) async fn create<E: Env>(
     validate_only: bool,
 ) -> BTreeMap<String, Failure> {
     let mut failures = BTreeMap::new();
-    let default_count = match wanted.iter().any(|(_, topic)| topic.requested_partitions().is_none()) {
-        true => gate::default_partition_count(client).await,
-        false => 1,
+    let default_count = if wanted.iter().any(|(_, topic)| topic.requested_partitions().is_none()) {
+        gate::default_partition_count(client).await
+    } else {
+        1
     };
     let mut rest = wanted;
     while !rest.is_empty() {

@@ -65,9 +65,10 @@ impl Draw {
 
     fn topic_id(&mut self, world: &World) -> Uuid {
         let ids: Vec<Uuid> = world.image.topics.by_id.keys().copied().collect();
-        match ids.is_empty() || self.one_in(10) {
-            true => self.pick(&[Uuid::ZERO, Uuid::ONE, Uuid([200; 16])]),
-            false => self.pick(&ids),
+        if ids.is_empty() || self.one_in(10) {
+            self.pick(&[Uuid::ZERO, Uuid::ONE, Uuid([200; 16])])
+        } else {
+            self.pick(&ids)
         }
     }
 

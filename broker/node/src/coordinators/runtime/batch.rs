@@ -56,9 +56,10 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
                 .map(|(key, value)| key.len() + value.as_ref().map_or(0, |it| it.len()))
                 .sum::<usize>()
         };
-        let compression = match S::TOPIC == OFFSETS_TOPIC && size_bytes() <= COMPRESSED_BYTES_MAX {
-            true => self.node.config.offsets_topic_compression,
-            false => Compression::None,
+        let compression = if S::TOPIC == OFFSETS_TOPIC && size_bytes() <= COMPRESSED_BYTES_MAX {
+            self.node.config.offsets_topic_compression
+        } else {
+            Compression::None
         };
         let mut builder = BatchBuilder::new().compression(compression, None);
         if let Some(producer) = producer {

@@ -42,9 +42,10 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         self.shard(partition).ok_or_else(|| {
             let leader = topic.partitions.get(&partition).map(|registration| registration.leader);
             let is_elected = leader == Some(self.node.config.node_id) && self.node.is_registered_in(image);
-            match is_elected && !self.node.is_stopping() {
-                true => ErrorCode::CoordinatorLoadInProgress,
-                false => ErrorCode::NotCoordinator,
+            if is_elected && !self.node.is_stopping() {
+                ErrorCode::CoordinatorLoadInProgress
+            } else {
+                ErrorCode::NotCoordinator
             }
         })
     }

@@ -33,15 +33,15 @@ impl<E: Env> Transactions<E> {
         let image = self.replicas.metadata.image();
         let exists = |at: &TopicPartition| registration_of(&image, &at.topic, at.partition).is_some();
         if !partitions.iter().all(exists) {
-            let error = |at| match exists(at) {
-                true => ErrorCode::OperationNotAttempted,
-                false => ErrorCode::UnknownTopicOrPartition,
+            let error = |at| {
+                if exists(at) { ErrorCode::OperationNotAttempted } else { ErrorCode::UnknownTopicOrPartition }
             };
             return partitions.iter().map(error).collect();
         }
-        let request = match verify_only {
-            true => Request::VerifyPartitions { producer, partitions },
-            false => Request::AddPartitions { producer, partitions, version },
+        let request = if verify_only {
+            Request::VerifyPartitions { producer, partitions }
+        } else {
+            Request::AddPartitions { producer, partitions, version }
         };
         let response = self.handle(transactional_id, request).await;
         let error = |at| match &response {

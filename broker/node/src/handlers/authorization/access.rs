@@ -169,9 +169,10 @@ impl Access {
             Uuid::ZERO if !self.has_only_topic_ids() => name,
             id => self.topic_name(id).ok_or(ErrorCode::UnknownTopicId)?,
         };
-        match self.check(operation, ResourceType::Topic, name) {
-            true => Ok(()),
-            false => Err(ErrorCode::TopicAuthorizationFailed),
+        if self.check(operation, ResourceType::Topic, name) {
+            Ok(())
+        } else {
+            Err(ErrorCode::TopicAuthorizationFailed)
         }
     }
 

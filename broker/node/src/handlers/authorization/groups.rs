@@ -214,9 +214,10 @@ impl RequiredRights for wire::OffsetCommitRequest {
                 partitions: partitions.collect(),
             })
         });
-        match self.topics.is_empty() {
-            true => Verdict::Deny(wire::OffsetCommitResponse { topics: denied, ..Default::default() }),
-            false => Verdict::append(denied, |response: &mut Self::Response| &mut response.topics),
+        if self.topics.is_empty() {
+            Verdict::Deny(wire::OffsetCommitResponse { topics: denied, ..Default::default() })
+        } else {
+            Verdict::append(denied, |response: &mut Self::Response| &mut response.topics)
         }
     }
 }

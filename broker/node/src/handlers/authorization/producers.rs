@@ -33,9 +33,10 @@ impl RequiredRights for wire::TxnOffsetCommitRequest {
                 partitions: partitions.collect(),
             })
         });
-        match self.topics.is_empty() {
-            true => Verdict::Deny(wire::TxnOffsetCommitResponse { topics: denied, ..Default::default() }),
-            false => Verdict::append(denied, |response: &mut Self::Response| &mut response.topics),
+        if self.topics.is_empty() {
+            Verdict::Deny(wire::TxnOffsetCommitResponse { topics: denied, ..Default::default() })
+        } else {
+            Verdict::append(denied, |response: &mut Self::Response| &mut response.topics)
         }
     }
 }

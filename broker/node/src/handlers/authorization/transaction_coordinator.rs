@@ -28,9 +28,12 @@ impl RequiredRights for wire::AddPartitionsToTxnRequest {
         let denied: BTreeSet<_> =
             names.filter(|name| is_id_allowed && !access.check(Write, Topic, name)).collect();
         Verdict::allow_if(is_id_allowed && denied.is_empty(), || {
-            let refusal = |topic: &str| match is_id_allowed {
-                true => denied.contains(topic).then_some(ErrorCode::TopicAuthorizationFailed),
-                false => Some(ID_DENIED),
+            let refusal = |topic: &str| {
+                if is_id_allowed {
+                    denied.contains(topic).then_some(ErrorCode::TopicAuthorizationFailed)
+                } else {
+                    Some(ID_DENIED)
+                }
             };
             let requested = RequestedPartitions::of(&self.v3_and_below_topics);
             wire::AddPartitionsToTxnResponse {

@@ -122,12 +122,13 @@ impl Session {
 
     fn check_certificate(&mut self) -> Result<(), String> {
         let Some((serial, refused)) = &mut self.certificate else { return Ok(()) };
-        match refused.has_changed().unwrap_or(false) && refused.borrow_and_update().contains(serial) {
-            true => Err(format!(
+        if refused.has_changed().unwrap_or(false) && refused.borrow_and_update().contains(serial) {
+            Err(format!(
                 "the certificate of {} is refused by its serial number {serial}",
                 self.requester.principal()
-            )),
-            false => Ok(()),
+            ))
+        } else {
+            Ok(())
         }
     }
 

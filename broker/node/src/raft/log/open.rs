@@ -194,15 +194,14 @@ impl<E: Env> OpenMetadataLog<E> {
             .voters
             .unwrap_or_else(|| VoterHistory::new(VoterSet::from_static(self.static_voters.keys().copied())));
         let replica = ReplicaKey { id: self.node_id, directory_id: self.directory_id };
-        match voters.current().contains(replica) {
-            true if self.endpoints.is_empty() => return Err(MetadataLogError::NotAController(self.node_id)),
-            false
-                if voters.current().iter().all(|voter| voter.key.id == self.node_id)
-                    && !voters.current().is_empty() =>
-            {
-                return Err(MetadataLogError::NotAVoter(replica));
-            }
-            _ => {}
+        let is_voter = voters.current().contains(replica);
+        if is_voter && self.endpoints.is_empty() {
+            return Err(MetadataLogError::NotAController(self.node_id));
+        }
+        let is_only_node =
+            !voters.current().is_empty() && voters.current().iter().all(|voter| voter.key.id == self.node_id);
+        if !is_voter && is_only_node {
+            return Err(MetadataLogError::NotAVoter(replica));
         }
         // Bootstrap servers get negative IDs, as in Kafka.
         let servers: BTreeMap<NodeId, ControllerAddress> =

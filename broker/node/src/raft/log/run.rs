@@ -505,9 +505,10 @@ impl<E: Env> Driver<E> {
 impl<E: Env> MetadataLog<E> {
     /// A controller's address. The voter set has no endpoints for static voters, which come from the configuration.
     pub(crate) fn address_of(&self, controller: NodeId) -> Option<ControllerAddress> {
-        let own = match controller == self.peers.node_id() {
-            true => self.state.lock().quorum.endpoints().first().map(address),
-            false => None,
+        let own = if controller == self.peers.node_id() {
+            self.state.lock().quorum.endpoints().first().map(address)
+        } else {
+            None
         };
         own.or_else(|| self.peers.address_of(controller, self.address_in_quorum(controller)))
     }

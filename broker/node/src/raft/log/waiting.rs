@@ -49,9 +49,12 @@ impl<E: Env> MetadataLog<E> {
         if let Some(leader) = leader.filter(|leader| !nodes.contains(leader)) {
             nodes.push(leader);
         }
-        let voters = nodes.into_iter().map(|node| match node == own {
-            true => format!("{node} (this node)"),
-            false => format!("{node} at {}", self.describe_peer(node, self.address_of(node))),
+        let voters = nodes.into_iter().map(|node| {
+            if node == own {
+                format!("{node} (this node)")
+            } else {
+                format!("{node} at {}", self.describe_peer(node, self.address_of(node)))
+            }
         });
         let servers = self.peers.bootstrap_servers().into_iter();
         let servers = servers.map(|(server, address)| self.describe_peer(server, Some(address)));

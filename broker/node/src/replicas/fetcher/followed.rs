@@ -71,9 +71,10 @@ impl<E: Env> Followed<E> {
         self.partitions
             .insert(key, Requested { partition, following, dir: 0, is_full: false, has_files: false });
         self.due.insert(key);
-        match is_in_sync {
-            true => self.out_of_sync.remove(&key),
-            false => self.out_of_sync.insert(key),
+        if is_in_sync {
+            self.out_of_sync.remove(&key)
+        } else {
+            self.out_of_sync.insert(key)
         };
     }
 

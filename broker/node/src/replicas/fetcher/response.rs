@@ -138,13 +138,14 @@ pub(super) async fn process_partition<E: Env>(
             }
             // Epoch starts in offset gaps cannot be recovered from the batches, so they need a flush. The fetcher starts
             // those that the topic requires.
-            match epochs.latest().is_some() {
-                true => manager
+            if epochs.latest().is_some() {
+                manager
                     .logs
                     .flush(partition, info.last_offset.plus(1))
                     .await
-                    .map_err(|error| error.to_string()),
-                false => Ok(()),
+                    .map_err(|error| error.to_string())
+            } else {
+                Ok(())
             }
         }
         ErrorCode::OffsetOutOfRange => {

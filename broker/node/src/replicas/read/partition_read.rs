@@ -119,11 +119,12 @@ impl<E: Env> PartitionQuery<'_, E> {
             Attempt::Read(request) => {
                 let reads_committed = self.conditions.reads_committed;
                 let read = partition.lasting_read(&self.replicas.node, |partition| async move {
-                    match reads_committed {
-                        true => storage::read_committed(&*partition, &request)
+                    if reads_committed {
+                        storage::read_committed(&*partition, &request)
                             .await
-                            .map(|(slice, all)| (slice, Some(all))),
-                        false => partition.read(&request).await.map(|slice| (slice, None)),
+                            .map(|(slice, all)| (slice, Some(all)))
+                    } else {
+                        partition.read(&request).await.map(|slice| (slice, None))
                     }
                 });
                 let read = read.await;
@@ -140,9 +141,10 @@ impl<E: Env> PartitionQuery<'_, E> {
     fn attempt(&self, partition: &Arc<Partition<E>>) -> Attempt<E> {
         // The role changes under the lock, so that a watch reports every change after this check.
         let locked = partition.try_lock();
-        let checked = match self.conditions.reads_followers {
-            true => partition.check_replica(self.fetch.current_leader_epoch),
-            false => partition.check_leader(self.fetch.current_leader_epoch),
+        let checked = if self.conditions.reads_followers {
+            partition.check_replica(self.fetch.current_leader_epoch)
+        } else {
+            partition.check_leader(self.fetch.current_leader_epoch)
         };
         let mut locked = match (checked, locked) {
             (Err(error), _) => return Attempt::Done(PartitionRead::failed(error)),
@@ -158,12 +160,10 @@ impl<E: Env> PartitionQuery<'_, E> {
         {
             return Attempt::Done(self.read_remote(partition, locked, &request));
         }
-        let read = match self.conditions.reads_committed {
-            true => locked
-                .log()
-                .read_committed(&request, &Pages::default())
-                .map(|(slice, all)| (slice, Some(all))),
-            false => locked.log().read(&request, &Pages::default()).map(|slice| (slice, None)),
+        let read = if self.conditions.reads_committed {
+            locked.log().read_committed(&request, &Pages::default()).map(|(slice, all)| (slice, Some(all)))
+        } else {
+            locked.log().read(&request, &Pages::default()).map(|slice| (slice, None))
         };
         match read {
             Ok(read) if read.0.is_verified() => {
@@ -368,9 +368,10 @@ fn found<E: Env>(request: &ReadRequest, (slice, aborted): Batches<E>) -> Partiti
         aborted,
         parts: slice.parts,
         size_bytes: slice.size_bytes,
-        filled_bytes: match slice.size_bytes > 0 && slice.end_offset < request.upper_bound {
-            true => slice.size_bytes.max(request.bytes_max),
-            false => slice.size_bytes,
+        filled_bytes: if slice.size_bytes > 0 && slice.end_offset < request.upper_bound {
+            slice.size_bytes.max(request.bytes_max)
+        } else {
+            slice.size_bytes
         },
         ends_wait: slice.is_from_older_segment,
         // A corrupt header can also hide records.

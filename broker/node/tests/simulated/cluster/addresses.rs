@@ -49,9 +49,10 @@ impl Cluster {
             log_dirs: vec![self.dir(node).into()],
             metadata_log_dir: self.dir(node).into(),
             feature_levels: [("metadata.version".to_owned(), 30)].into(),
-            controllers: match node as usize <= ports.len() {
-                true => InitialControllers::Listed((1..).zip(ports).map(voter).collect()),
-                false => InitialControllers::External,
+            controllers: if node as usize <= ports.len() {
+                InitialControllers::Listed((1..).zip(ports).map(voter).collect())
+            } else {
+                InitialControllers::External
             },
             ignore_formatted: false,
         };

@@ -32,15 +32,16 @@ async fn keys_on(client: &Client<SimEnv>, node: i32) -> Vec<(String, bool)> {
         for batch in records::Batches::new(&bytes).map(Result::unwrap) {
             offset = batch.header.next_offset().0;
             let records = records::RecordIter::new(&bytes.slice_ref(batch.bytes), 1 << 20).unwrap();
-            keys.extend(records.map(Result::unwrap).map(
-                |record| match batch.header.attributes.is_control() {
-                    true => ("marker".to_owned(), true),
-                    false => (
+            keys.extend(records.map(Result::unwrap).map(|record| {
+                if batch.header.attributes.is_control() {
+                    ("marker".to_owned(), true)
+                } else {
+                    (
                         String::from_utf8(record.key.unwrap_or_default().into()).unwrap(),
                         record.value.is_some(),
-                    ),
-                },
-            ));
+                    )
+                }
+            }));
         }
     }
 }

@@ -87,9 +87,10 @@ impl<'a> Normalizer<'a> {
             by_name.entry(key).or_default().extend(value.into_items());
         }
         let fields = by_name.into_iter().filter_map(|(name, items)| {
-            let shape = match name.starts_with('[') {
-                true => self.extension(name.trim_matches(['[', ']']), scope),
-                false => shape.and_then(|(_, message)| self.field(message?, &name)),
+            let shape = if name.starts_with('[') {
+                self.extension(name.trim_matches(['[', ']']), scope)
+            } else {
+                shape.and_then(|(_, message)| self.field(message?, &name))
             };
             let mut values = Vec::new();
             for item in items {

@@ -64,9 +64,10 @@ impl Printer<'_> {
         let mut nested = Nested::new();
         let mut group_count = 0;
         for inner in &message.nested_type {
-            match inlined.contains_key(inner.name()) {
-                true => group_count += usize::from(!is_map_entry(inner)),
-                false => nested.push_back((std::mem::take(&mut group_count), inner)),
+            if inlined.contains_key(inner.name()) {
+                group_count += usize::from(!is_map_entry(inner));
+            } else {
+                nested.push_back((std::mem::take(&mut group_count), inner))
             }
         }
 

@@ -97,9 +97,10 @@ pub(super) fn verify(
         return Err(failure(&state.user, state.is_known));
     }
     let verifier = messages::encode(mechanism.hmac(&state.credential.server_key, transcript.as_bytes()));
-    let login = match state.is_token {
-        true => token_login(mechanism, state.user, context)?,
-        false => Login { credential: Some(mechanism), ..Login::of(state.user) },
+    let login = if state.is_token {
+        token_login(mechanism, state.user, context)?
+    } else {
+        Login { credential: Some(mechanism), ..Login::of(state.user) }
     };
     Ok(ServerStep::Success(format!("v={verifier}").into_bytes(), login))
 }
@@ -124,13 +125,14 @@ fn invalid_token(token_id: &str, is_known: bool) -> Failure {
     Failure {
         message: "Authentication failed: Invalid delegation token id or HMAC, or the token has expired"
             .to_owned(),
-        reason: match is_known {
-            true => format!(
+        reason: if is_known {
+            format!(
                 "wrong HMAC for the delegation token {token_id}, or the token was created with another \
                  delegation.token.secret.key"
-            ),
+            )
+        } else {
             // The text is not logged, because a client that swaps the two sends its HMAC here.
-            false => "unknown or expired delegation token".to_owned(),
+            "unknown or expired delegation token".to_owned()
         },
     }
 }

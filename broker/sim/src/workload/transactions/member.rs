@@ -48,9 +48,10 @@ impl Member {
     /// A new member with random settings. It uses `instance_id` if it is static.
     pub(super) fn new(shared: &Transactions, instance_id: &str, rng: &mut Rng) -> Self {
         let client = shared.context.client();
-        match shared.has_consumer_protocol && !rng.one_in(5) {
-            true => Self::Consumer(Box::new(ConsumerMember::new(shared, client, instance_id, rng))),
-            false => Self::Classic(Box::new(group::member(&client, GROUP, &shared.input)), None),
+        if shared.has_consumer_protocol && !rng.one_in(5) {
+            Self::Consumer(Box::new(ConsumerMember::new(shared, client, instance_id, rng)))
+        } else {
+            Self::Classic(Box::new(group::member(&client, GROUP, &shared.input)), None)
         }
     }
 

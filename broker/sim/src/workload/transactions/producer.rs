@@ -218,9 +218,10 @@ impl TransactionalProducer {
             .transactional(true);
         *sequence += values.len() as i32;
         for value in values {
-            let (key, value) = match partition.topic == LEDGER_TOPIC {
-                true => Some(ledger_entry(*value)).unzip(),
-                false => (None, Some(Some(*value))),
+            let (key, value) = if partition.topic == LEDGER_TOPIC {
+                Some(ledger_entry(*value)).unzip()
+            } else {
+                (None, Some(Some(*value)))
             };
             let value = value.flatten().map(Value::encode);
             batch.push(context.env.wall_clock(), key.as_deref().map(str::as_bytes), value.as_deref(), &[]);

@@ -120,9 +120,10 @@ impl Writer {
         let partition = self.shared.input.any_partition(&mut self.rng);
         let values = [producer.new_value(None)];
         // Whatever the response, the last stable offset must advance.
-        let _ = match is_added {
-            true => producer.write(&partition, &values).await,
-            false => producer.produce(&partition, &values).await,
+        let _ = if is_added {
+            producer.write(&partition, &values).await
+        } else {
+            producer.produce(&partition, &values).await
         };
         producer.abandon();
     }

@@ -111,9 +111,10 @@ async fn existing(client: &Client<Machine>, kind: ConfigResourceType) -> Result<
             name_order(client.all_topics().await?.topics.keys().cloned(), String::as_str)
         }
         ConfigResourceType::Broker | ConfigResourceType::BrokerLogger => {
-            let nodes = match client.config().is_pinned {
-                true => client.describe_controllers().await?,
-                false => client.describe_cluster().await?,
+            let nodes = if client.config().is_pinned {
+                client.describe_controllers().await?
+            } else {
+                client.describe_cluster().await?
             };
             let ids = nodes
                 .brokers

@@ -16,9 +16,10 @@ pub fn line(group: Option<&str>, partition: &TopicPartition, offset: Offset) -> 
 /// Kafka's CSV library quotes text that is long, or has any character up to the comma.
 fn field(text: &str) -> String {
     const PLAIN_CHARS_MAX: usize = 24;
-    match text.chars().count() > PLAIN_CHARS_MAX || text.chars().any(|character| character <= ',') {
-        true => format!("\"{}\"", text.replace('"', "\"\"")),
-        false => text.to_owned(),
+    if text.chars().count() > PLAIN_CHARS_MAX || text.chars().any(|character| character <= ',') {
+        format!("\"{}\"", text.replace('"', "\"\""))
+    } else {
+        text.to_owned()
     }
 }
 

@@ -15,14 +15,16 @@ pub async fn run(client: &Client<Machine>, options: &Options, target: &Target) -
     print_line("Status of partition reassignment:");
     for (partition, wanted) in &target.replicas {
         let replicas = current.get(partition).map_or(&[][..], Vec::as_slice);
-        print_line(&match running.contains_key(partition) {
-            true => format!("Reassignment of partition {partition} is still in progress."),
-            false if replicas == wanted => format!("Reassignment of partition {partition} is completed."),
-            false => format!(
+        print_line(&if running.contains_key(partition) {
+            format!("Reassignment of partition {partition} is still in progress.")
+        } else if replicas == wanted {
+            format!("Reassignment of partition {partition} is completed.")
+        } else {
+            format!(
                 "There is no active reassignment of partition {partition}, but replica set is {} rather than {}.",
                 joined(replicas, ","),
                 joined(wanted, ",")
-            ),
+            )
         });
     }
     let placement = Placement::of(client, &target.log_dirs).await?;

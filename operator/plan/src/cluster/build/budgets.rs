@@ -32,9 +32,10 @@ pub(in crate::cluster) fn budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
     let no_brokers = LabelSelector { match_expressions: Some(vec![no_broker]), ..all_pods(cluster) };
     // The controllers stay in the main PDB until they have their own, whose name may be taken.
     let is_new = !facts.objects.contains_key(&main) && !facts.objects.contains_key(&controllers);
-    let first = match is_new || facts.own(&controllers).is_some() {
-        true => budget(cluster, &main, cluster.broker_count(), match_labels(broker_selector(cluster))),
-        false => shared,
+    let first = if is_new || facts.own(&controllers).is_some() {
+        budget(cluster, &main, cluster.broker_count(), match_labels(broker_selector(cluster)))
+    } else {
+        shared
     };
     let second = budget(cluster, &controllers, cluster.node_count() - cluster.broker_count(), no_brokers);
     first.into_iter().chain(second).collect()

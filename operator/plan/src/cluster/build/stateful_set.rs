@@ -155,9 +155,10 @@ fn placement(facts: &Facts, pool: &Pool, identity: &Identity) -> Option<Placemen
         replication_port: REPLICATION_PORT,
         http_port: HTTP_PORT,
         listeners: exposure::placement::listeners(facts, pool)?,
-        initial_controllers: match is_controller {
-            true => initial_controllers(&identity.cluster_id, &initial),
-            false => Vec::new(),
+        initial_controllers: if is_controller {
+            initial_controllers(&identity.cluster_id, &initial)
+        } else {
+            Vec::new()
         },
         controllers: controllers.into_iter().map(|(_, address)| address.to_string()).collect(),
     };

@@ -311,9 +311,10 @@ impl Assessment {
             return None;
         }
         let Finding { reason, message, .. } = &self.available;
-        let mut corrected = match is_true("Ready") {
-            true => conditions(previous, Health::Reconciling, reason.as_str(), message, generation, now),
-            false => Vec::new(),
+        let mut corrected = if is_true("Ready") {
+            conditions(previous, Health::Reconciling, reason.as_str(), message, generation, now)
+        } else {
+            Vec::new()
         };
         let is_replaced = |one: &Condition| is_true("Ready") && one.kind == "Ready";
         corrected.extend(previous.iter().filter(|one| !is_replaced(one)).map(

@@ -40,9 +40,10 @@ impl Facts {
 /// The image that all nodes were last ready with. An image that was reverted in the meantime does not count.
 pub(in crate::cluster) fn last_ready_image(facts: &Facts) -> Option<String> {
     let wanted = facts.image();
-    match pods::are_all_ready(facts) && ready_images(facts).all(|image| image == wanted) {
-        true => Some(wanted),
-        false => facts.status.image.clone().or_else(|| ready_images(facts).next()),
+    if pods::are_all_ready(facts) && ready_images(facts).all(|image| image == wanted) {
+        Some(wanted)
+    } else {
+        facts.status.image.clone().or_else(|| ready_images(facts).next())
     }
 }
 

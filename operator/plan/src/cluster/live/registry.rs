@@ -163,9 +163,10 @@ pub(in crate::cluster) fn current_pods(facts: &Facts) -> impl Iterator<Item = &P
 pub(in crate::cluster) fn failure(facts: &Facts) -> Option<Problem> {
     let failing = current_pods(facts).find_map(|pod| {
         let PodState::Failing { reason, details } = pods::state(pod) else { return None };
-        let cause = match was_oom_killed(pod, CONTAINER) {
-            true => "(OOMKilled): raise the memory in spec.schemaRegistry.resources".to_owned(),
-            false => format!("({}): {details}", reason.as_str()),
+        let cause = if was_oom_killed(pod, CONTAINER) {
+            "(OOMKilled): raise the memory in spec.schemaRegistry.resources".to_owned()
+        } else {
+            format!("({}): {details}", reason.as_str())
         };
         let message = format!("schema registry pod {} is not running {cause}", pod.name());
         // The scheduler retries as soon as a Kubernetes node has capacity.

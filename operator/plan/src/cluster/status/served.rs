@@ -30,9 +30,10 @@ impl Settings {
     fn apply(&self, listener: &Listener) -> Option<Listener> {
         let security = self.0.security.listeners.get(&listener.name);
         let kind = security.and_then(|security| security.authentication);
-        let authentication = match kind == listener.authentication_type() {
-            true => listener.authentication.clone(),
-            false => kind.and_then(|kind| serde_json::from_value(json!({"type": kind})).ok()),
+        let authentication = if kind == listener.authentication_type() {
+            listener.authentication.clone()
+        } else {
+            kind.and_then(|kind| serde_json::from_value(json!({"type": kind})).ok())
         };
         let port = self.1.listeners.get(&listener.name)?.port;
         let tls = security.is_some_and(|it| it.tls);

@@ -76,9 +76,10 @@ fn a_broker_that_is_killed_for_memory_stalls_the_cluster_until_it_has_run_for_a_
             json!({"terminated": {"reason": "OOMKilled", "exitCode": 137, "finishedAt": finished_at}});
         drop(pod);
         world.reconcile();
-        match is_stalled {
-            true => world.assert_stalled("OOMKilled", &["demo-nodes-1", "128Mi", "resources.limits.memory"]),
-            false => assert_eq!(world.condition("Stalled"), None),
+        if is_stalled {
+            world.assert_stalled("OOMKilled", &["demo-nodes-1", "128Mi", "resources.limits.memory"])
+        } else {
+            assert_eq!(world.condition("Stalled"), None)
         }
     }
 }
@@ -102,9 +103,10 @@ fn a_failed_volume_is_named_while_its_broker_is_down_and_listed_for_a_while_afte
             json!({"terminated": {"exitCode": 20, "message": message, "finishedAt": finished_at}});
         drop(pod);
         world.reconcile();
-        match is_stalled {
-            true => world.assert_stalled("VolumeFailed", &["PVC data-demo-nodes-1", "I/O error"]),
-            false => assert_eq!(world.condition("Stalled"), None),
+        if is_stalled {
+            world.assert_stalled("VolumeFailed", &["PVC data-demo-nodes-1", "I/O error"])
+        } else {
+            assert_eq!(world.condition("Stalled"), None)
         }
         assert_eq!(world.facts.status.failed_volumes.len(), usize::from(is_listed));
     }

@@ -216,11 +216,12 @@ async fn advance<E: Env>(
     let limited = bytes_per_second.min(facts.cluster.spec.rebalance.bytes_per_second.bytes());
     let bytes_max = starts.then(|| plan::cluster::batch_bytes(limited));
     // Moves between brokers come first, because they decide which replicas a broker keeps.
-    match moves.targets.is_empty()
+    if moves.targets.is_empty()
         && layout.partitions.values().all(|partition| partition.remaining_bytes.is_none())
     {
-        true => relocate(facts, layout, moves, bytes_max, limited, client).await,
-        false => reassign(facts, layout, moves, bytes_max, bytes_per_second, client).await,
+        relocate(facts, layout, moves, bytes_max, limited, client).await
+    } else {
+        reassign(facts, layout, moves, bytes_max, bytes_per_second, client).await
     }
 }
 

@@ -95,12 +95,11 @@ pub(super) fn route_metadata(
 fn route_spec(listener: &Listener, service: String, at: Address) -> RouteSpec {
     let parents = listener.gateway.iter().flat_map(|gateway| &gateway.parent_refs).cloned();
     let rules = vec![RouteRule { backend_refs: vec![BackendRef { name: service, port: listener.port }] }];
-    match listener.is_routed_by_name() {
-        true => RouteSpec { parent_refs: parents.collect(), hostnames: vec![at.host], rules },
-        false => {
-            let parent_refs = parents.map(|parent| ParentRef { port: Some(at.port), ..parent }).collect();
-            RouteSpec { parent_refs, hostnames: Vec::new(), rules }
-        }
+    if listener.is_routed_by_name() {
+        RouteSpec { parent_refs: parents.collect(), hostnames: vec![at.host], rules }
+    } else {
+        let parent_refs = parents.map(|parent| ParentRef { port: Some(at.port), ..parent }).collect();
+        RouteSpec { parent_refs, hostnames: Vec::new(), rules }
     }
 }
 

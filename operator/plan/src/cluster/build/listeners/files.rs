@@ -293,9 +293,10 @@ fn source(listener: &Listener, file: ListenerFile) -> String {
     if let Some(subject) = certificate.subject {
         origin += &format!(", with the subject {}", json!(subject));
     }
-    match certificate.alternative_names.is_empty() {
-        true => origin,
-        false => format!("{origin}, also for {}", certificate.alternative_names.join(", ")),
+    if certificate.alternative_names.is_empty() {
+        origin
+    } else {
+        format!("{origin}, also for {}", certificate.alternative_names.join(", "))
     }
 }
 

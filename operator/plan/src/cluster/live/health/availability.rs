@@ -34,9 +34,8 @@ impl Outage {
 /// The condition `Available`, and the outage if it is not true.
 pub(super) fn assess(topology: &Topology, probe: &Probe) -> (Finding, Option<Outage>) {
     let down: Vec<String> = topology.nodes.iter().filter_map(|(id, node)| down(probe, *id, node)).collect();
-    let with_down = |what: &str| match down.is_empty() {
-        true => what.to_owned(),
-        false => format!("{what}; {}", listed(&down, ", ")),
+    let with_down = |what: &str| {
+        if down.is_empty() { what.to_owned() } else { format!("{what}; {}", listed(&down, ", ")) }
     };
     let failure = |holds: Option<bool>, reason, what: &str| {
         Finding::new(holds, reason, format!("{}; see docs/runbooks/unavailable-cluster.md", with_down(what)))
@@ -44,24 +43,19 @@ pub(super) fn assess(topology: &Topology, probe: &Probe) -> (Finding, Option<Out
     let total = |finding| (finding, Some(Outage::Cluster));
     let brokers = || topology.nodes.iter().filter(|(_, node)| node.is_broker);
     if !topology.has_running_broker() {
-        return total(match topology.is_stopped {
-            true => Finding::new(false, Reason::Stopped, "spec.state is Stopped"),
-            false => Finding::new(false, Reason::NodesNotReady, with_down("no broker is running")),
+        return total(if topology.is_stopped {
+            Finding::new(false, Reason::Stopped, "spec.state is Stopped")
+        } else {
+            Finding::new(false, Reason::NodesNotReady, with_down("no broker is running"))
         });
     }
     if !brokers().any(|(id, _)| probe.responding.contains(id)) {
-        return total(match brokers().any(|(_, node)| node.is_ready) {
+        return total(if brokers().any(|(_, node)| node.is_ready) {
             // The fault may be in the operator's own network.
-            true => {
-                let cause =
-                    probe.broker_error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
-                failure(
-                    None,
-                    Reason::BrokerUnreachable,
-                    &format!("no broker responds to the operator{cause}"),
-                )
-            }
-            false => Finding::new(false, Reason::NodesNotReady, with_down("no broker is ready")),
+            let cause = probe.broker_error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
+            failure(None, Reason::BrokerUnreachable, &format!("no broker responds to the operator{cause}"))
+        } else {
+            Finding::new(false, Reason::NodesNotReady, with_down("no broker is ready"))
         });
     }
     if probe.voters.is_none() {
