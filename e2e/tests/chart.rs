@@ -12,9 +12,9 @@ fn root() -> PathBuf {
 }
 
 /// Rewrites a stale generated file, and fails.
-fn ensure_fresh(path: &Path, wanted: &str) {
-    if fs::read_to_string(path).ok().as_deref() != Some(wanted) {
-        fs::write(path, wanted).unwrap();
+fn ensure_fresh(path: &Path, expected: &str) {
+    if fs::read_to_string(path).ok().as_deref() != Some(expected) {
+        fs::write(path, expected).unwrap();
         panic!("{} was stale and has been regenerated: review and commit it", path.display());
     }
 }
@@ -23,7 +23,7 @@ fn ensure_fresh(path: &Path, wanted: &str) {
 #[test]
 fn crds_are_up_to_date() {
     let templates = root().join("charts/ottla/templates");
-    let mut wanted = BTreeSet::new();
+    let mut expected = BTreeSet::new();
     for entry in fs::read_dir(root().join("crds")).unwrap() {
         let path = entry.unwrap().path();
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
@@ -37,11 +37,11 @@ fn crds_are_up_to_date() {
         );
         let name = format!("crd-{name}");
         ensure_fresh(&templates.join(&name), &template);
-        wanted.insert(name);
+        expected.insert(name);
     }
     let all = fs::read_dir(templates).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let found: BTreeSet<String> = all.filter(|name| name.starts_with("crd-")).collect();
-    assert_eq!(found, wanted);
+    assert_eq!(found, expected);
 }
 
 /// `rbac.yaml`.

@@ -249,7 +249,7 @@ impl<E: Env> Fetcher<E> {
     /// Looks up the positions that are not offsets yet.
     async fn resolve(&mut self, fetched: &mut Fetched) {
         let now = self.client.env().now();
-        let wanted: BTreeMap<TopicPartition, OffsetSpec> = self
+        let requested: BTreeMap<TopicPartition, OffsetSpec> = self
             .partitions
             .iter()
             .filter(|(_, state)| state.not_before <= now)
@@ -258,10 +258,10 @@ impl<E: Env> Fetcher<E> {
                 Position::At(_) => None,
             })
             .collect();
-        if wanted.is_empty() {
+        if requested.is_empty() {
             return;
         }
-        for (partition, outcome) in self.client.list_offsets(&wanted, self.config.isolation).await {
+        for (partition, outcome) in self.client.list_offsets(&requested, self.config.isolation).await {
             let backoff = now + self.client.config().retry_backoff_max;
             let Some(state) = self.partitions.get_mut(&partition) else { continue };
             match outcome {
@@ -349,7 +349,7 @@ impl<E: Env> Fetcher<E> {
         for (partition, offset, epoch) in partitions {
             let id = metadata.topics.get(&partition.topic).map_or(Uuid::ZERO, |topic| topic.id);
             names.insert(id, partition.topic.clone());
-            let wanted = FetchPartition {
+            let desired = FetchPartition {
                 partition: partition.partition.0,
                 current_leader_epoch: epoch.0,
                 fetch_offset: offset.0,
@@ -357,12 +357,12 @@ impl<E: Env> Fetcher<E> {
                 ..Default::default()
             };
             match topics.last_mut().filter(|topic| topic.topic == partition.topic) {
-                Some(topic) => topic.partitions.push(wanted),
+                Some(topic) => topic.partitions.push(desired),
                 None => {
                     topics.push(FetchTopic {
                         topic: partition.topic,
                         topic_id: id,
-                        partitions: vec![wanted],
+                        partitions: vec![desired],
                     });
                 }
             }

@@ -218,10 +218,10 @@ impl<E: Env> Producer<E> {
         if topic.partitions.is_empty() {
             return Err(ClientError::NotAvailable(format!("topic {} has no partitions", record.topic)));
         }
-        if let Some(wanted) = record.partition.filter(|wanted| topic.partition(*wanted).is_none()) {
+        if let Some(requested) = record.partition.filter(|requested| topic.partition(*requested).is_none()) {
             let count = topic.partitions.len();
             return Err(ClientError::Invalid(format!(
-                "topic {} has no partition {wanted}; its partition count is {count}",
+                "topic {} has no partition {requested}; its partition count is {count}",
                 record.topic
             )));
         }
@@ -233,7 +233,7 @@ impl<E: Env> Producer<E> {
         let timestamp = record.timestamp.unwrap_or_else(|| env.wall_clock());
         let mut state = shared.state.lock();
         let index = match (record.partition, &record.key) {
-            (Some(wanted), _) => wanted,
+            (Some(requested), _) => requested,
             (None, Some(key)) => partitioner::partition_of_key(key, topic.partitions.len()),
             (None, None) => {
                 let switch_bytes = shared.config.batch_bytes_max;

@@ -170,7 +170,7 @@ pub fn decide_elect_leaders(
         return Decision::unchanged(failed_election(request, ErrorCode::InvalidRequest, &message));
     };
     let topics = &context.image.topics;
-    let wanted: Vec<(&str, Vec<i32>)> = match &request.topic_partitions {
+    let requested: Vec<(&str, Vec<i32>)> = match &request.topic_partitions {
         Some(named) => named.iter().map(|topic| (topic.topic.as_str(), topic.partitions.clone())).collect(),
         None => {
             let all = topics.by_name.iter().filter_map(|(name, id)| Some((&**name, topics.by_id.get(id)?)));
@@ -180,7 +180,7 @@ pub fn decide_elect_leaders(
     // Keyed by partition, so that a duplicate entry changes it only once.
     let mut records: BTreeMap<(&str, i32), VersionedRecord> = BTreeMap::new();
     let mut replica_election_results = Vec::new();
-    for (topic, partitions) in wanted {
+    for (topic, partitions) in requested {
         let mut partition_result = Vec::new();
         for partition_id in partitions {
             let outcome = if records.contains_key(&(topic, partition_id)) {

@@ -119,11 +119,13 @@ impl Heartbeats {
 
     /// Whether every other active broker has seen this one's leaderships move.
     pub(crate) fn others_know_of_shutdown(&self, id: NodeId) -> bool {
-        let Some(wanted) = self.brokers.get(&id).and_then(|session| session.shutdown_at) else { return true };
+        let Some(requested) = self.brokers.get(&id).and_then(|session| session.shutdown_at) else {
+            return true;
+        };
         let is_active =
             |session: &&BrokerSession| session.last_contact.is_some() && session.shutdown_at.is_none();
         let others = self.brokers.iter().filter(|(other, _)| **other != id).map(|(_, session)| session);
-        others.filter(is_active).all(|session| session.metadata_offset >= wanted)
+        others.filter(is_active).all(|session| session.metadata_offset >= requested)
     }
 
     /// Ends the session of the incarnation with this epoch, whose process has exited.

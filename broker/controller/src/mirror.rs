@@ -137,9 +137,9 @@ fn alter(
         }
     }
     if usize::try_from(request.partition_count).is_ok_and(|count| count > topic.partitions.len()) {
-        let wanted =
+        let requested =
             CreatePartitionsTopic { name: name.clone(), count: request.partition_count, assignments: None };
-        records.extend(add_partitions(context, &wanted, random, RECORDS_PER_REQUEST_MAX - records.len())?);
+        records.extend(add_partitions(context, &requested, random, RECORDS_PER_REQUEST_MAX - records.len())?);
     }
     Ok(records)
 }

@@ -56,8 +56,8 @@ pub(crate) fn add_partitions(
         return Err(ApiError::code(ErrorCode::UnknownTopicOrPartition));
     };
     let existing = topic.partitions.len();
-    let wanted = usize::try_from(request.count).unwrap_or(0);
-    if wanted <= existing {
+    let requested = usize::try_from(request.count).unwrap_or(0);
+    if requested <= existing {
         let message = format!(
             "topic '{name}' already has {existing} partitions; the new count must be higher, not {}",
             request.count
@@ -72,7 +72,7 @@ pub(crate) fn add_partitions(
         );
         return Err(ApiError::new(ErrorCode::InvalidTopicException, message));
     }
-    let added = wanted - existing;
+    let added = requested - existing;
     // Checked before placement, so that a huge count costs nothing.
     if added > added_max {
         let message = format!("more than {PARTITIONS_PER_REQUEST_MAX} partitions in one request");

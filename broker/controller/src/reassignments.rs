@@ -94,18 +94,18 @@ fn reassign(
     let (target, election) = match &requested.replicas {
         None => (cancelled(partition, rules)?, rules.election),
         Some(ids) => {
-            let wanted: Vec<NodeId> = ids.iter().copied().map(NodeId).collect();
-            check_replicas(context, &wanted, None)?;
+            let desired: Vec<NodeId> = ids.iter().copied().map(NodeId).collect();
+            check_replicas(context, &desired, None)?;
             let is_removed = |id: &&NodeId| partition.removing_replicas.contains(id);
             let factor = partition.replicas.len() - partition.replicas.iter().filter(is_removed).count();
-            if !may_change_factor && factor != wanted.len() {
+            if !may_change_factor && factor != desired.len() {
                 let message = format!(
                     "the request does not allow changing the replication factor from {factor} to {}",
-                    wanted.len()
+                    desired.len()
                 );
                 return reject(ErrorCode::InvalidReplicationFactor, message);
             }
-            (reassigned(partition, wanted), Election::Clean)
+            (reassigned(partition, desired), Election::Clean)
         }
     };
     let can_lead = |id| can_lead(context, partition, id);
@@ -113,16 +113,16 @@ fn reassign(
 }
 
 /// The target state for a reassignment: the requested replicas, followed by those to remove.
-fn reassigned(partition: &PartitionRegistration, wanted: Vec<NodeId>) -> PartitionTarget {
+fn reassigned(partition: &PartitionRegistration, requested: Vec<NodeId>) -> PartitionTarget {
     let without = |all: &[NodeId], others: &[NodeId]| -> Vec<NodeId> {
         let left: BTreeSet<NodeId> = all.iter().copied().filter(|id| !others.contains(id)).collect();
         left.into_iter().collect()
     };
     // Replicas that an earlier reassignment was still adding do not count as present.
     let present = without(&partition.replicas, &partition.adding_replicas);
-    let removing = without(&partition.replicas, &wanted);
-    let adding = without(&wanted, &present);
-    let replicas = wanted.into_iter().chain(removing.iter().copied()).collect();
+    let removing = without(&partition.replicas, &requested);
+    let adding = without(&requested, &present);
+    let replicas = requested.into_iter().chain(removing.iter().copied()).collect();
     PartitionTarget { replicas, adding, removing, ..PartitionTarget::of(partition) }
 }
 
@@ -167,10 +167,10 @@ pub fn list_partition_reassignments(
     request: &ListPartitionReassignmentsRequest,
 ) -> ListPartitionReassignmentsResponse {
     let ids = |nodes: &[NodeId]| nodes.iter().map(|id| id.0).collect::<Vec<i32>>();
-    let of = |topic: &TopicImage, wanted: Option<&[i32]>| {
-        let wanted: Option<BTreeSet<i32>> = wanted.map(|wanted| wanted.iter().copied().collect());
+    let of = |topic: &TopicImage, desired: Option<&[i32]>| {
+        let desired: Option<BTreeSet<i32>> = desired.map(|desired| desired.iter().copied().collect());
         let named = topic.partitions.iter().filter(|(index, partition)| {
-            partition.is_reassigning() && wanted.as_ref().is_none_or(|wanted| wanted.contains(&index.0))
+            partition.is_reassigning() && desired.as_ref().is_none_or(|desired| desired.contains(&index.0))
         });
         let partitions = named.map(|(index, partition)| OngoingPartitionReassignment {
             partition_index: index.0,

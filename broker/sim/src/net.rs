@@ -294,10 +294,10 @@ impl State {
         }
     }
 
-    fn ends(&self, wanted: impl Fn(&End) -> bool) -> Vec<(ConnId, usize)> {
+    fn ends(&self, expected: impl Fn(&End) -> bool) -> Vec<(ConnId, usize)> {
         let ends =
             self.net.conns.iter().flat_map(|(id, conn)| [(*id, 0, &conn.ends[0]), (*id, 1, &conn.ends[1])]);
-        sorted(ends.filter(|(_, _, end)| wanted(end)).map(|(id, end, _)| (id, end)))
+        sorted(ends.filter(|(_, _, end)| expected(end)).map(|(id, end, _)| (id, end)))
     }
 
     /// Like the `send` system call: accepts some of the bytes for the end `to`, or none while the buffer is full.

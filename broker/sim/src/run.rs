@@ -321,7 +321,7 @@ async fn create(context: &WorkloadContext, topics: &[SharedTopic], configs: &[(&
         .iter()
         .map(|(key, value)| ((*key).to_owned(), (*value).to_owned()))
         .collect::<BTreeMap<_, _>>();
-    let wanted: Vec<CreateTopic> = topics
+    let expected: Vec<CreateTopic> = topics
         .iter()
         .map(|topic| CreateTopic {
             name: topic.name.clone(),
@@ -331,7 +331,7 @@ async fn create(context: &WorkloadContext, topics: &[SharedTopic], configs: &[(&
             ..CreateTopic::default()
         })
         .collect();
-    for (name, created) in client.create_topics(&wanted, false).await {
+    for (name, created) in client.create_topics(&expected, false).await {
         created.unwrap_or_else(|error| panic!("failed to create topic {name} in a healthy cluster: {error}"));
     }
 }

@@ -379,13 +379,13 @@ impl Decoder {
         }
     }
 
-    fn require(&self, wanted: usize) -> Result<(), DecodeError> {
-        if wanted > self.remaining() { Err(self.truncated(wanted)) } else { Ok(()) }
+    fn require(&self, needed: usize) -> Result<(), DecodeError> {
+        if needed > self.remaining() { Err(self.truncated(needed)) } else { Ok(()) }
     }
 
     #[cold]
-    fn truncated(&self, wanted: usize) -> DecodeError {
-        DecodeError::Truncated { at: self.at as u32, wanted: wanted as u32, left: self.remaining() as u32 }
+    fn truncated(&self, needed: usize) -> DecodeError {
+        DecodeError::Truncated { at: self.at as u32, needed: needed as u32, left: self.remaining() as u32 }
     }
 
     #[cold]
@@ -395,14 +395,14 @@ impl Decoder {
 }
 
 /// Charges an allocation to the budget. It is a free function so that the input can stay borrowed.
-fn charge(budget_bytes: &mut usize, at: usize, wanted: usize) -> Result<(), DecodeError> {
-    match budget_bytes.checked_sub(wanted) {
+fn charge(budget_bytes: &mut usize, at: usize, needed: usize) -> Result<(), DecodeError> {
+    match budget_bytes.checked_sub(needed) {
         Some(left) => {
             *budget_bytes = left;
             Ok(())
         }
         None => {
-            Err(DecodeError::OverBudget { at: at as u32, wanted: wanted as u64, left: *budget_bytes as u64 })
+            Err(DecodeError::OverBudget { at: at as u32, needed: needed as u64, left: *budget_bytes as u64 })
         }
     }
 }
@@ -462,13 +462,13 @@ mod tests {
         let announced = decoder(b"\x7f\xff\xff\xff....").array(false, Decoder::i8);
         assert_eq!(announced, Err(DecodeError::TooManyElements { at: 4, count: i32::MAX as u32 }));
         let announced = decoder(b"\0\0\0\x05....").array(false, Decoder::i8);
-        assert_eq!(announced, Err(DecodeError::Truncated { at: 4, wanted: 5, left: 4 }));
+        assert_eq!(announced, Err(DecodeError::Truncated { at: 4, needed: 5, left: 4 }));
         // Six bytes pay for 24; three elements reserve 3 * 8, four 4 * 8.
         let large = |d: &mut Decoder| d.i8().map(i64::from);
         assert!(decoder(b"\x04...").array(true, large).is_err(), "four bytes pay for 16");
         assert_eq!(decoder(b"\x04.....").array(true, large).map(|elements| elements.len()), Ok(3));
         let refused = decoder(b"\x05.....").array(true, large);
-        assert_eq!(refused, Err(DecodeError::OverBudget { at: 1, wanted: 32, left: 24 }));
+        assert_eq!(refused, Err(DecodeError::OverBudget { at: 1, needed: 32, left: 24 }));
     }
 
     #[test]
@@ -488,7 +488,7 @@ mod tests {
         assert_eq!(read(b"\x01\x07\x03\x01\x02\0"), Err(DecodeError::TaggedFieldSize { at: 5, tag: 7 }));
         assert_eq!(
             read(b"\x01\x07\x01\x01\x02"),
-            Err(DecodeError::Truncated { at: 3, wanted: 2, left: 1 }),
+            Err(DecodeError::Truncated { at: 3, needed: 2, left: 1 }),
             "a value ends where its size says"
         );
         assert_eq!(read(b"\x91\x4e"), Err(DecodeError::TooManyTaggedFields { at: 2, count: 10_001 }));

@@ -4,12 +4,12 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// The input ends within a field, or is too short for the declared number of elements.
-    #[error("truncated at byte {at}: expected {wanted} more bytes, found {left}")]
+    #[error("truncated at byte {at}: expected {needed} more bytes, found {left}")]
     Truncated {
         /// The position within the bytes given to the decoder.
         at: u32,
         /// The minimum size of the field.
-        wanted: u32,
+        needed: u32,
         /// The number of remaining bytes.
         left: u32,
     },
@@ -53,13 +53,13 @@ pub enum DecodeError {
     },
     /// The value would reserve more memory than its bytes justify, see [`crate::Limits`].
     #[error(
-        "decoding at byte {at} needs {wanted} bytes of memory, but only {left} remain of the limit for a message of this size"
+        "decoding at byte {at} needs {needed} bytes of memory, but only {left} remain of the limit for a message of this size"
     )]
     OverBudget {
         /// The position after the length.
         at: u32,
         /// What the field would reserve.
-        wanted: u64,
+        needed: u64,
         /// What is left of the budget.
         left: u64,
     },

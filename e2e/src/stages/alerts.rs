@@ -69,12 +69,12 @@ pub fn run(context: &Context) -> Result<Tally> {
                 test(context, rule, &needed, &cases),
             );
             let url = &rule["annotations"]["runbook_url"];
-            let wanted = format!("{RUNBOOK}#{}", name.to_lowercase());
+            let expected = format!("{RUNBOOK}#{}", name.to_lowercase());
             checks.that(
                 format_args!("{name} links to its runbook entry"),
-                entries.remove(name) && *url == wanted,
+                entries.remove(name) && *url == expected,
                 format_args!(
-                    "{RUNBOOK} needs the heading '### {name}', and runbook_url must be {wanted}, not {url}"
+                    "{RUNBOOK} needs the heading '### {name}', and runbook_url must be {expected}, not {url}"
                 ),
             );
         }

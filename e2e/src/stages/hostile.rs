@@ -169,12 +169,12 @@ fn check_responsive(broker: &Broker) -> Result<Duration> {
 /// Several clients produce a decompression bomb, and look up a record in it by timestamp.
 fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
     /// The timestamp of the record after the large one.
-    const WANTED: TimestampMs = TimestampMs(2_000);
+    const EXPECTED: TimestampMs = TimestampMs(2_000);
     // Snappy cannot compress more than this into `max.message.bytes`, which is 1 MiB.
     let value_bytes = if codec == Compression::Snappy { 20 << 20 } else { 120 << 20 };
     let mut bomb = BatchBuilder::new().compression(codec, None);
     bomb.push(TimestampMs(1_000), Some(b"key"), Some(&vec![0; value_bytes]), &[]);
-    bomb.push(WANTED, Some(b"key"), None, &[]);
+    bomb.push(EXPECTED, Some(b"key"), None, &[]);
     let bomb = bomb.build();
     // The broker must read the records of a compacted topic to validate their keys.
     let topic = format!("{TOPIC}-{}", codec.name());
@@ -182,7 +182,7 @@ fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
     let attack = || -> Result<()> {
         let mut probe = broker.probe()?;
         probe.produce(&topic, 0, &bomb)?;
-        let found = probe.list_offset(&topic, 0, WANTED.0)?;
+        let found = probe.list_offset(&topic, 0, EXPECTED.0)?;
         ensure!(found == 1, "found at offset {found}");
         Ok(())
     };

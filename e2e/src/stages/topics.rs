@@ -193,10 +193,10 @@ impl Lab<'_> {
 
     fn check_live(&self, name: &str, partitions: usize, configs: &[(&str, &str)]) -> Result<()> {
         let (topic, found) = self.live(name)?.with_context(|| format!("there is no topic {name}"))?;
-        let wanted: BTreeMap<String, String> =
+        let expected: BTreeMap<String, String> =
             configs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
         ensure!(topic.partitions.len() == partitions, "{name} has {} partitions", topic.partitions.len());
-        ensure!(found == wanted, "{name} has {found:?} instead of {wanted:?}");
+        ensure!(found == expected, "{name} has {found:?} instead of {expected:?}");
         Ok(())
     }
 
@@ -406,7 +406,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
         lab.fixture.start_operator()?;
     }
 
-    let wanted: BTreeMap<String, usize> = (0..KILLS)
+    let expected: BTreeMap<String, usize> = (0..KILLS)
         .flat_map(|round| (0..TOPICS).map(move |number| (round, number)))
         .filter(|(round, number)| *round == KILLS - 1 || *number < TOPICS / 2)
         .map(|(round, number)| (name(round, number), if round == KILLS - 1 { 1 } else { 2 }))
@@ -421,7 +421,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
             .filter(|(name, _)| name.starts_with("killed-"))
             .map(|(name, one)| (name, ready(one).unwrap_or_default() as usize))
             .collect();
-        Ok((found == wanted).then_some(()))
+        Ok((found == expected).then_some(()))
     });
     waited.with_context(|| format!("{found:?}"))?;
     let live = lab.kafka(|client| async move {
@@ -429,7 +429,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
         let ours = topics.into_iter().filter(|(name, _)| name.starts_with("killed-"));
         Ok(ours.map(|(name, topic)| (name, topic.partitions.len())).collect::<BTreeMap<_, _>>())
     })?;
-    ensure!(live == wanted, "Kafka has the topics {live:?}");
+    ensure!(live == expected, "Kafka has the topics {live:?}");
     Ok(())
 }
 

@@ -114,10 +114,10 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
     }
     let ready = condition(cluster, "Ready");
     let available = condition(cluster, "Available");
-    let wanted: u64 =
+    let requested: u64 =
         items(&cluster["status"]["pools"]).iter().filter_map(|pool| pool["replicas"].as_u64()).sum();
     let lacks_pods = nodes
-        .is_some_and(|nodes| (nodes.iter().filter(|node| node["ready"] == true).count() as u64) < wanted);
+        .is_some_and(|nodes| (nodes.iter().filter(|node| node["ready"] == true).count() as u64) < requested);
     let bucket = condition(cluster, plan::cluster::REMOTE_STORAGE_READY);
     let backup = condition(cluster, "BackupReady");
     let (health, cause) = if ready["reason"] == "Stopped" {
@@ -187,9 +187,9 @@ fn node(pod: &Value) -> Value {
 fn resources(listed: &Listed, belongs: impl Fn(&Value) -> bool) -> Value {
     let Ok(all) = listed else { return Value::Null };
     let own: Vec<&Value> = all.iter().filter(|resource| belongs(resource)).collect();
-    let is_as_wanted = |resource: &Value| {
-        let wanted = ["Ready", "Paused", "Promoted", "FailedOver"];
-        is_observed(resource) && wanted.iter().any(|kind| condition(resource, kind)["status"] == "True")
+    let is_as_desired = |resource: &Value| {
+        let requested = ["Ready", "Paused", "Promoted", "FailedOver"];
+        is_observed(resource) && requested.iter().any(|kind| condition(resource, kind)["status"] == "True")
     };
     let describe = |resource: &&Value| {
         let ready = condition(resource, "Ready");
@@ -207,7 +207,7 @@ fn resources(listed: &Listed, belongs: impl Fn(&Value) -> bool) -> Value {
         })
     };
     let mut not_ready: Vec<Value> =
-        own.iter().filter(|resource| !is_as_wanted(resource)).map(describe).collect();
+        own.iter().filter(|resource| !is_as_desired(resource)).map(describe).collect();
     not_ready.sort_by_key(|resource| resource["stalled"] != true);
     json!({"count": own.len(), "notReady": not_ready})
 }

@@ -206,13 +206,14 @@ async fn open(
     let mut partitions = Vec::new();
     for topic in &args.topics {
         let known = client.topic(topic).await?;
-        let wanted = |index: PartitionIndex| args.partition.is_empty() || args.partition.contains(&index.0);
+        let desired = |index: PartitionIndex| args.partition.is_empty() || args.partition.contains(&index.0);
         let missing = args.partition.iter().find(|index| known.partition(PartitionIndex(**index)).is_none());
         if let Some(missing) = missing {
             let next = format!("ottla topics describe {topic}");
             return Err(Failure::usage(format!("topic {topic} has no partition {missing}"), next));
         }
-        let indexes = known.partitions.iter().map(|partition| partition.index).filter(|index| wanted(*index));
+        let indexes =
+            known.partitions.iter().map(|partition| partition.index).filter(|index| desired(*index));
         partitions.extend(indexes.map(|index| TopicPartition::new(topic, index)));
     }
     let ends = if args.exit_at_end {

@@ -43,11 +43,11 @@ pub async fn run(client: Client<Machine>, args: Export) -> Outcome {
     if let Some(unknown) = args.names.iter().find(|name| !metadata.topics.contains_key(*name)) {
         return Err(Failure::new(format!("there is no topic {unknown}"), "ottla topics list"));
     }
-    let is_wanted = |name: &String, is_internal: bool| {
+    let is_needed = |name: &String, is_internal: bool| {
         if args.names.is_empty() { !is_internal } else { args.names.contains(name) }
     };
     let topics: Vec<_> =
-        metadata.topics.values().filter(|topic| is_wanted(&topic.name, topic.is_internal)).collect();
+        metadata.topics.values().filter(|topic| is_needed(&topic.name, topic.is_internal)).collect();
     let resources: Vec<ConfigResource> =
         topics.iter().map(|topic| ConfigResource::topic(&topic.name)).collect();
     let configs = client.describe_configs(&resources, None, false).await;

@@ -238,10 +238,10 @@ async fn positions(
     let assigned = group.members.iter().filter_map(|member| member.assignment.as_ref()).flatten();
     let partitions: BTreeSet<TopicPartition> =
         committed.keys().chain(share.keys()).chain(assigned).cloned().collect();
-    let wanted =
+    let desired =
         partitions.difference(unavailable).map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let mut ends = BTreeMap::new();
-    for (partition, outcome) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
+    for (partition, outcome) in client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await {
         match outcome {
             Ok(listed) => ends.extend([(partition, listed.offset)]),
             Err(error) => {

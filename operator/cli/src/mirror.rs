@@ -91,9 +91,9 @@ async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
     }
 }
 
-async fn read_links(client: &Client<Machine>, wanted: Option<&str>) -> Result<Vec<Link>, Failure> {
+async fn read_links(client: &Client<Machine>, desired: Option<&str>) -> Result<Vec<Link>, Failure> {
     let with_state = ::mirror::links(client).await?;
-    let ids = match wanted {
+    let ids = match desired {
         Some(id) if with_state.iter().any(|other| other == id) => vec![id.to_owned()],
         Some(name) => {
             let mut known = name::marked_links(client).await?;

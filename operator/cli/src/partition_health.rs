@@ -41,7 +41,7 @@ impl HealthFilter {
         min_isr: usize,
     ) -> bool {
         let in_sync = partition.isr.len();
-        let wanted = partition
+        let desired = partition
             .replicas
             .len()
             .saturating_sub(reassignment.map_or(0, |reassignment| reassignment.adding.len()));
@@ -49,7 +49,7 @@ impl HealthFilter {
         let min_isr = min_isr.min(partition.replicas.len());
         let is_unavailable = partition.leader == NodeId::NONE;
         (is_unavailable && (self.unavailable || self.unhealthy))
-            || (in_sync < wanted && (self.under_replicated || self.unhealthy))
+            || (in_sync < desired && (self.under_replicated || self.unhealthy))
             || (in_sync < min_isr && self.under_min_isr)
             || (in_sync == min_isr && self.at_min_isr)
     }

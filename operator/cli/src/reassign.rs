@@ -225,9 +225,9 @@ async fn current(client: &Client<Machine>) -> Result<Assignment, Failure> {
     Ok(current)
 }
 
-/// The entries of `wanted` that differ from `current`.
-fn changes(current: &Assignment, wanted: Assignment) -> Assignment {
-    wanted.into_iter().filter(|(tp, replicas)| current.get(tp) != Some(replicas)).collect()
+/// The entries of `desired` that differ from `current`.
+fn changes(current: &Assignment, desired: Assignment) -> Assignment {
+    desired.into_iter().filter(|(tp, replicas)| current.get(tp) != Some(replicas)).collect()
 }
 
 /// An error for each of `topics` that does not exist.
@@ -260,11 +260,11 @@ async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
 }
 
 async fn verify(client: &Client<Machine>, args: &Verify) -> Outcome {
-    let wanted = file::plan(&args.plan, file::read_valid(&args.plan)?)?;
-    let progress = progress::of(client, &wanted).await?;
+    let desired = file::plan(&args.plan, file::read_valid(&args.plan)?)?;
+    let progress = progress::of(client, &desired).await?;
     output::print(&progress::view(&progress), args.output)?;
     if !args.preserve_throttles && progress.iter().all(|progress| progress.state != State::Moving) {
-        remove_throttles(client, &wanted.replicas).await?;
+        remove_throttles(client, &desired.replicas).await?;
     }
     Ok(if progress.iter().all(|progress| progress.state == State::Done) { 0 } else { DIFFERENT })
 }

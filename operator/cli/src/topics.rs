@@ -333,9 +333,9 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
     let mut min_isr: BTreeMap<String, usize> = BTreeMap::new();
     for (resource, outcome) in client.describe_configs(&resources, None, false).await {
         let all = outcome?;
-        let wanted = all.iter().find(|config| config.name == "min.insync.replicas");
-        let wanted = wanted.and_then(|config| config.value.as_ref()?.parse().ok());
-        min_isr.insert(resource.name.clone(), wanted.unwrap_or(1));
+        let desired = all.iter().find(|config| config.name == "min.insync.replicas");
+        let desired = desired.and_then(|config| config.value.as_ref()?.parse().ok());
+        min_isr.insert(resource.name.clone(), desired.unwrap_or(1));
         let own = all.into_iter().filter(|config| config.source.is_own());
         let own = own.map(|config| (config.name, config.value.unwrap_or_default()));
         configs.insert(resource.name, own.collect());

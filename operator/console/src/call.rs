@@ -58,8 +58,8 @@ impl Call<'_> {
 
     /// Whether a name contains the parameter `q`, in any case.
     pub fn selector(&self) -> impl Fn(&str) -> bool + use<> {
-        let wanted = self.text("q").trim().to_lowercase();
-        move |name| wanted.is_empty() || name.to_lowercase().contains(&wanted)
+        let requested = self.text("q").trim().to_lowercase();
+        move |name| requested.is_empty() || name.to_lowercase().contains(&requested)
     }
 
     /// The page of `all` that the parameter `page` names, or the last one.

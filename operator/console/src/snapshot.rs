@@ -100,13 +100,13 @@ impl Snapshot {
     /// A replica that a reassignment is still adding does not count as out of sync.
     pub fn health(&self, at: &TopicPartition, partition: &Partition) -> Health {
         let adding = self.reassignment(at).map_or(0, |reassignment| reassignment.adding.len());
-        let wanted = partition.replicas.len().saturating_sub(adding);
+        let requested = partition.replicas.len().saturating_sub(adding);
         let is_confirmed =
             self.ranges.contains_key(at) && !partition.isr.iter().any(|id| self.unresponsive.contains(id));
         match partition.isr.len() {
             _ if partition.leader == NodeId::NONE => Health::Offline,
-            count if count >= wanted && is_confirmed => Health::InSync,
-            count if count >= wanted => Health::Unknown,
+            count if count >= requested && is_confirmed => Health::InSync,
+            count if count >= requested => Health::Unknown,
             count if self.min_isr.get(&at.topic).is_some_and(|min| count < *min) => Health::BelowMinIsr,
             _ => Health::UnderReplicated,
         }

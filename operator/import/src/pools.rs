@@ -170,12 +170,12 @@ label.omit()
         let mut ids = current_ids(source);
         let preferred = metadata::annotation(source, "strimzi.io/next-node-ids").text().unwrap_or_default();
         let mut free = id_ranges(preferred).chain(0..);
-        let wanted = usize::try_from(count).unwrap_or_default();
-        while ids.len() < wanted {
+        let desired = usize::try_from(count).unwrap_or_default();
+        while ids.len() < desired {
             ids.extend(free.find(|id| taken.insert(*id)));
         }
         ids.sort_unstable();
-        ids.truncate(wanted);
+        ids.truncate(desired);
         Pool {
             name: source.name(),
             source,

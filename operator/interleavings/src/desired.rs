@@ -158,14 +158,14 @@ impl DesiredSpec {
     }
 }
 
-fn put(harness: &Harness, kind: Kind, name: &str, wanted: Option<Value>) {
-    match (harness.get(kind, name), wanted) {
+fn put(harness: &Harness, kind: Kind, name: &str, desired: Option<Value>) {
+    match (harness.get(kind, name), desired) {
         (Some(live), _) if is_terminating(&live) => {}
-        (Some(_), Some(wanted)) => drop(harness.write(Verb::Merge, kind, name, wanted)),
+        (Some(_), Some(desired)) => drop(harness.write(Verb::Merge, kind, name, desired)),
         (Some(_), None) => drop(harness.write(Verb::Delete, kind, name, json!({}))),
-        (None, Some(wanted)) => {
+        (None, Some(desired)) => {
             let mut without_nulls = Value::Null;
-            json_patch::merge(&mut without_nulls, &wanted);
+            json_patch::merge(&mut without_nulls, &desired);
             harness.create(kind, name, without_nulls);
         }
         (None, None) => {}

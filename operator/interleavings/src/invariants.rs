@@ -173,8 +173,8 @@ fn check_objects(harness: &Harness, desired: &DesiredSpec) -> Result<()> {
         let mut ids: Vec<NodeId> =
             harness.all(kind).iter().map(|object| NodeId(ordinal(name(object)))).collect();
         ids.sort();
-        let wanted = desired.nodes(&["broker", "controller"]).into_iter().flat_map(|id| vec![id; count_each]);
-        ensure!(wanted.eq(ids.iter().copied()), "{} exist for nodes {ids:?}", kind.plural);
+        let target = desired.nodes(&["broker", "controller"]).into_iter().flat_map(|id| vec![id; count_each]);
+        ensure!(target.eq(ids.iter().copied()), "{} exist for nodes {ids:?}", kind.plural);
     }
     ensure!(
         harness.all(STATEFUL_SET).iter().all(|set| !ordinals(set).is_empty()),
@@ -201,10 +201,10 @@ fn check_metadata(harness: &Harness, desired: &DesiredSpec) -> Result<()> {
         ensure!(has_share, "broker {id} has no replica");
     }
     for (topic, index, partition) in metadata.topics.partitions() {
-        let wanted =
+        let target =
             if *topic.name == *ORDERS { Some(3) } else { desired.notes.map(|(_, replicas)| replicas) };
         let is_fully_replicated =
-            [&partition.replicas, &partition.isr].iter().all(|ids| Some(ids.len()) == wanted);
+            [&partition.replicas, &partition.isr].iter().all(|ids| Some(ids.len()) == target);
         ensure!(is_fully_replicated, "{}-{index} is {partition:?}", topic.name);
     }
     let count = metadata.topic(NOTES).map(|topic| topic.partitions.len());

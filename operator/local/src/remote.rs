@@ -153,7 +153,7 @@ pub(crate) async fn check(
         let warn = |message: &str| {
             note(format!("warning: {}", resources.place.error_at("spec.remoteStorage", message)))
         };
-        let wanted = cluster.spec.features.get(RemoteStorage::FEATURE).map(|level| *level > 0);
+        let desired = cluster.spec.features.get(RemoteStorage::FEATURE).map(|level| *level > 0);
         let env = client.env();
         let deadline = client.env().now() + CHECK_TIME_MAX;
         let (is_enabled, bucket) = loop {
@@ -166,7 +166,8 @@ pub(crate) async fn check(
                     && (it.problem.is_some() || it.is_drill || it.generation.is_some() || !is_enabled)
             });
             // The broker may not know of a changed level yet.
-            if (bucket.is_some() && wanted.is_none_or(|wanted| wanted == is_enabled)) || env.now() >= deadline
+            if (bucket.is_some() && desired.is_none_or(|desired| desired == is_enabled))
+                || env.now() >= deadline
             {
                 break (is_enabled, bucket);
             }

@@ -199,8 +199,8 @@ async fn round<E: Env>(
     let mut warnings = Vec::new();
     if let Some(source) = acls_of(&link.source).await.map_err(on_source)? {
         let present = acls_of(&link.target).await.map_err(on_target)?.unwrap_or_default();
-        let wanted = source.iter().flat_map(|acl| counterparts(link, routes, &present, acl.clone()));
-        let missing: BTreeSet<Acl> = wanted.filter(|acl| !has_effect(&present, acl)).collect();
+        let requested = source.iter().flat_map(|acl| counterparts(link, routes, &present, acl.clone()));
+        let missing: BTreeSet<Acl> = requested.filter(|acl| !has_effect(&present, acl)).collect();
         if syncs {
             if derived.is_none() {
                 *derived = Some(copy::derived(link).boxed().await?);

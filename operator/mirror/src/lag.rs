@@ -50,8 +50,8 @@ async fn list<E: Env>(
     spec: OffsetSpec,
     isolation: IsolationLevel,
 ) -> Offsets {
-    let wanted = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
-    let listed = client.list_offsets(&wanted, isolation).await;
+    let requested = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
+    let listed = client.list_offsets(&requested, isolation).await;
     listed
         .into_iter()
         .map(|(at, listed)| (at, listed.map(|listed| listed.offset.unwrap_or_default().0)))
@@ -63,9 +63,9 @@ pub(crate) async fn held_back<E: Env>(
     source: &Client<E>,
     behind: &BTreeMap<TopicPartition, (i64, i64)>,
 ) -> Vec<Problem> {
-    let wanted = behind.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+    let requested = behind.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let mut problems = Vec::new();
-    for (at, stable) in source.list_offsets(&wanted, IsolationLevel::ReadCommitted).await {
+    for (at, stable) in source.list_offsets(&requested, IsolationLevel::ReadCommitted).await {
         let (copied, end) = behind[&at];
         let stable = stable.ok().and_then(|stable| stable.offset);
         let Some(stable) = stable.filter(|stable| stable.0 < end && stable.0 <= copied) else { continue };

@@ -127,8 +127,8 @@ pub(crate) async fn read_to_end<E: Env>(
     loop {
         let fetched = match client.fetch_batches(partition, *position).await {
             Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) && !has_reset => {
-                let wanted = BTreeMap::from([(partition.clone(), OffsetSpec::Earliest)]);
-                for (_, start) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
+                let requested = BTreeMap::from([(partition.clone(), OffsetSpec::Earliest)]);
+                for (_, start) in client.list_offsets(&requested, IsolationLevel::ReadUncommitted).await {
                     *position = start?.offset.unwrap_or_default();
                 }
                 has_reset = true;

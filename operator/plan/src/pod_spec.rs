@@ -77,12 +77,12 @@ pub(crate) fn pull_secrets(names: &[String]) -> Option<Vec<LocalObjectReference>
 }
 
 /// The resources that the spec asks for. The default is small requests without limits.
-pub(crate) fn resources(wanted: Option<&Resources>) -> ResourceRequirements {
+pub(crate) fn resources(desired: Option<&Resources>) -> ResourceRequirements {
     let mut requests = quantities([("cpu", "100m"), ("memory", "128Mi")]);
-    let limits = quantities(wanted.iter().flat_map(|wanted| &wanted.limits));
+    let limits = quantities(desired.iter().flat_map(|desired| &desired.limits));
     // As in Kubernetes, a request defaults to its limit.
     requests.extend(limits.clone());
-    requests.extend(quantities(wanted.iter().flat_map(|wanted| &wanted.requests)));
+    requests.extend(quantities(desired.iter().flat_map(|desired| &desired.requests)));
     ResourceRequirements {
         requests: Some(requests),
         limits: Some(limits).filter(|limits| !limits.is_empty()),

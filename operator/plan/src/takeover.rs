@@ -9,11 +9,11 @@ use serde_json::{Map, Value, json};
 /// The manager that the API server invents at the first apply to an object without `managedFields`.
 const BEFORE_FIRST_APPLY: &str = "before-first-apply";
 
-/// The `managedFields` that let `manager` apply `wanted` to a restored object; `None` if `live` is not one.
+/// The `managedFields` that let `manager` apply `desired` to a restored object; `None` if `live` is not one.
 ///
-/// `manager` gets the parts that `wanted` has, so that its next apply removes their outdated entries. All other fields,
+/// `manager` gets the parts that `desired` has, so that its next apply removes their outdated entries. All other fields,
 /// such as another tool's annotations, stay as they are and have no manager.
-pub fn managed_fields(manager: &str, live: &Value, wanted: &Value) -> Option<Value> {
+pub fn managed_fields(manager: &str, live: &Value, desired: &Value) -> Option<Value> {
     let entries = live["metadata"]["managedFields"].as_array().filter(|entries| !entries.is_empty())?;
     let has_applied =
         entries.iter().any(|entry| entry["manager"] == manager && entry["operation"] == "Apply");
@@ -29,7 +29,7 @@ pub fn managed_fields(manager: &str, live: &Value, wanted: &Value) -> Option<Val
         for (key, part) in children(&owned["f:data"]) {
             merge(&mut fields["f:data"][key], part);
         }
-        for (key, part) in children(&owned["f:spec"]).filter(|(key, _)| !wanted["spec"][&key[2..]].is_null())
+        for (key, part) in children(&owned["f:spec"]).filter(|(key, _)| !desired["spec"][&key[2..]].is_null())
         {
             merge(&mut fields["f:spec"][key], part);
         }
@@ -41,7 +41,7 @@ pub fn managed_fields(manager: &str, live: &Value, wanted: &Value) -> Option<Val
     let own = json!({
         "manager": manager,
         "operation": "Apply",
-        "apiVersion": wanted["apiVersion"],
+        "apiVersion": desired["apiVersion"],
         "fieldsType": "FieldsV1",
         "fieldsV1": fields,
     });
@@ -68,8 +68,8 @@ mod tests {
     use super::*;
 
     fn taken_over(entries: &Value) -> Option<Value> {
-        let wanted = json!({"apiVersion": "v1", "spec": {"ports": []}});
-        managed_fields("operator", &json!({"metadata": {"managedFields": entries}}), &wanted)
+        let desired = json!({"apiVersion": "v1", "spec": {"ports": []}});
+        managed_fields("operator", &json!({"metadata": {"managedFields": entries}}), &desired)
     }
 
     #[test]

@@ -130,36 +130,36 @@ pub fn partitions(count: i32) -> String {
     if count == 1 { "1 partition".to_owned() } else { format!("{count} partitions") }
 }
 
-/// The changes that turn `live` into `wanted`.
+/// The changes that turn `live` into `desired`.
 ///
 /// # Errors
 /// If a change is impossible. The topic must then be left unchanged.
-pub fn changes(wanted: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
+pub fn changes(desired: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
     let has = live.partition_count;
-    let wants = wanted.requested_partitions().unwrap_or(live.partition_count);
+    let wants = desired.requested_partitions().unwrap_or(live.partition_count);
     if wants < has {
         let message = format!("the topic has {has} partitions, which can grow but not shrink to {wants}");
         return Err(Violation { path: "spec.partitions".to_owned(), message });
     }
-    tiering::check_disabling(wanted, live)?;
+    tiering::check_disabling(desired, live)?;
     let mut changes = Vec::new();
     if wants > has {
         changes.push(Change::Grow { from: has, to: wants });
     }
     if let Some(to) =
-        wanted.replication_factor.filter(|_| wanted.replication_factor != live.replication_factor)
+        desired.replication_factor.filter(|_| desired.replication_factor != live.replication_factor)
     {
         changes.push(Change::Resize { from: live.replication_factor, to });
     }
-    for (key, value) in &wanted.configs {
+    for (key, value) in &desired.configs {
         let was = live.configs.get(key);
         if !was.is_some_and(|was| is_same_value(value, was)) {
             changes.push(Change::Set { key: key.clone(), value: value.clone(), was: was.cloned() });
         }
     }
-    let unwanted = live.configs.iter().filter(|(key, _)| !wanted.configs.contains_key(*key));
+    let undesired = live.configs.iter().filter(|(key, _)| !desired.configs.contains_key(*key));
     // Keep the throttle configs of a running reassignment.
-    for (key, was) in unwanted.filter(|(key, _)| !key.ends_with(".replication.throttled.replicas")) {
+    for (key, was) in undesired.filter(|(key, _)| !key.ends_with(".replication.throttled.replicas")) {
         changes.push(Change::Reset { key: key.clone(), was: was.clone() });
     }
     Ok(changes)
@@ -167,33 +167,33 @@ pub fn changes(wanted: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> {
 
 /// Whether a config has the desired value. Brokers normalise values, `05` to `5` and `delete, compact` to
 /// `delete,compact`; treating those as differences would set them again forever.
-fn is_same_value(wanted: &str, live: &str) -> bool {
+fn is_same_value(desired: &str, live: &str) -> bool {
     let is_boolean = |text: &str| text.eq_ignore_ascii_case("true") || text.eq_ignore_ascii_case("false");
-    let is_same = |(wanted, live): (&str, &str)| {
-        let wanted = wanted.trim();
+    let is_same = |(desired, live): (&str, &str)| {
+        let desired = desired.trim();
         let live = live.trim();
-        let numbers = (wanted.parse::<i64>(), live.parse::<i64>());
-        let fractions = (wanted.parse::<f64>(), live.parse::<f64>());
+        let numbers = (desired.parse::<i64>(), live.parse::<i64>());
+        let fractions = (desired.parse::<f64>(), live.parse::<f64>());
         match (numbers, fractions) {
-            (_, _) if wanted == live => true,
-            ((Ok(wanted), Ok(live)), _) => wanted == live,
-            (_, (Ok(wanted), Ok(live))) => wanted == live,
-            _ => is_boolean(wanted) && wanted.eq_ignore_ascii_case(live),
+            (_, _) if desired == live => true,
+            ((Ok(desired), Ok(live)), _) => desired == live,
+            (_, (Ok(desired), Ok(live))) => desired == live,
+            _ => is_boolean(desired) && desired.eq_ignore_ascii_case(live),
         }
     };
     let parts = |text: &str| text.split(',').count();
-    parts(wanted) == parts(live) && wanted.split(',').zip(live.split(',')).all(is_same)
+    parts(desired) == parts(live) && desired.split(',').zip(live.split(',')).all(is_same)
 }
 
 /// Attributes a broker's error message to the spec field that caused it.
-pub fn refused_by_kafka(wanted: &Topic, code: ErrorCode, message: Option<&str>) -> Violation {
+pub fn refused_by_kafka(desired: &Topic, code: ErrorCode, message: Option<&str>) -> Violation {
     let message = match message {
         Some(message) if !message.is_empty() => message.to_owned(),
         _ => code.to_string(),
     };
     let path = match code {
         ErrorCode::InvalidConfig => {
-            let named = wanted.configs.keys().filter(|key| message.contains(key.as_str()));
+            let named = desired.configs.keys().filter(|key| message.contains(key.as_str()));
             // A message about `local.retention.ms` also contains `retention.ms`, so take the longest match.
             match named.max_by_key(|key| key.len()) {
                 Some(key) => format!("spec.config.{key}"),

@@ -72,7 +72,7 @@ pub(crate) struct Applied {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Written {
-    wanted: u64,
+    desired: u64,
     result: u64,
 }
 
@@ -83,26 +83,26 @@ impl Applied {
         context: &Context<E>,
         cluster: &Key,
         id: &ObjectId,
-        wanted: &Object,
+        desired: &Object,
         live: Option<&Object>,
     ) -> kube::Result<Option<Object>> {
-        let json = wanted.to_json();
+        let json = desired.to_json();
         let hash = hash_of(&json);
         let json = with_hash(&json);
         let live = live.map(Object::to_json);
         let cached = self.clusters.lock().get(cluster).and_then(|written| written.get(id)).copied();
         let is_unchanged = |live: &Value| match cached {
-            Some(cached) => cached == Written { wanted: hash, result: fingerprint(live) },
+            Some(cached) => cached == Written { desired: hash, result: fingerprint(live) },
             None => is_untouched(live, &json),
         };
         if live.as_ref().is_some_and(is_unchanged) {
             return Ok(None);
         }
         let api = objects(context, &cluster.namespace, &of_kind(id.kind));
-        let written = write(&api, PatchParams::apply(FIELD_MANAGER), wanted, json, live.as_ref()).await?;
+        let written = write(&api, PatchParams::apply(FIELD_MANAGER), desired, json, live.as_ref()).await?;
         let result = fingerprint(&written.to_json());
         let mut clusters = self.clusters.lock();
-        clusters.entry(cluster.clone()).or_default().insert(id.clone(), Written { wanted: hash, result });
+        clusters.entry(cluster.clone()).or_default().insert(id.clone(), Written { desired: hash, result });
         Ok(Some(written))
     }
 
@@ -116,46 +116,46 @@ impl Applied {
 /// the resulting object.
 pub(crate) async fn enforce<T: Manifest>(
     api: &Api<DynamicObject>,
-    wanted: &T,
+    desired: &T,
     live: Option<&T>,
 ) -> kube::Result<T> {
-    let json = with_hash(&wanted.to_json());
+    let json = with_hash(&desired.to_json());
     let live_json = live.map(T::to_json);
     match live.zip(live_json.as_ref()) {
         Some((live, live_json)) if has_fields(live_json, &json) => Ok(live.clone()),
-        _ => write(api, PatchParams::apply(FIELD_MANAGER).force(), wanted, json, live_json.as_ref()).await,
+        _ => write(api, PatchParams::apply(FIELD_MANAGER).force(), desired, json, live_json.as_ref()).await,
     }
 }
 
 /// Adds the hash annotation, which reveals when a field is no longer wanted.
-fn with_hash(wanted: &Value) -> Value {
-    let mut with_hash = wanted.clone();
-    with_hash["metadata"]["annotations"][APPLIED] = format!("{:016x}", hash_of(wanted)).into();
+fn with_hash(desired: &Value) -> Value {
+    let mut with_hash = desired.clone();
+    with_hash["metadata"]["annotations"][APPLIED] = format!("{:016x}", hash_of(desired)).into();
     with_hash
 }
 
-/// Whether an object has all `wanted` fields, and no other field manager has set anything but its status.
-fn is_untouched(live: &Value, wanted: &Value) -> bool {
+/// Whether an object has all `desired` fields, and no other field manager has set anything but its status.
+fn is_untouched(live: &Value, desired: &Value) -> bool {
     let mut managers = live["metadata"]["managedFields"].as_array().into_iter().flatten();
     managers.all(|one| one["manager"] == FIELD_MANAGER || one["subresource"] == "status")
-        && has_fields(live, wanted)
+        && has_fields(live, desired)
 }
 
-/// Whether an object has all `wanted` fields.
-fn has_fields(live: &Value, wanted: &Value) -> bool {
-    let mut fields = wanted.as_object().into_iter().flatten();
+/// Whether an object has all `desired` fields.
+fn has_fields(live: &Value, desired: &Value) -> bool {
+    let mut fields = desired.as_object().into_iter().flatten();
     fields.all(|(field, value)| TYPE.contains(&field.as_str()) || contains(&live[field], value))
 }
 
-/// Whether `live` is a superset of `wanted`. The API server adds defaults and omits empty values.
-fn contains(live: &Value, wanted: &Value) -> bool {
-    match wanted {
+/// Whether `live` is a superset of `desired`. The API server adds defaults and omits empty values.
+fn contains(live: &Value, desired: &Value) -> bool {
+    match desired {
         Value::Object(fields) => fields.iter().all(|(field, value)| contains(&live[field], value)),
         Value::Array(items) => {
             live.as_array().map_or(0, Vec::len) == items.len()
                 && items.iter().enumerate().all(|(index, item)| contains(&live[index], item))
         }
-        _ => live == wanted,
+        _ => live == desired,
     }
 }
 
@@ -163,7 +163,7 @@ fn contains(live: &Value, wanted: &Value) -> bool {
 async fn write<T: Manifest>(
     api: &Api<DynamicObject>,
     mut params: PatchParams,
-    wanted: &T,
+    desired: &T,
     mut patch: Value,
     live: Option<&Value>,
 ) -> kube::Result<T> {
@@ -186,7 +186,7 @@ async fn write<T: Manifest>(
             break;
         }
         // Read in the same way as `live`, so that the fingerprints cover the same fields.
-        let now = wanted.read(&api.get(name).await?)?.to_json();
+        let now = desired.read(&api.get(name).await?)?.to_json();
         let version = &now["metadata"]["resourceVersion"];
         if *version == patch["metadata"]["resourceVersion"]
             || live.map(fingerprint) != Some(fingerprint(&now))
@@ -196,7 +196,7 @@ async fn write<T: Manifest>(
         patch["metadata"]["resourceVersion"] = version.clone();
         outcome = api.patch(name, &params, &Patch::Apply(&patch)).await;
     }
-    wanted.read(&outcome?)
+    desired.read(&outcome?)
 }
 
 /// Makes the operator the field manager of a restored object. Returns its new resource version; `None` for other objects.
@@ -204,14 +204,14 @@ async fn take_over(
     api: &Api<DynamicObject>,
     name: &str,
     live: &Value,
-    wanted: &Value,
+    desired: &Value,
 ) -> kube::Result<Option<String>> {
-    let Some(fields) = plan::takeover::managed_fields(FIELD_MANAGER, live, wanted) else { return Ok(None) };
+    let Some(fields) = plan::takeover::managed_fields(FIELD_MANAGER, live, desired) else { return Ok(None) };
     let patch = json!({"metadata": {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": fields}});
     let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
     let written = api.patch(name, &params, &Patch::Merge(patch)).await?.metadata;
     tracing::info!(
-        kind = wanted["kind"].as_str(),
+        kind = desired["kind"].as_str(),
         namespace = written.namespace,
         name,
         "took over a restored object"
@@ -296,11 +296,11 @@ mod tests {
 
     #[test]
     fn an_object_is_untouched_until_a_field_differs_or_another_manager_sets_one() {
-        let wanted = json!({"kind": "Service", "spec": {"ports": [{"port": 1}], "externalIPs": []}});
+        let desired = json!({"kind": "Service", "spec": {"ports": [{"port": 1}], "externalIPs": []}});
         let managers =
             json!([{"manager": FIELD_MANAGER}, {"manager": "kubernetes", "subresource": "status"}]);
         let live = json!({"metadata": {"managedFields": managers}, "spec": {"ports": [{"port": 1, "protocol": "TCP"}]}});
-        assert!(is_untouched(&live, &wanted));
+        assert!(is_untouched(&live, &desired));
         for (pointer, value) in [
             ("/spec/ports/0/port", json!(2)),
             ("/spec/ports", json!([{"port": 1}, {"port": 2}])),
@@ -309,7 +309,7 @@ mod tests {
         ] {
             let mut touched = live.clone();
             *touched.pointer_mut(pointer).unwrap() = value;
-            assert!(!is_untouched(&touched, &wanted), "{touched}");
+            assert!(!is_untouched(&touched, &desired), "{touched}");
         }
     }
 

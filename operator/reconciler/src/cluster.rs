@@ -160,10 +160,10 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
             },
             Some(key) = health_changes.next() => queue.add(key, env.now()),
             Ok(()) = clusters.changed() => {
-                let wanted = clusters.borrow_and_update().replication_factors.clone();
-                let changed = wanted.iter().filter(|(key, factors)| replication_factors.get(*key) != Some(*factors));
+                let desired = clusters.borrow_and_update().replication_factors.clone();
+                let changed = desired.iter().filter(|(key, factors)| replication_factors.get(*key) != Some(*factors));
                 changed.for_each(|(key, _)| queue.add(key.clone(), env.now()));
-                replication_factors = wanted;
+                replication_factors = desired;
             }
             () = context.sleep_until(queue.next_due()), if running.len() < CONCURRENCY_MAX => {}
         }

@@ -27,9 +27,9 @@ pub async fn observe(
     let mut followed = Vec::new();
     let mut uses_planned = false;
     for (index, (used, full_name)) in spec.references.iter().zip(schema.referenced_subjects()).enumerate() {
-        let wanted = used.version.map_or(Version::Latest, Version::Number);
-        uses_planned |= planned.iter().any(|it| it.is(&full_name, wanted));
-        let Some(version) = find(registry, planned, &full_name, wanted).await?.and_then(|it| it.version)
+        let desired = used.version.map_or(Version::Latest, Version::Number);
+        uses_planned |= planned.iter().any(|it| it.is(&full_name, desired));
+        let Some(version) = find(registry, planned, &full_name, desired).await?.and_then(|it| it.version)
         else {
             return Ok(Err(Failure::MissingReference(index)));
         };

@@ -99,13 +99,13 @@ impl<E: Env> Client<E> {
     /// Looks up offsets at the partitions' leaders.
     pub async fn list_offsets(
         &self,
-        wanted: &BTreeMap<TopicPartition, OffsetSpec>,
+        requested: &BTreeMap<TopicPartition, OffsetSpec>,
         isolation: IsolationLevel,
     ) -> Outcomes<TopicPartition, ListedOffset> {
-        let keys = wanted.keys().cloned().collect();
+        let keys = requested.keys().cloned().collect();
         self.each_by_leader("ListOffsets", keys, |connection, keys, limit| async move {
             let version = connection.version_of::<ListOffsetsRequest>(i16::MAX)?;
-            let version_min = keys.iter().map(|key| wanted[key].version_min()).max().unwrap_or(0);
+            let version_min = keys.iter().map(|key| requested[key].version_min()).max().unwrap_or(0);
             if version < version_min {
                 return Err(ClientError::Unsupported {
                     address: connection.address().to_owned(),
@@ -119,7 +119,7 @@ impl<E: Env> Client<E> {
                 ListOffsetsPartition {
                     partition_index: key.partition.0,
                     current_leader_epoch: leader.map_or(-1, |(_, epoch)| epoch.0),
-                    timestamp: wanted[key].timestamp(),
+                    timestamp: requested[key].timestamp(),
                 }
             };
             let topics = by_topic(&keys, partition)

@@ -224,10 +224,10 @@ impl<E: Env> Client<E> {
             loop {
                 // The broker returns topics in name order, starting at the cursor.
                 let from = cursor.as_ref().map(|cursor| cursor.topic_name.as_str()).unwrap_or_default();
-                let mut wanted: Vec<&String> = names.iter().filter(|name| name.as_str() >= from).collect();
-                wanted.sort_unstable();
+                let mut requested: Vec<&String> = names.iter().filter(|name| name.as_str() >= from).collect();
+                requested.sort_unstable();
                 let request = DescribeTopicPartitionsRequest {
-                    topics: wanted.into_iter().map(|name| TopicRequest { name: name.clone() }).collect(),
+                    topics: requested.into_iter().map(|name| TopicRequest { name: name.clone() }).collect(),
                     cursor: cursor.take(),
                     ..Default::default()
                 };

@@ -420,9 +420,9 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     };
                     size_bytes += part.bytes.len();
                     if has_more {
-                        leader.ready.push_back(partition.clone())
+                        leader.ready.push_back(partition.clone());
                     } else {
-                        drop(leader.is_ready.remove(&partition))
+                        leader.is_ready.remove(&partition);
                     }
                     parts.insert(partition, part);
                 }

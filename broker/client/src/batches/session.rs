@@ -14,7 +14,7 @@ pub(super) struct Session {
     /// 0 while the broker keeps no session.
     id: i32,
     epoch: i32,
-    wanted: BTreeMap<TopicPartition, (Uuid, FetchPartition)>,
+    requested: BTreeMap<TopicPartition, (Uuid, FetchPartition)>,
     changed: BTreeSet<TopicPartition>,
     /// What the broker has, with the topic ids.
     sent: BTreeMap<TopicPartition, Uuid>,
@@ -25,16 +25,16 @@ pub(super) struct Session {
 
 impl Session {
     pub(super) fn is_empty(&self) -> bool {
-        self.wanted.is_empty()
+        self.requested.is_empty()
     }
 
     pub(super) fn set(&mut self, partition: &TopicPartition, topic_id: Uuid, fetch: FetchPartition) {
-        self.wanted.insert(partition.clone(), (topic_id, fetch));
+        self.requested.insert(partition.clone(), (topic_id, fetch));
         self.changed.insert(partition.clone());
     }
 
     pub(super) fn remove(&mut self, partition: &TopicPartition) {
-        if self.wanted.remove(partition).is_some() {
+        if self.requested.remove(partition).is_some() {
             self.changed.insert(partition.clone());
         }
     }
@@ -61,7 +61,7 @@ impl Session {
     /// The next request: what has changed, or everything.
     pub(super) fn request(&mut self) -> FetchRequest {
         let changed = std::mem::take(&mut self.changed);
-        let is_replaced = |partition| match (self.sent.get(partition), self.wanted.get(partition)) {
+        let is_replaced = |partition| match (self.sent.get(partition), self.requested.get(partition)) {
             (Some(old), Some((new, _))) => old != new,
             _ => false,
         };
@@ -74,16 +74,17 @@ impl Session {
         let mut forgotten = Vec::new();
         if self.id == 0 {
             request.session_id = std::mem::take(&mut self.abandoned_id);
-            self.sent = self.wanted.iter().map(|(partition, (id, _))| (partition.clone(), *id)).collect();
-            fetched
-                .extend(self.wanted.iter().map(|(partition, (id, fetch))| (partition, *id, fetch.clone())));
+            self.sent = self.requested.iter().map(|(partition, (id, _))| (partition.clone(), *id)).collect();
+            fetched.extend(
+                self.requested.iter().map(|(partition, (id, fetch))| (partition, *id, fetch.clone())),
+            );
             // A broker fills the response in this order, so each partition has to come first at times.
             self.full_requests += 1;
             let first = self.full_requests % fetched.len().max(1);
             fetched.rotate_left(first);
         } else {
             for partition in &changed {
-                if let Some((id, fetch)) = self.wanted.get(partition) {
+                if let Some((id, fetch)) = self.requested.get(partition) {
                     self.sent.insert(partition.clone(), *id);
                     fetched.push((partition, *id, fetch.clone()));
                 } else if let Some(id) = self.sent.remove(partition) {

@@ -26,9 +26,9 @@ impl ConsumerGroup {
             return None;
         }
 
-        let wanted = self.wanted(member, topics);
+        let requested = self.requested(member, topics);
         let (mut assigned, mut revoking): (HeldPartitions, HeldPartitions) =
-            current.assigned.clone().into_iter().partition(|(partition, _)| wanted.contains(partition));
+            current.assigned.clone().into_iter().partition(|(partition, _)| requested.contains(partition));
         if is_revoking {
             if revoking.is_empty() {
                 return None;
@@ -49,10 +49,10 @@ impl ConsumerGroup {
         }
 
         let epoch = self.assignment_epoch;
-        for partition in wanted.iter().filter(|partition| self.is_available_to(member, partition)) {
+        for partition in requested.iter().filter(|partition| self.is_available_to(member, partition)) {
             assigned.entry(*partition).or_insert(epoch);
         }
-        let is_complete = assigned.len() == wanted.len();
+        let is_complete = assigned.len() == requested.len();
         let next = CurrentAssignment {
             epoch,
             previous_epoch: current.previous_epoch,
@@ -65,7 +65,7 @@ impl ConsumerGroup {
 
     /// Whether the member still waits for a partition that another member holds.
     pub(super) fn awaits_release(&self, member: &Member, topics: &TopicsImage) -> bool {
-        self.wanted(member, topics).iter().any(|partition| !self.is_available_to(member, partition))
+        self.requested(member, topics).iter().any(|partition| !self.is_available_to(member, partition))
     }
 
     fn is_available_to(&self, member: &Member, partition: &Partition) -> bool {
@@ -74,15 +74,15 @@ impl ConsumerGroup {
     }
 
     /// The member's target, without topics that were deleted or unsubscribed since it was computed.
-    fn wanted(&self, member: &Member, topics: &TopicsImage) -> Partitions {
-        let is_wanted = |(topic_id, _): &&Partition| {
+    fn requested(&self, member: &Member, topics: &TopicsImage) -> Partitions {
+        let is_needed = |(topic_id, _): &&Partition| {
             let topic = topics.by_id.get(topic_id);
             topic.is_some_and(|topic| self.includes(&member.metadata.subscription, &topic.name))
         };
         self.target(&member.id)
             .into_iter()
             .flat_map(|target| target.iter())
-            .filter(is_wanted)
+            .filter(is_needed)
             .copied()
             .collect()
     }

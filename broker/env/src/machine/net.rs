@@ -338,12 +338,12 @@ impl MachineWriter {
                 file.read_ahead(at, chunk_end - at).await?;
             }
             while at < chunk_end {
-                let wanted = (chunk_end - at) as usize;
+                let requested = (chunk_end - at) as usize;
                 let sent = stream
                     .async_io(Interest::WRITABLE, || {
                         let mut from = at;
                         retry_on_eintr(|| {
-                            file.inline(|file| rustix::fs::sendfile(stream, file, Some(&mut from), wanted))
+                            file.inline(|file| rustix::fs::sendfile(stream, file, Some(&mut from), requested))
                         })
                     })
                     .await?;

@@ -61,13 +61,13 @@ pub(crate) async fn describe<E: Env>(
     };
     let (brokers, controller) = match role {
         ListenerRole::Broker => {
-            let wanted = image
+            let desired = image
                 .cluster
                 .brokers
                 .values()
                 .filter(|broker| call.node().config.peer_domain.has_broker(broker));
-            let wanted = wanted.filter(|broker| !broker.fenced || request.include_fenced_brokers);
-            let brokers = wanted.filter_map(|broker| {
+            let desired = desired.filter(|broker| !broker.fenced || request.include_fenced_brokers);
+            let brokers = desired.filter_map(|broker| {
                 Some(node(broker.id.0, broker.endpoint(listener)?, broker.rack.clone(), broker.fenced))
             });
             (

@@ -70,8 +70,9 @@ pub(crate) async fn describe<E: Env>(
             Err(error) => (Vec::new(), error),
         };
         let keys = resource.configuration_keys.as_ref().filter(|keys| !keys.is_empty());
-        let wanted = entries.into_iter().filter(|entry| keys.is_none_or(|keys| keys.contains(&entry.name)));
-        let mut configs: Vec<_> = wanted
+        let requested =
+            entries.into_iter().filter(|entry| keys.is_none_or(|keys| keys.contains(&entry.name)));
+        let mut configs: Vec<_> = requested
             .map(|entry| {
                 let kind = ConfigResourceType::from_id(resource.resource_type);
                 let doc = entry.doc.filter(|_| request.include_documentation);
@@ -347,13 +348,13 @@ pub(crate) async fn list_resources<E: Env>(
     request: ListConfigResourcesRequest,
 ) -> ListConfigResourcesResponse {
     use ConfigResourceType as Type;
-    let wanted: Vec<Type> = match (call.version() >= LIST_BY_TYPE_VERSION, request.resource_types.is_empty())
-    {
-        (false, _) => vec![Type::ClientMetrics],
-        (true, true) => KINDS.to_vec(),
-        (true, false) => request.resource_types.iter().map(|id| Type::from_id(*id)).collect(),
-    };
-    if wanted.iter().any(|kind| !KINDS.contains(kind)) {
+    let requested: Vec<Type> =
+        match (call.version() >= LIST_BY_TYPE_VERSION, request.resource_types.is_empty()) {
+            (false, _) => vec![Type::ClientMetrics],
+            (true, true) => KINDS.to_vec(),
+            (true, false) => request.resource_types.iter().map(|id| Type::from_id(*id)).collect(),
+        };
+    if requested.iter().any(|kind| !KINDS.contains(kind)) {
         return ListConfigResourcesResponse {
             error_code: ErrorCode::UnsupportedVersion.code(),
             ..ListConfigResourcesResponse::default()
@@ -362,7 +363,7 @@ pub(crate) async fn list_resources<E: Env>(
     let image = call.image();
     let mut config_resources = Vec::new();
     let mut is_first = at_most(1);
-    for kind in wanted.into_iter().filter(|kind| is_first(kind.id())) {
+    for kind in requested.into_iter().filter(|kind| is_first(kind.id())) {
         let names: Vec<String> = match kind {
             Type::Topic => image.topics.by_name.keys().map(ToString::to_string).collect(),
             Type::Broker | Type::BrokerLogger => {

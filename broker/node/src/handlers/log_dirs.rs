@@ -45,17 +45,17 @@ pub(crate) async fn describe<E: Env>(
             let log = DescribeLogDirsPartition { partition_index, partition_size, offset_lag, is_future_key };
             described[dir].entry(topic.clone()).or_default().insert(partition_index, log);
         };
-        let wanted = log_dirs.requested_dirs.lock().get(&partition.key()).copied();
+        let desired = log_dirs.requested_dirs.lock().get(&partition.key()).copied();
         partition.with(|log| {
             let home = log_dirs.of(log).index;
             // The current log has no lag; only a future log has.
             add(home, log.size_bytes(), 0, false);
-            if let Some(wanted) = wanted.filter(|wanted| *wanted != home) {
+            if let Some(desired) = desired.filter(|desired| *desired != home) {
                 // A queued move has copied nothing yet.
-                let future = log.future().filter(|_| log_dirs.checkpoint_dirs(log).any(|dir| dir == wanted));
+                let future = log.future().filter(|_| log_dirs.checkpoint_dirs(log).any(|dir| dir == desired));
                 let (size_bytes, end) = future
                     .map_or((0, log.local_start_offset()), |future| (future.size_bytes, future.end_offset));
-                add(wanted, size_bytes, (log.log_end_offset().0 - end.0).max(0), true);
+                add(desired, size_bytes, (log.log_end_offset().0 - end.0).max(0), true);
             }
         });
     };

@@ -247,7 +247,7 @@ pub(crate) async fn fetch<E: Env>(
     let mut begun = begin(&shares, &call, &request, &named);
     if matches!(begun, Err((ErrorCode::ShareSessionLimitReached, _))) {
         // The client would retry at once.
-        env::timeout(&call.node().env, wait_max(&request), call.memory.wanted()).await;
+        env::timeout(&call.node().env, wait_max(&request), call.memory.requested()).await;
 
         // Another session may have closed meanwhile.
         if request.share_session_epoch == INITIAL_EPOCH {
@@ -281,7 +281,7 @@ pub(crate) async fn fetch<E: Env>(
         fetch.partitions.retain(|id| {
             check_read(&access, *id).map_err(|refusal| results.push((*id, Err(refusal)))).is_ok()
         });
-        results.extend(shares.fetch(fetch, || call.memory.wanted()).await);
+        results.extend(shares.fetch(fetch, || call.memory.requested()).await);
     }
     for (id, result) in results {
         let data = partitions.entry(id).or_default();

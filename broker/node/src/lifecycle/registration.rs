@@ -139,7 +139,7 @@ impl<E: Env> Membership<E> {
     }
 
     /// Registers this incarnation again with other addresses, and with everything else as the metadata has it.
-    async fn amend_registration(&self, wanted: &[ListenerConfig]) -> Result<(), StartError> {
+    async fn amend_registration(&self, requested: &[ListenerConfig]) -> Result<(), StartError> {
         let own = self.metadata.image().cluster.brokers.get(&self.node.config.node_id).cloned();
         // Otherwise this would be a new registration, which fences the broker that has the ID now.
         let own = own.filter(|own| own.incarnation_id == self.node.incarnation_id);
@@ -148,7 +148,7 @@ impl<E: Env> Membership<E> {
         for endpoint in &mut endpoints {
             let bound = self.listeners.iter().find(|bound| bound.name == endpoint.listener);
             if let Some((config, bound)) =
-                wanted.iter().find(|config| config.name == endpoint.listener).zip(bound)
+                requested.iter().find(|config| config.name == endpoint.listener).zip(bound)
             {
                 let listener = BoundListener::new(config, bound.port);
                 endpoint.host = listener.advertised_host;

@@ -74,8 +74,8 @@ impl<E: Env> LogDirs<E> {
             space_low: Notify::new(),
             deletions: Semaphore::new(DELETION_COUNT_MAX),
         });
-        let (wanted, move_due, report_due, retention_due) = Default::default();
-        Self { all: all.collect(), requested_dirs: wanted, move_due, report_due, retention_due }
+        let (requested, move_due, report_due, retention_due) = Default::default();
+        Self { all: all.collect(), requested_dirs: requested, move_due, report_due, retention_due }
     }
 
     /// The directory that a log is in.
@@ -144,12 +144,12 @@ impl LogPlacement {
             counts
         });
         let dir = found.unwrap_or_else(|| {
-            let wanted = logs.dirs.requested_dirs.lock().get(&(topic_id, at.partition.0)).copied();
+            let requested = logs.dirs.requested_dirs.lock().get(&(topic_id, at.partition.0)).copied();
             let best = all.iter().min_by_key(|dir| {
                 let is_assigned = assigned == Some(dir.log_dir.directory_id());
                 (
                     logs.is_cordoned(dir),
-                    wanted != Some(dir.index),
+                    requested != Some(dir.index),
                     !is_assigned,
                     dir.log_dir.space().is_full(),
                     counts[dir.index],

@@ -144,14 +144,14 @@ struct Progress {
 
 impl Progress {
     /// Fails if too little has arrived since the last check and others wait for this frame's memory.
-    fn check(&mut self, now: Instant, received: usize, is_wanted: bool) -> Result<(), FrameError> {
+    fn check(&mut self, now: Instant, received: usize, is_needed: bool) -> Result<(), FrameError> {
         let (since, received_before) = self.last_check;
         let within = now.saturating_since(since);
         let arrived = received - received_before;
         if within < self.rate_min.within {
             return Ok(());
         }
-        if arrived < self.rate_min.bytes && is_wanted {
+        if arrived < self.rate_min.bytes && is_needed {
             return Err(FrameError::TooSlow { arrived, frame_size: self.frame_size, within });
         }
         self.last_check = (now, received);
@@ -389,11 +389,11 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         self.stall_check = None;
         match (&mut self.partial, &mut self.ahead, &self.admission) {
             (Some(Partial { progress, buffer, share, .. }), ..) => {
-                progress.check(self.env.now(), buffer.len(), share.is_wanted())
+                progress.check(self.env.now(), buffer.len(), share.is_needed())
             }
             (_, Some(ahead), Admission::NotRequested) if ahead.holds_memory() => {
-                let is_wanted = self.memory.allowance(ahead.progress.frame_size).waiting_count() > 0;
-                ahead.progress.check(self.env.now(), self.buffer.len(), is_wanted)
+                let is_needed = self.memory.allowance(ahead.progress.frame_size).waiting_count() > 0;
+                ahead.progress.check(self.env.now(), self.buffer.len(), is_needed)
             }
             _ => Ok(()),
         }
@@ -446,7 +446,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
                 return stalled;
             }
             if let Admission::Granted(share) = &self.admission
-                && share.is_wanted()
+                && share.is_needed()
             {
                 // Release the unused reservation; it is requested again later.
                 self.admission = Admission::NotRequested;

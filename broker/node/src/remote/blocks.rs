@@ -22,7 +22,7 @@ const EVICTION_INTERVAL: Duration = Duration::from_millis(50);
 /// After this time without a fetch, a block is dropped.
 const UNUSED_MAX: Duration = Duration::from_secs(30);
 /// After this time without a fetch, a download that still waits for memory is given up.
-pub(super) const UNWANTED_MAX: Duration = Duration::from_secs(3);
+pub(super) const UNNEEDED_MAX: Duration = Duration::from_secs(3);
 /// How long a failure is reported without another attempt.
 const FAILURE_HOLD: Duration = Duration::from_millis(300);
 

@@ -10,7 +10,7 @@ use storage::AbortedTransaction;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::agreement::LogShape;
-use super::blocks::{Content, Position, Slot, UNWANTED_MAX};
+use super::blocks::{Content, Position, Slot, UNNEEDED_MAX};
 use super::lookup::StoredHead;
 use super::{RemoteError, RemoteErrorKind, RemoteOwner, RemoteStorage, with_log};
 
@@ -160,7 +160,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     ) -> Option<OwnedSemaphorePermit> {
         let env = &self.node.env;
         let is_needed = || {
-            self.blocks.table.lock().slots.get(&key).is_some_and(|it| env.now() < it.used_at + UNWANTED_MAX)
+            self.blocks.table.lock().slots.get(&key).is_some_and(|it| env.now() < it.used_at + UNNEEDED_MAX)
         };
         match spare {
             None => self.blocks.reserve(env, block.size_bytes(), is_needed).await,

@@ -36,15 +36,15 @@ pub(crate) struct FetchParams {
 /// Reads the partitions of `context`, which gains the idle ones that change meanwhile, and
 /// [verifies](crate::replicas::read_positions) the batches for clients that seek or retry. `deny` says for each of some
 /// partitions why the client may not read it, or returns nothing if it may read all. A wait for records ends early when
-/// the future of `memory_wanted` completes.
+/// the future of `memory_requested` completes.
 pub(crate) async fn read_allowed<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
-    memory_wanted: &impl Fn() -> F,
+    memory_requested: &impl Fn() -> F,
     context: &mut FetchContext,
     deny: impl Fn(&[PartitionFetch]) -> Vec<Option<ErrorCode>>,
     limits: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
-    let mut reads = wait_for_enough(replicas, memory_wanted, context, deny, limits).await;
+    let mut reads = wait_for_enough(replicas, memory_requested, context, deny, limits).await;
     for (fetch, read) in context.partitions.iter().zip(&mut reads) {
         let (Some(partition), Some(end)) = (&read.partition, read.end_offset) else { continue };
         let offset = Offset(fetch.fetch_offset);
@@ -109,7 +109,7 @@ pub(crate) async fn read_shared<E: Env>(
 /// request memory stops waiting when other requests need it, so that one client's `max_wait_ms` cannot block them.
 async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
-    memory_wanted: &impl Fn() -> F,
+    memory_requested: &impl Fn() -> F,
     context: &mut FetchContext,
     deny: impl Fn(&[PartitionFetch]) -> Vec<Option<ErrorCode>>,
     limits: &FetchParams,
@@ -170,7 +170,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
         tokio::select! {
             biased;
             _ = env::timeout(&replicas.node.env, left, waiter.woken()) => {}
-            () = memory_wanted() => deadline = replicas.node.env.now(),
+            () = memory_requested() => deadline = replicas.node.env.now(),
         }
     }
 }

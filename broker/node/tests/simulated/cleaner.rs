@@ -163,9 +163,9 @@ fn a_read_committed_fetch_lists_aborted_transactions() {
         assert_eq!(committed.aborted_transactions, Some(vec![aborted]));
         let Some(Records::Bytes(bytes)) = committed.records else { panic!("no records") };
         assert_eq!(Batches::new(&bytes).count(), 2, "the open transaction must not be returned");
-        let wanted = [(TopicPartition::new(TOPIC, PartitionIndex(0)), OffsetSpec::Latest)].into();
+        let expected = [(TopicPartition::new(TOPIC, PartitionIndex(0)), OffsetSpec::Latest)].into();
         for (isolation, end) in [(IsolationLevel::ReadUncommitted, 3), (IsolationLevel::ReadCommitted, 2)] {
-            let (_, found) = client.list_offsets(&wanted, isolation).await.remove(0);
+            let (_, found) = client.list_offsets(&expected, isolation).await.remove(0);
             assert_eq!(found.unwrap().offset, Some(Offset(end)));
         }
     });

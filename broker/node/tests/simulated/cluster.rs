@@ -444,8 +444,8 @@ fn the_latest_offset_never_decreases() {
             let ends = async || {
                 let partitions =
                     (0..PARTITION_COUNT).map(|index| TopicPartition::new(TOPIC, PartitionIndex(index)));
-                let wanted = partitions.map(|partition| (partition, OffsetSpec::Latest)).collect();
-                let found = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+                let expected = partitions.map(|partition| (partition, OffsetSpec::Latest)).collect();
+                let found = client.list_offsets(&expected, IsolationLevel::ReadUncommitted).await;
                 found.into_iter().map(|(_, end)| end.unwrap().offset.unwrap().0).sum::<i64>()
             };
             write(&client, TOPIC, 0..600).await;

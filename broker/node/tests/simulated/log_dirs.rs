@@ -54,8 +54,8 @@ async fn replicas_by_dir(client: &Client<SimEnv>) -> [String; 2] {
     })
 }
 
-async fn wait_for(world: &World, client: &Client<SimEnv>, wanted: [&str; 2]) {
-    while replicas_by_dir(client).await != wanted {
+async fn wait_for(world: &World, client: &Client<SimEnv>, expected: [&str; 2]) {
+    while replicas_by_dir(client).await != expected {
         world.sleep(Duration::from_millis(10)).await;
     }
 }

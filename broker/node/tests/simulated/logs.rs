@@ -64,9 +64,9 @@ pub(super) async fn bounds(client: &Client<SimEnv>) -> (i64, i64) {
 async fn bounds_of(client: &Client<SimEnv>, index: i32) -> (i64, i64) {
     let mut bounds = [0; 2];
     for (bound, spec) in bounds.iter_mut().zip([OffsetSpec::Earliest, OffsetSpec::Latest]) {
-        let wanted = BTreeMap::from([(partition(index), spec)]);
+        let expected = BTreeMap::from([(partition(index), spec)]);
         let listed: Result<_, ClientError> =
-            client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await.remove(0).1;
+            client.list_offsets(&expected, IsolationLevel::ReadUncommitted).await.remove(0).1;
         *bound = listed.unwrap().offset.unwrap().0;
     }
     (bounds[0], bounds[1])

@@ -107,7 +107,7 @@ impl Quorum {
         let own_id = self.own_id();
         let others = self.voters().iter().map(|voter| voter.key).filter(|voter| voter.id != own_id);
         let immediately = |id| (id, Instant::default());
-        let wanted: Vec<(NodeId, Instant)> = match &self.role {
+        let requested: Vec<(NodeId, Instant)> = match &self.role {
             _ if self.awaits_log_end => Vec::new(),
             Role::Prospective(ballot) | Role::Candidate(ballot) => {
                 others.map(|voter| voter.id).filter(|id| ballot.is_open(*id)).map(immediately).collect()
@@ -142,7 +142,7 @@ impl Quorum {
             Some(Call { id: None, not_before }) => Some((id, due.max(*not_before))),
             Some(Call { id: Some(_), .. }) => None,
         };
-        wanted.into_iter().filter_map(if_idle).collect()
+        requested.into_iter().filter_map(if_idle).collect()
     }
 
     pub(super) fn send_requests(&mut self, now: Instant, actions: &mut Vec<Action>) {

@@ -102,8 +102,8 @@ impl<E: Env> Log<E> {
         spec: OffsetSpec,
         isolation: IsolationLevel,
     ) -> Result<Offset, ClientError> {
-        let wanted = [(self.0.partition.clone(), spec)].into();
-        let listed = self.client().list_offsets(&wanted, isolation).await.pop();
+        let requested = [(self.0.partition.clone(), spec)].into();
+        let listed = self.client().list_offsets(&requested, isolation).await.pop();
         let offset = listed.map(|(_, listed)| listed).transpose()?.and_then(|listed| listed.offset);
         offset.ok_or_else(|| {
             ClientError::NotAvailable(format!("partition {} reported no offset", self.0.partition))

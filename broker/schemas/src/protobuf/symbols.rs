@@ -187,11 +187,11 @@ impl Symbols {
         name.split('.').try_fold(scope, |scope, part| self.0[scope].children.get(part).copied())
     }
 
-    fn resolve(&self, scope: SymbolId, name: &str, is_wanted: fn(&Definition) -> bool) -> Option<SymbolId> {
+    fn resolve(&self, scope: SymbolId, name: &str, is_needed: fn(&Definition) -> bool) -> Option<SymbolId> {
         let (scope, name) = name.strip_prefix('.').map_or((scope, name), |absolute| (ROOT, absolute));
         self.outwards(scope)
             .filter_map(|scope| self.descend(scope, name))
-            .find(|&id| is_wanted(self.definition(id)))
+            .find(|&id| is_needed(self.definition(id)))
     }
 
     /// The message or enum that `name` means in `scope`.

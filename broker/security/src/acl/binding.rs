@@ -166,8 +166,9 @@ impl AclFilter {
 
     /// Whether the filter selects `acl`.
     pub fn matches(&self, acl: &Acl) -> bool {
-        let is_same =
-            |wanted: &Option<String>, actual: &str| wanted.as_ref().is_none_or(|wanted| wanted == actual);
+        let is_same = |requested: &Option<String>, actual: &str| {
+            requested.as_ref().is_none_or(|requested| requested == actual)
+        };
         is_same(&self.principal, &acl.principal)
             && is_same(&self.host, &acl.host)
             && [ResourceType::Any, acl.resource_type].contains(&self.resource_type)

@@ -142,8 +142,8 @@ impl Check<'_> {
             .await;
         }
         let added = plan.brokers().find(|id| !replicas.contains(id)).expect("a broker without a replica");
-        let wanted = replicas.iter().chain([&added]).map(|id| id.0).collect();
-        self.expect(reassign(&self.client, &partition, Some(wanted)).await);
+        let expected = replicas.iter().chain([&added]).map(|id| id.0).collect();
+        self.expect(reassign(&self.client, &partition, Some(expected)).await);
         let began = env.now();
         while self.size_bytes(added, topic).await < i64::from(FILLED_BYTES) {
             assert!(
@@ -163,14 +163,14 @@ impl Check<'_> {
     }
 
     async fn create(&self, topic: &str, partition_count: i32) -> Vec<TopicPartition> {
-        let wanted = CreateTopic {
+        let expected = CreateTopic {
             name: topic.to_owned(),
             partition_count: Some(partition_count),
             replication_factor: Some(self.context.replicas_count),
             configs: [("internal.segment.bytes".to_owned(), (2 * RECORD_BYTES).to_string())].into(),
             ..CreateTopic::default()
         };
-        for (_, created) in self.client.create_topics(&[wanted], false).await {
+        for (_, created) in self.client.create_topics(&[expected], false).await {
             self.expect(created);
         }
         // All nodes have reported it then.

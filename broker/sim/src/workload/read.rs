@@ -61,9 +61,9 @@ pub(crate) async fn read_replicas(context: WorkloadContext, node: NodeId, topic:
     let from_start =
         |partition| FetchPartition { partition, partition_max_bytes: i32::MAX, ..Default::default() };
     let mut open: Vec<FetchPartition> = (0..topic.partitions_count).map(from_start).collect();
-    while let Some(mut wanted) = open.pop() {
+    while let Some(mut expected) = open.pop() {
         let topics =
-            vec![FetchTopic { topic: topic.name.clone(), topic_id, partitions: vec![wanted.clone()] }];
+            vec![FetchTopic { topic: topic.name.clone(), topic_id, partitions: vec![expected.clone()] }];
         let request = FetchRequest { topics, ..FetchRequest::default() };
         let mut response = connection.request(&request, REQUEST_TIMEOUT).await.ok()?;
         let Some(Records::Bytes(bytes)) = response.responses.pop()?.partitions.pop()?.records else {
@@ -71,10 +71,10 @@ pub(crate) async fn read_replicas(context: WorkloadContext, node: NodeId, topic:
         };
         for batch in Batches::new(&bytes) {
             let next = batch.and_then(|batch| batch.verify_crc().map(|()| batch.header.next_offset()));
-            wanted.fetch_offset =
+            expected.fetch_offset =
                 next.unwrap_or_else(|error| panic!("changed: node {node} served a corrupt batch: {error}")).0;
         }
-        open.extend((!bytes.is_empty()).then_some(wanted));
+        open.extend((!bytes.is_empty()).then_some(expected));
     }
     Some(())
 }
@@ -146,8 +146,8 @@ pub(super) async fn offset_of(
     partition: &TopicPartition,
     spec: OffsetSpec,
 ) -> Option<(Offset, LeaderEpoch)> {
-    let wanted = BTreeMap::from([(partition.clone(), spec)]);
-    let results = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+    let expected = BTreeMap::from([(partition.clone(), spec)]);
+    let results = client.list_offsets(&expected, IsolationLevel::ReadUncommitted).await;
     let (_, result) = results.into_iter().next()?;
     let result = result.ok()?;
     Some((result.offset?, result.leader_epoch))

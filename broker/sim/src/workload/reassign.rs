@@ -32,11 +32,11 @@ impl Reassignments {
     /// # Panics
     /// If a partition's replicas are not its target replicas.
     pub(crate) fn assert_completed(&self, agreement: &Agreement) {
-        for (partition, wanted) in &*self.0.lock() {
+        for (partition, expected) in &*self.0.lock() {
             let found = agreement.replicas(partition);
             assert!(
-                found.as_ref() == Some(wanted),
-                "reassignment: {partition} was reassigned to {wanted:?}, but its replicas are {found:?}"
+                found.as_ref() == Some(expected),
+                "reassignment: {partition} was reassigned to {expected:?}, but its replicas are {found:?}"
             );
         }
     }
@@ -60,8 +60,8 @@ pub(crate) async fn reassign_replicas(
             choice @ 0..5 => {
                 // The target is unknown until the response arrives, and after a cancellation.
                 reassignments.0.lock().remove(&partition);
-                let wanted = random_subset(&nodes, context.replicas_count as usize, &mut rng);
-                let replicas = (choice > 0).then_some(wanted);
+                let expected = random_subset(&nodes, context.replicas_count as usize, &mut rng);
+                let replicas = (choice > 0).then_some(expected);
                 let moved = reassign(&client, &partition, replicas.clone()).await;
                 if moved.is_err() {
                     unanswered.insert(partition.clone());

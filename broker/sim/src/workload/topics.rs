@@ -131,9 +131,9 @@ async fn change(
         }
         1 if topic.partitions_count < PARTITIONS_MAX => {
             topic.partitions_count += 1;
-            let wanted =
+            let expected =
                 NewPartitions { topic: name.to_owned(), count: topic.partitions_count, assignments: None };
-            let added = client.create_partitions(&[wanted], false).await;
+            let added = client.create_partitions(&[expected], false).await;
             added.into_iter().all(|(_, outcome)| outcome.is_ok())
         }
         1 | 2 => {
@@ -183,14 +183,14 @@ async fn create(
 ) -> Option<Topic> {
     let partitions_count = rng.range(1..4) as i32;
     let config = rng.one_in(2).then(|| rng.range(1_000_000..2_000_000).to_string());
-    let wanted = CreateTopic {
+    let expected = CreateTopic {
         name: name.to_owned(),
         partition_count: Some(partitions_count),
         replication_factor: Some(context.replicas_count),
         configs: config.iter().map(|value| (CONFIG.to_owned(), value.clone())).collect(),
         ..CreateTopic::default()
     };
-    let created = client.create_topics(&[wanted], false).await;
+    let created = client.create_topics(&[expected], false).await;
     let (_, created) = created.into_iter().next()?;
     let created = created.ok()?;
     context.history.topic_created(name, created.id);
@@ -261,9 +261,9 @@ async fn describe(client: &Client<SimEnv>, name: &str, expected: Option<&Topic>)
         found.config =
             entries.find(|entry| entry.name == CONFIG && entry.source.is_own()).and_then(|e| e.value);
         let first = TopicPartition::new(name, PartitionIndex(0));
-        let wanted = BTreeMap::from([(first.clone(), OffsetSpec::Latest)]);
+        let desired = BTreeMap::from([(first.clone(), OffsetSpec::Latest)]);
         let (_, end) =
-            client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await.into_iter().next()?;
+            client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await.into_iter().next()?;
         found.end = end.ok()?.offset?;
         let committed = client.fetch_offsets(GROUP, Some(std::slice::from_ref(&first))).await.ok()?;
         found.committed = committed.get(&first).map(|commit| commit.offset);

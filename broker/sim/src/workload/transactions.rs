@@ -201,7 +201,7 @@ async fn latest_offset(
     partition: &TopicPartition,
     isolation: IsolationLevel,
 ) -> Option<Offset> {
-    let wanted = BTreeMap::from([(partition.clone(), OffsetSpec::Latest)]);
-    let (_, listed) = client.list_offsets(&wanted, isolation).await.into_iter().next()?;
+    let expected = BTreeMap::from([(partition.clone(), OffsetSpec::Latest)]);
+    let (_, listed) = client.list_offsets(&expected, isolation).await.into_iter().next()?;
     listed.ok()?.offset
 }

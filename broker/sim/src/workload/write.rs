@@ -218,8 +218,8 @@ pub(crate) async fn delete_old_records(context: WorkloadContext, topic: SharedTo
         if known.end > known.start {
             let to = Offset(rng.range(known.start.0 as u64..known.end.0 as u64 + 1) as i64);
             context.history.delete_requested(&partition, to);
-            let wanted = BTreeMap::from([(partition.clone(), Some(to))]);
-            for (_, outcome) in client.delete_records(&wanted).await {
+            let expected = BTreeMap::from([(partition.clone(), Some(to))]);
+            for (_, outcome) in client.delete_records(&expected).await {
                 if let Ok(start) = outcome {
                     context.history.deleted(&partition, known, start);
                     context.succeeded("delete-records");

@@ -36,10 +36,10 @@ pub fn program(context: &Context, source: &Path) -> Result<PathBuf> {
 fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>> {
     distinct(&list.tests)?;
     let program = prepare(context)?;
-    let mut wanted: Vec<&str> =
+    let mut expected: Vec<&str> =
         list.tests.iter().map(String::as_str).filter(|test| !list.excludes(test)).collect();
-    if wanted.contains(&"TestGroupSimple") {
-        wanted.push(DETECTS_FEATURES);
+    if expected.contains(&"TestGroupSimple") {
+        expected.push(DETECTS_FEATURES);
     }
     let skipped: Vec<String> =
         list.exclusions.iter().map(|exclusion| format!("^{}$", exclusion.test.replace('/', "$/^"))).collect();
@@ -47,7 +47,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     command
         .current_dir(context.scratch("franz-go")?)
         .args(["-test.v", "-test.timeout", "1780s"])
-        .args(["-test.run", &format!("^({})$", wanted.join("|"))])
+        .args(["-test.run", &format!("^({})$", expected.join("|"))])
         .args(["-test.skip", &skipped.join("|")])
         .env("KGO_SEEDS", &target.bootstrap)
         .env("KGO_TEST_RF", "3")

@@ -270,10 +270,10 @@ impl Application {
     }
 
     fn end_offsets(&self, testbed: &Testbed, isolation: IsolationLevel) -> Result<BTreeMap<String, i64>> {
-        let wanted = self.outputs.iter().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+        let expected = self.outputs.iter().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
         testbed.cluster.with_client(|client| async move {
             let mut ends = BTreeMap::new();
-            for (partition, listed) in client.list_offsets(&wanted, isolation).await {
+            for (partition, listed) in client.list_offsets(&expected, isolation).await {
                 ends.insert(partition.to_string(), listed?.offset.context("no end offset")?.0);
             }
             Ok(ends)

@@ -42,7 +42,7 @@ impl Balancers {
             .collect();
         self.service_count = services.len();
         let mut used: Vec<Ipv4Addr> = services.iter().filter_map(|service| address(service)).collect();
-        let mut wanted = BTreeMap::new();
+        let mut expected = BTreeMap::new();
         for service in services {
             let done = match address(service) {
                 Some(address) => Ok(address),
@@ -52,16 +52,16 @@ impl Balancers {
                 Ok(address) => {
                     used.push(address);
                     if let Some(node) = nodes.iter().find(|node| serves(slot, node, service)) {
-                        wanted.insert(address, node.number());
+                        expected.insert(address, node.number());
                     }
                 }
                 Err(error) => eprintln!("service {}: {error:#}", service["metadata"]["name"]),
             }
         }
         let gone: Vec<Ipv4Addr> =
-            self.routes.keys().filter(|address| !wanted.contains_key(address)).copied().collect();
+            self.routes.keys().filter(|address| !expected.contains_key(address)).copied().collect();
         let routes = gone.into_iter().map(|address| (address, None));
-        for (address, to) in routes.chain(wanted.into_iter().map(|(address, node)| (address, Some(node)))) {
+        for (address, to) in routes.chain(expected.into_iter().map(|(address, node)| (address, Some(node)))) {
             if self.routes.get(&address).copied() == to {
                 continue;
             }

@@ -128,12 +128,12 @@ fn children(dir: &Path) -> Vec<PathBuf> {
 /// Lets the children of a v2 cgroup use all controllers that it has; none with hybrid cgroups.
 fn enable_controllers(dir: &Path) -> Result<()> {
     let controllers = fs::read_to_string(dir.join("cgroup.controllers")).unwrap_or_default();
-    let wanted: Vec<String> = controllers.split_whitespace().map(|name| format!("+{name}")).collect();
-    if wanted.is_empty() {
+    let expected: Vec<String> = controllers.split_whitespace().map(|name| format!("+{name}")).collect();
+    if expected.is_empty() {
         return Ok(());
     }
     let file = dir.join("cgroup.subtree_control");
-    fs::write(&file, wanted.join(" ")).with_context(|| file.display().to_string())
+    fs::write(&file, expected.join(" ")).with_context(|| file.display().to_string())
 }
 
 #[derive(Debug, PartialEq, Eq)]

@@ -144,7 +144,7 @@ pub fn routes(slot: Slot) -> Result<Vec<String>> {
 
 /// The lines of a kernel routing table that overlap with a /16 network, except default routes.
 fn overlapping(table: &str, network: Ipv4Addr) -> Vec<String> {
-    let wanted = u32::from(network);
+    let expected = u32::from(network);
     let number = |field: &str| u32::from_str_radix(field, 16).ok().map(u32::swap_bytes);
     let overlaps = |line: &&str| {
         let fields: Vec<&str> = line.split_whitespace().collect();
@@ -154,7 +154,7 @@ fn overlapping(table: &str, network: Ipv4Addr) -> Vec<String> {
             return false;
         };
         let both = mask & 0xffff_0000;
-        mask != 0 && to & both == wanted & both
+        mask != 0 && to & both == expected & both
     };
     table.lines().skip(1).filter(overlaps).map(str::to_owned).collect()
 }

@@ -131,16 +131,16 @@ fn provision(instance: &Instance, nodes: &[Node], claim: &Value, objects: &[Valu
 
 /// Expands the volume of a PVC that requests more than it has.
 fn grow(instance: &Instance, nodes: &[Node], claim: &Value, volume: &Value) -> Result<()> {
-    let wanted = size(text(claim, "/spec/resources/requests/storage"))?;
+    let expected = size(text(claim, "/spec/resources/requests/storage"))?;
     let name = text(volume, "/metadata/name");
     if text(claim, "/status/phase") != "Bound" {
         return Ok(());
     }
-    if size(text(volume, "/spec/capacity/storage"))? < wanted {
+    if size(text(volume, "/spec/capacity/storage"))? < expected {
         let node = running(nodes, node_of(volume))?;
         let image = node.disks().join(name);
         let image_text = image.display().to_string();
-        File::options().write(true).open(&image)?.set_len(wanted)?;
+        File::options().write(true).open(&image)?.set_len(expected)?;
         let found = node
             .run("losetup", &["--list", "--noheadings", "--output", "NAME", "--associated", &image_text])?;
         let device = found.stdout.trim();
@@ -149,12 +149,12 @@ fn grow(instance: &Instance, nodes: &[Node], claim: &Value, volume: &Value) -> R
         }
         node.run("losetup", &["--set-capacity", device])?;
         node.run("xfs_growfs", &[&node.volumes().join(name).display().to_string()])?;
-        let patch = json!({"spec": {"capacity": {"storage": quantity(wanted)}}});
+        let patch = json!({"spec": {"capacity": {"storage": quantity(expected)}}});
         kubectl(instance, &["patch", "persistentvolume", name, "--type=merge", "-p", &patch.to_string()])?;
     }
-    if size(text(claim, "/status/capacity/storage"))? < wanted {
+    if size(text(claim, "/status/capacity/storage"))? < expected {
         let patch = json!({"status": {
-            "capacity": {"storage": quantity(wanted)},
+            "capacity": {"storage": quantity(expected)},
             "allocatedResources": null,
             "allocatedResourceStatuses": null,
             "conditions": [],

@@ -144,8 +144,8 @@ fn while_killed(
 ) -> Result<()> {
     let seed = SystemTime::now().duration_since(UNIX_EPOCH)?.subsec_nanos();
     println!("         seed {seed}");
-    let wanted = lab.context.by_depth(8, 16, 30);
-    let left = AtomicU32::new(wanted);
+    let expected = lab.context.by_depth(8, 16, 30);
+    let left = AtomicU32::new(expected);
     std::thread::scope(|scope| {
         let killer = scope.spawn(|| kill_operator(lab, seed, life_max_ms, counts, &left));
         let mut rounds = 0;
@@ -153,7 +153,7 @@ fn while_killed(
             rounds += 1;
             round(lab, rounds).with_context(|| {
                 // Stop the killer too.
-                let kills = wanted - left.swap(0, Ordering::Relaxed);
+                let kills = expected - left.swap(0, Ordering::Relaxed);
                 format!("round {rounds}, after {kills} kills{}", lab.describe())
             })?;
         }

@@ -33,9 +33,9 @@ impl Writer {
     /// Waits until every partition has acknowledged a record that was sent after this call.
     pub fn wait_for_progress(&self) -> Result<()> {
         // The current round may have started before the call.
-        let wanted = self.rounds.load(Ordering::Relaxed) + 2;
+        let expected = self.rounds.load(Ordering::Relaxed) + 2;
         process::wait_for("every partition to acknowledge a new record", LIMIT, || {
-            Ok((self.rounds.load(Ordering::Relaxed) >= wanted).then_some(()))
+            Ok((self.rounds.load(Ordering::Relaxed) >= expected).then_some(()))
         })
     }
 }

@@ -117,10 +117,10 @@ impl Paths<'_> {
     }
 
     fn jar(&self, prefix: &str) -> Option<PathBuf> {
-        let is_wanted = |name: &str| name.starts_with(prefix) && name.ends_with(".jar");
+        let is_desired = |name: &str| name.starts_with(prefix) && name.ends_with(".jar");
         let entries = fs::read_dir(self.kafka.join("libs")).ok()?.flatten();
         entries
-            .filter(|entry| entry.file_name().to_str().is_some_and(is_wanted))
+            .filter(|entry| entry.file_name().to_str().is_some_and(is_desired))
             .map(|entry| entry.path())
             .max()
     }

@@ -34,14 +34,14 @@ pub struct Offsets {
 }
 
 pub async fn run(Offsets { name, set, reset, query }: Offsets) -> Outcome {
-    let wanted = set.map(|path| {
+    let desired = set.map(|path| {
         let next = query.target.command(&["offsets", &name, "-o", "json"]);
         parse(&read_limited(&path)?)
             .map_err(|error| Failure::new(format!("{}: {error}", path.display()), next))
     });
-    let wanted = wanted.transpose()?;
+    let desired = desired.transpose()?;
     let (session, live) = query.target.find(&name).await?;
-    if reset || wanted.is_some() {
+    if reset || desired.is_some() {
         if live.state() != "STOPPED" {
             let state = live.state();
             let how = session.how_to_set(&live, "Stopped");
@@ -59,7 +59,7 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> Outcome {
         {
             return Err(Failure::new("no offset was changed", ""));
         }
-        let changed = session.call(|| session.client.set_offsets(&name, wanted.clone())).await;
+        let changed = session.call(|| session.client.set_offsets(&name, desired.clone())).await;
         let message = changed.map_err(|mut failure| {
             if live.info.kind.as_deref() == Some("sink") && failure.message.contains("(HTTP 500)") {
                 failure.message += &format!("; the workers' user needs Read and Delete on the connector's group, by default 'connect-{name}'");

@@ -40,7 +40,7 @@ impl BatchReader {
     ) -> Result<Option<(u64, Result<Bytes, BatchError>)>, Failure> {
         loop {
             let remaining_bytes = self.size_bytes - self.position;
-            let wanted = match Batch::parse(&self.buffer) {
+            let desired = match Batch::parse(&self.buffer) {
                 _ if remaining_bytes == 0 => return Ok(None),
                 Ok(batch) => {
                     let position = self.position;
@@ -55,16 +55,16 @@ impl BatchReader {
                     return Ok(Some((position, Err(error))));
                 }
             };
-            if wanted as u64 > remaining_bytes {
+            if desired as u64 > remaining_bytes {
                 let position = self.position;
                 let available_bytes = remaining_bytes as usize;
                 self.position = self.size_bytes;
                 return Ok(Some((
                     position,
-                    Err(BatchError::Truncated { needed_bytes: wanted, available_bytes }),
+                    Err(BatchError::Truncated { needed_bytes: desired, available_bytes }),
                 )));
             }
-            let missing = wanted.saturating_sub(self.buffer.len()).max(READ_BYTES);
+            let missing = desired.saturating_sub(self.buffer.len()).max(READ_BYTES);
             let at = self.position + self.buffer.len() as u64;
             let read = self.file.read_at(at, missing).await.map_err(|error| unreadable(path, &error))?;
             if read.is_empty() {

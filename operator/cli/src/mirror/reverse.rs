@@ -41,7 +41,7 @@ fn lines(errors: Vec<FileError>) -> String {
     Vec::from_iter(errors.into_iter().map(|error| error.to_string())).join("\n")
 }
 
-fn reverse(file: &ManifestFile, wanted: Option<&str>, name: Option<&str>) -> Result<String, String> {
+fn reverse(file: &ManifestFile, desired: Option<&str>, name: Option<&str>) -> Result<String, String> {
     // UTF-16 has a zero byte beside each ASCII character.
     let is_manifest = String::from_utf8_lossy(&file.bytes).replace('\0', "").contains("apiVersion")
         && file.parse_worker_config().is_err();
@@ -55,9 +55,9 @@ fn reverse(file: &ManifestFile, wanted: Option<&str>, name: Option<&str>) -> Res
     let name_of =
         |link: &Value| link.get("metadata").unwrap_or(link)["name"].as_str().unwrap_or_default().to_owned();
     let links = parse(file).map_err(lines)?;
-    let [link] =
-        Vec::from_iter(links.iter().filter(|link| wanted.is_none_or(|wanted| name_of(link) == wanted)))[..]
-    else {
+    let [link] = Vec::from_iter(
+        links.iter().filter(|link| desired.is_none_or(|desired| name_of(link) == desired)),
+    )[..] else {
         return Err(if links.is_empty() {
             format!("{} has no {KIND}; name the file of a link", file.name)
         } else {

@@ -193,9 +193,9 @@ async fn start(
 }
 
 /// Waits until the reassignment completes, at most `timeout`.
-async fn wait(client: &Client<Machine>, wanted: &Target, timeout: Option<Duration>) -> Result<(), Failure> {
+async fn wait(client: &Client<Machine>, desired: &Target, timeout: Option<Duration>) -> Result<(), Failure> {
     let mut remaining_count = None;
-    let completed = poll_until_complete(client, wanted, timeout, &mut remaining_count);
+    let completed = poll_until_complete(client, desired, timeout, &mut remaining_count);
     let limit = timeout.map_or(Duration::MAX, |timeout| timeout.saturating_add(GRACE));
     let message = match (env::timeout(client.env(), limit, completed).await.transpose()?, remaining_count) {
         (Some(true), _) => {
@@ -211,20 +211,20 @@ async fn wait(client: &Client<Machine>, wanted: &Target, timeout: Option<Duratio
 /// Polls until the reassignment completes, or returns `false` at `timeout`. Keeps `remaining_count` up to date.
 async fn poll_until_complete(
     client: &Client<Machine>,
-    wanted: &Target,
+    desired: &Target,
     timeout: Option<Duration>,
     remaining_count: &mut Option<usize>,
 ) -> Result<bool, Failure> {
     let env = client.env();
     let deadline = env.now() + timeout.unwrap_or(Duration::MAX);
-    let mut reported = (wanted.replicas.len(), env.now());
+    let mut reported = (desired.replicas.len(), env.now());
     let mut idle_since = None;
     loop {
         let moving = client.list_partition_reassignments().await?;
-        let mut moving_count = wanted.replicas.keys().filter(|tp| moving.contains_key(tp)).count();
+        let mut moving_count = desired.replicas.keys().filter(|tp| moving.contains_key(tp)).count();
         let mut different_count = 0;
         if moving_count == 0 {
-            let progress = progress::of(client, wanted).await?;
+            let progress = progress::of(client, desired).await?;
             let count = |state| progress.iter().filter(|progress| progress.state == state).count();
             moving_count = count(State::Moving);
             different_count = count(State::Different);
@@ -251,7 +251,7 @@ async fn poll_until_complete(
         }
         idle_since = None;
         if moving_count < reported.0 || now.saturating_since(reported.1) >= REPORT_INTERVAL {
-            note(&summary(&progress::of(client, wanted).await?));
+            note(&summary(&progress::of(client, desired).await?));
             reported = (moving_count, now);
         }
         env.sleep_until((now + POLL_INTERVAL).min(deadline)).await;

@@ -19,14 +19,14 @@ pub struct Placement {
 }
 
 impl Placement {
-    /// Describes the log directories of those brokers in `wanted` that are not fenced.
-    pub async fn of(client: &Client<Machine>, wanted: &LogDirs) -> Result<Placement, ClientError> {
-        if wanted.is_empty() {
+    /// Describes the log directories of those brokers in `desired` that are not fenced.
+    pub async fn of(client: &Client<Machine>, desired: &LogDirs) -> Result<Placement, ClientError> {
+        if desired.is_empty() {
             return Ok(Placement::default());
         }
         let metadata = client.refresh().await?;
         let ids: Vec<NodeId> =
-            wanted.keys().copied().filter(|id| metadata.brokers.contains_key(id)).collect();
+            desired.keys().copied().filter(|id| metadata.brokers.contains_key(id)).collect();
         Ok(Placement::new(client.describe_log_dirs(&ids).await.into_iter().collect()))
     }
 
@@ -63,31 +63,31 @@ impl Placement {
         }
     }
 
-    /// The replicas of `wanted` that are not in their directory yet.
-    pub fn pending(&self, wanted: &LogDirs) -> LogDirs {
-        select(wanted, |id, tp, path| (self.state(id, tp, path) != State::Done).then_some(path))
+    /// The replicas of `desired` that are not in their directory yet.
+    pub fn pending(&self, desired: &LogDirs) -> LogDirs {
+        select(desired, |id, tp, path| (self.state(id, tp, path) != State::Done).then_some(path))
     }
 
-    /// The current directories of the replicas of `wanted` that exist.
-    pub fn origins(&self, wanted: &LogDirs) -> LogDirs {
-        select(wanted, |id, tp, _| self.current(id, tp))
+    /// The current directories of the replicas of `desired` that exist.
+    pub fn origins(&self, desired: &LogDirs) -> LogDirs {
+        select(desired, |id, tp, _| self.current(id, tp))
     }
 
-    /// The current directories of the replicas of `wanted` that are moving to another directory.
-    pub fn origins_of_moving(&self, wanted: &LogDirs) -> LogDirs {
-        select(wanted, |id, tp, _| self.future(id, tp).and(self.current(id, tp)))
+    /// The current directories of the replicas of `desired` that are moving to another directory.
+    pub fn origins_of_moving(&self, desired: &LogDirs) -> LogDirs {
+        select(desired, |id, tp, _| self.future(id, tp).and(self.current(id, tp)))
     }
 }
 
-/// The replicas of `wanted` that `path` gives a directory for.
+/// The replicas of `desired` that `path` gives a directory for.
 fn select<'a>(
-    wanted: &'a LogDirs,
+    desired: &'a LogDirs,
     path: impl Fn(NodeId, &'a TopicPartition, &'a String) -> Option<&'a String>,
 ) -> LogDirs {
     let mut selected = LogDirs::new();
-    for (id, paths) in wanted {
-        for (tp, wanted) in paths {
-            if let Some(path) = path(*id, tp, wanted) {
+    for (id, paths) in desired {
+        for (tp, desired) in paths {
+            if let Some(path) = path(*id, tp, desired) {
                 selected.entry(*id).or_default().insert(tp.clone(), path.clone());
             }
         }

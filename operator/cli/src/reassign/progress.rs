@@ -47,7 +47,7 @@ struct Sizes {
 
 /// The progress of each partition in `plan`.
 pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>, Failure> {
-    let wanted = &plan.replicas;
+    let desired = &plan.replicas;
     let moving = client.list_partition_reassignments().await?;
     let metadata = client.all_topics().await?;
     let partition = |tp: &TopicPartition| metadata.topics.get(&tp.topic)?.partition(tp.partition);
@@ -56,7 +56,7 @@ pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>
         moving.adding.iter().copied().filter(|id| !isr.contains(id)).collect()
     };
     let mut nodes = BTreeSet::new();
-    for (tp, moving) in moving.iter().filter(|(tp, _)| wanted.contains_key(tp)) {
+    for (tp, moving) in moving.iter().filter(|(tp, _)| desired.contains_key(tp)) {
         nodes.extend(missing(tp, moving));
         nodes.extend(partition(tp).map(|partition| partition.leader));
     }
@@ -94,7 +94,7 @@ pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>
         let bytes_left = if state == State::Moving { bytes_left() } else { Some(0) };
         Progress { tp: tp.clone(), target: target.clone(), replicas, missing, state, bytes_left }
     };
-    Ok(wanted.iter().map(one).collect())
+    Ok(desired.iter().map(one).collect())
 }
 
 /// The size of each partition's log at its leader, where that is known.

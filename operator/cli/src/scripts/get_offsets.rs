@@ -102,7 +102,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         note(&format!("--time {} is {}", time.0, format_time(time)));
     }
     let metadata = client.all_topics().await?;
-    let mut wanted = BTreeMap::new();
+    let mut desired = BTreeMap::new();
     let mut has_match = false;
     for topic in
         metadata.topics.values().filter(|topic| !(options.exclude_internal_topics && topic.is_internal))
@@ -121,7 +121,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
                 if known.leader == NodeId::NONE {
                     note(&format!("warning: skipping partition {partition}, which has no leader"));
                 } else {
-                    wanted.insert(partition, options.time);
+                    desired.insert(partition, options.time);
                 }
             }
         }
@@ -130,7 +130,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         return Err(Error::failed("no partition matches; kafka-topics --list shows the topics"));
     }
     let mut lines = BTreeMap::new();
-    for (partition, outcome) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
+    for (partition, outcome) in client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await {
         match outcome.map(|listed| listed.offset) {
             Ok(Some(offset)) => {
                 lines.insert(

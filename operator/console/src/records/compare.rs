@@ -44,7 +44,7 @@ pub fn holds(condition: &Condition, record: &Decoded, seen: &mut BTreeMap<String
 
 /// `None` if the two cannot be compared.
 fn compare(json: &str, operator: Operator, literal: &Literal, opens_arrays: bool) -> Option<bool> {
-    let (Literal::Number(wanted) | Literal::Text(wanted)) = literal else {
+    let (Literal::Number(requested) | Literal::Text(requested)) = literal else {
         return Some((json == "null") == (operator == Operator::Equal));
     };
     let text = match json.strip_prefix('"').and_then(|it| it.strip_suffix('"')) {
@@ -60,14 +60,14 @@ fn compare(json: &str, operator: Operator, literal: &Literal, opens_arrays: bool
         None => json_text::readable(json),
     };
     let order = || match literal {
-        Literal::Number(_) => numeric_order(&text, wanted),
+        Literal::Number(_) => numeric_order(&text, requested),
         _ if matches!(operator, Operator::Equal | Operator::Unequal) || json.starts_with('"') => {
-            Some(text_order(&text, wanted))
+            Some(text_order(&text, requested))
         }
-        _ => numeric_order(&text, wanted),
+        _ => numeric_order(&text, requested),
     };
     Some(match operator {
-        Operator::Contains => text.to_lowercase().contains(&wanted.to_lowercase()),
+        Operator::Contains => text.to_lowercase().contains(&requested.to_lowercase()),
         Operator::Equal => order()?.is_eq(),
         Operator::Unequal => order()?.is_ne(),
         Operator::Less => order()?.is_lt(),

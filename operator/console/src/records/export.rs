@@ -23,7 +23,7 @@ const OFFSETS_MAX: usize = 5000;
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Wanted {
+struct ExportRequest {
     topic_id: String,
     partition: i32,
     offsets: Vec<String>,
@@ -31,15 +31,15 @@ struct Wanted {
 
 /// The lines of the lowest offsets. `done` counts these offsets, and `written` those that still have a record.
 pub async fn lines(call: &Call<'_>) -> Result<Value> {
-    let wanted: Wanted = parse_body(&call.body)?;
+    let requested: ExportRequest = parse_body(&call.body)?;
     let topic = call.current_topic().await?;
-    let at = TopicPartition::new(&topic.name, PartitionIndex(wanted.partition));
-    if wanted.topic_id != topic.id.to_string() || topic.partition(at.partition).is_none() {
+    let at = TopicPartition::new(&topic.name, PartitionIndex(requested.partition));
+    if requested.topic_id != topic.id.to_string() || topic.partition(at.partition).is_none() {
         return Err(Kind::Conflict
             .error(format!("Topic {} was created again since the search. Search again.", at.topic)));
     }
     let left: Option<BTreeSet<Offset>> =
-        wanted.offsets.iter().take(OFFSETS_MAX).map(|it| it.parse().ok().map(Offset)).collect();
+        requested.offsets.iter().take(OFFSETS_MAX).map(|it| it.parse().ok().map(Offset)).collect();
     let mut left =
         left.ok_or_else(|| Kind::Invalid.error("An offset to export is not a number. Search again."))?;
     let mut reader = Reader::new(call, &topic.name)?;

@@ -35,7 +35,7 @@ pub fn unescaped(text: &str) -> Cow<'_, str> {
     resolve(text, |_| true)
 }
 
-fn resolve(text: &str, is_wanted: fn(char) -> bool) -> Cow<'_, str> {
+fn resolve(text: &str, is_needed: fn(char) -> bool) -> Cow<'_, str> {
     let mut out = String::new();
     let mut rest = text;
     while let Some(at) = rest.find('\\') {
@@ -44,7 +44,7 @@ fn resolve(text: &str, is_wanted: fn(char) -> bool) -> Cow<'_, str> {
         let found = escape(rest);
         let length = found.map_or(1, |(_, length)| length);
         match found {
-            Some((character, _)) if is_wanted(character) => out.push(character),
+            Some((character, _)) if is_needed(character) => out.push(character),
             _ => out += &rest[..length],
         }
         rest = &rest[length..];

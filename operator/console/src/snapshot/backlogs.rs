@@ -33,17 +33,21 @@ pub fn lag(
     Some(backlog(partition, committed, range).lag(overheads))
 }
 
-pub async fn overheads(session: &Session, metadata: &Metadata, mut wanted: BTreeSet<Backlog>) -> Overheads {
+pub async fn overheads(
+    session: &Session,
+    metadata: &Metadata,
+    mut requested: BTreeSet<Backlog>,
+) -> Overheads {
     let id = |backlog: &Backlog| metadata.topics.get(&backlog.partition.topic).map(|topic| topic.id);
     let mut found = Overheads::new();
-    wanted.retain(|backlog| {
+    requested.retain(|backlog| {
         let known =
             session.backlogs.0.lock().get(backlog).copied().filter(|(topic, _)| *topic == id(backlog));
         found.extend(known.map(|(_, count)| (backlog.clone(), count)));
         known.is_none()
     });
     if let Ok(client) = session.reading_client() {
-        found.extend(admin::lag::overheads(&client, wanted).await);
+        found.extend(admin::lag::overheads(&client, requested).await);
     }
     let mut remembered = session.backlogs.0.lock();
     if remembered.len() > REMEMBERED_MAX {

@@ -146,8 +146,8 @@ impl Candidates<'_> {
         let values = |key: &str, of: &[&Labels]| {
             Requirement::one_of(key, of.iter().filter_map(|labels| labels.get(key)).map(String::as_str))
         };
-        let is_exact = |selector: &Vec<Requirement>, wanted: &[&Labels]| {
-            self.pods.iter().all(|pods| all_hold(selector, &pods.after) == wanted.contains(&&pods.after))
+        let is_exact = |selector: &Vec<Requirement>, desired: &[&Labels]| {
+            self.pods.iter().all(|pods| all_hold(selector, &pods.after) == desired.contains(&&pods.after))
         };
         let of_nodes = |nodes: &[&Labels], key: &str| {
             let scope = values(key, nodes);

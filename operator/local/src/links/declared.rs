@@ -77,8 +77,8 @@ impl Link {
         if let Some(violation) = mirror::check_filters(&spec.settings).into_iter().next() {
             return Err(place.error_at(&format!("spec.{}", violation.path), violation.message));
         }
-        let is_in = |namespace: Option<&str>, wanted: Option<&str>| {
-            namespace.zip(wanted).is_none_or(|(one, other)| one == other)
+        let is_in = |namespace: Option<&str>, desired: Option<&str>| {
+            namespace.zip(desired).is_none_or(|(one, other)| one == other)
         };
         let secret = |name: &String| {
             let found = secrets.iter().rev().map(Place::to_json).find(|secret| {

@@ -103,7 +103,7 @@ impl<'a> Store<'a> {
         for key in Secret::KEYS {
             let path = directory.join(key);
             match (secret.data.get(key), read(&path)?) {
-                (Some(wanted), found) if found.as_ref() != Some(wanted) => write(&path, wanted)?,
+                (Some(desired), found) if found.as_ref() != Some(desired) => write(&path, desired)?,
                 (None, Some(_)) => fs::remove_file(&path).map_err(|error| failed("delete", &path, &error))?,
                 _ => {}
             }

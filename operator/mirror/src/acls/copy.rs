@@ -94,7 +94,7 @@ pub(super) async fn copy<E: Env>(
     derived: &DerivedAcls,
 ) -> Result<Vec<Problem>, ClientError> {
     let link = session.link;
-    let [wanted, returning]: [BTreeSet<Acl>; 2] = [false, true].map(|is_derived| {
+    let [requested, returning]: [BTreeSet<Acl>; 2] = [false, true].map(|is_derived| {
         let acls = source.iter().filter(|acl| derived.on_source.contains(&id(acl)) == is_derived);
         acls.flat_map(|acl| counterparts(link, routes, present, acl.clone())).collect()
     });
@@ -102,9 +102,9 @@ pub(super) async fn copy<E: Env>(
         [CREATED, INHERITED, SHARED].map(|key| session.store.get(key).unwrap_or_default());
     let present_ids: Digests = present.iter().map(id).collect();
     created.extend(derived.on_target.difference(&inherited).filter(|id| present_ids.contains(id)));
-    let missing: Vec<Acl> = wanted.iter().filter(|acl| !has_effect(present, acl)).cloned().collect();
+    let missing: Vec<Acl> = requested.iter().filter(|acl| !has_effect(present, acl)).cloned().collect();
     created.extend(missing.iter().map(id));
-    shared.extend(wanted.union(&returning).map(id));
+    shared.extend(requested.union(&returning).map(id));
     shared.retain(|id| present_ids.contains(id) && !created.contains(id));
     store(session, SOURCE, &link.source.metadata().cluster_id).await?;
     store(session, CREATED, &created).await?;
@@ -127,7 +127,7 @@ pub(super) async fn copy<E: Env>(
         _ => !source.contains(acl),
     };
     let (stale, mut kept): (Vec<&Acl>, Vec<&Acl>) = present
-        .difference(&wanted)
+        .difference(&requested)
         .filter(is_stale)
         .filter(is_removable)
         .partition(|acl| created.remove(&id(acl)));
@@ -140,7 +140,7 @@ pub(super) async fn copy<E: Env>(
     creation?;
 
     kept.retain(|acl| shared.contains(&id(acl)) && !has_effect(source, acl));
-    let orphans = Vec::from_iter(returning.difference(&wanted).filter(|acl| !has_effect(present, acl)));
+    let orphans = Vec::from_iter(returning.difference(&requested).filter(|acl| !has_effect(present, acl)));
     let warning = |(acls, what): (Vec<&Acl>, &str)| {
         let names = some_of(acls.iter().map(|acl| describe(acl)));
         let message = format!("{what}: {names}; remove them, or create them on the other cluster too");

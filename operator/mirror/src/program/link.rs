@@ -115,8 +115,8 @@ impl Loader<'_> {
             files::require_regular(&path).map_err(|error| (field, error))?;
             paths.push((key, path));
         }
-        let lookup = |wanted: &str| {
-            paths.iter().find(|(key, _)| *key == wanted).map(|(_, path)| path.display().to_string())
+        let lookup = |requested: &str| {
+            paths.iter().find(|(key, _)| *key == requested).map(|(_, path)| path.display().to_string())
         };
         TlsSettings::read(&lookup, ClientAuth::None).map(Some).map_err(|error| ("tls", error.reason))
     }

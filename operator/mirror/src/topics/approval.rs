@@ -55,17 +55,17 @@ pub(super) async fn given<E: Env>(
     Ok(Some(begun.approval))
 }
 
-/// The warning about an approval that has no effect, while the link asks for `wanted` or for nothing.
-pub(super) fn ignored(approval: Option<&str>, wanted: Option<&str>) -> Option<Problem> {
+/// The warning about an approval that has no effect, while the link asks for `requested` or for nothing.
+pub(super) fn ignored(approval: Option<&str>, requested: Option<&str>) -> Option<Problem> {
     let approval = approval.filter(|value| !value.is_empty() && accepted_until(value).is_none())?;
-    let advice = match (digest_in(approval), wanted) {
+    let advice = match (digest_in(approval), requested) {
         // It has been carried out.
         (Some(_), None) => return None,
-        (Some(_), Some(wanted)) => format!(
+        (Some(_), Some(requested)) => format!(
             "it has been carried out, or it is for other topics, or they have got records since; check what is lost now, \
-             and approve '{wanted}'"
+             and approve '{requested}'"
         ),
-        (None, Some(wanted)) => format!("the link asks for '{wanted}'; set exactly that value"),
+        (None, Some(requested)) => format!("the link asks for '{requested}'; set exactly that value"),
         (None, None) => {
             "the link has not asked for it; remove it, or set a value that a warning names".to_owned()
         }

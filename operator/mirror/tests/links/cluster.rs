@@ -265,8 +265,8 @@ impl Cluster {
         let reader = self.reader.borrow().clone();
         reader.all_topics().await.ok()?.topics.get(topic)?.partition(PartitionIndex(partition))?;
         let list = async |spec| {
-            let wanted = [(at(topic, partition), spec)].into();
-            let mut listed = reader.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+            let expected = [(at(topic, partition), spec)].into();
+            let mut listed = reader.list_offsets(&expected, IsolationLevel::ReadUncommitted).await;
             Some(listed.remove(0).1.ok()?.offset?.0)
         };
         Some(list(OffsetSpec::Earliest).await?..list(OffsetSpec::Latest).await?)

@@ -149,16 +149,16 @@ fn with_upkeep(facts: &Facts, mut plan: Plan, upkeep: Upkeep) -> Plan {
         plan.objects.retain(|(planned, _)| *planned != set.id());
         plan.objects.push((set.id(), set));
     }
-    let mut wanted = Vec::new();
+    let mut desired = Vec::new();
     for slice in upkeep.slices.into_iter().map(|slice| owned(facts, slice)) {
-        wanted.push(slice.id());
+        desired.push(slice.id());
         match ownership::conflict(facts, &slice.id()) {
             Some(problem) => plan.problems.push(problem),
             None => plan.objects.push((slice.id(), slice)),
         }
     }
     let slices = facts.objects_of::<EndpointSlice>().map(|(id, _)| id);
-    plan.deletions.extend(slices.filter(|id| !wanted.contains(id) && facts.own(id).is_some()).cloned());
+    plan.deletions.extend(slices.filter(|id| !desired.contains(id) && facts.own(id).is_some()).cloned());
     for id in stale::ids(facts) {
         plan.objects.retain(|(planned, _)| planned != id);
         plan.restarts.retain(|restart| id.kind != Kind::Pod || restart.pod != id.name);

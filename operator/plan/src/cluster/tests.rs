@@ -695,8 +695,8 @@ fn pvcs_are_expanded_and_never_shrunk() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
-    let mut size_after = |wanted: &str| {
-        world.facts.cluster.spec.pools[0].storage.size = wanted.parse().unwrap();
+    let mut size_after = |desired: &str| {
+        world.facts.cluster.spec.pools[0].storage.size = desired.parse().unwrap();
         world.reconcile();
         // The template of the StatefulSet cannot be changed.
         let set = world.get(Kind::StatefulSet, "demo-nodes");

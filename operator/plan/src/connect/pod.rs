@@ -92,19 +92,19 @@ impl KafkaConnect {
         policy: &NamespacePolicy,
     ) -> PodTemplateSpec {
         let mut spec = self.pod(image, own_secret, runtime);
-        let wanted = self.spec.template.as_ref();
+        let desired = self.spec.template.as_ref();
         let own: Vec<_> = spec.init_containers.iter().flatten().map(|it| it.name.clone()).collect();
         policy.fit_user(&mut spec);
         let annotations = Some(string_map([("kubectl.kubernetes.io/default-container", CONTAINER)]));
         let metadata = ObjectMeta { labels: Some(self.labels()), annotations, ..Default::default() };
         let mut pod = PodTemplateSpec { metadata: Some(metadata), spec: Some(spec) };
-        template::apply(&mut pod, wanted);
+        template::apply(&mut pod, desired);
         let spec = pod.spec.get_or_insert_default();
         let limits = [Some(1000), Some(u128::from(MEMORY_BYTES) * 1000)];
         policy.fit_resources(
             spec,
             &Defaults { container: CONTAINER, limits, resources: self.spec.resources.as_ref() },
-            wanted,
+            desired,
         );
         let worker = &mut spec.containers[0];
         let heap = heap_options(memory_bytes(worker).unwrap_or(MEMORY_BYTES));
@@ -185,9 +185,9 @@ impl KafkaConnect {
     }
 
     fn worker(&self, image: &str) -> Container {
-        let wanted = self.spec.resources.as_ref();
-        let mut resources = resources(wanted);
-        if !wanted.is_some_and(|it| it.requests.contains_key("memory") || it.limits.contains_key("memory")) {
+        let desired = self.spec.resources.as_ref();
+        let mut resources = resources(desired);
+        if !desired.is_some_and(|it| it.requests.contains_key("memory") || it.limits.contains_key("memory")) {
             resources.requests.get_or_insert_default().extend(quantities([("memory", "1Gi")]));
         }
         let mut ports = vec![container_port("rest", REST_PORT)];

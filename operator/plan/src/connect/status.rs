@@ -73,7 +73,7 @@ impl KafkaConnect {
             );
         }
         let ready = current.iter().filter(|pod| is_ready(pod)).count();
-        let wanted = usize::from(self.spec.replicas);
+        let desired = usize::from(self.spec.replicas);
         let cause = match (live.events.iter().rfind(|event| event.reason == "FailedMount"), unready().next())
         {
             (Some(event), _) => format!("; {}: {}", event.subject, event.note),
@@ -82,19 +82,19 @@ impl KafkaConnect {
         };
         if !outdated.is_empty() {
             let message =
-                format!("restarting the workers one at a time: {ready} of {wanted} are done{cause}");
+                format!("restarting the workers one at a time: {ready} of {desired} are done{cause}");
             return Verdict::reconciling(Reason::WorkersRestarting, message);
         }
-        match wanted {
-            _ if current.len() > wanted => Verdict::reconciling(
+        match desired {
+            _ if current.len() > desired => Verdict::reconciling(
                 Reason::WorkersStarting,
-                format!("scaling down to {wanted} of {} workers", current.len()),
+                format!("scaling down to {desired} of {} workers", current.len()),
             ),
             0 => Verdict::ready("spec.replicas is 0, so no connector runs"),
-            _ if ready == wanted => Verdict::ready(format!("{ready} of {wanted} workers are ready")),
+            _ if ready == desired => Verdict::ready(format!("{ready} of {desired} workers are ready")),
             _ => Verdict::reconciling(
                 Reason::WorkersStarting,
-                format!("{ready} of {wanted} workers are ready{cause}"),
+                format!("{ready} of {desired} workers are ready{cause}"),
             ),
         }
     }

@@ -172,7 +172,7 @@ impl KafkaConnector {
         let changing = |message: &str| Verdict::reconciling(Reason::ConnectorChanging, message);
         let inactive =
             |reason, message: &str| Verdict { health: Health::Ready, reason, message: message.to_owned() };
-        let wanted = match self.spec.state {
+        let desired = match self.spec.state {
             ConnectorState::Running => RUNNING,
             ConnectorState::Paused => PAUSED,
             ConnectorState::Stopped => STOPPED,
@@ -193,15 +193,15 @@ impl KafkaConnector {
                 workers,
             );
         }
-        match (parts.iter().find(|(_, state, _)| *state != wanted), self.spec.state) {
+        match (parts.iter().find(|(_, state, _)| *state != desired), self.spec.state) {
             (Some((part, UNKNOWN, _)), _) => changing(&format!(
                 "the worker of {part} is gone or not ready: waiting for a worker to take it over"
             )),
             _ if !is_settled => {
-                changing(&format!("waiting for the workers to confirm that the connector is {wanted}"))
+                changing(&format!("waiting for the workers to confirm that the connector is {desired}"))
             }
             (Some((part, state, _)), _) => {
-                changing(&format!("{part} is {state}: waiting until it is {wanted}"))
+                changing(&format!("{part} is {state}: waiting until it is {desired}"))
             }
             (None, ConnectorState::Paused) => {
                 inactive(Reason::Paused, "the connector is paused: set spec.state to Running to resume it")

@@ -100,7 +100,7 @@ impl KafkaConnector {
     /// Stopping and pausing come first, so that no invalid config prevents them. Resuming comes last, so that the old
     /// config does not run again.
     fn changes(&self, live: &Live, is_valid: bool, workers: &Workers, now: Timestamp) -> Vec<Step> {
-        let wanted = self.spec.state;
+        let desired = self.spec.state;
         let configures = is_valid && live.config() != self.config(workers);
         // A longer wait than any backoff means that the clock has stepped back.
         let is_due = |due: Timestamp| due <= now || due.duration_since(now) > BACKOFF_MAX;
@@ -109,7 +109,7 @@ impl KafkaConnector {
             && self.restarts_failures()
             && live.has(FAILED)
             && next_restart(&self.status).is_none_or(is_due);
-        let halts = match wanted {
+        let halts = match desired {
             ConnectorState::Running => false,
             // What has failed cannot pause, but starts paused the next time.
             ConnectorState::Paused => {
@@ -120,11 +120,11 @@ impl KafkaConnector {
             ConnectorState::Stopped => live.state() != STOPPED,
         };
         let resumes =
-            is_valid && wanted == ConnectorState::Running && [PAUSED, STOPPED].contains(&live.state());
+            is_valid && desired == ConnectorState::Running && [PAUSED, STOPPED].contains(&live.state());
         let steps = [
-            (halts, Step::Set(wanted)),
+            (halts, Step::Set(desired)),
             (configures, Step::Configure),
-            (resumes, Step::Set(wanted)),
+            (resumes, Step::Set(desired)),
             (restarts, Step::RestartFailed),
         ];
         steps.into_iter().filter_map(|(is_needed, step)| is_needed.then_some(step)).collect()

@@ -56,13 +56,13 @@ impl Names {
     }
 }
 
-/// Those of `wanted` that start with one of `prefixes`, or all without them. No element covers another.
+/// Those of `desired` that start with one of `prefixes`, or all without them. No element covers another.
 pub(super) fn within(
-    wanted: impl IntoIterator<Item = Names>,
+    desired: impl IntoIterator<Item = Names>,
     prefixes: Option<&[String]>,
 ) -> BTreeSet<Names> {
     let mut found = BTreeSet::new();
-    for names in wanted {
+    for names in desired {
         let (Names::Prefix(text) | Names::Literal(text)) = &names;
         match prefixes.filter(|prefixes| !has_prefix(text, prefixes)) {
             None => drop(found.insert(names)),

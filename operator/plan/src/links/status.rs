@@ -220,26 +220,26 @@ impl KafkaMirrorLink {
     }
 
     fn state(&self, observed: &Observed<'_>, status: &KafkaMirrorLinkStatus) -> State {
-        let wanted = self.spec.settings.state;
+        let desired = self.spec.settings.state;
         let [promoted, failed_over] =
             [TopicState::Promoted, TopicState::FailedOver].map(|state| count(status, state));
         let topics: u32 = status.topics_by_state.values().sum();
         let was_finished = matches!(self.status.state, Some(State::Promoted | State::FailedOver));
         let is_switched = promoted + failed_over == topics
-            && match wanted {
+            && match desired {
                 LinkState::FailedOver => observed.stored.is_some() || was_finished,
                 LinkState::Promoted => self.is_finished(observed),
                 LinkState::Mirroring | LinkState::Paused => topics > 0,
             };
         if is_switched {
-            let is_promoted = match wanted {
+            let is_promoted = match desired {
                 LinkState::Promoted => promoted > 0 || failed_over == 0,
                 _ => promoted > 0 && failed_over == 0,
             };
             return if is_promoted { State::Promoted } else { State::FailedOver };
         }
         let paused = count(status, TopicState::Paused);
-        match wanted {
+        match desired {
             LinkState::Promoted => State::Promoting,
             LinkState::FailedOver => State::Pending,
             _ if !observed.report.is_some_and(|report| report.is_current) => State::Pending,

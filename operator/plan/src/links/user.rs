@@ -113,12 +113,12 @@ impl KafkaMirrorLink {
         format!("{PREFIX}{uid}-{side}.{}", self.namespace)
     }
 
-    /// The step that turns a side's `live` user into the `wanted` one.
+    /// The step that turns a side's `live` user into the `desired` one.
     pub fn user_step(
         &self,
         uid: &str,
         side: Side,
-        wanted: Option<&KafkaUserSpec>,
+        desired: Option<&KafkaUserSpec>,
         live: Option<&LinkUser>,
     ) -> UserStep {
         let name = self.user_name(uid, side);
@@ -127,17 +127,17 @@ impl KafkaMirrorLink {
         if let Some(live) = live {
             if live.label(LINK_UID) != Some(uid) {
                 let conflict = || self.conflict(&format!("KafkaUser {namespace}/{name}"));
-                return wanted.map_or(UserStep::Skip, |_| UserStep::Conflict(conflict()));
+                return desired.map_or(UserStep::Skip, |_| UserStep::Conflict(conflict()));
             }
             if live.is_terminating() {
                 return UserStep::Skip;
             }
             let identity = |spec: &KafkaUserSpec| (spec.cluster.clone(), spec.principal_name(&principal));
-            if wanted.is_none_or(|wanted| live.spec.as_ref().map(identity) != Some(identity(wanted))) {
+            if desired.is_none_or(|desired| live.spec.as_ref().map(identity) != Some(identity(desired))) {
                 return UserStep::Delete;
             }
         }
-        let Some(spec) = wanted else { return UserStep::Skip };
+        let Some(spec) = desired else { return UserStep::Skip };
         let metadata = ObjectMeta {
             namespace: Some(namespace.to_owned()),
             owner_references: (namespace == self.namespace).then(|| vec![self.owner_reference(uid)]),

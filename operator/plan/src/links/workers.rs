@@ -142,9 +142,9 @@ impl WorkerObjects {
     }
 
     /// An operator upgrade restarts no worker. Workers get the new image when they restart anyway, or are failing.
-    fn image<'a>(&'a self, uid: &str, wanted_revision: &str, runtime: &Runtime<'a>) -> &'a str {
+    fn image<'a>(&'a self, uid: &str, desired_revision: &str, runtime: &Runtime<'a>) -> &'a str {
         let kept = self.own_deployment(uid).filter(|deployment| {
-            !runtime.upgrades && revision(deployment) == wanted_revision && self.problem(uid).is_none()
+            !runtime.upgrades && revision(deployment) == desired_revision && self.problem(uid).is_none()
         });
         kept.map_or(runtime.image, |deployment| image(deployment).unwrap_or_default())
     }

@@ -58,18 +58,18 @@ pub fn owner_changes<'a, R: Owning + 'a>(
     let Some(cluster) = recovery.cluster_uid.as_ref().filter(|_| !recovery.is_unfinished) else {
         return Vec::new();
     };
-    let mut wanted = BTreeMap::new();
+    let mut desired = BTreeMap::new();
     for (key, owner) in resources.into_iter().filter_map(|it| Some((it.owner_key(), it.ownership()?))) {
         if key.len() <= KEY_BYTES_MAX && (recovery.has_backup || stored.contains_key(&key)) {
-            wanted.entry(key).or_insert_with(|| Entry { cluster: cluster.clone(), owner });
+            desired.entry(key).or_insert_with(|| Entry { cluster: cluster.clone(), owner });
         }
     }
     let entry = |key: &String| Entry::parse(stored.get(key)?);
     let ended = stored
         .keys()
-        .filter(|key| !wanted.contains_key(*key) && entry(key).is_some_and(|it| !it.is_inherited(recovery)));
-    let changed = wanted.iter().filter(|(key, wanted)| entry(key).as_ref() != Some(wanted));
-    let changed = changed.map(|(key, wanted)| (key.clone(), Some(serde_json::json!(wanted).to_string())));
+        .filter(|key| !desired.contains_key(*key) && entry(key).is_some_and(|it| !it.is_inherited(recovery)));
+    let changed = desired.iter().filter(|(key, desired)| entry(key).as_ref() != Some(desired));
+    let changed = changed.map(|(key, desired)| (key.clone(), Some(serde_json::json!(desired).to_string())));
     ended.map(|key| (key.clone(), None)).chain(changed).collect()
 }
 

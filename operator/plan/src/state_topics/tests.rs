@@ -103,7 +103,7 @@ fn no_spec_ends_the_compaction_or_adds_partitions() {
 
 #[test]
 fn a_state_topic_is_created_as_its_owner_needs_it() {
-    let created = |topic, spec| protected(&adoption("kafka", topic, spec), None).unwrap().wanted(None);
+    let created = |topic, spec| protected(&adoption("kafka", topic, spec), None).unwrap().desired(None);
 
     for (topic, _) in OWNED {
         assert!(is_compacted(&created(topic, json!({}))), "{topic}");
@@ -118,7 +118,7 @@ fn an_adoption_from_an_earlier_release_loses_the_schemas_or_compacts_them_again(
     assert_eq!(tenant.denial(&grants()).unwrap().reason, Reason::TopicProtected);
 
     let own = protected(&adoption("kafka", "_schemas", json!({})), Some(&live("delete"))).unwrap();
-    assert!(is_compacted(&own.wanted(None)));
+    assert!(is_compacted(&own.desired(None)));
 }
 
 #[test]

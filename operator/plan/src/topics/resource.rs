@@ -253,11 +253,11 @@ impl KafkaTopic {
     }
 
     /// The desired state. If the spec has no partition count, a lost topic gets the one that it had.
-    pub fn wanted(&self, live: Option<&LiveTopic>) -> Topic {
-        let wanted = self.yielded(live);
+    pub fn desired(&self, live: Option<&LiveTopic>) -> Topic {
+        let desired = self.yielded(live);
         let former = self.status.partitions.filter(|_| live.is_none());
-        let partition_count = wanted.requested_partitions().or(former).unwrap_or(wanted.partition_count);
-        Topic { partition_count, ..wanted }
+        let partition_count = desired.requested_partitions().or(former).unwrap_or(desired.partition_count);
+        Topic { partition_count, ..desired }
     }
 
     /// The spec with the inherited configs, and without what it leaves to a mirror link.
@@ -374,8 +374,8 @@ impl KafkaTopic {
             }
             DriftMode::Ignore => true,
         };
-        let wanted = self.yielded(Some(live));
-        let changes = match changes(&wanted.with_live_values(&live.topic, keeps_live_value), &live.topic) {
+        let desired = self.yielded(Some(live));
+        let changes = match changes(&desired.with_live_values(&live.topic, keeps_live_value), &live.topic) {
             Ok(changes) => changes,
             Err(refused) => return TopicAction::Refuse(Verdict::refused(Reason::NotPossible, &refused)),
         };
@@ -399,7 +399,7 @@ impl KafkaTopic {
         } else if changes.is_empty() && !self.has_finalizer {
             TopicAction::Change(changes, None)
         } else if changes.is_empty() {
-            TopicAction::Keep(self.drift(&wanted, &live.topic))
+            TopicAction::Keep(self.drift(&desired, &live.topic))
         } else {
             let event = self.drift_event(live, &changes);
             TopicAction::Change(changes, event)
@@ -407,9 +407,9 @@ impl KafkaTopic {
     }
 
     /// Describes the differences from the spec that are not ignored.
-    fn drift(&self, wanted: &Topic, live: &Topic) -> Option<String> {
+    fn drift(&self, desired: &Topic, live: &Topic) -> Option<String> {
         let is_ignored = |key: &str| self.spec.drift.mode_of(key) == DriftMode::Ignore;
-        match changes(&wanted.with_live_values(live, is_ignored), live) {
+        match changes(&desired.with_live_values(live, is_ignored), live) {
             Ok(changes) => (!changes.is_empty()).then(|| describe(&changes)),
             Err(impossible) => Some(impossible.to_string()),
         }

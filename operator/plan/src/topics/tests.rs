@@ -7,17 +7,17 @@ fn topic(partition_count: i32, replication_factor: i16, configs: &[(&str, &str)]
 
 #[test]
 fn a_topic_that_matches_its_spec_is_not_changed() {
-    let wanted = topic(3, 1, &[("retention.ms", "5")]);
-    assert_eq!(changes(&wanted, &wanted), Ok(Vec::new()));
+    let desired = topic(3, 1, &[("retention.ms", "5")]);
+    assert_eq!(changes(&desired, &desired), Ok(Vec::new()));
     let moving = topic(3, 1, &[("retention.ms", "5"), ("leader.replication.throttled.replicas", "0:1")]);
-    assert_eq!(changes(&wanted, &moving), Ok(Vec::new()));
+    assert_eq!(changes(&desired, &moving), Ok(Vec::new()));
 }
 
 #[test]
 fn partitions_are_added_and_configs_are_set_and_reset() {
-    let wanted = topic(3, 1, &[("retention.ms", "5"), ("segment.ms", "7")]);
+    let desired = topic(3, 1, &[("retention.ms", "5"), ("segment.ms", "7")]);
     let live = topic(1, 1, &[("retention.ms", "6"), ("cleanup.policy", "compact")]);
-    let changes = changes(&wanted, &live).unwrap();
+    let changes = changes(&desired, &live).unwrap();
     let texts: Vec<String> = changes.iter().map(|change| change.describe("the file")).collect();
     let expected = [
         "grown from 1 partition to 3",
@@ -36,12 +36,12 @@ fn an_impossible_change_is_rejected_with_its_field() {
 
 #[test]
 fn the_replication_factor_changes_until_every_partition_has_it() {
-    let wanted = topic(3, 2, &[]);
-    let of = |from| changes(&wanted, &Topic { replication_factor: from, ..wanted.clone() }).unwrap();
+    let desired = topic(3, 2, &[]);
+    let of = |from| changes(&desired, &Topic { replication_factor: from, ..desired.clone() }).unwrap();
     assert_eq!(of(Some(2)), []);
     assert_eq!(of(Some(3)), [Change::Resize { from: Some(3), to: 2 }]);
     assert_eq!(of(None), [Change::Resize { from: None, to: 2 }]);
-    let any = Topic { replication_factor: None, ..wanted.clone() };
+    let any = Topic { replication_factor: None, ..desired.clone() };
     assert_eq!(changes(&any, &topic(3, 1, &[])), Ok(Vec::new()));
 }
 
@@ -49,8 +49,8 @@ fn the_replication_factor_changes_until_every_partition_has_it() {
 fn a_value_that_the_broker_normalised_is_no_change() {
     let same =
         [("05", "5"), ("0.50", "0.5"), ("TRUE", "true"), ("delete, compact", "delete,compact"), ("", "")];
-    for (wanted, live) in same {
-        assert!(is_same_value(wanted, live), "{wanted} and {live}");
+    for (desired, live) in same {
+        assert!(is_same_value(desired, live), "{desired} and {live}");
     }
     let other = [
         ("9223372036854775807", "9223372036854775806"),
@@ -59,15 +59,15 @@ fn a_value_that_the_broker_normalised_is_no_change() {
         ("LZ4", "lz4"),
         ("", "1"),
     ];
-    for (wanted, live) in other {
-        assert!(!is_same_value(wanted, live), "{wanted} and {live}");
+    for (desired, live) in other {
+        assert!(!is_same_value(desired, live), "{desired} and {live}");
     }
 }
 
 #[test]
 fn a_broker_error_is_attributed_to_a_field() {
-    let wanted = topic(1, 1, &[("retention.ms", "5"), ("local.retention.ms", "x")]);
-    let violation = |code, message| refused_by_kafka(&wanted, code, message).to_string();
+    let desired = topic(1, 1, &[("retention.ms", "5"), ("local.retention.ms", "x")]);
+    let violation = |code, message| refused_by_kafka(&desired, code, message).to_string();
     let invalid = |message| violation(ErrorCode::InvalidConfig, Some(message));
     assert_eq!(invalid("bad local.retention.ms"), "spec.config.local.retention.ms: bad local.retention.ms");
     assert_eq!(invalid("bad retention.ms"), "spec.config.retention.ms: bad retention.ms");

@@ -67,9 +67,9 @@ pub(super) fn is_true(configs: &BTreeMap<String, String>, key: &str) -> bool {
 }
 
 /// Turning it off deletes records, so the spec must say both. A removed line is never enough.
-pub(super) fn check_disabling(wanted: &Topic, live: &Topic) -> Result<(), Violation> {
-    let is_confirmed = wanted.configs.contains_key(ENABLE) && is_true(&wanted.configs, DELETE_ON_DISABLE);
-    if !is_tiered(&live.configs) || is_tiered(&wanted.configs) || is_confirmed {
+pub(super) fn check_disabling(desired: &Topic, live: &Topic) -> Result<(), Violation> {
+    let is_confirmed = desired.configs.contains_key(ENABLE) && is_true(&desired.configs, DELETE_ON_DISABLE);
+    if !is_tiered(&live.configs) || is_tiered(&desired.configs) || is_confirmed {
         return Ok(());
     }
     let message = format!(
@@ -95,8 +95,8 @@ mod tests {
         let off = (ENABLE, "false");
         let delete = (DELETE_ON_DISABLE, "true");
         for live in [topic(&[on]), topic(&[on, delete])] {
-            for wanted in [topic(&[]), topic(&[off]), topic(&[delete])] {
-                assert!(changes(&wanted, &live).unwrap_err().message.contains("only in the bucket"));
+            for desired in [topic(&[]), topic(&[off]), topic(&[delete])] {
+                assert!(changes(&desired, &live).unwrap_err().message.contains("only in the bucket"));
             }
             assert!(changes(&topic(&[off, delete]), &live).is_ok());
         }

@@ -70,23 +70,23 @@ impl Changes {
             .collect()
     }
 
-    pub(super) fn change_acls(&mut self, live: &BTreeSet<Acl>, wanted: &BTreeSet<Acl>) {
-        self.create_acls = wanted.difference(live).cloned().collect();
+    pub(super) fn change_acls(&mut self, live: &BTreeSet<Acl>, desired: &BTreeSet<Acl>) {
+        self.create_acls = desired.difference(live).cloned().collect();
         self.create_acls.sort_by_key(|acl| acl.permission != Permission::Deny);
-        self.delete_acls = live.difference(wanted).cloned().collect();
+        self.delete_acls = live.difference(desired).cloned().collect();
         self.delete_acls.sort_by_key(|acl| acl.permission == Permission::Deny);
     }
 
-    pub(super) fn change_quotas(&mut self, live: &BTreeMap<QuotaKind, f64>, wanted: Option<&UserQuotas>) {
+    pub(super) fn change_quotas(&mut self, live: &BTreeMap<QuotaKind, f64>, desired: Option<&UserQuotas>) {
         let none = UserQuotas::default();
-        let quotas = wanted.unwrap_or(&none);
-        let wanted = [
+        let quotas = desired.unwrap_or(&none);
+        let desired = [
             (QuotaKind::Produce, quotas.producer_byte_rate.map(|rate| rate as f64)),
             (QuotaKind::Fetch, quotas.consumer_byte_rate.map(|rate| rate as f64)),
             (QuotaKind::RequestTime, quotas.request_percentage.map(f64::from)),
             (QuotaKind::ControllerMutations, quotas.controller_mutation_rate.map(|rate| rate.0)),
         ];
-        self.quotas = wanted.into_iter().filter(|(kind, rate)| live.get(kind) != rate.as_ref()).collect();
+        self.quotas = desired.into_iter().filter(|(kind, rate)| live.get(kind) != rate.as_ref()).collect();
     }
 }
 

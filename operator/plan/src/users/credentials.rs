@@ -47,15 +47,15 @@ impl KafkaUser {
         let live = facts.secret.filter(|secret| secret.owners.iter().any(|uid| uid == facts.uid));
         let live = live.or_else(|| self.restored_secret(facts));
         let inherited = facts.grants.workloads.inherited_in(&self.namespace, self.cluster_namespace());
-        let mut wanted = Secret::blank(self, live, inherited.metadata());
+        let mut desired = Secret::blank(self, live, inherited.metadata());
         if live.is_some_and(|live| live.owners.is_empty()) {
-            wanted.owners.push(facts.uid.to_owned());
+            desired.owners.push(facts.uid.to_owned());
         }
         if !self.has_credentials() {
             // The operator may not delete Secrets, so one that is left from another type of authentication is emptied.
             revoke(&mut certificates);
             return Ok(Credentials {
-                secret: live.map(|_| wanted),
+                secret: live.map(|_| desired),
                 certificates,
                 has_listener: false,
                 event: None,
@@ -99,8 +99,8 @@ impl KafkaUser {
             shared.extend([(secret::SASL_MECHANISM, mechanism), (secret::JAAS_CONFIG, &jaas_config)]);
             let is_changed =
                 self.status.secret.is_some() && live.and_then(Secret::password) != Some(&password);
-            wanted.set(secret::USERNAME, name.as_str());
-            wanted.set(secret::PASSWORD, password);
+            desired.set(secret::USERNAME, name.as_str());
+            desired.set(secret::PASSWORD, password);
             is_changed.then(|| ResourceEvent {
                 is_warning: false,
                 reason: Reason::PasswordChanged,
@@ -113,10 +113,10 @@ impl KafkaUser {
             let ca = self.clients_ca(facts, listener)?;
             let event;
             (key, event) = self.certificate(facts, ca, live, &mut certificates)?;
-            wanted.set(secret::USER_CERTIFICATE, key.certificate.as_str());
-            wanted.set(secret::USER_KEY, key.key.as_str());
+            desired.set(secret::USER_CERTIFICATE, key.certificate.as_str());
+            desired.set(secret::USER_KEY, key.key.as_str());
             let keys = [secret::USER_CERTIFICATE, secret::USER_STORE, secret::USER_STORE_PASSWORD];
-            set_store(&mut wanted, live, keys, |password| key.to_pkcs12(&self.name, password))
+            set_store(&mut desired, live, keys, |password| key.to_pkcs12(&self.name, password))
                 .map_err(failed)?;
             stores.extend([
                 ("ssl.keystore.type", "PEM"),
@@ -135,14 +135,14 @@ impl KafkaUser {
             event
         };
         if !bundle.is_empty() {
-            wanted.set(secret::CA_CERTIFICATE, bundle.as_str());
+            desired.set(secret::CA_CERTIFICATE, bundle.as_str());
             let keys = [secret::CA_CERTIFICATE, secret::CA_STORE, secret::CA_STORE_PASSWORD];
-            set_store(&mut wanted, live, keys, |password| pki::pkcs12_truststore(&bundle, password))
+            set_store(&mut desired, live, keys, |password| pki::pkcs12_truststore(&bundle, password))
                 .map_err(failed)?;
         }
         shared.extend(registry_url.map(|url| (secret::REGISTRY_URL, url)));
         // HTTP Basic ends the name at the first colon.
-        let password = wanted.password().filter(|_| has_registry_login && !name.contains(':'));
+        let password = desired.password().filter(|_| has_registry_login && !name.contains(':'));
         let user_info = password.map(|password| format!("{name}:{password}"));
         if let Some(user_info) = &user_info {
             stores.extend([
@@ -157,10 +157,10 @@ impl KafkaUser {
             ]);
         }
         for (key, value) in &shared {
-            wanted.set(key, *value);
+            desired.set(key, *value);
         }
-        wanted.set(secret::CLIENT_PROPERTIES, secret::properties(&[shared, stores].concat()));
-        Ok(Credentials { secret: Some(wanted), certificates, has_listener: listener.is_some(), event })
+        desired.set(secret::CLIENT_PROPERTIES, secret::properties(&[shared, stores].concat()));
+        Ok(Credentials { secret: Some(desired), certificates, has_listener: listener.is_some(), event })
     }
 
     /// Whether the annotation on the resource has a value that `live` was not made for.
@@ -326,17 +326,17 @@ fn given_password<'a>(source: &SecretKeyRef, facts: &Facts<'a>) -> Result<&'a st
 /// Sets a PKCS#12 store and its password. A store is salted, so it is kept as long as the PEM in `source` is the same;
 /// the password is always kept, because applications often read it only at startup.
 fn set_store(
-    wanted: &mut Secret,
+    desired: &mut Secret,
     live: Option<&Secret>,
     [source, store, password_key]: [&str; 3],
     write: impl FnOnce(&str) -> Result<Vec<u8>, PkiError>,
 ) -> Result<(), PkiError> {
     let kept_password = live.and_then(|live| live.text(password_key));
     let is_current =
-        |live: &&Secret| kept_password.is_some() && live.data.get(source) == wanted.data.get(source);
+        |live: &&Secret| kept_password.is_some() && live.data.get(source) == desired.data.get(source);
     let kept_store = live.filter(is_current).and_then(|live| live.data.get(store)).cloned();
     let password = kept_password.map_or_else(pki::random_password, |password| Ok(password.to_owned()))?;
-    wanted.set(store, kept_store.map_or_else(|| write(&password), Ok)?);
-    wanted.set(password_key, password);
+    desired.set(store, kept_store.map_or_else(|| write(&password), Ok)?);
+    desired.set(password_key, password);
     Ok(())
 }

@@ -141,11 +141,11 @@ impl KafkaUser {
 
         let mut changes = Changes::default();
         if managed.contains(&UserPart::Credentials) && !blocked.contains(&UserPart::Credentials) {
-            let wanted = account::mechanism(&self.spec);
+            let desired = account::mechanism(&self.spec);
             changes.set_credential =
-                wanted.filter(|wanted| account.credentials.get(wanted) != Some(&ITERATIONS));
+                desired.filter(|desired| account.credentials.get(desired) != Some(&ITERATIONS));
             changes.delete_credentials =
-                account.credentials.keys().copied().filter(|mechanism| Some(*mechanism) != wanted).collect();
+                account.credentials.keys().copied().filter(|mechanism| Some(*mechanism) != desired).collect();
         }
         if let Some(live) = account.acls.as_ref().filter(|_| managed.contains(&UserPart::Acls)) {
             changes.change_acls(live, &account::acls(&rules, &name));

@@ -237,8 +237,8 @@ async fn carry_out<E: Env>(
         // The rest of this plan assumes that the values are valid, so plan again.
         return (true, problems);
     }
-    for (id, wanted) in &plan.objects {
-        match write(worker, key, facts, id, wanted).await {
+    for (id, desired) in &plan.objects {
+        match write(worker, key, facts, id, desired).await {
             Ok(has_changed) => has_written |= has_changed,
             Err(error) => problems.push(write_problem(facts, plan, id, &error)),
         }

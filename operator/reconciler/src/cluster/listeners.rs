@@ -34,8 +34,8 @@ pub(super) async fn store<E: Env>(
             }
         }
         let mut has_written = false;
-        for (id, wanted) in &step.objects {
-            match write(worker, key, facts, id, wanted).await {
+        for (id, desired) in &step.objects {
+            match write(worker, key, facts, id, desired).await {
                 Ok(is_new) => has_written |= is_new,
                 Err(error) => problems.insert(0, write_problem(id, &error)),
             }

@@ -170,9 +170,9 @@ async fn change_voters<E: Env>(
         let name = CONTROLLER_LISTENER.to_ascii_uppercase();
         ControllerListener { name, host, port }
     };
-    let wanted = plan::cluster::controllers(facts).into_iter().filter(|(id, _)| is_voter(id));
-    let wanted = wanted.map(|(id, address)| (id, listener(address))).collect();
-    match gate::change_voters(client, &wanted).await {
+    let desired = plan::cluster::controllers(facts).into_iter().filter(|(id, _)| is_voter(id));
+    let desired = desired.map(|(id, address)| (id, listener(address))).collect();
+    match gate::change_voters(client, &desired).await {
         Ok(None) => Ok(()),
         Ok(Some(vote)) => {
             // The status reports waiting; logging it would repeat every second.
@@ -197,8 +197,8 @@ fn unreachable(error: &ClientError) -> Problem {
 fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition, PlacedPartition> {
     let placed = layout.partitions.iter().map(|(at, partition)| {
         let gate::Partition { replicas, bytes, .. } = partition;
-        let wanted = facts.replication_factors.get(&at.topic);
-        let replication_factor = wanted.copied().unwrap_or(replicas.len());
+        let desired = facts.replication_factors.get(&at.topic);
+        let replication_factor = desired.copied().unwrap_or(replicas.len());
         (at.clone(), PlacedPartition { replicas: replicas.clone(), replication_factor, bytes: *bytes })
     });
     placed.collect()

@@ -17,14 +17,14 @@ pub(super) async fn write<E: Env>(
     key: &Key,
     facts: &mut Facts,
     id: &ObjectId,
-    wanted: &Object,
+    desired: &Object,
 ) -> kube::Result<bool> {
     let live = facts.objects.get(id);
-    if plan::cluster::scales_down(live, wanted) {
+    if plan::cluster::scales_down(live, desired) {
         tracing::error!(cluster = key.name, object = %id, "skipped a write that would terminate pods without a safety check; this is a bug in the operator, please report it");
         return Ok(false);
     }
-    let Some(written) = worker.applied.apply(&worker.context, key, id, wanted, live).await? else {
+    let Some(written) = worker.applied.apply(&worker.context, key, id, desired, live).await? else {
         return Ok(false);
     };
 

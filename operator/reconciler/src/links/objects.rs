@@ -75,11 +75,11 @@ pub(super) async fn observe<E: Env>(
 pub(super) async fn run_workers<E: Env>(
     context: &Context<E>,
     resource: &Resource,
-    wanted: &[Object],
+    desired: &[Object],
     live: &WorkerObjects,
 ) -> kube::Result<Option<Object>> {
     let mut deployment = None;
-    for object in wanted {
+    for object in desired {
         let kind = object.kind();
         let api = objects(context, &resource.key.namespace, &of_kind(kind));
         let written = enforce(&api, object, live.get(kind)).await?;
@@ -140,7 +140,8 @@ pub(super) async fn delete_users<E: Env>(
             }
             let is_named = |side: &Side| user.metadata.name == Some(link.user_name(&resource.uid, *side));
             let Some(side) = Side::BOTH.into_iter().find(is_named) else { continue };
-            if kept.contains(&side) && link.cluster_of(side).is_some_and(|(wanted, _)| wanted == namespace) {
+            if kept.contains(&side) && link.cluster_of(side).is_some_and(|(desired, _)| desired == namespace)
+            {
                 continue;
             }
             delete(&objects(context, &namespace, &kafka_users()), &user.metadata).await?;

@@ -58,8 +58,8 @@ pub(super) async fn prepare<E: Env>(
         Some(cluster) => link.access(side, &cluster.users, &cluster.grants, stored),
         None => Err(link.without_cluster(side)),
     };
-    let wanted = access.as_ref().ok().and_then(|access| access.user.as_ref());
-    let user = set_user(context, resource, side, wanted).await?;
+    let desired = access.as_ref().ok().and_then(|access| access.user.as_ref());
+    let user = set_user(context, resource, side, desired).await?;
     let (access, user) = match access.and_then(|access| Ok((access, user?))) {
         Ok(both) => both,
         Err(verdict) => return Ok(Err(verdict).into()),
@@ -79,7 +79,7 @@ pub(super) async fn set_user<E: Env>(
     context: &Context<E>,
     resource: &Resource,
     side: Side,
-    wanted: Option<&KafkaUserSpec>,
+    desired: Option<&KafkaUserSpec>,
 ) -> kube::Result<Result<Option<LinkUser>, Verdict>> {
     let link = &resource.object;
     let watched = &context.options.namespaces;
@@ -89,7 +89,7 @@ pub(super) async fn set_user<E: Env>(
     let users = objects(context, namespace, &kafka_users());
     let json = visible(get(&users, &link.user_name(&resource.uid, side)).await)?;
     let live = json.as_ref().map(LinkUser::from_json);
-    Ok(match (link.user_step(&resource.uid, side, wanted, live.as_ref()), live) {
+    Ok(match (link.user_step(&resource.uid, side, desired, live.as_ref()), live) {
         (UserStep::Apply(mut user), _) => {
             if let Some(cluster) = cluster(context, resource, side) {
                 user.inherit(&cluster.grants.workloads);

@@ -215,8 +215,8 @@ async fn run<E: Env>(
         }
     };
     match planned {
-        Ok((wanted, pending)) => {
-            live.deployment = objects::run_workers(context, resource, &wanted, live).await?;
+        Ok((desired, pending)) => {
+            live.deployment = objects::run_workers(context, resource, &desired, live).await?;
             Ok(link
                 .template_problem()
                 .or_else(|| live.problem(uid))

@@ -40,13 +40,13 @@ pub(crate) async fn record_namespace<E: Env, K: Kind>(
 pub(super) async fn set_finalizer<E: Env, K: Kind>(
     context: &Context<E>,
     resource: Arc<Resource<K>>,
-    is_wanted: bool,
+    is_desired: bool,
 ) -> Written<K> {
-    if resource.object.has_finalizer == is_wanted {
+    if resource.object.has_finalizer == is_desired {
         return Ok(resource);
     }
     let others = resource.finalizers.iter().map(String::as_str).filter(|one| *one != K::FINALIZER);
-    let finalizers: Vec<&str> = others.chain(is_wanted.then_some(K::FINALIZER)).collect();
+    let finalizers: Vec<&str> = others.chain(is_desired.then_some(K::FINALIZER)).collect();
     let body = json!({"metadata": {"finalizers": finalizers}});
     let outcome = patch(context, &resource, false, body).await;
     written(resource, outcome)

@@ -21,7 +21,7 @@ type Report = managed::Report<Topics>;
 #[derive(Clone, Debug)]
 pub(super) struct Task {
     resource: Arc<Resource>,
-    wanted: Topic,
+    desired: Topic,
     /// The existing topic and its changes; `None` if it must be created.
     changes: Option<(LiveTopic, Vec<Change>)>,
     event: Option<ResourceEvent>,
@@ -45,11 +45,11 @@ pub(super) async fn delete<E: Env>(
     if resources.is_empty() {
         return;
     }
-    let wanted: Vec<Topic> = resources.iter().map(|resource| Topic::from(&resource.object.spec)).collect();
-    let topics: Vec<kafka::Wanted<'_>> = resources
+    let desired: Vec<Topic> = resources.iter().map(|resource| Topic::from(&resource.object.spec)).collect();
+    let topics: Vec<kafka::DesiredTopic<'_>> = resources
         .iter()
-        .zip(&wanted)
-        .map(|(resource, wanted)| (resource.object.topic_name(), wanted))
+        .zip(&desired)
+        .map(|(resource, desired)| (resource.object.topic_name(), desired))
         .collect();
     resize(context, &resources, &[]);
     let mut failures = kafka::delete(client, &topics).await;
@@ -112,7 +112,7 @@ pub(super) async fn reconcile<E: Env>(
             }
         };
 
-        let wanted = applied.wanted(found.as_ref().map(|found| &found.live));
+        let desired = applied.desired(found.as_ref().map(|found| &found.live));
         let next = applied.next_with(found.as_ref().map(|found| &found.live), batch.inheritance);
         match (next, found) {
             (TopicAction::Keep(drift), Some(found)) => {
@@ -135,9 +135,9 @@ pub(super) async fn reconcile<E: Env>(
                 });
             }
             (TopicAction::Change(changes, event), Some(Found { live, .. })) => {
-                tasks.push(Task { resource, wanted, changes: Some((live, changes)), event });
+                tasks.push(Task { resource, desired, changes: Some((live, changes)), event });
             }
-            (TopicAction::Create(event), _) => tasks.push(Task { resource, wanted, changes: None, event }),
+            (TopicAction::Create(event), _) => tasks.push(Task { resource, desired, changes: None, event }),
             // `Keep` and `Change` are planned only for a topic that exists.
             (TopicAction::Keep(_) | TopicAction::Change(..), None) => {
                 reports.push(Report::unchanged(resource, Requeue::Failed))
@@ -158,15 +158,15 @@ pub(super) async fn reconcile<E: Env>(
     if tasks.is_empty() {
         return;
     }
-    let wanted: Vec<kafka::Wanted<'_>> = tasks.iter().map(Task::wanted).collect();
-    let mut found = match kafka::wait_for_leaders(client, &wanted).await {
+    let desired: Vec<kafka::DesiredTopic<'_>> = tasks.iter().map(Task::desired).collect();
+    let mut found = match kafka::wait_for_leaders(client, &desired).await {
         Ok(found) => found,
         Err(error) => {
             tracing::warn!(%error, "failed to describe topics after creating or changing them; retrying");
             BTreeMap::new()
         }
     };
-    kafka::describe_risk_configs(client, &wanted, &mut found).await;
+    kafka::describe_risk_configs(client, &desired, &mut found).await;
     for task in tasks {
         let on_copy = task.changes.as_ref().and_then(|(live, _)| task.resource.object.verdict_on_copy(live));
         let new_replication_factor = task.new_replication_factor();
@@ -211,7 +211,7 @@ async fn validate<E: Env>(
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
     let is_new = |task: &&Task| task.changes.is_none() && !task.resource.object.has_finalizer;
-    let new: Vec<kafka::Wanted<'_>> = tasks.iter().filter(is_new).map(Task::wanted).collect();
+    let new: Vec<kafka::DesiredTopic<'_>> = tasks.iter().filter(is_new).map(Task::desired).collect();
     let mut failures = kafka::create(client, &new, true).await;
     if tasks.iter().any(|task| task.new_replication_factor().is_some()) {
         // Brokers that are temporarily down count too.
@@ -254,9 +254,9 @@ async fn execute<E: Env>(
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
     let missing = tasks.iter().filter(|task| task.changes.is_none());
-    let missing: Vec<kafka::Wanted<'_>> = missing.map(Task::wanted).collect();
+    let missing: Vec<kafka::DesiredTopic<'_>> = missing.map(Task::desired).collect();
     let mut failures = kafka::create(client, &missing, false).await;
-    let changes: Vec<(kafka::Wanted<'_>, &[Change])> = tasks.iter().filter_map(Task::changes).collect();
+    let changes: Vec<(kafka::DesiredTopic<'_>, &[Change])> = tasks.iter().filter_map(Task::changes).collect();
     failures.extend(kafka::change(client, &changes).await);
     without_failed(tasks, failures, brokers, reports)
 }
@@ -281,8 +281,8 @@ fn without_failed(
 }
 
 impl Task {
-    fn wanted(&self) -> kafka::Wanted<'_> {
-        (self.resource.object.topic_name(), &self.wanted)
+    fn desired(&self) -> kafka::DesiredTopic<'_> {
+        (self.resource.object.topic_name(), &self.desired)
     }
 
     /// The new replication factor, if it changes.
@@ -294,9 +294,9 @@ impl Task {
         })
     }
 
-    fn changes(&self) -> Option<(kafka::Wanted<'_>, &[Change])> {
+    fn changes(&self) -> Option<(kafka::DesiredTopic<'_>, &[Change])> {
         let (_, changes) = self.changes.as_ref()?;
-        Some((self.wanted(), changes))
+        Some((self.desired(), changes))
     }
 }
 

@@ -41,7 +41,7 @@ pub(super) enum Failure {
 }
 
 /// A topic's name and desired state.
-pub(super) type Wanted<'a> = (&'a str, &'a Topic);
+pub(super) type DesiredTopic<'a> = (&'a str, &'a Topic);
 
 /// Those of the named topics that exist, with their own configs.
 pub(super) async fn describe<E: Env>(
@@ -74,7 +74,7 @@ pub(super) async fn describe<E: Env>(
 /// yet, so the desired values win, and a failure is left to the next reconciliation.
 pub(super) async fn describe_risk_configs<E: Env>(
     client: &Client<E>,
-    wanted: &[Wanted<'_>],
+    target: &[DesiredTopic<'_>],
     found: &mut BTreeMap<String, Found>,
 ) {
     let resources: Vec<ConfigResource> = found.keys().map(ConfigResource::topic).collect();
@@ -84,7 +84,7 @@ pub(super) async fn describe_risk_configs<E: Env>(
             found.risk_configs = risk_configs(&entries);
         }
     }
-    for (name, topic) in wanted {
+    for (name, topic) in target {
         let desired = keys.iter().filter_map(|key| Some((key.clone(), topic.configs.get(key)?.clone())));
         if let Some(found) = found.get_mut(*name) {
             found.risk_configs.extend(desired);
@@ -140,12 +140,12 @@ fn is_not_found(error: &ClientError) -> bool {
 /// Waits until the topics have all their partitions, each with a leader. Topics that time out are omitted.
 pub(super) async fn wait_for_leaders<E: Env>(
     client: &Client<E>,
-    wanted: &[Wanted<'_>],
+    desired: &[DesiredTopic<'_>],
 ) -> Result<BTreeMap<String, Found>, ClientError> {
     let env = client.env();
     let deadline = env.now() + LEADER_LIMIT;
     let mut pending: BTreeMap<&str, i32> =
-        wanted.iter().map(|(name, topic)| (*name, topic.partition_count)).collect();
+        desired.iter().map(|(name, topic)| (*name, topic.partition_count)).collect();
     let mut done = BTreeMap::new();
     while !pending.is_empty() {
         let names: Vec<String> = pending.keys().map(|name| (*name).to_owned()).collect();
@@ -169,16 +169,16 @@ pub(super) async fn wait_for_leaders<E: Env>(
 /// Creates topics, or only validates them. Returns the failures.
 pub(super) async fn create<E: Env>(
     client: &Client<E>,
-    wanted: &[Wanted<'_>],
+    desired: &[DesiredTopic<'_>],
     validate_only: bool,
 ) -> BTreeMap<String, Failure> {
     let mut failures = BTreeMap::new();
-    let default_count = if wanted.iter().any(|(_, topic)| topic.requested_partitions().is_none()) {
+    let default_count = if desired.iter().any(|(_, topic)| topic.requested_partitions().is_none()) {
         gate::default_partition_count(client).await
     } else {
         1
     };
-    let mut rest = wanted;
+    let mut rest = desired;
     while !rest.is_empty() {
         let mut partitions = 0;
         let fits = rest.iter().take_while(|(_, topic)| {
@@ -188,7 +188,7 @@ pub(super) async fn create<E: Env>(
         // A topic that is too large for any request is sent alone, and Kafka rejects it.
         let (now, later) = rest.split_at(fits.count().max(1));
         rest = later;
-        let creation = |(name, topic): &Wanted<'_>| CreateTopic {
+        let creation = |(name, topic): &DesiredTopic<'_>| CreateTopic {
             name: (*name).to_owned(),
             partition_count: topic.requested_partitions(),
             replication_factor: topic.replication_factor,
@@ -197,7 +197,7 @@ pub(super) async fn create<E: Env>(
         };
         let creations: Vec<CreateTopic> = now.iter().map(creation).collect();
         let outcomes = client.create_topics(&creations, validate_only).await;
-        record_failures(&mut failures, wanted, outcomes);
+        record_failures(&mut failures, desired, outcomes);
     }
     failures
 }
@@ -205,11 +205,11 @@ pub(super) async fn create<E: Env>(
 /// Applies changes to topics. Returns the failures; a failed topic may have been changed in part.
 pub(super) async fn change<E: Env>(
     client: &Client<E>,
-    wanted: &[(Wanted<'_>, &[Change])],
+    desired: &[(DesiredTopic<'_>, &[Change])],
 ) -> BTreeMap<String, Failure> {
     let mut growths = Vec::new();
     let mut alterations = BTreeMap::new();
-    for ((name, _), changes) in wanted {
+    for ((name, _), changes) in desired {
         let mut configs = Vec::new();
         for change in *changes {
             match change {
@@ -232,7 +232,7 @@ pub(super) async fn change<E: Env>(
             alterations.insert(ConfigResource::topic(*name), configs);
         }
     }
-    let topics: Vec<Wanted<'_>> = wanted.iter().map(|(wanted, _)| *wanted).collect();
+    let topics: Vec<DesiredTopic<'_>> = desired.iter().map(|(desired, _)| *desired).collect();
     let mut failures = BTreeMap::new();
     if !growths.is_empty() {
         record_failures(&mut failures, &topics, client.create_partitions(&growths, false).await);
@@ -246,24 +246,27 @@ pub(super) async fn change<E: Env>(
 }
 
 /// Deletes topics, ignoring those that do not exist. Returns the failures.
-pub(super) async fn delete<E: Env>(client: &Client<E>, wanted: &[Wanted<'_>]) -> BTreeMap<String, Failure> {
-    let names: BTreeSet<String> = wanted.iter().map(|(name, _)| (*name).to_owned()).collect();
+pub(super) async fn delete<E: Env>(
+    client: &Client<E>,
+    desired: &[DesiredTopic<'_>],
+) -> BTreeMap<String, Failure> {
+    let names: BTreeSet<String> = desired.iter().map(|(name, _)| (*name).to_owned()).collect();
     let names: Vec<String> = names.into_iter().collect();
     let outcomes = client.delete_topics(&names).await;
     let failed = outcomes.into_iter().filter(|(_, outcome)| !outcome.as_ref().is_err_and(is_not_found));
     let mut failures = BTreeMap::new();
-    record_failures(&mut failures, wanted, failed);
+    record_failures(&mut failures, desired, failed);
     failures
 }
 
 fn record_failures<T>(
     failures: &mut BTreeMap<String, Failure>,
-    wanted: &[Wanted<'_>],
+    desired: &[DesiredTopic<'_>],
     outcomes: impl IntoIterator<Item = (String, Result<T, ClientError>)>,
 ) {
     for (name, outcome) in outcomes {
         let Err(error) = outcome else { continue };
-        let topic = wanted.iter().find(|(wanted, _)| *wanted == name).map(|(_, topic)| *topic);
+        let topic = desired.iter().find(|(desired, _)| *desired == name).map(|(_, topic)| *topic);
         failures.entry(name).or_insert_with(|| match (&error, topic) {
             // Another client created it first. The next reconciliation finds it.
             (ClientError::Broker(response), _) if response.code == ErrorCode::TopicAlreadyExists => {

@@ -68,28 +68,28 @@ fn is_of_cluster(secret: &Secret) -> bool {
     secret.labels.contains_key(plan::cluster::CLUSTER)
 }
 
-/// Makes the user's Secret `wanted`, and returns its version. Fails if the Secret is not `live` any more.
+/// Makes the user's Secret `desired`, and returns its version. Fails if the Secret is not `live` any more.
 pub(super) async fn write<E: Env>(
     context: &Context<E>,
     resource: &Resource,
-    wanted: &Secret,
+    desired: &Secret,
     live: Option<&Secret>,
 ) -> kube::Result<String> {
     let api = api(context, &resource.key.namespace);
     let field_manager = Some(FIELD_MANAGER.to_owned());
     let written = match live {
-        Some(live) if live == wanted => return Ok(live.version.clone()),
+        Some(live) if live == desired => return Ok(live.version.clone()),
         Some(live) => {
             let params = PatchParams { field_manager, ..PatchParams::default() };
-            let mut patch = wanted.to_patch(live);
+            let mut patch = desired.to_patch(live);
             if live.owners.is_empty() {
-                let owners = wanted.to_object(&resource.object, &resource.uid).metadata.owner_references;
+                let owners = desired.to_object(&resource.object, &resource.uid).metadata.owner_references;
                 patch["metadata"]["ownerReferences"] = serde_json::json!(owners);
             }
             api.patch(&resource.key.name, &params, &Patch::Merge(patch)).await?
         }
         None => {
-            let object = wanted.to_object(&resource.object, &resource.uid);
+            let object = desired.to_object(&resource.object, &resource.uid);
             let params = PostParams { field_manager, ..PostParams::default() };
             api.create(&params, &object).await?
         }

@@ -139,8 +139,8 @@ impl<E: Env> Shared<'_, E> {
         let resource = set_status(context, resource, &plan.claim).await?;
 
         let mut version = None;
-        if let Some(wanted) = &plan.secret {
-            match secrets::write(context, &resource, wanted, live).await {
+        if let Some(desired) = &plan.secret {
+            match secrets::write(context, &resource, desired, live).await {
                 Ok(written) => version = Some(written),
                 Err(error) => {
                     plan.skip_secret(secrets::failed("write the user's Secret", &error));

@@ -363,24 +363,25 @@ fn holders_are_notified_of_contention_one_at_a_time() {
             peer.send(&frame(frame_size));
             held.push(peer.takes(frame_size).share);
         }
-        assert!(held[0].wanted().now_or_never().is_none());
-        let mut wanted: Vec<_> = held.iter().map(|share| Box::pin(share.wanted())).collect();
-        for wanted in &mut wanted {
-            assert!(futures::poll!(wanted).is_pending());
+
+        assert!(held[0].requested().now_or_never().is_none());
+        let mut requested: Vec<_> = held.iter().map(|share| Box::pin(share.requested())).collect();
+        for requested in &mut requested {
+            assert!(futures::poll!(requested).is_pending());
         }
         let mut other = Peer::new(&env, &memory);
         other.send(&frame(2 * frame_size));
         other.waits();
         // Clones are one share, and the first holder releases it before the second is notified.
         for (index, share) in held.iter().enumerate() {
-            let is_wanted = futures::poll!(&mut wanted[index]).is_ready();
-            assert_eq!(is_wanted, index < 2, "{index}");
-            if is_wanted {
+            let is_needed = futures::poll!(&mut requested[index]).is_ready();
+            assert_eq!(is_needed, index < 2, "{index}");
+            if is_needed {
                 share.clone().release();
                 other.try_next().into_iter().for_each(|taken| drop(taken.unwrap().unwrap().share));
             }
         }
-        assert!(!held[3].is_wanted());
+        assert!(!held[3].is_needed());
     });
 }
 

@@ -19,7 +19,7 @@ pub(crate) struct Pool {
     free: Arc<Semaphore>,
     units: usize,
     waiting_count: AtomicUsize,
-    wanted: Notify,
+    requested: Notify,
 }
 
 /// The memory that a request has reserved, possibly none. Clones share it: it is released when the last is dropped, or by
@@ -46,7 +46,7 @@ impl Pool {
             free: Arc::new(Semaphore::new(units)),
             units,
             waiting_count: AtomicUsize::new(0),
-            wanted: Notify::new(),
+            requested: Notify::new(),
         })
     }
 
@@ -135,20 +135,20 @@ impl RequestMemoryShare {
     }
 
     /// Whether other requests wait for memory of this share's pools.
-    pub(crate) fn is_wanted(&self) -> bool {
+    pub(crate) fn is_needed(&self) -> bool {
         self.0.iter().flatten().any(|held| held.pool.waiting_count() > 0)
     }
 
     /// Completes when others wait for memory and it is this holder's turn to release it. Never completes for an empty
     /// share.
-    pub(crate) async fn wanted(&self) {
+    pub(crate) async fn requested(&self) {
         match &self.0 {
             [None, None] => std::future::pending().await,
-            [Some(held), None] | [None, Some(held)] => held.wanted().await,
+            [Some(held), None] | [None, Some(held)] => held.requested().await,
             [Some(one), Some(other)] => tokio::select! {
                 biased;
-                () = one.wanted() => {}
-                () = other.wanted() => {}
+                () = one.requested() => {}
+                () = other.requested() => {}
             },
         }
     }
@@ -163,13 +163,13 @@ impl Held {
         }
         drop(if units == 0 { permits.take() } else { permits.as_mut().and_then(|held| held.split(excess)) });
         if self.pool.waiting_count() > 0 {
-            self.pool.wanted.notify_one();
+            self.pool.requested.notify_one();
         }
     }
 
-    async fn wanted(&self) {
+    async fn requested(&self) {
         while self.pool.waiting_count() == 0 {
-            self.pool.wanted.notified().await;
+            self.pool.requested.notified().await;
         }
     }
 }
@@ -186,7 +186,7 @@ struct Waiter(Arc<Pool>);
 impl Waiter {
     fn new(pool: Arc<Pool>) -> Self {
         pool.waiting_count.fetch_add(1, Ordering::AcqRel);
-        pool.wanted.notify_one();
+        pool.requested.notify_one();
         Self(pool)
     }
 }

@@ -162,8 +162,8 @@ fn logs_wait_until_new_metadata_has_caught_up() {
             format_at(&["/new"], &broker, 4, &[]).await;
             start_with(&broker, with("/new"));
             world.sleep(Duration::from_secs(20)).await;
-            let wanted = [(at, OffsetSpec::Earliest)].into();
-            let start = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await.remove(0).1;
+            let expected = [(at, OffsetSpec::Earliest)].into();
+            let start = client.list_offsets(&expected, IsolationLevel::ReadUncommitted).await.remove(0).1;
             assert_eq!(start.unwrap().offset, Some(Offset(1)), "seed {seed}");
         });
     }

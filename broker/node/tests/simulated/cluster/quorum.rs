@@ -22,15 +22,15 @@ fn ids(replicas: &[client::QuorumReplica]) -> Vec<i32> {
     replicas.iter().map(|replica| replica.id.0).collect()
 }
 
-/// Waits until the quorum satisfies `is_wanted`.
+/// Waits until the quorum satisfies `is_needed`.
 async fn wait_for_quorum(
     world: &World,
     client: &Client<SimEnv>,
-    is_wanted: impl Fn(&Quorum) -> bool,
+    is_needed: impl Fn(&Quorum) -> bool,
 ) -> Quorum {
     loop {
         match client.describe_quorum().await {
-            Ok(quorum) if is_wanted(&quorum) => return quorum,
+            Ok(quorum) if is_needed(&quorum) => return quorum,
             _ => world.sleep(Duration::from_millis(50)).await,
         }
     }

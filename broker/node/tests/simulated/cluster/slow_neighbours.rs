@@ -82,10 +82,10 @@ fn a_slow_deletion_fences_nobody_and_the_next_topic_of_its_name_is_empty() {
         assert_others_go_on(&world, &client).await;
         client.all_topics().await.unwrap();
         write(&client, TOPIC, 0..60).await;
-        let wanted = (0..PARTITION_COUNT)
+        let expected = (0..PARTITION_COUNT)
             .map(|index| (TopicPartition::new(TOPIC, PartitionIndex(index)), OffsetSpec::Latest))
             .collect();
-        let ends = client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await;
+        let ends = client.list_offsets(&expected, IsolationLevel::ReadUncommitted).await;
         assert_eq!(ends.into_iter().map(|(_, end)| end.unwrap().offset.unwrap().0).sum::<i64>(), 60);
     });
 }

@@ -85,9 +85,9 @@ async fn fetch(
 ) -> Option<PartitionData> {
     let partition = at.partition.0;
     let fetch_offset = offset.0;
-    let wanted =
+    let expected =
         FetchPartition { partition, fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() };
-    let topics = vec![FetchTopic { topic: at.topic.clone(), topic_id, partitions: vec![wanted] }];
+    let topics = vec![FetchTopic { topic: at.topic.clone(), topic_id, partitions: vec![expected] }];
     let request = FetchRequest { topics, isolation_level: 1, ..FetchRequest::default() };
     let connection = client.broker(node, Lane::Produce).await.ok()?;
     let mut response = connection.request(&request, REQUEST_TIMEOUT).await.ok()?;

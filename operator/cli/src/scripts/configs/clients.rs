@@ -29,10 +29,10 @@ async fn quotas(
 ) -> Result<BTreeMap<QuotaEntity, BTreeMap<String, f64>>, Error> {
     let mut quotas = client.describe_client_quotas().await?;
     quotas.retain(|found, _| {
-        let is_match = |(kind, wanted): &Entity| {
+        let is_match = |(kind, desired): &Entity| {
             let name = found.0.get(protocol_name(*kind));
             name.is_some_and(|name| {
-                wanted.as_ref().is_none_or(|wanted| wanted == name.as_deref().unwrap_or_default())
+                desired.as_ref().is_none_or(|desired| desired == name.as_deref().unwrap_or_default())
             })
         };
         found.0.len() == entities.len() && entities.iter().all(is_match)
@@ -55,12 +55,12 @@ pub async fn describe(client: &Client<Machine>, entities: &[Entity]) -> Result<(
         let values = values.into_iter().map(|(key, value)| format!("{key}={}", decimal(*value)));
         print_line(&format!("Quota configs for {} are {}", joined(parts, ", "), joined(values, ", ")));
     }
-    let [(EntityType::Users, wanted)] = entities else { return Ok(()) };
-    if wanted.as_deref() == Some("") {
+    let [(EntityType::Users, desired)] = entities else { return Ok(()) };
+    if desired.as_deref() == Some("") {
         return Ok(());
     }
     for (user, credentials) in client.describe_scram_credentials().await? {
-        if wanted.as_ref().is_none_or(|wanted| *wanted == user) {
+        if desired.as_ref().is_none_or(|desired| *desired == user) {
             let credentials = credentials
                 .iter()
                 .map(|(mechanism, count)| format!("{}=iterations={count}", mechanism.name()));

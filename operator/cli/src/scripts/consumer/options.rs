@@ -11,7 +11,7 @@ use env::machine::Machine;
 use model::{Offset, PartitionIndex, TimestampMs, TopicPartition};
 
 use super::formatter::Formatter;
-use super::subscription::{Subscription, Wanted};
+use super::subscription::{Selection, Subscription};
 use crate::scripts::connection::{Settings, millis};
 use crate::scripts::java::parse_duration;
 use crate::scripts::topic_filter::TopicFilter;
@@ -123,10 +123,10 @@ impl Options {
         let group = self.group_id(&mut settings)?.map(|id| group_config(id, &mut settings)).transpose()?;
         let commits = settings.boolean("enable.auto.commit")?.unwrap_or(true) && group.is_some();
         let topic = self.topic.clone().unwrap_or_default();
-        let wanted = match (&self.include, self.partition) {
+        let desired = match (&self.include, self.partition) {
             (Some(pattern), _) => {
                 let filter = TopicFilter::exact(pattern)?;
-                Wanted::Pattern(filter, settings.boolean("exclude.internal.topics")? == Some(false))
+                Selection::Pattern(filter, settings.boolean("exclude.internal.topics")? == Some(false))
             }
             (_, Some(index)) => {
                 let end = StartAt::Spec(if self.from_beginning {
@@ -134,12 +134,12 @@ impl Options {
                 } else {
                     OffsetSpec::Latest
                 });
-                Wanted::Partition(
+                Selection::Partition(
                     TopicPartition::new(topic, PartitionIndex(index)),
                     self.offset.unwrap_or(end),
                 )
             }
-            _ => Wanted::Topic(topic),
+            _ => Selection::Topic(topic),
         };
         let creates_topics = settings.boolean("allow.auto.create.topics")?;
         let has_id = settings.text("client.id").is_some();
@@ -154,7 +154,7 @@ impl Options {
         } else {
             "this consumer does not have it, or only with --group"
         });
-        Ok(Subscription::new(client, wanted, config, group, commits))
+        Ok(Subscription::new(client, desired, config, group, commits))
     }
 
     /// The group, which the flag, a property and the file may all name.

@@ -18,7 +18,7 @@ const CHECK_WHILE_EMPTY: Duration = Duration::from_millis(500);
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
 /// What to read.
-pub enum Wanted {
+pub enum Selection {
     Topic(String),
     /// With whether it may match internal topics.
     Pattern(TopicFilter, bool),
@@ -28,7 +28,7 @@ pub enum Wanted {
 /// A consumer that follows changes of its topics. Without a group it assigns the partitions to itself.
 pub struct Subscription {
     client: Client<Machine>,
-    wanted: Wanted,
+    desired: Selection,
     config: ConsumerConfig,
     group: Option<GroupConfig>,
     /// Whether processed offsets are committed.
@@ -41,14 +41,14 @@ pub struct Subscription {
 impl Subscription {
     pub fn new(
         client: Client<Machine>,
-        wanted: Wanted,
+        desired: Selection,
         config: ConsumerConfig,
         group: Option<GroupConfig>,
         commits: bool,
     ) -> Self {
         Self {
             client,
-            wanted,
+            desired,
             config,
             group,
             commits,
@@ -76,9 +76,11 @@ impl Subscription {
     }
 
     async fn look_up(&mut self) -> Result<BTreeSet<TopicPartition>, Error> {
-        let names = match &self.wanted {
-            Wanted::Topic(topic) | Wanted::Partition(TopicPartition { topic, .. }, _) => vec![topic.clone()],
-            Wanted::Pattern(filter, includes_internal) => {
+        let names = match &self.desired {
+            Selection::Topic(topic) | Selection::Partition(TopicPartition { topic, .. }, _) => {
+                vec![topic.clone()]
+            }
+            Selection::Pattern(filter, includes_internal) => {
                 let metadata = self.client.all_topics().await?;
                 filter.select(
                     metadata
@@ -99,8 +101,8 @@ impl Subscription {
                 ),
             }
         }
-        if let Wanted::Partition(wanted, _) = &self.wanted {
-            partitions.retain(|partition| partition == wanted);
+        if let Selection::Partition(desired, _) = &self.desired {
+            partitions.retain(|partition| partition == desired);
         }
         Ok(partitions)
     }
@@ -115,9 +117,9 @@ impl Subscription {
         let mut config = self.config.clone();
         // All records of a partition that appeared later were written after the start.
         let is_later = self.next_check.is_some() && config.start == OffsetSpec::Latest;
-        let start = |partition: &TopicPartition| match (positions.get(partition), &self.wanted) {
+        let start = |partition: &TopicPartition| match (positions.get(partition), &self.desired) {
             (Some(offset), _) => StartAt::Offset(*offset),
-            (None, Wanted::Partition(_, start)) => *start,
+            (None, Selection::Partition(_, start)) => *start,
             _ if is_later && !self.partitions.contains(partition) => StartAt::Spec(OffsetSpec::Earliest),
             _ => StartAt::Spec(self.config.start),
         };

@@ -137,17 +137,17 @@ async fn end_offsets(
     partitions: BTreeSet<&TopicPartition>,
 ) -> Result<BTreeMap<TopicPartition, Offset>, Error> {
     let topics: BTreeSet<String> = partitions.iter().map(|partition| partition.topic.clone()).collect();
-    let mut wanted = BTreeMap::new();
+    let mut desired = BTreeMap::new();
     for (name, topic) in client.describe_topics(&Vec::from_iter(topics)).await {
         let led = topic?.partitions.into_iter().filter(|partition| partition.leader != NodeId::NONE);
         let led = led.map(|partition| TopicPartition::new(&name, partition.index));
-        wanted.extend(
+        desired.extend(
             led.filter(|partition| partitions.contains(partition))
                 .map(|partition| (partition, OffsetSpec::Latest)),
         );
     }
     let mut ends = BTreeMap::new();
-    for (partition, listed) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
+    for (partition, listed) in client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await {
         ends.extend(listed?.offset.map(|end| (partition, end)));
     }
     Ok(ends)

@@ -237,10 +237,10 @@ async fn new_offsets(
     let mut offsets = Offsets::new();
     for (partition, end) in partition_order(ends) {
         let current = committed.get(&partition).map(|commit| commit.offset);
-        let within_log = |wanted: Offset| {
-            let offset = wanted.min(end).max(starts.get(&partition).copied().unwrap_or_default());
-            if offset != wanted {
-                note(&format!("warning: offset {wanted} is outside partition {partition}; using {offset}"));
+        let within_log = |desired: Offset| {
+            let offset = desired.min(end).max(starts.get(&partition).copied().unwrap_or_default());
+            if offset != desired {
+                note(&format!("warning: offset {desired} is outside partition {partition}; using {offset}"));
             }
             offset
         };
@@ -290,9 +290,9 @@ async fn look_up(
     partitions: &BTreeSet<TopicPartition>,
     spec: OffsetSpec,
 ) -> Result<Offsets, Error> {
-    let wanted = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
+    let desired = partitions.iter().map(|partition| (partition.clone(), spec)).collect();
     let mut offsets = Offsets::new();
-    for (partition, listed) in client.list_offsets(&wanted, IsolationLevel::ReadUncommitted).await {
+    for (partition, listed) in client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await {
         offsets.extend(listed?.offset.map(|offset| (partition, offset)));
     }
     Ok(offsets)

@@ -61,21 +61,21 @@ pub async fn start(client: &Client<Machine>, options: &Options, target: &Target)
     if let Some(rate) = between_dirs {
         throttles::limit_relocations(client, &target.log_dirs, rate).await?;
     }
-    let wanted = target
+    let desired = target
         .replicas
         .iter()
         .map(|(partition, replicas)| (partition.clone(), Some(replicas.clone())))
         .collect();
     let errors = errors(
-        client.alter_partition_reassignments(&wanted, !options.disallow_replication_factor_change).await,
+        client.alter_partition_reassignments(&desired, !options.disallow_replication_factor_change).await,
     );
     if !errors.is_empty() {
         return Err(terse(&format!("Error reassigning partition(s):\n{}", errors.join("\n"))));
     }
     print_line(&format!(
         "Successfully started partition reassignment{} for {}",
-        plural(wanted.len()),
-        joined(wanted.keys(), ",")
+        plural(desired.len()),
+        joined(desired.keys(), ",")
     ));
     relocate(client, options, target.log_dirs.clone()).await
 }

@@ -47,23 +47,23 @@ fn on_brokers<'a>(
     brokers.into_iter().map(|id| (ConfigResource::broker(Some(*id)), changes.clone())).collect()
 }
 
-/// Throttles the copies of the `running` reassignments and of those from `current` to `wanted`.
+/// Throttles the copies of the `running` reassignments and of those from `current` to `desired`.
 pub async fn limit_copies(
     client: &Client<Machine>,
     running: &BTreeMap<TopicPartition, Reassignment>,
     current: &Assignment,
-    wanted: &Assignment,
+    desired: &Assignment,
     rate: i64,
 ) -> Result<(), Error> {
     let mut topics: BTreeMap<&str, [BTreeSet<String>; 2]> = BTreeMap::new();
     let mut brokers = BTreeSet::new();
-    for partition in running.keys().chain(wanted.keys()) {
+    for partition in running.keys().chain(desired.keys()) {
         let (mut sources, mut destinations) = match running.get(partition) {
             Some(moving) => (moving.replicas.clone(), moving.adding.clone()),
             None => (current[partition].clone(), Vec::new()),
         };
         sources.retain(|id| !destinations.contains(id));
-        if let Some(replicas) = wanted.get(partition) {
+        if let Some(replicas) = desired.get(partition) {
             destinations = replicas.iter().copied().filter(|id| !sources.contains(id)).collect();
         }
         for (listed, ids) in

@@ -27,10 +27,10 @@ impl<'a> Input<'a> {
         found.inspect(|(_, rest)| self.0 = rest).is_some()
     }
 
-    pub fn take_while(&mut self, is_wanted: fn(char) -> bool) -> &'a str {
+    pub fn take_while(&mut self, is_needed: fn(char) -> bool) -> &'a str {
         let (start, taken);
         start = self.0.trim_start();
-        (taken, self.0) = start.split_at(start.find(|it| !is_wanted(it)).unwrap_or(start.len()));
+        (taken, self.0) = start.split_at(start.find(|it| !is_needed(it)).unwrap_or(start.len()));
         taken
     }
 

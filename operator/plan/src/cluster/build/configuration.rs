@@ -41,10 +41,10 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
     let cluster = &facts.cluster;
     let mut defaults: BTreeMap<String, String> = BTreeMap::new();
     for pool in &cluster.spec.pools {
-        let wanted = NodeSpec::of_pool(cluster, pool).config;
+        let desired = NodeSpec::of_pool(cluster, pool).config;
         for node_id in node_ids(pool) {
             let Some(running) = running_spec(facts, &Names(cluster).pod(pool, node_id)) else { continue };
-            let differing = wanted.iter().filter(|(key, value)| running.config.get(*key) != Some(*value));
+            let differing = desired.iter().filter(|(key, value)| running.config.get(*key) != Some(*value));
             let live = differing.filter(|(key, value)| is_live(facts, key, Some(value)));
             defaults.extend(live.map(|(key, value)| (key.clone(), value.clone())));
         }
@@ -54,7 +54,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
                 let count = NodeSpec::of_pool(cluster, pool).default_min_isr();
                 live.parse().map_or(count, |live: u32| live.min(count)).to_string()
             };
-            defaults.insert(MIN_ISR.to_owned(), wanted.get(MIN_ISR).cloned().unwrap_or_else(by_count));
+            defaults.insert(MIN_ISR.to_owned(), desired.get(MIN_ISR).cloned().unwrap_or_else(by_count));
         }
     }
     defaults.extend(log_level(facts, configs));

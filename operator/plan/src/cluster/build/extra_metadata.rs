@@ -51,7 +51,7 @@ pub(in crate::cluster) fn pvc_changes(facts: &Facts) -> Vec<ObjectChange> {
     // A pool that is being removed has no metadata in the spec any more, and its PVCs keep theirs.
     for pool in cluster.spec.pools.iter().filter(|pool| !cluster.spec.paused && facts.running(pool).is_some())
     {
-        let wanted = of_pvcs(cluster, pool);
+        let desired = of_pvcs(cluster, pool);
         let staying = node_ids(pool).filter(|id| !facts.leaving.contains(id));
         for id in staying.flat_map(|node_id| Names(cluster).pvcs(pool, node_id)) {
             let pvc = facts.own_as::<PersistentVolumeClaim>(&id);
@@ -61,9 +61,9 @@ pub(in crate::cluster) fn pvc_changes(facts: &Facts) -> Vec<ObjectChange> {
             let keys = pvc.annotation(KEYS).and_then(|keys| serde_json::from_str(keys).ok());
             let mut before: Keys = keys.unwrap_or_default();
             before.annotations.push(KEYS.to_owned());
-            let labels = difference(pvc.metadata.labels.as_ref(), before.labels, &wanted.labels);
+            let labels = difference(pvc.metadata.labels.as_ref(), before.labels, &desired.labels);
             let annotations =
-                difference(pvc.metadata.annotations.as_ref(), before.annotations, &wanted.annotations);
+                difference(pvc.metadata.annotations.as_ref(), before.annotations, &desired.annotations);
             if !labels.is_empty() || !annotations.is_empty() {
                 changes.push(ObjectChange { id, patch: Patch::Entries { labels, annotations } });
             }
@@ -88,9 +88,9 @@ fn of_pvcs(cluster: &KafkaCluster, pool: &Pool) -> ExtraMetadata {
 fn difference(
     live: Option<&StringMap>,
     before: Vec<String>,
-    wanted: &StringMap,
+    desired: &StringMap,
 ) -> BTreeMap<String, Option<String>> {
-    let keys = before.into_iter().chain(wanted.keys().cloned());
-    let differing = keys.filter(|key| live.and_then(|live| live.get(key)) != wanted.get(key));
-    differing.map(|key| (key.clone(), wanted.get(&key).cloned())).collect()
+    let keys = before.into_iter().chain(desired.keys().cloned());
+    let differing = keys.filter(|key| live.and_then(|live| live.get(key)) != desired.get(key));
+    differing.map(|key| (key.clone(), desired.get(&key).cloned())).collect()
 }

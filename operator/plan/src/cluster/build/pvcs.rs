@@ -71,20 +71,20 @@ pub(in crate::cluster) fn changes_volume(change: &ObjectChange) -> bool {
 
 /// The VolumeAttributesClass to change to. Kubernetes allows that only for a bound PVC, and never its removal.
 fn attributes_class(pool: &Pool, pvc: &PersistentVolumeClaim) -> Option<String> {
-    let wanted = pool.storage.volume_attributes_class_name.clone();
-    wanted.filter(|wanted| volume_attributes::class(pvc) != Some(wanted) && !is_unused(pvc))
+    let desired = pool.storage.volume_attributes_class_name.clone();
+    desired.filter(|desired| volume_attributes::class(pvc) != Some(desired) && !is_unused(pvc))
 }
 
 /// The size to expand to. A PVC that is already larger than the spec stays as it is.
 fn growth<'a>(pool: &'a Pool, pvc: &PersistentVolumeClaim) -> Option<&'a Quantity> {
     let requested = requested(pvc)?.bytes();
-    let wanted = pool.storage.size.bytes();
+    let desired = pool.storage.size.bytes();
     // Kubernetes allows lowering the request of an expansion that has not happened, if it stays above the capacity.
     let is_lowered = pool.storage.auto_expand.is_none()
-        && requested > wanted
-        && capacity(pvc).is_some_and(|capacity| capacity.bytes() < wanted);
+        && requested > desired
+        && capacity(pvc).is_some_and(|capacity| capacity.bytes() < desired);
     // It expands only a bound PVC.
-    ((requested < wanted || is_lowered) && !is_unused(pvc)).then_some(&pool.storage.size)
+    ((requested < desired || is_lowered) && !is_unused(pvc)).then_some(&pool.storage.size)
 }
 
 /// The patches that record the image on the PVCs.

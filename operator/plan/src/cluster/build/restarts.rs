@@ -237,9 +237,9 @@ pub(in crate::cluster) fn reasons(
 ) -> Vec<RestartReason> {
     let mut reasons = Vec::new();
     let running = BrokerRequest::of(pod).unwrap_or_default();
-    let wanted = BrokerRequest::of(template).unwrap_or_default();
-    if running.image != wanted.image {
-        reasons.push(RestartReason::Image { to: wanted.image.unwrap_or_default() });
+    let desired = BrokerRequest::of(template).unwrap_or_default();
+    if running.image != desired.image {
+        reasons.push(RestartReason::Image { to: desired.image.unwrap_or_default() });
     }
     // Admission adds the ServiceAccount's pull Secrets.
     let has = pull_secrets(pod.spec.as_ref());
@@ -247,16 +247,16 @@ pub(in crate::cluster) fn reasons(
     if wants.iter().any(|secret| !has.contains(secret)) && matches!(state(pod), PodState::Failing { .. }) {
         reasons.push(RestartReason::ImagePullSecrets);
     }
-    if running.resources != wanted.resources {
+    if running.resources != desired.resources {
         reasons.push(RestartReason::Resources);
     }
-    let parts: BTreeSet<&String> = running.template.keys().chain(wanted.template.keys()).collect();
-    let parts = parts.into_iter().filter(|part| running.template.get(*part) != wanted.template.get(*part));
+    let parts: BTreeSet<&String> = running.template.keys().chain(desired.template.keys()).collect();
+    let parts = parts.into_iter().filter(|part| running.template.get(*part) != desired.template.get(*part));
     let parts: Vec<String> = parts.cloned().collect();
     if !parts.is_empty() {
         reasons.push(RestartReason::Template { parts });
     }
-    let is_requested = wanted.restart.is_some() && running.restart != wanted.restart;
+    let is_requested = desired.restart.is_some() && running.restart != desired.restart;
     if is_requested || pod.annotation(RESTART).is_some() {
         reasons.push(RestartReason::Requested);
     }
@@ -276,7 +276,7 @@ pub(in crate::cluster) fn reasons(
     let placed = |text: Option<&str>| Placement::from_json(text?).ok();
     let spec = template.annotation(NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
     // Annotations that this version cannot parse come from a newer operator, and cause no restart.
-    if let (Some(running), Some(wanted), Some(was), Some(is)) = (
+    if let (Some(running), Some(desired), Some(was), Some(is)) = (
         running_spec(facts, name),
         spec,
         placed(pod.annotation(PLACEMENT)),
@@ -285,17 +285,18 @@ pub(in crate::cluster) fn reasons(
         if was.formed_nodes.contains(&node_id) && !is.formed_nodes.contains(&node_id) {
             reasons.push(RestartReason::Volume);
         }
-        if running.listeners != wanted.listeners || placement::needs_restart(facts, pod, node_id, &was, &is) {
+        if running.listeners != desired.listeners || placement::needs_restart(facts, pod, node_id, &was, &is)
+        {
             reasons.push(RestartReason::Listeners);
         }
-        let mut common = running.listeners.iter().filter(|name| wanted.listeners.contains(name));
-        if common.any(|name| running.security.listeners.get(name) != wanted.security.listeners.get(name)) {
+        let mut common = running.listeners.iter().filter(|name| desired.listeners.contains(name));
+        if common.any(|name| running.security.listeners.get(name) != desired.security.listeners.get(name)) {
             reasons.push(RestartReason::ListenerSecurity);
         }
-        if running.security.authorization != wanted.security.authorization {
+        if running.security.authorization != desired.security.authorization {
             reasons.push(RestartReason::Authorization);
         }
-        if running.security.delegation_tokens != wanted.security.delegation_tokens {
+        if running.security.delegation_tokens != desired.security.delegation_tokens {
             reasons.push(RestartReason::DelegationTokens);
         }
         // Controllers apply the default replication factor, and reject one that exceeds the number of brokers.
@@ -304,27 +305,27 @@ pub(in crate::cluster) fn reasons(
             is_controller.then_some(spec.broker_count.clamp(1, 3))
         };
         // A changed list of controllers needs no restart, because the initial controllers are never removed.
-        if (&running.roles, replicas(&running)) != (&wanted.roles, replicas(&wanted)) {
+        if (&running.roles, replicas(&running)) != (&desired.roles, replicas(&desired)) {
             reasons.push(RestartReason::Pools);
         }
-        if running.fsync != wanted.fsync {
+        if running.fsync != desired.fsync {
             reasons.push(RestartReason::Durability);
         }
-        if running.remote != wanted.remote {
+        if running.remote != desired.remote {
             reasons.push(RestartReason::RemoteStorage);
         }
-        if restore::needs_restart(facts, &running, &wanted) {
+        if restore::needs_restart(facts, &running, &desired) {
             reasons.push(RestartReason::Restore);
         }
-        if running.rack != wanted.rack {
+        if running.rack != desired.rack {
             reasons.push(RestartReason::Rack);
         }
-        let keys = running.config.keys().chain(wanted.config.keys());
-        let differing = keys.filter(|key| running.config.get(*key) != wanted.config.get(*key));
+        let keys = running.config.keys().chain(desired.config.keys());
+        let differing = keys.filter(|key| running.config.get(*key) != desired.config.get(*key));
         // A ready but unreachable broker may be able to apply the value dynamically.
         let is_known = facts.configs.is_some() || !is_ready(pod);
         let waiting =
-            differing.filter(|key| is_known && !is_live_in(facts, pod, key, wanted.config.get(*key)));
+            differing.filter(|key| is_known && !is_live_in(facts, pod, key, desired.config.get(*key)));
         reasons.extend(waiting.map(|key| RestartReason::Configuration { key: key.clone() }));
     }
     reasons.sort();

@@ -107,14 +107,14 @@ fn missing_annotations(pvc: &PersistentVolumeClaim) -> StringMap {
         option.split_once('=').map_or(option, |(key, _)| key).trim()
     }
     let mut annotations = StringMap::new();
-    for (name, wanted) in NO_PRUNE {
+    for (name, desired) in NO_PRUNE {
         let found = pvc.annotation(name).filter(|found| !found.trim().is_empty());
         let is_missing = |option: &&str| match found {
             None => true,
             // Flux's annotation is a single word, not a list.
             Some(found) => name.starts_with("argocd.") && found.split(',').all(|set| key(set) != key(option)),
         };
-        let missing: Vec<&str> = wanted.split(',').filter(is_missing).collect();
+        let missing: Vec<&str> = desired.split(',').filter(is_missing).collect();
         if !missing.is_empty() {
             let options: Vec<&str> = found.into_iter().chain(missing).collect();
             annotations.insert(name.to_owned(), options.join(","));

@@ -86,17 +86,17 @@ pub(in crate::cluster) fn held_update(
 ) -> Option<StatefulSet> {
     let placed = |set: &StatefulSet| Placement::from_json(set.template()?.annotation(PLACEMENT)?).ok();
     let was = placed(live)?;
-    let wanted = placed(planned)?;
+    let desired = placed(planned)?;
     let mut is = was.clone();
-    is.formed_nodes.extend(&wanted.formed_nodes);
-    exposure::placement::update_held(&mut is, &wanted);
+    is.formed_nodes.extend(&desired.formed_nodes);
+    exposure::placement::update_held(&mut is, &desired);
     let ports = |placement: &Placement| -> Vec<(String, u16)> {
         placement.listeners.iter().map(|(name, at)| (name.clone(), at.port)).collect()
     };
 
-    let grows = may_grow && live.replicas() < planned.replicas() && ports(&was) == ports(&wanted);
+    let grows = may_grow && live.replicas() < planned.replicas() && ports(&was) == ports(&desired);
     if grows {
-        is.listeners = wanted.listeners;
+        is.listeners = desired.listeners;
         is.update_version();
     } else if is == was {
         return None;

@@ -68,13 +68,13 @@ impl fmt::Display for FeatureChange {
 /// The features whose last known levels differ from the spec.
 pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<FeatureChange> {
     let known = facts.features.as_ref().unwrap_or(&facts.status.features);
-    let wanted = facts.cluster.spec.features.iter().map(|(name, level)| FeatureChange {
+    let desired = facts.cluster.spec.features.iter().map(|(name, level)| FeatureChange {
         name: name.clone(),
         from: known.get(name).map_or(0, |feature| feature.level),
         to: (*level).into(),
     });
     let runs = facts.cluster.spec.state == ClusterState::Running && !known.is_empty();
-    wanted.filter(|change| runs && change.is_needed()).collect()
+    desired.filter(|change| runs && change.is_needed()).collect()
 }
 
 /// Whether a new image must wait for a feature downgrade, because it may not start at the current level, or for groups

@@ -59,6 +59,6 @@ pub(in crate::cluster) fn hash(facts: &Facts) -> String {
     let restart = restart_request::value(facts).unwrap_or_default();
     let rollouts: String =
         facts.cluster.spec.pools.iter().filter_map(|pool| rollout::requested(facts, pool)).collect();
-    let wanted = json!({"spec": spec, "image": facts.image()}).to_string() + &restart + &rollouts;
-    format!("{:08x}", crc32c::crc32c(wanted.as_bytes()))
+    let desired = json!({"spec": spec, "image": facts.image()}).to_string() + &restart + &rollouts;
+    format!("{:08x}", crc32c::crc32c(desired.as_bytes()))
 }

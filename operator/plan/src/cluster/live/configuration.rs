@@ -80,9 +80,9 @@ pub(in crate::cluster) fn running_spec(facts: &Facts, pod_name: &str) -> Option<
 }
 
 /// Whether the reporting broker can apply a key's new value. A removal needs a restart, because the file still has the key.
-pub(in crate::cluster) fn is_live(facts: &Facts, key: &str, wanted: Option<&String>) -> bool {
+pub(in crate::cluster) fn is_live(facts: &Facts, key: &str, desired: Option<&String>) -> bool {
     let Some(configs) = &facts.configs else { return false };
-    let Some(value) = wanted else { return false };
+    let Some(value) = desired else { return false };
     if LIVE_SINCE_0_3.contains(&key) && !configs.effective_keys.contains(EFFECTIVE_SINCE_0_3) {
         return false;
     }
@@ -107,13 +107,13 @@ fn is_only_for_files(facts: &Facts, key: &str, value: &str) -> bool {
 }
 
 /// [`is_live`] for one pod. A pod with another image than the reporting broker's may be of an older release.
-pub(in crate::cluster) fn is_live_in(facts: &Facts, pod: &Pod, key: &str, wanted: Option<&String>) -> bool {
+pub(in crate::cluster) fn is_live_in(facts: &Facts, pod: &Pod, key: &str, desired: Option<&String>) -> bool {
     if LIVE_SINCE_0_3.contains(&key)
         && reporting_pod(facts).and_then(image::requested) != image::requested(pod)
     {
         return false;
     }
-    is_live(facts, key, wanted)
+    is_live(facts, key, desired)
 }
 
 /// The pod of the broker that reports its configuration, which is the first ready one.

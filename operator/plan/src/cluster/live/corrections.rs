@@ -57,7 +57,7 @@ pub(in crate::cluster) fn of_pool(facts: &Facts, pool: &Pool) -> Vec<Correction>
     let created = |metadata: &ObjectMeta| metadata.creation_timestamp.as_ref().map(|time| time.0);
     let has_leftover = pvcs_of(facts, pool).any(|Pvc { object, .. }| {
         is_replaceable(facts, object)
-            && (pool.storage.class.as_deref().is_some_and(|wanted| class(object) != Some(wanted))
+            && (pool.storage.class.as_deref().is_some_and(|desired| class(object) != Some(desired))
                 || has_other_class(pool, object))
             && set.is_some_and(|set| created(&object.metadata) < created(&set.metadata))
     });

@@ -39,9 +39,9 @@ impl Facts {
 
 /// The image that all nodes were last ready with. An image that was reverted in the meantime does not count.
 pub(in crate::cluster) fn last_ready_image(facts: &Facts) -> Option<String> {
-    let wanted = facts.image();
-    if pods::are_all_ready(facts) && ready_images(facts).all(|image| image == wanted) {
-        Some(wanted)
+    let desired = facts.image();
+    if pods::are_all_ready(facts) && ready_images(facts).all(|image| image == desired) {
+        Some(desired)
     } else {
         facts.status.image.clone().or_else(|| ready_images(facts).next())
     }

@@ -134,9 +134,9 @@ pub(in crate::cluster) fn is_of_set(facts: &Facts, live: &impl ObjectExt) -> boo
     facts.own_stateful_sets().any(|set| live.is_owned_by(set.uid()))
 }
 
-/// The cluster's Services, routes, Ingresses and NetworkPolicy that are not `wanted` any more.
-pub(in crate::cluster) fn obsolete_objects(facts: &Facts, wanted: &BTreeSet<ObjectId>) -> Vec<ObjectId> {
-    let services = facts.objects.iter().filter(|(id, _)| is_disposable(id.kind) && !wanted.contains(id));
+/// The cluster's Services, routes, Ingresses and NetworkPolicy that are not `desired` any more.
+pub(in crate::cluster) fn obsolete_objects(facts: &Facts, desired: &BTreeSet<ObjectId>) -> Vec<ObjectId> {
+    let services = facts.objects.iter().filter(|(id, _)| is_disposable(id.kind) && !desired.contains(id));
     // A user's copy has the cluster's labels too, but the operator is not one of its field managers.
     let is_written = |live: &Object| {
         let mut managed = live.meta().managed_fields.iter().flatten();

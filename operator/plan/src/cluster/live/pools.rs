@@ -17,9 +17,10 @@ use crate::{Kind, ObjectId};
 impl Facts {
     /// Adds the nodes that still run although they were removed from the spec. This extends [`crate::cluster::object_ids`].
     pub(in crate::cluster) fn retain_running_nodes(&mut self) {
-        let is_wanted = |pool: &Pool| self.cluster.spec.pools.iter().any(|wanted| wanted.name == pool.name);
+        let is_desired =
+            |pool: &Pool| self.cluster.spec.pools.iter().any(|desired| desired.name == pool.name);
         let removed: Vec<Pool> =
-            self.own_stateful_sets().filter_map(removed_pool).filter(|pool| !is_wanted(pool)).collect();
+            self.own_stateful_sets().filter_map(removed_pool).filter(|pool| !is_desired(pool)).collect();
         self.cluster.spec.pools.extend(removed);
         let sizes: Vec<u32> = self.cluster.spec.pools.iter().map(|pool| self.size(pool)).collect();
         for (pool, size) in sizes.into_iter().enumerate() {
@@ -56,9 +57,9 @@ impl Facts {
     pub(in crate::cluster) fn keep(&mut self, pool: usize, size: u32) {
         let pool = &mut self.cluster.spec.pools[pool];
         if size > pool.replicas {
-            let wanted = pool.replicas;
+            let desired = pool.replicas;
             pool.replicas = size;
-            self.leaving.extend(node_ids(pool).skip(wanted as usize));
+            self.leaving.extend(node_ids(pool).skip(desired as usize));
         }
     }
 

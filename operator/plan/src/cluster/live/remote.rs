@@ -12,9 +12,9 @@ pub(in crate::cluster) fn level(facts: &Facts) -> Option<i16> {
 
 /// For `status.remoteLocation`. A location counts once a broker has owned it, so a mistyped one can be corrected.
 pub(in crate::cluster) fn used_location(facts: &Facts) -> Option<String> {
-    let wanted = facts.cluster.spec.remote_storage.as_ref().map(|storage| storage.location());
+    let desired = facts.cluster.spec.remote_storage.as_ref().map(|storage| storage.location());
     let owned = || facts.health.iter().flat_map(|health| &health.bucket.owned);
-    let used = owned().find(|location| Some(*location) == wanted.as_ref());
+    let used = owned().find(|location| Some(*location) == desired.as_ref());
     let used = used.or(facts.status.remote_location.as_ref()).or_else(|| owned().next());
     used.filter(|_| level(facts) != Some(0)).cloned()
 }

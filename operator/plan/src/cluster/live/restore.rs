@@ -112,15 +112,15 @@ pub(in crate::cluster) fn holds_scaling(facts: &Facts) -> bool {
 }
 
 /// Whether a node must restart for `spec.restore`. Once the restore is complete, only a takeover matters.
-pub(in crate::cluster) fn needs_restart(facts: &Facts, running: &NodeSpec, wanted: &NodeSpec) -> bool {
-    let Some(desired) = &wanted.restore else { return false };
+pub(in crate::cluster) fn needs_restart(facts: &Facts, running: &NodeSpec, target: &NodeSpec) -> bool {
+    let Some(desired) = &target.restore else { return false };
     let Some(status) = status(facts) else { return false };
-    if !wanted.roles.contains(&NodeRole::Broker) {
+    if !target.roles.contains(&NodeRole::Broker) {
         return false;
     }
 
     if !status.is_complete() {
-        return running.restore != wanted.restore || running.broker_count > wanted.broker_count;
+        return running.restore != target.restore || running.broker_count > target.broker_count;
     }
     let requests_takeover = desired.take_over && !desired.if_backup_exists;
     let has_request = |restore: &Restore| if status.drill { restore.take_over } else { restore.takes_over() };

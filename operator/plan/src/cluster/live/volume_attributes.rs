@@ -20,10 +20,10 @@ pub(super) fn has_other_class(pool: &Pool, pvc: &PersistentVolumeClaim) -> bool 
 
 /// The problem of a patch that the API server has accepted without storing its class. `stored` is its response.
 pub fn dropped_attributes_class(change: &ObjectChange, stored: &Object) -> Option<Problem> {
-    let Patch::AttributesClass(wanted) = &change.patch else { return None };
-    (class(PersistentVolumeClaim::of(stored)?) != Some(wanted)).then(|| {
+    let Patch::AttributesClass(desired) = &change.patch else { return None };
+    (class(PersistentVolumeClaim::of(stored)?) != Some(desired)).then(|| {
         let message = format!(
-            "the API server does not store volumeAttributesClassName {wanted} in PVCs: upgrade to Kubernetes 1.34, \
+            "the API server does not store volumeAttributesClassName {desired} in PVCs: upgrade to Kubernetes 1.34, \
              enable the feature gate VolumeAttributesClass, or remove storage.volumeAttributesClassName"
         );
         Problem::stalled(Reason::VolumeNotModified, message).of(Concern::Storage)
@@ -32,17 +32,17 @@ pub fn dropped_attributes_class(change: &ObjectChange, stored: &Object) -> Optio
 
 /// What the storage driver reports about a change to the pool's class.
 pub(super) fn problem(pool: &Pool, id: &ObjectId, pvc: &PersistentVolumeClaim) -> Option<Problem> {
-    let wanted = pool.storage.volume_attributes_class_name.as_ref()?;
+    let desired = pool.storage.volume_attributes_class_name.as_ref()?;
     let status = pvc.status.as_ref()?;
     let change = status.modify_volume_status.as_ref();
     let change =
-        change.filter(|change| change.target_volume_attributes_class_name.as_ref() == Some(wanted))?;
+        change.filter(|change| change.target_volume_attributes_class_name.as_ref() == Some(desired))?;
     let error = status
         .conditions
         .iter()
         .flatten()
         .find(|one| one.type_ == "ModifyVolumeError" && one.status == "True");
-    let what = format!("VolumeAttributesClass {wanted} to PVC {}", id.name);
+    let what = format!("VolumeAttributesClass {desired} to PVC {}", id.name);
     let cause = match (change.status.as_str(), error.and_then(|error| error.message.as_deref())) {
         ("Pending", _) => "the class does not exist",
         (_, Some(error)) => error.trim(),

@@ -165,13 +165,13 @@ fn the_irremovable_min_isr_default_follows_the_spec() {
     world.reconcile();
     world.start_pod("demo");
     let kept = |value: &str| BTreeMap::from([("min.insync.replicas".to_owned(), value.to_owned())]);
-    for (found, wanted, expected) in
+    for (found, desired, expected) in
         [("1", None, "1"), ("2", None, "1"), ("1", Some("2"), "2"), ("2", None, "1")]
     {
         world.facts.configs.as_mut().unwrap().defaults = kept(found);
-        world.set_config("min.insync.replicas", wanted);
+        world.set_config("min.insync.replicas", desired);
         world.reconcile();
-        assert_eq!(world.facts.configs.clone().unwrap().defaults, kept(expected), "{found} {wanted:?}");
+        assert_eq!(world.facts.configs.clone().unwrap().defaults, kept(expected), "{found} {desired:?}");
     }
 }
 

@@ -51,23 +51,23 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 /// A simulated cluster and its desired spec.
 struct Simulation {
     world: World,
-    wanted: KafkaCluster,
+    desired: KafkaCluster,
 }
 
 impl Simulation {
     fn new() -> Self {
-        let mut wanted = demo();
-        wanted.spec.pools[0].roles = vec![Role::Broker];
-        let mut quorum = wanted.spec.pools[0].clone();
+        let mut desired = demo();
+        desired.spec.pools[0].roles = vec![Role::Broker];
+        let mut quorum = desired.spec.pools[0].clone();
         quorum.name = "quorum".to_owned();
         quorum.first_node_id = 100;
         quorum.roles = vec![Role::Controller];
-        wanted.spec.pools.push(quorum);
-        Self { world: World::new(wanted.clone()), wanted }
+        desired.spec.pools.push(quorum);
+        Self { world: World::new(desired.clone()), desired }
     }
 
     fn take(&mut self, step: &Step) {
-        let spec = &mut self.wanted.spec;
+        let spec = &mut self.desired.spec;
         match step {
             Step::Change(Change::Config(number)) => {
                 spec.config.insert("num.partitions".to_owned(), api::ConfigValue::Number((*number).into()));
@@ -90,7 +90,7 @@ impl Simulation {
         let world = &mut self.world;
         world.second = (world.second + 1) % 60;
         world.facts.now = format!("2026-01-01T00:00:{:02}Z", world.second);
-        world.facts.cluster = self.wanted.clone();
+        world.facts.cluster = self.desired.clone();
         world.facts.leaving.clear();
         world.facts.retain_running_nodes();
         let mut left = writes.unwrap_or(usize::MAX);
@@ -165,7 +165,7 @@ proptest! {
     fn every_cluster_converges_to_its_spec(steps in steps()) {
         let mut life = Simulation::new();
         steps.iter().for_each(|step| life.take(step));
-        (life.wanted.spec.paused, life.wanted.spec.state) = (false, ClusterState::Running);
+        (life.desired.spec.paused, life.desired.spec.state) = (false, ClusterState::Running);
         for _ in 0..60 {
             life.catch_up();
             let _ = life.pass(None);
@@ -176,7 +176,7 @@ proptest! {
         life.catch_up();
         prop_assert_eq!(life.world.health(), "True Ready -", "{}", life.world.message());
         let pods = life.world.facts.objects.keys().filter(|id| id.kind == Kind::Pod).count() as u32;
-        prop_assert_eq!(pods, life.wanted.spec.pools.iter().map(|pool| pool.replicas).sum::<u32>());
+        prop_assert_eq!(pods, life.desired.spec.pools.iter().map(|pool| pool.replicas).sum::<u32>());
         for (id, pod) in life.world.facts.objects.iter().filter(|(id, _)| id.kind == Kind::Pod) {
             let broker = pod.annotation(names::BROKER).unwrap_or_default();
             prop_assert!(broker.contains(&life.world.facts.operator_image), "{id:?} runs {broker}");

@@ -183,7 +183,7 @@ fn metadata_reaches_existing_objects_and_is_removed_again() {
         spec.service_account = from_yaml(extra);
         spec.pools[0].storage.metadata = from_yaml(extra);
         assert_eq!(world.reconcile().restarts, []);
-        let wanted: Value = from_yaml(extra);
+        let desired: Value = from_yaml(extra);
         for (kind, name) in [
             (Kind::Service, "demo-bootstrap"),
             (Kind::ServiceAccount, "demo"),
@@ -192,7 +192,7 @@ fn metadata_reaches_existing_objects_and_is_removed_again() {
             for pointer in ["/labels/a", "/annotations/c", "/labels/e"] {
                 assert_eq!(
                     world.get(kind, name)["metadata"].pointer(pointer),
-                    wanted.pointer(pointer),
+                    desired.pointer(pointer),
                     "{name}"
                 );
             }

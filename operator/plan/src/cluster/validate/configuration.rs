@@ -78,13 +78,13 @@ pub(in crate::cluster) fn waiting_keys(facts: &Facts) -> BTreeSet<String> {
     let mut keys = BTreeSet::new();
     // Controllers cannot be queried, and must not block the repair of brokers.
     for pool in broker_pools(cluster).filter(|_| facts.configs.is_none()) {
-        let wanted = NodeSpec::of_pool(cluster, pool).config;
+        let desired = NodeSpec::of_pool(cluster, pool).config;
         for node_id in node_ids(pool) {
             let name = Names(cluster).pod(pool, node_id);
             let is_ready = pods::find(facts, &name).is_some_and(pods::is_ready);
             let Some(running) = running_spec(facts, &name).filter(|_| is_ready) else { continue };
-            let both = running.config.keys().chain(wanted.keys());
-            keys.extend(both.filter(|key| running.config.get(*key) != wanted.get(*key)).cloned());
+            let both = running.config.keys().chain(desired.keys());
+            keys.extend(both.filter(|key| running.config.get(*key) != desired.get(*key)).cloned());
         }
     }
     keys

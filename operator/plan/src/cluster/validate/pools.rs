@@ -63,13 +63,13 @@ pub(in crate::cluster) fn class_conflict(facts: &Facts) -> Option<Problem> {
 fn changed_class(facts: &Facts, pool: &Pool) -> Option<Problem> {
     let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
     let before = class(facts.own_as::<StatefulSet>(&id)?.claim_templates().first()?);
-    let wanted = pool.storage.class.as_deref();
+    let desired = pool.storage.class.as_deref();
     // Without a class in the spec, a PVC may have whichever was the default.
-    let conflicts = |pvc: &Pvc<'_>| match wanted {
-        Some(_) => class(pvc.object) != wanted,
+    let conflicts = |pvc: &Pvc<'_>| match desired {
+        Some(_) => class(pvc.object) != desired,
         None => class(pvc.object) == before,
     };
-    let pvc = used_pvcs(facts, pool).find(conflicts).filter(|_| before != wanted)?;
+    let pvc = used_pvcs(facts, pool).find(conflicts).filter(|_| before != desired)?;
     let message = format!(
         "the storage class of pool {} cannot be changed, because PVC {} is bound with StorageClass {}: restore \
          storage.class, and add a pool with the new class to move the data",

@@ -56,11 +56,11 @@ pub(super) fn stranding(facts: &Facts) -> Option<Problem> {
 }
 
 /// In a rolling restart, leaders would upload to both buckets.
-fn still_uploading(facts: &Facts, wanted: &RemoteStorage, used: &str) -> Option<String> {
+fn still_uploading(facts: &Facts, desired: &RemoteStorage, used: &str) -> Option<String> {
     let bucket = |it: &RemoteStorage| RemoteStorage { endpoint: None, ..it.clone() }.location();
     let (id, _) = pods::all(facts).find(|(id, _)| {
         let running = running_spec(facts, &id.name).and_then(|spec| spec.remote);
-        running.is_some_and(|it| it.storage.location() == used && bucket(&it.storage) != bucket(wanted))
+        running.is_some_and(|it| it.storage.location() == used && bucket(&it.storage) != bucket(desired))
     })?;
     Some(format!(
         "pod {} still uploads to {used}, so the copy may be incomplete: restore the previous value and set \

@@ -203,7 +203,7 @@ fn the_workers_use_the_best_listener_that_they_can() {
 fn a_user_is_replaced_or_deleted_but_never_taken_from_another_owner() {
     let link = link(FOREIGN);
     let spec = access(&link, Side::Source, SCRAM, &grant("shop.", "Read")).unwrap().user.unwrap();
-    let step = |wanted, live| link.user_step(UID, Side::Source, wanted, live);
+    let step = |desired, live| link.user_step(UID, Side::Source, desired, live);
     let UserStep::Apply(user) = step(Some(&spec), None) else { panic!("no user") };
     assert_eq!(user.to_json()["metadata"]["namespace"], "prod");
     assert_eq!(step(Some(&spec), Some(&user)), UserStep::Apply(user.clone()));

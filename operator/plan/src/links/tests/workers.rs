@@ -37,9 +37,9 @@ fn objects(
 ) -> Result<WorkerObjects, Verdict> {
     let link = link(&format!("{EXTERNAL}, {fields}"));
     let target = access(&link, Side::Target, OPEN, "")?.connection(None).unwrap();
-    let wanted =
+    let desired =
         link.worker_objects(UID, [external(&link, Some(login(password)))?, target], live, runtime)?;
-    let [secret, network_policy, deployment] = <[Object; 3]>::try_from(wanted).unwrap().map(Some);
+    let [secret, network_policy, deployment] = <[Object; 3]>::try_from(desired).unwrap().map(Some);
     Ok(WorkerObjects { secret, network_policy, deployment, ..WorkerObjects::default() })
 }
 

@@ -277,7 +277,7 @@ fn without_partitions(mut topic: KafkaTopic) -> KafkaTopic {
 #[test]
 fn a_spec_without_partitions_changes_no_existing_topic() {
     let mut new = without_partitions(resource("a", 0));
-    assert_eq!(new.wanted(None).requested_partitions(), None);
+    assert_eq!(new.desired(None).requested_partitions(), None);
     assert!(serde_json::to_value(&new.spec).unwrap().get("partitions").is_none());
     new.spec.adopt = true;
     assert_eq!(next(&new, Some(&live("x", 6, "5"))), ("own", Some("Adopted")));
@@ -285,7 +285,7 @@ fn a_spec_without_partitions_changes_no_existing_topic() {
     for count in [1, 3, 12] {
         assert_eq!(next(&owner, Some(&live("a", count, "5"))), ("keep", None));
     }
-    assert_eq!(owner.wanted(None).requested_partitions(), Some(3), "a lost topic is recreated as it was");
+    assert_eq!(owner.desired(None).requested_partitions(), Some(3), "a lost topic is recreated as it was");
 }
 
 #[test]
@@ -313,7 +313,7 @@ fn a_copy_keeps_the_values_of_its_link_until_it_is_switched() {
     for partition_count in [1, 6, 3] {
         let live = copy(partition_count, "9", "segment.ms");
         assert_eq!(next(&topic, Some(&live)), ("keep", None));
-        assert_eq!(topic.wanted(Some(&live)).partition_count, partition_count);
+        assert_eq!(topic.desired(Some(&live)).partition_count, partition_count);
     }
     let live = copy(3, "9", "segment.ms");
     let verdict = topic.verdict_on_copy(&live).unwrap();

@@ -185,16 +185,16 @@ fn the_template_changes_only_its_own_labels_and_annotations() {
         },
         "data": {},
     });
-    let wanted = world.plan().unwrap().secret.unwrap();
-    assert_eq!(wanted.to_patch(world.secret()), expected);
-    let stored = Secret::from(wanted.to_object(&world.user, UID));
-    assert_eq!((stored.data, stored.owners), (wanted.data, vec![UID.to_owned()]));
+    let desired = world.plan().unwrap().secret.unwrap();
+    assert_eq!(desired.to_patch(world.secret()), expected);
+    let stored = Secret::from(desired.to_object(&world.user, UID));
+    assert_eq!((stored.data, stored.owners), (desired.data, vec![UID.to_owned()]));
 }
 
 #[test]
 fn a_new_secret_has_exactly_these_fields() {
-    let mut wanted = Secret::blank(&user("shop", "app", ""), None, &Default::default());
-    wanted.set("password", "pencil");
+    let mut desired = Secret::blank(&user("shop", "app", ""), None, &Default::default());
+    desired.set("password", "pencil");
     let owner = json!({"apiVersion": api::API_VERSION, "kind": "KafkaUser", "name": "app", "uid": UID, "controller": true});
     let expected = json!({
         "apiVersion": "v1",
@@ -209,7 +209,7 @@ fn a_new_secret_has_exactly_these_fields() {
         },
         "data": {"password": "cGVuY2ls"},
     });
-    let object = wanted.to_object(&user("shop", "app", ""), UID);
+    let object = desired.to_object(&user("shop", "app", ""), UID);
     assert_eq!(json!(object), expected);
     assert_eq!(Secret::from(object), Secret::from_json(&expected));
 }

@@ -56,24 +56,24 @@ pub(in crate::cluster) fn listeners(
 }
 
 /// Gives a held placement the addresses that Kubernetes has changed, of the listeners whose spec is the same.
-pub(in crate::cluster) fn update_held(held: &mut Placement, wanted: &Placement) {
+pub(in crate::cluster) fn update_held(held: &mut Placement, desired: &Placement) {
     for (name, at) in &mut held.listeners {
-        let is_same = |wanted: &&ListenerPlacement| {
-            at.source.is_some() && (at.port, &at.source) == (wanted.port, &wanted.source)
+        let is_same = |desired: &&ListenerPlacement| {
+            at.source.is_some() && (at.port, &at.source) == (desired.port, &desired.source)
         };
-        if let Some(wanted) = wanted.listeners.get(name).filter(is_same) {
-            at.addresses.extend(wanted.addresses.clone());
-            at.node_ports.extend(&wanted.node_ports);
+        if let Some(desired) = desired.listeners.get(name).filter(is_same) {
+            at.addresses.extend(desired.addresses.clone());
+            at.node_ports.extend(&desired.node_ports);
         }
     }
 }
 
 /// Whether the spec gives an existing listener other addresses than the pod templates have.
 pub(super) fn is_pending(facts: &Facts, listener: &Listener) -> bool {
-    let wanted = (listeners::address_source(listener), listener.kind == ListenerType::NodePort);
+    let desired = (listeners::address_source(listener), listener.kind == ListenerType::NodePort);
     let pools = broker_pools(&facts.cluster).filter(|pool| pool.replicas > 0);
     let mut applied = pools.filter_map(|pool| applied(facts, pool)?.listeners.remove(&listener.name));
-    applied.any(|at| (at.source, !at.node_ports.is_empty()) != wanted)
+    applied.any(|at| (at.source, !at.node_ports.is_empty()) != desired)
 }
 
 /// The changes of addresses that are not applied yet, for the plan in the status.
@@ -104,11 +104,11 @@ fn broker_pods(facts: &Facts) -> impl Iterator<Item = (&Pool, i32, String, &Pod)
 
 /// The Kubernetes nodes whose addresses are needed, for [`crate::cluster::live::listeners::Exposure::node_addresses`].
 pub fn nodes_with_addresses(facts: &Facts) -> BTreeSet<String> {
-    let is_wanted =
+    let is_desired =
         facts.cluster.spec.listeners.iter().any(|listener| addresses::node_address_type(listener).is_some());
     let is_applied =
         |pod: &Pod| of(pod).is_some_and(|it| it.listeners.values().any(|at| at.node_address_type.is_some()));
-    let pods = broker_pods(facts).filter(|(.., pod)| is_wanted || is_applied(pod));
+    let pods = broker_pods(facts).filter(|(.., pod)| is_desired || is_applied(pod));
     pods.filter_map(|(.., pod)| pod.node_name().map(str::to_owned)).collect()
 }
 
@@ -153,10 +153,12 @@ pub(in crate::cluster) fn pod_changes(facts: &Facts) -> Vec<ObjectChange> {
         let template = applied(facts, pool)?;
         let mut is = was.clone();
         for (name, at) in &mut is.listeners {
-            let wanted = template.listeners.get(name).filter(|wanted| wanted.port == at.port);
-            let Some(wanted) = wanted.and_then(|wanted| for_pod(facts, pod, id, wanted)) else { continue };
-            if own(at, id) != own(&wanted, id) || at.source.is_some() != wanted.source.is_some() {
-                *at = wanted;
+            let desired = template.listeners.get(name).filter(|desired| desired.port == at.port);
+            let Some(desired) = desired.and_then(|desired| for_pod(facts, pod, id, desired)) else {
+                continue;
+            };
+            if own(at, id) != own(&desired, id) || at.source.is_some() != desired.source.is_some() {
+                *at = desired;
             }
         }
         if is == was || follows(facts, pod, &was) != Some(true) {

@@ -30,12 +30,12 @@ pub(super) fn requested_before(facts: &Facts) -> Vec<ObjectId> {
 pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Object> {
     let files = Files::stored(facts);
     let mut objects = Vec::new();
-    let mut wanted = Vec::new();
+    let mut desired = Vec::new();
     for listener in &facts.cluster.spec.listeners {
         let Some(issuer) = listener.certificate.as_ref().and_then(|it| it.issuer_ref.as_ref()) else {
             continue;
         };
-        wanted.push(id(facts, &listener.name));
+        desired.push(id(facts, &listener.name));
         if !files.is_held(facts, listener, ListenerFile::Keystore) {
             match certificate(facts, &files, listener, issuer) {
                 Ok(object) => objects.push(object.into()),
@@ -45,7 +45,7 @@ pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Obj
     }
     if approval::hold(facts).is_none() {
         step.deletions = requested_before(facts);
-        step.deletions.retain(|id| !wanted.contains(id) && facts.own(id).is_some());
+        step.deletions.retain(|id| !desired.contains(id) && facts.own(id).is_some());
     }
     objects
 }
@@ -68,7 +68,7 @@ fn certificate(
     let live = live.filter(|_| !files.has_other_source(listener, ListenerFile::Keystore));
     let former = live.map_or(&[][..], |live| &live.spec.ip_addresses);
     let (ip_addresses, dns_names): (Vec<String>, Vec<String>) =
-        hosts::wanted(facts, listener, former).into_iter().partition(|host| hosts::is_address(host));
+        hosts::desired(facts, listener, former).into_iter().partition(|host| hosts::is_address(host));
 
     let settings = listener.certificate.clone().unwrap_or_default();
     let mut spec = CertificateSpec {

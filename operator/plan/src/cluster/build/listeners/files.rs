@@ -159,7 +159,7 @@ impl Files {
             let Some(ca) = stored_ca(facts, CaRole::Listener) else { return Ok(None) };
             let stored = self.get(&listener.name, ListenerFile::Keystore);
             let stored = stored.filter(|_| !self.has_other_source(listener, ListenerFile::Keystore));
-            let hosts = |former: &[String]| hosts::wanted(facts, listener, former);
+            let hosts = |former: &[String]| hosts::desired(facts, listener, former);
             let issued =
                 self.issued(facts, (&listener.name, stored), hosts, ca.signer(), now).map_err(|error| {
                     let message =

@@ -45,7 +45,7 @@ pub(super) fn assigned(facts: &Facts, listener: &Listener) -> BTreeSet<String> {
 
 /// The subject alternative names to request. A wildcard covers the pods, so scaling needs no new certificate. Addresses
 /// among the `former` names stay, because clients keep them in `bootstrap.servers` and pods return to them.
-pub(super) fn wanted(facts: &Facts, listener: &Listener, former: &[String]) -> Vec<String> {
+pub(super) fn desired(facts: &Facts, listener: &Listener, former: &[String]) -> Vec<String> {
     let names = Names(&facts.cluster);
     let mut hosts = assigned(facts, listener);
     let alternative = listener.certificate.iter().flat_map(|certificate| &certificate.alternative_names);

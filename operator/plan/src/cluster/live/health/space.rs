@@ -146,8 +146,8 @@ pub(in crate::cluster) fn full_volumes(facts: &Facts) -> Option<Problem> {
 /// The automatic expansions, except those of PVCs that `planned` already expands. They wait for neither approval nor a
 /// maintenance window, because the volume would be full by then.
 pub fn expansions(facts: &Facts, planned: &[ObjectChange]) -> Vec<ObjectChange> {
-    let wanted = facts.health.iter().flat_map(|assessment| &assessment.space.expansions);
-    let changes = wanted.filter_map(|(name, capacity_bytes, size)| {
+    let desired = facts.health.iter().flat_map(|assessment| &assessment.space.expansions);
+    let changes = desired.filter_map(|(name, capacity_bytes, size)| {
         let id = ObjectId::new(Kind::PersistentVolumeClaim, name);
         let is_due = requested(facts.own_as(&id)?)?.bytes() <= *capacity_bytes;
         is_due.then(|| ObjectChange { id, patch: Patch::Storage(size.clone()) })
