@@ -115,7 +115,7 @@ impl<E: Env> Consumer<E> {
     /// of the group are returned as `Err`, and those of partitions in [`Fetched::errors`].
     pub async fn poll(&mut self, limit: Duration) -> Result<Fetched, ClientError> {
         self.ensure_active_group().await?;
-        if self.commit_at.is_some_and(|at| at <= self.client.env().now()) {
+        if self.commit_at.is_some_and(|time| time <= self.client.env().now()) {
             self.commit().await?;
         }
         let Some(member) = &self.member else { return Ok(self.fetcher.poll(limit).await) };

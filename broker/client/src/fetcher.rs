@@ -236,7 +236,7 @@ impl<E: Env> Fetcher<E> {
     async fn next_completed(&mut self, deadline: Instant) -> Option<CompletedFetch> {
         let env = self.client.env().clone();
         let now = env.now();
-        let waiting = self.partitions.values().map(|state| state.not_before).filter(|at| *at > now);
+        let waiting = self.partitions.values().map(|state| state.not_before).filter(|time| *time > now);
         let until = waiting.min().unwrap_or(deadline).min(deadline);
         let wait = until.saturating_since(now);
         if self.in_flight.is_empty() {

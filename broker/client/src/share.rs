@@ -62,10 +62,10 @@ impl<E: Env> ShareConsumer<E> {
     }
 
     /// Whether it reads this partition, and several rounds over all leaders have had neither records nor errors.
-    pub fn is_idle_in(&self, at: &TopicPartition) -> bool {
+    pub fn is_idle_in(&self, partition: &TopicPartition) -> bool {
         self.failing.is_empty()
             && self.empty_count >= IDLE_ROUNDS * self.sessions.len()
-            && self.sessions.values().any(|session| session.partitions.values().any(|own| own == at))
+            && self.sessions.values().any(|session| session.partitions.values().any(|own| own == partition))
     }
 
     /// The last error of a partition that is being retried.
@@ -183,12 +183,12 @@ impl<E: Env> ShareConsumer<E> {
         let names: BTreeMap<Uuid, &str> = topics.map(|topic| (topic.id, topic.name.as_str())).collect();
         for key in assigned {
             let name = names.get(&key.0).map_or_else(|| key.0.to_string(), |name| (*name).to_owned());
-            let at = TopicPartition::new(name, PartitionIndex(key.1));
-            if let Some((leader, _)) = metadata.leader(&at.topic, at.partition) {
-                by_leader.entry(leader).or_default().insert(key, at);
+            let partition = TopicPartition::new(name, PartitionIndex(key.1));
+            if let Some((leader, _)) = metadata.leader(&partition.topic, partition.partition) {
+                by_leader.entry(leader).or_default().insert(key, partition);
             } else {
                 let code = ErrorCode::LeaderNotAvailable.code();
-                self.note_failure(key, ClientError::broker(format!("partition {at}"), code));
+                self.note_failure(key, ClientError::broker(format!("partition {partition}"), code));
             }
         }
         Ok(by_leader)

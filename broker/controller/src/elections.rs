@@ -77,7 +77,7 @@ pub(crate) fn partition_changes(context: &Context<'_>, change: Change<'_>) -> Ve
 /// What a broker's change does to one partition.
 fn partition_change(
     context: &Context<'_>,
-    at: (&TopicImage, PartitionIndex),
+    topic_partition: (&TopicImage, PartitionIndex),
     partition: &PartitionRegistration,
     rules: TopicRules,
     change: Change<'_>,
@@ -103,7 +103,7 @@ fn partition_change(
         Some(broker) if broker.id == id => broker.has_online_replica(partition),
         _ => Some(id) != leaving && can_lead(context, partition, id),
     };
-    change_partition(context, at, partition, target, (rules, rules.election), can_lead)
+    change_partition(context, topic_partition, partition, target, (rules, rules.election), can_lead)
 }
 
 pub(crate) fn is_active(context: &Context<'_>, id: NodeId) -> bool {
@@ -143,8 +143,15 @@ fn elect_periodically(
             let Some(election) = election(&rules) else { break };
             let target = PartitionTarget::of(partition);
             let can_lead = |id| can_lead(context, partition, id);
-            let at = (&**topic, *index);
-            records.extend(change_partition(context, at, partition, target, (rules, election), can_lead));
+            let topic_partition = (&**topic, *index);
+            records.extend(change_partition(
+                context,
+                topic_partition,
+                partition,
+                target,
+                (rules, election),
+                can_lead,
+            ));
             if records.len() >= LEADERS_MOVED_MAX {
                 return Decision { records, response: true };
             }

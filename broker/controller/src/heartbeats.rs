@@ -137,7 +137,7 @@ impl Heartbeats {
 
     /// The unfenced brokers whose session has expired.
     pub(crate) fn stale(&self, now: Instant) -> Vec<NodeId> {
-        let is_expired = |at: Instant| now.saturating_since(at) >= self.session_timeout;
+        let is_expired = |time: Instant| now.saturating_since(time) >= self.session_timeout;
         let is_stale = |session: &BrokerSession| {
             session.last_contact.is_some_and(|contact| session.has_exited || is_expired(contact))
         };

@@ -29,12 +29,12 @@ impl PeriodicElections {
 
     /// Whether there is something to [decide](Self::decide).
     pub fn is_due(&self, now: Instant) -> bool {
-        [self.balance_at, self.elect_at].into_iter().flatten().any(|at| at <= now)
+        [self.balance_at, self.elect_at].into_iter().flatten().any(|time| time <= now)
     }
 
     /// Runs the election that is due. It stays due if its changes do not fit into one decision.
     pub fn decide(&mut self, context: &Context<'_>) -> Decision<()> {
-        let is_due = |at: Option<Instant>| at.is_some_and(|at| at <= context.now);
+        let is_due = |time: Option<Instant>| time.is_some_and(|time| time <= context.now);
         let (next, interval, decision) = if is_due(self.balance_at) {
             (&mut self.balance_at, balance_interval(context), decide_balance_leaders(context))
         } else if is_due(self.elect_at) {

@@ -54,7 +54,7 @@ pub(crate) type PartitionKey = (Uuid, i32);
 
 /// Holds a log under its lock; in a broker, that is the partition.
 pub(crate) trait LogOwner<E: Env>: LogAccess<E> + 'static {
-    fn at(&self) -> &TopicPartition;
+    fn topic_partition(&self) -> &TopicPartition;
 
     fn key(&self) -> PartitionKey;
 

@@ -187,7 +187,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
     /// Reports a failed read of the local log, which may start a repair.
     fn read_failed(&self, partition: &P, error: &ReadError) -> RemoteError {
-        self.logs.failures.read_failed(partition.at(), error);
+        self.logs.failures.read_failed(partition.topic_partition(), error);
         RemoteError::retry(error.to_string())
     }
 }

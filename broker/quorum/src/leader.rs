@@ -188,7 +188,7 @@ impl Leader {
         own_id: NodeId,
         now: (Instant, TimestampMs),
     ) -> (Vec<ReplicaDescription>, Vec<ReplicaDescription>) {
-        let wall = |at: Instant| TimestampMs(now.1.0 - now.0.saturating_since(at).as_millis() as i64);
+        let wall = |time: Instant| TimestampMs(now.1.0 - now.0.saturating_since(time).as_millis() as i64);
         let describe = |key: ReplicaKey, progress: Option<&Progress>| ReplicaDescription {
             key,
             log_end: progress.map_or(Offset::UNKNOWN, |progress| progress.log_end),

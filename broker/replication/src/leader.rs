@@ -159,11 +159,11 @@ impl LeaderView {
         Some(has_start_changed)
     }
 
-    /// Records that a follower still had the whole log at `at`, when its fetch session left the partition out.
-    pub fn on_idle_fetch(&mut self, id: NodeId, at: Instant) {
+    /// Records that a follower still had the whole log at `time`, when its fetch session left the partition out.
+    pub fn on_idle_fetch(&mut self, id: NodeId, time: Instant) {
         if let Some(follower) = self.followers.get_mut(&id).filter(|it| it.log_end >= it.leader_end) {
-            follower.fetched_at = follower.fetched_at.max(at);
-            follower.caught_up_at = follower.caught_up_at.max(at);
+            follower.fetched_at = follower.fetched_at.max(time);
+            follower.caught_up_at = follower.caught_up_at.max(time);
         }
     }
 

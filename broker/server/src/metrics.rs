@@ -266,8 +266,8 @@ fn per_partition(text: &mut Text, view: &NodeView, families: &[PerPartition<'_>]
     }
 }
 
-fn partition_labels(at: &TopicPartition) -> [(&str, &dyn std::fmt::Display); 2] {
-    [("topic", &at.topic), ("partition", &at.partition)]
+fn partition_labels(partition: &TopicPartition) -> [(&str, &dyn std::fmt::Display); 2] {
+    [("topic", &partition.topic), ("partition", &partition.partition)]
 }
 
 /// MBeans `Log` and `LogManager`.

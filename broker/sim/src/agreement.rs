@@ -108,31 +108,31 @@ impl Agreement {
     }
 
     /// The ISR size of a partition in the newest metadata that its leader has.
-    pub(crate) fn in_sync(&self, at: &TopicPartition) -> Option<InSync> {
+    pub(crate) fn in_sync(&self, topic_partition: &TopicPartition) -> Option<InSync> {
         let reports = self.reports.lock();
         let (_, newest) = reports.metadata.last_key_value()?;
-        let leader = newest.topic(&at.topic)?.partitions.get(&at.partition)?.leader;
+        let leader = newest.topic(&topic_partition.topic)?.partitions.get(&topic_partition.partition)?.leader;
         let image = reports.metadata.get(&reports.latest.get(&leader)?.0)?;
-        let partition = image.topic(&at.topic)?.partitions.get(&at.partition)?;
+        let partition = image.topic(&topic_partition.topic)?.partitions.get(&topic_partition.partition)?;
         Some(InSync { count: partition.isr.len(), partition_epoch: partition.partition_epoch })
     }
 
     /// The newest metadata offset of any node, and the partition epoch at that offset; see [`InSync`].
-    pub(crate) fn partition_epoch(&self, at: &TopicPartition) -> Option<(Offset, i32)> {
+    pub(crate) fn partition_epoch(&self, partition: &TopicPartition) -> Option<(Offset, i32)> {
         let reports = self.reports.lock();
         let (end, image) = reports.metadata.last_key_value()?;
-        Some((*end, image.topic(&at.topic)?.partitions.get(&at.partition)?.partition_epoch))
+        Some((*end, image.topic(&partition.topic)?.partitions.get(&partition.partition)?.partition_epoch))
     }
 
     /// A partition's replicas in the newest metadata.
-    pub(crate) fn replicas(&self, at: &TopicPartition) -> Option<Vec<NodeId>> {
-        Some(self.newest()?.topic(&at.topic)?.partitions.get(&at.partition)?.replicas.clone())
+    pub(crate) fn replicas(&self, partition: &TopicPartition) -> Option<Vec<NodeId>> {
+        Some(self.newest()?.topic(&partition.topic)?.partitions.get(&partition.partition)?.replicas.clone())
     }
 
     /// The newest leader epoch of a partition that any node knows.
-    pub(crate) fn leader_epoch(&self, at: &TopicPartition) -> Option<LeaderEpoch> {
+    pub(crate) fn leader_epoch(&self, partition: &TopicPartition) -> Option<LeaderEpoch> {
         let metadata = self.newest()?;
-        Some(metadata.topic(&at.topic)?.partitions.get(&at.partition)?.leader_epoch)
+        Some(metadata.topic(&partition.topic)?.partitions.get(&partition.partition)?.leader_epoch)
     }
 
     /// Why the cluster is not healthy, if it is not: a node is down or fenced, or a partition is not fully in sync. The

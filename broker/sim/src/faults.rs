@@ -176,10 +176,10 @@ pub(crate) async fn inject_faults(
     let mut ends: Vec<End> = Vec::new();
     let mut next = world.now();
     loop {
-        ends.sort_by_key(|(at, _)| std::cmp::Reverse(*at));
-        let wake = ends.last().map_or(next, |(at, _)| (*at).min(next));
+        ends.sort_by_key(|(time, _)| std::cmp::Reverse(*time));
+        let wake = ends.last().map_or(next, |(time, _)| (*time).min(next));
         world.sleep(wake.saturating_since(world.now())).await;
-        while let Some((_, undo)) = ends.pop_if(|(at, _)| *at <= world.now()) {
+        while let Some((_, undo)) = ends.pop_if(|(time, _)| *time <= world.now()) {
             undo();
         }
         if world.now() < next {

@@ -72,12 +72,12 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
         }
     }
     partitions.retain(|_, replicas| replicas.len() > 1);
-    for ((at, _), replicas) in &partitions {
+    for ((partition, _), replicas) in &partitions {
         let committed = replicas.iter().map(|replica| replica.high_watermark).min().unwrap_or_default();
         let start = replicas.iter().map(|replica| replica.start).max();
         let bounds = start.unwrap_or_default()..committed;
         let is_compacted = ["__consumer_offsets", "__transaction_state", COMPACTED_TOPIC, LEDGER_TOPIC]
-            .contains(&&*at.topic);
+            .contains(&&*partition.topic);
         // If a key has a newer uncommitted value, a replica may already have compacted the older one away.
         let newer = replicas.iter().filter(|_| is_compacted);
         let newer = newer.flat_map(|replica| records(replica, committed..Offset(i64::MAX)));
@@ -92,11 +92,11 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
             }
         };
         // Some replicas may have deleted more, if their leader failed before the others learned of it.
-        let deleted_to = history.deleted_to(at);
+        let deleted_to = history.deleted_to(partition);
         if replicas.iter().any(|replica| replica.deleted_to < deleted_to) {
             let starts = replicas.iter().map(|replica| (replica.node, replica.deleted_to));
             panic!(
-                "replicas differ: {at} was deleted up to {deleted_to}, but its log start offsets are {:?}",
+                "replicas differ: {partition} was deleted up to {deleted_to}, but its log start offsets are {:?}",
                 starts.collect::<Vec<_>>()
             );
         }
@@ -112,7 +112,7 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
                     format!("{} on {node}", value.unwrap_or(b"nothing").escape_ascii())
                 });
                 panic!(
-                    "replicas differ: {at} within {bounds:?} has at key {}: {}",
+                    "replicas differ: {partition} within {bounds:?} has at key {}: {}",
                     key.escape_ascii(),
                     shown.join(", ")
                 );

@@ -105,8 +105,8 @@ fn unsettled(objects: &Objects, plan: &Plan, checker: &InvariantChecker) -> Opti
             continue;
         }
         folders.push(folder);
-        let is_own = |at: &model::TopicPartition| {
-            at.topic == head.topic && folder.ends_with(&format!("/{}/", at.partition))
+        let is_own = |partition: &model::TopicPartition| {
+            partition.topic == head.topic && folder.ends_with(&format!("/{}/", partition.partition))
         };
         let committed = checker.partitions.lock().committed_count(is_own);
         if head.end().0 != committed && !plan.allows_data_loss {

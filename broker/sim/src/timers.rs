@@ -97,8 +97,8 @@ impl Future for Sleep {
             // It has fired.
             sleep.timer = None;
             let now = state.now;
-            let (at, count) = state.ended_sleeps;
-            state.ended_sleeps = (now, if at == now { count + 1 } else { 1 });
+            let (time, count) = state.ended_sleeps;
+            state.ended_sleeps = (now, if time == now { count + 1 } else { 1 });
             assert!(
                 count < SLEEP_COUNT_MAX,
                 "a task spins: it keeps sleeping until a deadline that has passed"

@@ -74,8 +74,8 @@ mod tests {
             let value = Value { writer: 3, number };
             let mut bytes = value.encode().to_vec();
             assert_eq!(Value::decode(&bytes), Some(value));
-            let at = number as usize % bytes.len();
-            bytes[at] ^= 1;
+            let position = number as usize % bytes.len();
+            bytes[position] ^= 1;
             assert_eq!(Value::decode(&bytes), None);
         }
     }

@@ -252,7 +252,7 @@ impl WorkloadContext {
             return;
         }
         self.history.acknowledged(partition, base, values);
-        let end = self.committed_count(|at| at == partition);
+        let end = self.committed_count(|topic_partition| topic_partition == partition);
         let is_unreplicated = self.replicas_count == 1;
         assert!(
             is_unreplicated || base < Some(Offset(end)),

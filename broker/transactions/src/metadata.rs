@@ -104,8 +104,8 @@ impl State {
 pub(crate) struct Partitions(pub(crate) BTreeMap<String, BTreeSet<i32>>);
 
 impl Partitions {
-    pub(crate) fn contains(&self, at: &TopicPartition) -> bool {
-        self.0.get(&at.topic).is_some_and(|indexes| indexes.contains(&at.partition.0))
+    pub(crate) fn contains(&self, partition: &TopicPartition) -> bool {
+        self.0.get(&partition.topic).is_some_and(|indexes| indexes.contains(&partition.partition.0))
     }
 
     /// Each topic with its partition indexes.
@@ -158,8 +158,8 @@ impl TransactionMetadata {
     ) -> Self {
         let started = if self.state == State::Ongoing { self.started } else { now };
         let mut next = Self { state: State::Ongoing, started, updated: now, client_version, ..self.clone() };
-        for at in added {
-            next.partitions.0.entry(at.topic.clone()).or_default().insert(at.partition.0);
+        for partition in added {
+            next.partitions.0.entry(partition.topic.clone()).or_default().insert(partition.partition.0);
         }
         next
     }

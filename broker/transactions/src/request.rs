@@ -217,7 +217,8 @@ fn add_partitions(
     now: TimestampMs,
 ) -> Result<Step, Refusal> {
     check_writer(known, producer)?;
-    let has_all = known.state == State::Ongoing && partitions.iter().all(|at| known.partitions.contains(at));
+    let has_all = known.state == State::Ongoing
+        && partitions.iter().all(|partition| known.partitions.contains(partition));
     success((!has_all).then(|| known.with_partitions(partitions, version, now)), producer)
 }
 
@@ -227,7 +228,8 @@ fn verify_partitions(
     partitions: &[TopicPartition],
 ) -> Result<Step, Refusal> {
     check_writer(known, producer)?;
-    let unverified = partitions.iter().filter(|at| !known.partitions.contains(at)).cloned().collect();
+    let unverified =
+        partitions.iter().filter(|partition| !known.partitions.contains(partition)).cloned().collect();
     Ok((None, Ok(Response { producer, unverified })))
 }
 

@@ -63,8 +63,8 @@ impl Report {
     }
 
     fn row(&mut self, case: &Case, metric: Metric) -> &mut Row {
-        let at = self.rows.iter().position(|row| row.case == case.number && row.metric == metric);
-        let at = at.unwrap_or_else(|| {
+        let index = self.rows.iter().position(|row| row.case == case.number && row.metric == metric);
+        let index = index.unwrap_or_else(|| {
             self.rows.push(Row {
                 case: case.number,
                 metric,
@@ -74,7 +74,7 @@ impl Report {
             });
             self.rows.len() - 1
         });
-        &mut self.rows[at]
+        &mut self.rows[index]
     }
 
     /// Fails if a figure of `kind` is missing or not finite.

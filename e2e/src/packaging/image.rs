@@ -129,8 +129,8 @@ fn libraries(programs: &[PathBuf]) -> Result<Vec<PathBuf>> {
 /// Whether a 64-bit ELF file has no interpreter.
 fn is_static(elf: &[u8]) -> bool {
     const INTERPRETER: usize = 3;
-    let number = |at: usize, bytes: usize| -> usize {
-        let field = elf.get(at..at + bytes).unwrap_or_default();
+    let number = |position: usize, bytes: usize| -> usize {
+        let field = elf.get(position..position + bytes).unwrap_or_default();
         field.iter().rev().fold(0, |number, byte| number << 8 | usize::from(*byte))
     };
     let start = number(32, 8);

@@ -245,8 +245,8 @@ fn malformed(random: &mut Random, key: i16, version: i16, round: usize) -> Vec<u
     let mut frame = probe::frame(key, version, 1, &body);
     if round.is_multiple_of(7) {
         // Flip a bit after the API key and version, where the header's client id and tagged fields are.
-        let at = 8 + random.below(frame.len() - 8);
-        frame[at] ^= 1 << random.below(8);
+        let position = 8 + random.below(frame.len() - 8);
+        frame[position] ^= 1 << random.below(8);
     }
     frame
 }

@@ -31,7 +31,9 @@ impl Positions {
             });
         }
         let share = client.describe_share_offsets(group).await?;
-        let starts = share.iter().filter_map(|(at, it)| Some((at.clone(), it.as_ref().ok()?.start?.into())));
+        let starts = share
+            .iter()
+            .filter_map(|(partition, it)| Some((partition.clone(), it.as_ref().ok()?.start?.into())));
         Ok(Self { offsets: starts.collect(), share })
     }
 
@@ -42,14 +44,17 @@ impl Positions {
 
     /// Fails if the position in one of these partitions could not be read.
     pub fn require_known(&self, partitions: &[TopicPartition]) -> Result<(), ClientError> {
-        partitions.iter().filter_map(|at| self.share.get(at)).try_for_each(|it| it.clone().map(drop))
+        partitions
+            .iter()
+            .filter_map(|partition| self.share.get(partition))
+            .try_for_each(|it| it.clone().map(drop))
     }
 }
 
 /// A share group's lag in a partition. Deleted records count in the reported lag until the group's next fetch, so it is
 /// limited to the length of a log that starts after the group's offset.
-pub fn share_lag(offsets: &ShareOffsets, at: &TopicPartition, range: LogRange) -> Option<i64> {
-    let offset = offsets.get(at)?.as_ref().ok()?;
+pub fn share_lag(offsets: &ShareOffsets, partition: &TopicPartition, range: LogRange) -> Option<i64> {
+    let offset = offsets.get(partition)?.as_ref().ok()?;
     let length = range.end.0 - range.start.0;
     match offset.start {
         None => (length == 0).then_some(0),
@@ -67,7 +72,7 @@ mod tests {
 
     #[test]
     fn an_unknown_share_lag_is_not_zero() {
-        let at = TopicPartition::new("t", PartitionIndex(0));
+        let partition = TopicPartition::new("t", PartitionIndex(0));
         let known = |start: Option<i64>, lag| Ok(ShareOffset { start: start.map(Offset), lag });
         for (offset, log_start, expected) in [
             (known(Some(2), Some(5)), 0, Some(5)),
@@ -78,7 +83,7 @@ mod tests {
             (Err(ClientError::ShutDown), 10, None),
         ] {
             let range = LogRange { start: Offset(log_start), end: Offset(10) };
-            assert_eq!(share_lag(&[(at.clone(), offset)].into(), &at, range), expected);
+            assert_eq!(share_lag(&[(partition.clone(), offset)].into(), &partition, range), expected);
         }
     }
 }

@@ -30,7 +30,7 @@ pub struct AddressSource {
 pub fn awaited(configuration: &Configuration) -> Option<&str> {
     let mut listeners = configuration.placement.listeners.iter();
     listeners
-        .find(|(_, at)| at.awaits_node_address(configuration.facts.node_id.0))
+        .find(|(_, placement)| placement.awaits_node_address(configuration.facts.node_id.0))
         .map(|(name, _)| name.as_str())
 }
 
@@ -79,21 +79,26 @@ impl AddressSource {
         let placement: Placement = configuration::read_placement(&self.placement)?;
         let node_id = configuration.facts.node_id;
         let mut has_changed = false;
-        for (name, at) in &placement.listeners {
+        for (name, listener_placement) in &placement.listeners {
             let facts = &configuration.facts;
-            let Some(current) = facts.listeners.get(name).filter(|current| current.bind.port == at.port)
+            let Some(current) =
+                facts.listeners.get(name).filter(|current| current.bind.port == listener_placement.port)
             else {
                 continue;
             };
-            let Some(address) = placement.advertised(at, node_id, &self.pod_name, self.host_ip) else {
+            let Some(address) =
+                placement.advertised(listener_placement, node_id, &self.pod_name, self.host_ip)
+            else {
                 continue;
             };
             let is_new = address != current.advertised;
             let lacks_certificate = || listeners::lacks(&configuration.spec, facts, name, &address.host);
-            if at.awaits_node_address(node_id.0) || (is_new && needs_certificate && lacks_certificate()) {
+            if listener_placement.awaits_node_address(node_id.0)
+                || (is_new && needs_certificate && lacks_certificate())
+            {
                 continue;
             }
-            configuration.placement.listeners.insert(name.clone(), at.clone());
+            configuration.placement.listeners.insert(name.clone(), listener_placement.clone());
             if is_new {
                 tracing::info!(listener = name, %address, "the listener has a new advertised address");
                 configuration.set_advertised(name, address)?;

@@ -368,9 +368,9 @@ impl Produce {
         let (key, value) = match &self.key_separator {
             None => (None, line),
             Some(separator) => {
-                let at = position(line, separator)
+                let cursor = position(line, separator)
                     .ok_or_else(|| format!("no key separator '{}'", separator.escape_debug()))?;
-                (Some(Bytes::copy_from_slice(&line[..at])), &line[at + separator.len()..])
+                (Some(Bytes::copy_from_slice(&line[..cursor])), &line[cursor + separator.len()..])
             }
         };
         let is_null = self.null_marker.as_ref().is_some_and(|marker| marker.as_bytes() == value);

@@ -199,7 +199,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
 }
 
 fn transaction_row(transaction: DescribedTransaction) -> Row {
-    let partition = |at: &TopicPartition| json!({"topic": at.topic, "partition": at.partition.0});
+    let partition = |topic_partition: &TopicPartition| json!({"topic": topic_partition.topic, "partition": topic_partition.partition.0});
     Row {
         json: json!({
             "transactionalId": transaction.id,

@@ -86,23 +86,24 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     let (direction, mut cursor) = start::complete(call, cursor, &partitions).await?;
     let is_whole_tail = call.text("from") == "live" && query.takes_all();
     let skipped = if is_whole_tail { start::catch_up(&mut cursor, &ranges, limit) } else { 0 };
-    let lane = |(at, range): (&TopicPartition, &LogRange)| {
-        Some(Lane::new(at.clone(), *range, Offset(*cursor.0.get(&at.partition.0)?), direction))
+    let lane = |(partition, range): (&TopicPartition, &LogRange)| {
+        Some(Lane::new(partition.clone(), *range, Offset(*cursor.0.get(&partition.partition.0)?), direction))
     };
     let mut lanes: Vec<Lane> = ranges.iter().filter_map(lane).collect();
-    cursor.0.extend(lanes.iter().map(|lane| (lane.at.partition.0, lane.position().0)));
+    cursor.0.extend(lanes.iter().map(|lane| (lane.topic_partition.partition.0, lane.position().0)));
     let start = cursor.to_string();
     let mut found = scan::run(&call.client, isolation, &mut lanes, &mut query, limit).await?;
     transactions::complete(&call.client, &topic.name, &mut found.records).await;
-    cursor.0.extend(lanes.iter().map(|lane| (lane.at.partition.0, lane.position().0)));
-    let unread = partitions.iter().filter(|at| lanes.binary_search_by(|lane| lane.at.cmp(at)).is_err());
-    let mut problems: Vec<String> =
-        unread.map(|at| format!("Partition {}: its leader is not available.", at.partition)).collect();
-    problems.extend(
-        lanes
-            .iter()
-            .filter_map(|lane| Some(format!("Partition {}: {}", lane.at.partition, lane.failure.as_ref()?))),
-    );
+    cursor.0.extend(lanes.iter().map(|lane| (lane.topic_partition.partition.0, lane.position().0)));
+    let unread = partitions
+        .iter()
+        .filter(|partition| lanes.binary_search_by(|lane| lane.topic_partition.cmp(partition)).is_err());
+    let mut problems: Vec<String> = unread
+        .map(|partition| format!("Partition {}: its leader is not available.", partition.partition))
+        .collect();
+    problems.extend(lanes.iter().filter_map(|lane| {
+        Some(format!("Partition {}: {}", lane.topic_partition.partition, lane.failure.as_ref()?))
+    }));
     let is_incomplete = !problems.is_empty();
     problems.truncate(10);
     problems.extend(query.reader.problem());
@@ -134,5 +135,5 @@ async fn has_open_transaction(call: &Call<'_>, ranges: &BTreeMap<TopicPartition,
     // In this order, new records cannot be mistaken for it.
     let all = ends(IsolationLevel::ReadUncommitted).await;
     let stable = ends(IsolationLevel::ReadCommitted).await;
-    stable.iter().any(|(at, stable)| all.get(at).is_some_and(|end| end > stable))
+    stable.iter().any(|(partition, stable)| all.get(partition).is_some_and(|end| end > stable))
 }

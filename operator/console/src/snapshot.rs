@@ -93,21 +93,23 @@ impl Snapshot {
         })
     }
 
-    pub fn reassignment(&self, at: &TopicPartition) -> Option<&Reassignment> {
-        self.reassignments.as_ref().ok()?.get(at)
+    pub fn reassignment(&self, partition: &TopicPartition) -> Option<&Reassignment> {
+        self.reassignments.as_ref().ok()?.get(partition)
     }
 
     /// A replica that a reassignment is still adding does not count as out of sync.
-    pub fn health(&self, at: &TopicPartition, partition: &Partition) -> Health {
-        let adding = self.reassignment(at).map_or(0, |reassignment| reassignment.adding.len());
+    pub fn health(&self, topic_partition: &TopicPartition, partition: &Partition) -> Health {
+        let adding = self.reassignment(topic_partition).map_or(0, |reassignment| reassignment.adding.len());
         let requested = partition.replicas.len().saturating_sub(adding);
-        let is_confirmed =
-            self.ranges.contains_key(at) && !partition.isr.iter().any(|id| self.unresponsive.contains(id));
+        let is_confirmed = self.ranges.contains_key(topic_partition)
+            && !partition.isr.iter().any(|id| self.unresponsive.contains(id));
         match partition.isr.len() {
             _ if partition.leader == NodeId::NONE => Health::Offline,
             count if count >= requested && is_confirmed => Health::InSync,
             count if count >= requested => Health::Unknown,
-            count if self.min_isr.get(&at.topic).is_some_and(|min| count < *min) => Health::BelowMinIsr,
+            count if self.min_isr.get(&topic_partition.topic).is_some_and(|min| count < *min) => {
+                Health::BelowMinIsr
+            }
             _ => Health::UnderReplicated,
         }
     }
@@ -125,30 +127,36 @@ impl Snapshot {
     }
 
     /// The size of a replica.
-    pub fn size(&self, at: &TopicPartition, broker: NodeId) -> Option<i64> {
-        self.sizes.get(at)?.get(&broker).copied()
+    pub fn size(&self, partition: &TopicPartition, broker: NodeId) -> Option<i64> {
+        self.sizes.get(partition)?.get(&broker).copied()
     }
 
     /// A group's lag in each topic that it reads; `None` where its position or the end of a partition is unknown.
     pub fn lags<'a>(&self, group: &'a Group) -> BTreeMap<&'a str, Option<i64>> {
-        let mut positions: BTreeMap<_, _> =
-            group.assigned.iter().flatten().chain(group.share.keys()).map(|at| (at, None)).collect();
-        positions.extend(group.committed.iter().flatten().map(|(at, offset)| (at, Some(*offset))));
+        let mut positions: BTreeMap<_, _> = group
+            .assigned
+            .iter()
+            .flatten()
+            .chain(group.share.keys())
+            .map(|partition| (partition, None))
+            .collect();
+        positions
+            .extend(group.committed.iter().flatten().map(|(partition, offset)| (partition, Some(*offset))));
         let mut lags = BTreeMap::new();
-        for (at, committed) in positions {
-            if self.metadata.topics.contains_key(&at.topic) {
-                let sum = lags.entry(at.topic.as_str()).or_insert(Some(0_i64));
-                *sum = total([*sum, self.lag(group, at, committed)]);
+        for (partition, committed) in positions {
+            if self.metadata.topics.contains_key(&partition.topic) {
+                let sum = lags.entry(partition.topic.as_str()).or_insert(Some(0_i64));
+                *sum = total([*sum, self.lag(group, partition, committed)]);
             }
         }
         lags
     }
 
-    fn lag(&self, group: &Group, at: &TopicPartition, committed: Option<Offset>) -> Option<i64> {
-        if group.share.contains_key(at) {
-            return admin::positions::share_lag(&group.share, at, *self.ranges.get(at)?);
+    fn lag(&self, group: &Group, partition: &TopicPartition, committed: Option<Offset>) -> Option<i64> {
+        if group.share.contains_key(partition) {
+            return admin::positions::share_lag(&group.share, partition, *self.ranges.get(partition)?);
         }
-        lag(at, committed, *self.ranges.get(at)?, &self.overheads)
+        lag(partition, committed, *self.ranges.get(partition)?, &self.overheads)
     }
 
     /// A group's lag in the partitions in which it has committed an offset.
@@ -156,9 +164,12 @@ impl Snapshot {
         if group.share.values().any(|it| it.is_err()) {
             return None;
         }
-        let committed =
-            group.committed.as_ref()?.iter().filter(|(at, _)| self.metadata.topics.contains_key(&at.topic));
-        total(committed.map(|(at, offset)| self.lag(group, at, Some(*offset))))
+        let committed = group
+            .committed
+            .as_ref()?
+            .iter()
+            .filter(|(partition, _)| self.metadata.topics.contains_key(&partition.topic));
+        total(committed.map(|(partition, offset)| self.lag(group, partition, Some(*offset))))
     }
 
     /// Why a topic may have more groups than are known.

@@ -29,10 +29,10 @@ pub async fn lagging_partition<E: Env>(
     }
     let reassignments = client.list_partition_reassignments().await?;
     let first = lagging.into_iter().filter_map(|(id, partitions)| {
-        let is_added = |at: &TopicPartition| {
-            reassignments.get(at).is_some_and(|reassignment| reassignment.adding.contains(&id))
+        let is_added = |topic_partition: &TopicPartition| {
+            reassignments.get(topic_partition).is_some_and(|reassignment| reassignment.adding.contains(&id))
         };
-        Some((id, partitions.into_iter().find(|at| !is_added(at))?))
+        Some((id, partitions.into_iter().find(|topic_partition| !is_added(topic_partition))?))
     });
     Ok(unless_exempt(node, &metadata.brokers.keys().copied().collect(), first.collect()))
 }
@@ -56,8 +56,8 @@ mod tests {
     fn one_broker_stays_ready_when_all_lag() {
         let unready = |live: &[i32], lagging: &[i32]| -> Vec<i32> {
             let live = live.iter().copied().map(NodeId).collect();
-            let at = TopicPartition::new("t", PartitionIndex(0));
-            let lagging: BTreeMap<_, _> = lagging.iter().map(|id| (NodeId(*id), at.clone())).collect();
+            let partition = TopicPartition::new("t", PartitionIndex(0));
+            let lagging: BTreeMap<_, _> = lagging.iter().map(|id| (NodeId(*id), partition.clone())).collect();
             (0..3).filter(|id| unless_exempt(NodeId(*id), &live, lagging.clone()).is_some()).collect()
         };
         assert_eq!(unready(&[0, 1, 2], &[0, 1]), [0, 1]);

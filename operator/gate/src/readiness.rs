@@ -44,9 +44,11 @@ impl Readiness {
     /// Records the result of a check that ran from `started` until `now`.
     pub fn record(&mut self, lagging: Option<TopicPartition>, started: Instant, now: Instant) {
         self.state = match (&self.state, lagging) {
-            (State::Unchecked | State::CatchingUp(_), Some(at)) => State::CatchingUp(at),
-            (State::InSync, Some(at)) => State::Suspect(at),
-            (State::Suspect(_) | State::Behind(_) | State::Recovering(_), Some(at)) => State::Behind(at),
+            (State::Unchecked | State::CatchingUp(_), Some(partition)) => State::CatchingUp(partition),
+            (State::InSync, Some(partition)) => State::Suspect(partition),
+            (State::Suspect(_) | State::Behind(_) | State::Recovering(_), Some(partition)) => {
+                State::Behind(partition)
+            }
             (State::Behind(_), None) => State::Recovering(now),
             (State::Recovering(since), None) if now.saturating_since(*since) < RECOVERY => {
                 State::Recovering(*since)
@@ -64,9 +66,9 @@ impl Readiness {
             State::Unchecked => {
                 Some("it is not known yet whether the broker's replicas are in sync".to_owned())
             }
-            State::CatchingUp(at) => Some(format!("the replica of {at} is not in sync yet")),
-            State::Suspect(at) | State::Behind(at) => {
-                Some(format!("the replica of {at} is no longer in sync"))
+            State::CatchingUp(partition) => Some(format!("the replica of {partition} is not in sync yet")),
+            State::Suspect(partition) | State::Behind(partition) => {
+                Some(format!("the replica of {partition} is no longer in sync"))
             }
             State::Recovering(_) => Some(format!(
                 "the broker's replicas have been in sync for less than {} s",

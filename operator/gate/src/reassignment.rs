@@ -46,8 +46,8 @@ pub struct Layout {
 
 impl Layout {
     /// Whether a broker's replica fits into one of its log directories, with 10% headroom for indexes and new records.
-    pub fn has_space(&self, at: &TopicPartition, broker: NodeId, path: &str) -> bool {
-        let size_bytes = self.sizes.get(&(at.clone(), broker)).copied().unwrap_or_default();
+    pub fn has_space(&self, partition: &TopicPartition, broker: NodeId, path: &str) -> bool {
+        let size_bytes = self.sizes.get(&(partition.clone(), broker)).copied().unwrap_or_default();
         let usable = self.usable_bytes.get(&(broker, path.to_owned()));
         usable.is_none_or(|usable| size_bytes + size_bytes / 10 <= *usable)
     }
@@ -114,8 +114,8 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
     }
     for (name, topic) in &client.all_topics().await?.topics {
         for partition in &topic.partitions {
-            let at = TopicPartition::new(name.clone(), partition.index);
-            let size = |id: &NodeId| sizes.get(&(at.clone(), *id)).copied().unwrap_or_default();
+            let topic_partition = TopicPartition::new(name.clone(), partition.index);
+            let size = |id: &NodeId| sizes.get(&(topic_partition.clone(), *id)).copied().unwrap_or_default();
             let bytes = size(&partition.leader);
             let mut entry = Partition {
                 replicas: partition.replicas.clone(),
@@ -125,13 +125,13 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
                 bytes,
                 remaining_bytes: None,
             };
-            if let Some(reassigning) = reassigning.get(&at) {
+            if let Some(reassigning) = reassigning.get(&topic_partition) {
                 entry.replicas = reassigning.target();
                 entry.origin.retain(|id| !reassigning.adding.contains(id));
                 let missing = reassigning.adding.iter().filter(|id| !partition.isr.contains(id));
                 entry.remaining_bytes = Some(missing.map(|id| bytes.saturating_sub(size(id))).sum());
             }
-            layout.partitions.insert(at, entry);
+            layout.partitions.insert(topic_partition, entry);
         }
     }
     Ok(Layout { sizes, ..layout })
@@ -164,19 +164,23 @@ pub async fn start_reassignments<E: Env>(
     targets: BTreeMap<TopicPartition, Vec<NodeId>>,
     bytes_per_second: u64,
 ) -> Result<(), ClientError> {
-    let copies = targets.iter().filter_map(|(at, target)| {
-        let Partition { origin, .. } = layout.partitions.get(at)?;
-        Some((at, (origin.as_slice(), target.as_slice())))
+    let copies = targets.iter().filter_map(|(topic_partition, target)| {
+        let Partition { origin, .. } = layout.partitions.get(topic_partition)?;
+        Some((topic_partition, (origin.as_slice(), target.as_slice())))
     });
     set_throttles(client, &copies.collect(), bytes_per_second).await?;
     if targets.is_empty() {
         return Ok(());
     }
-    let is_resized = |(at, target): (&TopicPartition, &Vec<NodeId>)| {
-        layout.partitions.get(at).is_some_and(|partition| partition.replicas.len() != target.len())
+    let is_resized = |(topic_partition, target): (&TopicPartition, &Vec<NodeId>)| {
+        layout
+            .partitions
+            .get(topic_partition)
+            .is_some_and(|partition| partition.replicas.len() != target.len())
     };
     let resizes = targets.iter().any(is_resized);
-    let targets = targets.into_iter().map(|(at, target)| (at, Some(target))).collect();
+    let targets =
+        targets.into_iter().map(|(topic_partition, target)| (topic_partition, Some(target))).collect();
     let started = client.alter_partition_reassignments(&targets, resizes).await;
     started.into_iter().try_for_each(|(_, outcome)| outcome)
 }
@@ -216,11 +220,11 @@ fn throttle_configs(
     let change = |name: &str, op, value| AlterConfig { name: name.to_owned(), op, value: Some(value) };
     // By topic: the throttled leader replicas and the throttled follower replicas.
     let mut replicas: BTreeMap<&str, [Vec<String>; 2]> = BTreeMap::new();
-    for (at, (origin, target)) in copies {
-        let name = |id: &NodeId| format!("{}:{id}", at.partition);
+    for (partition, (origin, target)) in copies {
+        let name = |id: &NodeId| format!("{}:{id}", partition.partition);
         let mut added = target.iter().filter(|id| !origin.contains(id)).map(name).peekable();
         if added.peek().is_some() {
-            let [leaders, followers] = replicas.entry(&at.topic).or_default();
+            let [leaders, followers] = replicas.entry(&partition.topic).or_default();
             leaders.extend(origin.iter().map(name));
             followers.extend(added);
         }
@@ -315,9 +319,9 @@ mod tests {
         let reassigning = |adding: &[NodeId], removing: &[NodeId]| {
             let reassigning =
                 Reassignment { replicas: ids.to_vec(), adding: adding.into(), removing: removing.into() };
-            let at = TopicPartition::new("t", PartitionIndex(1));
+            let partition = TopicPartition::new("t", PartitionIndex(1));
             let partitions = [(PartitionIndex(0), &ids[..3]), (PartitionIndex(1), &ids[..])];
-            replication_factor("t", partitions, &[(at, reassigning)].into())
+            replication_factor("t", partitions, &[(partition, reassigning)].into())
         };
         assert_eq!(reassigning(&ids[3..], &ids[..1]), Some(3));
         assert_eq!(reassigning(&ids[3..], &[]), None);
@@ -327,9 +331,9 @@ mod tests {
 
     #[test]
     fn throttles_list_the_leader_and_follower_replicas() {
-        let at = |partition| TopicPartition::new("t", PartitionIndex(partition));
-        let reassigning = at(4);
-        let reordered = at(5);
+        let topic_partition = |partition| TopicPartition::new("t", PartitionIndex(partition));
+        let reassigning = topic_partition(4);
+        let reordered = topic_partition(5);
         let ids = [1, 2, 3].map(NodeId);
         let copies = [(&reassigning, (&ids[..2], &ids[1..])), (&reordered, (&ids[..], &ids[..]))]
             .into_iter()

@@ -52,7 +52,7 @@ pub enum Obstacle {
     /// A partition would fall below `min.insync.replicas` and reject writes.
     Partition {
         /// The partition.
-        at: TopicPartition,
+        topic_partition: TopicPartition,
         /// The size of its ISR after the stop.
         left: usize,
         /// Its `min.insync.replicas`.
@@ -64,7 +64,7 @@ pub enum Obstacle {
     /// stops.
     NoSpareReplica {
         /// The first such partition.
-        at: TopicPartition,
+        topic_partition: TopicPartition,
         /// Its replication factor.
         replicas: usize,
         /// The number of such partitions.
@@ -73,14 +73,14 @@ pub enum Obstacle {
     /// A partition has out-of-sync replicas, which may be the only ones available when the cluster starts again.
     OutOfSync {
         /// The partition.
-        at: TopicPartition,
+        topic_partition: TopicPartition,
         /// The replicas that are not in sync.
         missing: BTreeSet<NodeId>,
     },
     /// No other broker leads a partition, so none is known to have all of its records.
     NoOtherLeader {
         /// The partition.
-        at: TopicPartition,
+        topic_partition: TopicPartition,
     },
     /// The metadata quorum would have no majority.
     Quorum {
@@ -96,15 +96,18 @@ pub enum Obstacle {
 impl fmt::Display for Obstacle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Obstacle::Partition { at, left, needed, missing } => {
+            Obstacle::Partition { topic_partition: partition, left, needed, missing } => {
                 write!(
                     f,
-                    "partition {at} would have {left} in-sync replica(s), fewer than min.insync.replicas ({needed})"
+                    "partition {partition} would have {left} in-sync replica(s), fewer than min.insync.replicas ({needed})"
                 )?;
                 wait_for(f, "broker", missing)
             }
-            Obstacle::NoSpareReplica { at, replicas, count } => {
-                write!(f, "partition {at} has {replicas} replica(s), no more than min.insync.replicas")?;
+            Obstacle::NoSpareReplica { topic_partition: partition, replicas, count } => {
+                write!(
+                    f,
+                    "partition {partition} has {replicas} replica(s), no more than min.insync.replicas"
+                )?;
                 if *count > 1 {
                     write!(f, ", as do {} other partition(s)", count - 1)?;
                 }
@@ -113,13 +116,13 @@ impl fmt::Display for Obstacle {
                      briefly unavailable",
                 )
             }
-            Obstacle::OutOfSync { at, missing } => {
-                write!(f, "not all replicas of partition {at} are in sync")?;
+            Obstacle::OutOfSync { topic_partition: partition, missing } => {
+                write!(f, "not all replicas of partition {partition} are in sync")?;
                 wait_for(f, "broker", missing)
             }
-            Obstacle::NoOtherLeader { at } => write!(
+            Obstacle::NoOtherLeader { topic_partition: partition } => write!(
                 f,
-                "no other broker leads partition {at}: bring back a broker that has a replica of it"
+                "no other broker leads partition {partition}: bring back a broker that has a replica of it"
             ),
             Obstacle::Quorum { left, voters, missing } => {
                 write!(
@@ -190,7 +193,10 @@ pub async fn may_shut_down<E: Env>(
             let missing = partition.replicas.difference(&partition.in_sync);
             let missing: BTreeSet<NodeId> = missing.filter(|id| nodes.contains(id)).copied().collect();
             if !missing.is_empty() {
-                return Err(Refusal::Obstacle(Obstacle::OutOfSync { at: partition.at, missing }));
+                return Err(Refusal::Obstacle(Obstacle::OutOfSync {
+                    topic_partition: partition.topic_partition,
+                    missing,
+                }));
             }
         }
     }
@@ -210,8 +216,8 @@ pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result
         if let Some(lost) =
             hosted.into_iter().find(|partition| [node, NodeId::NONE].contains(&partition.leader))
         {
-            let at = TopicPartition::new(name.clone(), lost.index);
-            return Err(Refusal::Obstacle(Obstacle::NoOtherLeader { at }));
+            let topic_partition = TopicPartition::new(name.clone(), lost.index);
+            return Err(Refusal::Obstacle(Obstacle::NoOtherLeader { topic_partition }));
         }
     }
     let stop = Stop {
@@ -234,7 +240,7 @@ pub async fn unavailable_partitions<E: Env>(
     Ok(partitions
         .into_iter()
         .filter(|partition| !partition.has_spare_replica())
-        .map(|partition| partition.at)
+        .map(|partition| partition.topic_partition)
         .collect())
 }
 
@@ -280,7 +286,7 @@ impl View {
             } else if left < partition.needed {
                 let absent = partition.replicas.difference(&partition.in_sync);
                 return Some(Obstacle::Partition {
-                    at: partition.at.clone(),
+                    topic_partition: partition.topic_partition.clone(),
                     left,
                     needed: partition.needed,
                     missing: absent.filter(|id| !stop.nodes.contains(id)).copied().collect(),
@@ -289,7 +295,7 @@ impl View {
         }
         let first = without_spare.first().filter(|_| !stop.allows_unavailable)?;
         Some(Obstacle::NoSpareReplica {
-            at: first.at.clone(),
+            topic_partition: first.topic_partition.clone(),
             replicas: first.replicas.len(),
             count: without_spare.len(),
         })

@@ -18,7 +18,7 @@ const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(2);
 /// A partition with a replica on one of the nodes that are to stop.
 #[derive(Clone, Debug)]
 pub(crate) struct Partition {
-    pub(crate) at: TopicPartition,
+    pub(crate) topic_partition: TopicPartition,
     pub(crate) replicas: BTreeSet<NodeId>,
     pub(crate) in_sync: BTreeSet<NodeId>,
     /// The topic's `min.insync.replicas`.
@@ -90,7 +90,7 @@ pub(crate) async fn partitions<E: Env>(
         // A partition without a leader is already unavailable.
         let led = topic.partitions.iter().filter(|partition| partition.leader != NodeId::NONE);
         let all = led.map(|partition| Partition {
-            at: TopicPartition::new((*name).clone(), partition.index),
+            topic_partition: TopicPartition::new((*name).clone(), partition.index),
             replicas: partition.replicas.iter().copied().collect(),
             in_sync: partition.isr.iter().copied().collect(),
             needed,

@@ -300,7 +300,9 @@ async fn apply(
     }
     if !plan.resizes.is_empty() {
         let outcomes = resize(client, &plan.resizes).await?;
-        failed.extend(outcomes.into_iter().filter_map(|(at, outcome)| Some((at.topic, outcome.err()?))));
+        failed.extend(
+            outcomes.into_iter().filter_map(|(partition, outcome)| Some((partition.topic, outcome.err()?))),
+        );
     }
     let mut errors = Vec::new();
     for (name, error) in failed {
@@ -340,9 +342,9 @@ async fn resize(
     resizes: &BTreeMap<String, usize>,
 ) -> Result<Vec<(TopicPartition, Result<(), ClientError>)>, UpError> {
     let layout = gate::layout(client).await?;
-    let placed = layout.partitions.into_iter().map(|(at, gate::Partition { replicas, bytes, .. })| {
-        let replication_factor = resizes.get(&at.topic).copied().unwrap_or(replicas.len());
-        (at, PlacedPartition { replicas, replication_factor, bytes })
+    let placed = layout.partitions.into_iter().map(|(partition, gate::Partition { replicas, bytes, .. })| {
+        let replication_factor = resizes.get(&partition.topic).copied().unwrap_or(replicas.len());
+        (partition, PlacedPartition { replicas, replication_factor, bytes })
     });
     let options = balance::Options { strategy: api::RebalanceStrategy::Load, ..Default::default() };
     let Moves { targets, .. } =
@@ -352,7 +354,7 @@ async fn resize(
                 too_few.replication_factor, too_few.brokers
             ))
         })?;
-    let targets = targets.into_iter().map(|(at, replicas)| (at, Some(replicas))).collect();
+    let targets = targets.into_iter().map(|(partition, replicas)| (partition, Some(replicas))).collect();
     Ok(client.alter_partition_reassignments(&targets, true).await)
 }
 

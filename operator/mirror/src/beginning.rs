@@ -67,7 +67,7 @@ pub(crate) async fn initialize<E: Env>(
     let all: Vec<TopicPartition> = topics.iter().flat_map(|topic| partitions(topic)).collect();
     let ends = stable_offsets(&session.link.source, &all).await;
     let record = |topic: &&Topic| {
-        let end = |at| ends.get(at).and_then(|end| end.clone().ok()).unwrap_or(-1);
+        let end = |topic_partition| ends.get(topic_partition).and_then(|end| end.clone().ok()).unwrap_or(-1);
         let offsets = partitions(topic).iter().map(end).collect();
         store.record(
             key(&topic.name),

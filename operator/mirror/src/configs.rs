@@ -157,13 +157,14 @@ async fn has_own_records<E: Env>(session: &Session<'_, E>, route: &Arc<Route>) -
         return Some(true);
     }
     let partitions = Vec::from_iter(route.source_partitions());
-    let due = Vec::from_iter(partitions.iter().map(|at| (at.clone(), Arc::clone(route))));
+    let due = Vec::from_iter(partitions.iter().map(|partition| (partition.clone(), Arc::clone(route))));
     // A restored source has its old configs before the copier has noticed.
     copier::agrees(session, &due).await.into_iter().all(|agrees| agrees).then_some(())?;
     let mut has_history = false;
     if session.link.keeps_offsets() {
-        for (at, start) in offsets(&session.link.target, &partitions, OffsetSpec::Earliest).await {
-            has_history |= start.ok()? < Progress::stored(&session.store, route, at.partition.0)?.history_end;
+        for (partition, start) in offsets(&session.link.target, &partitions, OffsetSpec::Earliest).await {
+            has_history |=
+                start.ok()? < Progress::stored(&session.store, route, partition.partition.0)?.history_end;
         }
     }
     Some(has_history)

@@ -204,8 +204,12 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
 }
 
 impl<'a, E: Env> Copier<'a, E> {
-    fn update<T>(&self, at: &TopicPartition, change: impl FnOnce(&mut PartitionState) -> T) -> Option<T> {
-        self.session.link.monitor.lock().partitions.get_mut(at).map(change)
+    fn update<T>(
+        &self,
+        partition: &TopicPartition,
+        change: impl FnOnce(&mut PartitionState) -> T,
+    ) -> Option<T> {
+        self.session.link.monitor.lock().partitions.get_mut(partition).map(change)
     }
 
     fn set_routes(&mut self, routes: &Routes) {
@@ -213,20 +217,26 @@ impl<'a, E: Env> Copier<'a, E> {
             let is_paused = |route: &Route| route.state == LinkState::Paused;
             (&a.copy_id, a.source_id, is_paused(a)) == (&b.copy_id, b.source_id, is_paused(b))
         };
-        let is_kept =
-            |at: &TopicPartition, old: &Route| routes.get(&at.topic).is_some_and(|new| is_same(old, new));
-        let gone = self.slots.iter().filter(|(at, slot)| !is_kept(at, &slot.route));
-        for at in gone.map(|(at, _)| at.clone()).collect::<Vec<_>>() {
-            self.halt(&at, Phase::Paused);
-            self.slots.remove(&at);
+        let is_kept = |topic_partition: &TopicPartition, old: &Route| {
+            routes.get(&topic_partition.topic).is_some_and(|new| is_same(old, new))
+        };
+        let gone = self.slots.iter().filter(|(topic_partition, slot)| !is_kept(topic_partition, &slot.route));
+        for topic_partition in gone.map(|(topic_partition, _)| topic_partition.clone()).collect::<Vec<_>>() {
+            self.halt(&topic_partition, Phase::Paused);
+            self.slots.remove(&topic_partition);
         }
         let mut state = self.session.link.monitor.lock();
-        state.partitions.retain(|at, partition| is_kept(at, &partition.route));
+        state.partitions.retain(|topic_partition, partition| is_kept(topic_partition, &partition.route));
         for route in routes.values() {
-            for at in route.source_partitions().filter(|at| self.session.owns(at)) {
-                state.partitions.entry(at.clone()).or_insert_with(|| PartitionState::new(Arc::clone(route)));
+            for topic_partition in
+                route.source_partitions().filter(|topic_partition| self.session.owns(topic_partition))
+            {
+                state
+                    .partitions
+                    .entry(topic_partition.clone())
+                    .or_insert_with(|| PartitionState::new(Arc::clone(route)));
                 let phase = Phase::Waiting(Instant::default());
-                self.slots.entry(at).or_insert_with(|| Slot {
+                self.slots.entry(topic_partition).or_insert_with(|| Slot {
                     route: Arc::clone(route),
                     phase,
                     attempt: 0,
@@ -261,39 +271,46 @@ impl<'a, E: Env> Copier<'a, E> {
 
     /// Keeps the errors that the fetcher and the producer retry by themselves, to explain a lack of progress.
     fn note_retries(&mut self) {
-        for (at, error) in self.fetcher.take_retried() {
-            self.update(&at, |partition| partition.retried = Some(Side::Source.failed("fetch", &error)));
+        for (topic_partition, error) in self.fetcher.take_retried() {
+            self.update(&topic_partition, |partition| {
+                partition.retried = Some(Side::Source.failed("fetch", &error))
+            });
         }
         for (target, error) in self.producer.take_retried() {
-            let Some(at) = self.sources.get(&target) else { continue };
-            self.update(at, |partition| partition.retried = Some(Side::Target.failed("write", &error)));
+            let Some(topic_partition) = self.sources.get(&target) else { continue };
+            self.update(topic_partition, |partition| {
+                partition.retried = Some(Side::Target.failed("write", &error))
+            });
         }
     }
 
     fn pause_stalled(&mut self) {
         let now = self.session.link.env().now();
         self.stalled_bytes = 0;
-        for (at, slot) in &self.slots {
+        for (partition, slot) in &self.slots {
             if let Phase::Copying(copying) = &slot.phase
                 && copying.writes > 0
                 && now.saturating_since(copying.written_at) > STALL
             {
                 self.stalled_bytes += copying.buffered_bytes;
-                self.fetcher.set_paused(at, true);
+                self.fetcher.set_paused(partition, true);
             }
         }
     }
 
     fn restart_requested(&mut self) {
         let mut requested = Vec::new();
-        for (at, partition) in &mut self.session.link.monitor.lock().partitions {
+        for (topic_partition, partition) in &mut self.session.link.monitor.lock().partitions {
             let is_running = || {
-                self.slots.get(at).is_some_and(|slot| matches!(slot.phase, Phase::Copying(_) | Phase::Paused))
+                self.slots
+                    .get(topic_partition)
+                    .is_some_and(|slot| matches!(slot.phase, Phase::Copying(_) | Phase::Paused))
             };
-            requested
-                .extend((std::mem::take(&mut partition.needs_start) && is_running()).then(|| at.clone()));
+            requested.extend(
+                (std::mem::take(&mut partition.needs_start) && is_running()).then(|| topic_partition.clone()),
+            );
         }
-        requested.iter().for_each(|at| self.restart(at));
+        requested.iter().for_each(|topic_partition| self.restart(topic_partition));
     }
 
     fn start_due(&mut self) {
@@ -302,15 +319,15 @@ impl<'a, E: Env> Copier<'a, E> {
         let now = session.link.env().now();
         // Those that have failed repeatedly start by themselves, because a call takes as long as its slowest partition.
         let mut due: [Vec<(Attempt, Arc<Route>)>; 2] = Default::default();
-        for (at, slot) in &mut self.slots {
+        for (partition, slot) in &mut self.slots {
             if matches!(slot.phase, Phase::Waiting(until) if until <= now)
-                && !self.transactions.as_ref().is_some_and(|transactions| transactions.has(at))
+                && !self.transactions.as_ref().is_some_and(|transactions| transactions.has(partition))
             {
                 self.attempts += 1;
                 slot.phase = Phase::Starting;
                 slot.attempt = self.attempts;
                 due[usize::from(slot.failures > 1)]
-                    .push(((at.clone(), slot.attempt), Arc::clone(&slot.route)));
+                    .push(((partition.clone(), slot.attempt), Arc::clone(&slot.route)));
             }
         }
         for due in due.into_iter().filter(|due| !due.is_empty()) {
@@ -319,59 +336,59 @@ impl<'a, E: Env> Copier<'a, E> {
     }
 
     /// Stops fetching and writing a partition, and drops its buffer.
-    fn halt(&mut self, at: &TopicPartition, phase: Phase) {
-        let Some(slot) = self.slots.get_mut(at) else { return };
+    fn halt(&mut self, topic_partition: &TopicPartition, phase: Phase) {
+        let Some(slot) = self.slots.get_mut(topic_partition) else { return };
         if let Phase::Copying(copying) = std::mem::replace(&mut slot.phase, phase) {
-            self.fetcher.remove(at);
+            self.fetcher.remove(topic_partition);
             self.producer.remove(&copying.target);
             self.sources.remove(&copying.target);
             self.buffered_bytes -= copying.buffered_bytes;
         }
-        self.update(at, |partition| partition.is_copying = false);
+        self.update(topic_partition, |partition| partition.is_copying = false);
     }
 
     /// Halts a partition until its backoff has passed. What may be a change of leader is reported only if it repeats.
-    fn fail(&mut self, at: &TopicPartition, problem: Problem) {
-        let Some(slot) = self.slots.get_mut(at) else { return };
+    fn fail(&mut self, topic_partition: &TopicPartition, problem: Problem) {
+        let Some(slot) = self.slots.get_mut(topic_partition) else { return };
         let backoff = (RESTART_BACKOFF.0 * (1 << slot.failures.min(8))).min(RESTART_BACKOFF.1);
         slot.failures += 1;
         let may_pass = matches!(problem.reason, Reason::SourceUnavailable | Reason::TargetUnavailable);
         let is_reported = !may_pass || slot.failures > 2;
-        self.halt(at, Phase::Waiting(self.session.link.env().now() + backoff));
-        self.update(at, |partition| {
+        self.halt(topic_partition, Phase::Waiting(self.session.link.env().now() + backoff));
+        self.update(topic_partition, |partition| {
             partition.retried = Some(problem.clone());
             if !is_reported {
-                tracing::info!(partition = %at, "{}", problem.message);
+                tracing::info!(partition = %topic_partition, "{}", problem.message);
             } else if partition
                 .problem
                 .replace(problem.clone())
                 .is_none_or(|old| old.reason != problem.reason)
             {
-                tracing::warn!(reason = ?problem.reason, partition = %at, "{}", problem.message);
+                tracing::warn!(reason = ?problem.reason, partition = %topic_partition, "{}", problem.message);
             }
         });
     }
 
     /// Clears the problem of a partition that has made progress.
-    fn recover(&mut self, at: &TopicPartition) {
-        if let Some(slot) = self.slots.get_mut(at) {
+    fn recover(&mut self, topic_partition: &TopicPartition) {
+        if let Some(slot) = self.slots.get_mut(topic_partition) {
             slot.failures = 0;
         }
-        let ended = self.update(at, |partition| {
+        let ended = self.update(topic_partition, |partition| {
             partition.retried = None;
             partition.problem.take()
         });
         if ended.flatten().is_some() {
-            tracing::info!(partition = %at, "copying again");
+            tracing::info!(partition = %topic_partition, "copying again");
         }
     }
 
-    fn is_current(&self, (at, attempt): &Attempt) -> bool {
-        self.slots.get(at).is_some_and(|slot| slot.attempt == *attempt)
+    fn is_current(&self, (partition, attempt): &Attempt) -> bool {
+        self.slots.get(partition).is_some_and(|slot| slot.attempt == *attempt)
     }
 
-    fn copying(&mut self, at: &TopicPartition) -> Option<&mut Copying> {
-        match &mut self.slots.get_mut(at)?.phase {
+    fn copying(&mut self, partition: &TopicPartition) -> Option<&mut Copying> {
+        match &mut self.slots.get_mut(partition)?.phase {
             Phase::Copying(copying) => Some(copying),
             _ => None,
         }
@@ -391,18 +408,20 @@ impl<'a, E: Env> Copier<'a, E> {
             }
             Done::Stored(attempts, stored) => {
                 for attempt in attempts {
-                    let at = &attempt.0;
+                    let partition = &attempt.0;
                     let is_current = self.is_current(&attempt);
-                    let held =
-                        self.copying(at).filter(|_| is_current).and_then(|copying| copying.held.take());
+                    let held = self
+                        .copying(partition)
+                        .filter(|_| is_current)
+                        .and_then(|copying| copying.held.take());
                     match (held, &stored) {
                         (None, _) => {}
                         (Some(held), Ok(())) => {
-                            self.unbuffer(at, held.bytes.len());
+                            self.unbuffer(partition, held.bytes.len());
                             self.enqueue(&held);
                         }
                         (Some(_), Err(error)) => {
-                            self.fail(at, Side::Target.failed("write to the state topic", error))
+                            self.fail(partition, Side::Target.failed("write to the state topic", error))
                         }
                     }
                 }
@@ -410,13 +429,13 @@ impl<'a, E: Env> Copier<'a, E> {
         }
     }
 
-    fn on_started(&mut self, at: &TopicPartition, started: Started) {
-        let Some(slot) = self.slots.get_mut(at) else { return };
+    fn on_started(&mut self, topic_partition: &TopicPartition, started: Started) {
+        let Some(slot) = self.slots.get_mut(topic_partition) else { return };
         let route = Arc::clone(&slot.route);
         let next = started.progress.next;
         let position = FetchPosition { offset: Offset(next), epoch: started.epoch };
         let is_paused = route.state == LinkState::Paused;
-        let target = route.target_of(at);
+        let target = route.target_of(topic_partition);
         slot.phase = if is_paused {
             Phase::Paused
         } else {
@@ -436,7 +455,7 @@ impl<'a, E: Env> Copier<'a, E> {
         };
         let now = Now::read(self.session.link.env());
         let behind_since_ms = started.history.map_or(now.wall_ms, History::behind_since_ms);
-        self.update(at, |partition| {
+        self.update(topic_partition, |partition| {
             partition.lag.advance(next);
             partition.lag.inherit(now.monotonic_ms_at(behind_since_ms));
             partition.is_dirty |= !is_paused;
@@ -446,12 +465,12 @@ impl<'a, E: Env> Copier<'a, E> {
             partition.follows_log_start = started.log_starts.is_some();
             partition.keeps_history = started.keeps_history;
         });
-        tombstones::check(self.session, at);
+        tombstones::check(self.session, topic_partition);
         if is_paused {
-            return self.recover(at);
+            return self.recover(topic_partition);
         }
-        self.sources.insert(target.clone(), at.clone());
-        self.fetcher.assign(at, route.source_id, position);
+        self.sources.insert(target.clone(), topic_partition.clone());
+        self.fetcher.assign(topic_partition, route.source_id, position);
         if self.transactions.is_none() {
             self.producer.assign(&target, route.target_id, started.producer);
         }
@@ -465,14 +484,14 @@ impl<'a, E: Env> Copier<'a, E> {
                 };
             let contents = Contents { next, ..Contents::default() };
             self.write(
-                at,
+                topic_partition,
                 convert::empty_batch(next - 1),
                 contents,
                 Some((Offset(started.target_end), log_start)),
             );
         } else if let Some((_, start)) = started.log_starts.filter(|(copy, source)| copy < source) {
             self.write(
-                at,
+                topic_partition,
                 Vec::new(),
                 Contents { next, ..Contents::default() },
                 Some((Offset(next), Offset(start))),

@@ -15,10 +15,10 @@ use crate::store::{Pair, Store};
 pub(crate) fn progress_record<E: Env>(
     session: &Session<'_, E>,
     route: &Route,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     progress: &Progress,
 ) -> Pair {
-    let key = Progress::key(&route.copy_id, at.partition.0);
+    let key = Progress::key(&route.copy_id, partition.partition.0);
     if session.link.keeps_offsets() {
         // Any worker may append, so the one that has seen the latest epoch is right.
         let epoch = progress.epochs.last().map_or(-1, |(epoch, _)| i64::from(*epoch));
@@ -33,16 +33,16 @@ pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), Client
     let _one_at_a_time = session.flushing.lock().await;
     let mut records = Vec::new();
     let mut changed = Vec::new();
-    for (at, partition) in
+    for (topic_partition, partition) in
         session.link.monitor.lock().partitions.iter().filter(|(_, partition)| partition.is_dirty)
     {
         if let Some(progress) = &partition.progress {
             // Transactions store the progress themselves.
             if !session.link.is_transactional() {
-                records.push(progress_record(session, &partition.route, at, progress));
+                records.push(progress_record(session, &partition.route, topic_partition, progress));
             }
             changed.push(Copied {
-                partition: at.clone(),
+                partition: topic_partition.clone(),
                 next: progress.next,
                 last: progress.map.last_record(),
             });

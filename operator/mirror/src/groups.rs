@@ -185,8 +185,10 @@ async fn apply<E: Env>(
         match offsets {
             Ok(mut offsets) => {
                 present.insert(group.id.clone(), offsets.keys().cloned().collect());
-                offsets.retain(|at, commit| {
-                    routes.get(&at.topic).is_some_and(|route| at.partition.0 < route.partition_count)
+                offsets.retain(|partition, commit| {
+                    routes
+                        .get(&partition.topic)
+                        .is_some_and(|route| partition.partition.0 < route.partition_count)
                         && !(has_link_back && commit.metadata.starts_with(RETURNED_PREFIX))
                 });
                 for (topic, digest) in
@@ -198,7 +200,7 @@ async fn apply<E: Env>(
                 if !offsets.is_empty() && !["", "Empty", "Dead"].contains(&group.state.as_str()) {
                     active.push(&group.id);
                 }
-                offsets.retain(|at, _| link.keeps_offsets() || session.owns(at));
+                offsets.retain(|partition, _| link.keeps_offsets() || session.owns(partition));
                 committed.extend((!offsets.is_empty()).then_some((&group.id, offsets)));
             }
             Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => {}
@@ -228,8 +230,9 @@ async fn apply<E: Env>(
     let partitions =
         committed.iter().flat_map(|(_, offsets)| offsets.keys()).chain(gone.values().flatten()).collect();
     let trust = trust::assess(comparisons, session, routes, &partitions).boxed().await;
-    let unconfirmed =
-        Vec::from_iter(trust.iter().filter(|(_, it)| **it == Trust::Unconfirmed).map(|(at, _)| at));
+    let unconfirmed = Vec::from_iter(
+        trust.iter().filter(|(_, it)| **it == Trust::Unconfirmed).map(|(partition, _)| partition),
+    );
     if !unconfirmed.is_empty() {
         let message = format!(
             "the offsets in {} wait until the copy is found to agree with the source; the worker retries",
@@ -238,7 +241,8 @@ async fn apply<E: Env>(
         synced.problems.push(of_link(Reason::GroupSyncFailed, message));
     }
     // A source that was restored has lost offsets that nobody deleted.
-    gone.values_mut().for_each(|partitions| partitions.retain(|at| trust.get(at) == Some(&Trust::Trusted)));
+    gone.values_mut()
+        .for_each(|partitions| partitions.retain(|partition| trust.get(partition) == Some(&Trust::Trusted)));
     deleted::remove(session, routes, kind, &gone, synced).boxed().await;
     if let Err(problem) = copy(session, routes, committed, &trust, pass, synced).await {
         synced.problems.push(problem);
@@ -354,7 +358,9 @@ async fn commit<E: Env>(
     offsets: &[Translated],
 ) -> Result<(), ClientError> {
     let target = &session.link.target;
-    let current = positions_of(target, kind, group, &|at| offsets.iter().any(|it| it.target == *at)).await?;
+    let current =
+        positions_of(target, kind, group, &|partition| offsets.iter().any(|it| it.target == *partition))
+            .await?;
     let changed = offsets
         .iter()
         .filter(|offset| offset.offsets.replaces(current.get(&offset.target).map(|commit| commit.offset.0)));

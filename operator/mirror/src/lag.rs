@@ -54,7 +54,9 @@ async fn list<E: Env>(
     let listed = client.list_offsets(&requested, isolation).await;
     listed
         .into_iter()
-        .map(|(at, listed)| (at, listed.map(|listed| listed.offset.unwrap_or_default().0)))
+        .map(|(topic_partition, listed)| {
+            (topic_partition, listed.map(|listed| listed.offset.unwrap_or_default().0))
+        })
         .collect()
 }
 
@@ -65,21 +67,21 @@ pub(crate) async fn held_back<E: Env>(
 ) -> Vec<Problem> {
     let requested = behind.keys().map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
     let mut problems = Vec::new();
-    for (at, stable) in source.list_offsets(&requested, IsolationLevel::ReadCommitted).await {
-        let (copied, end) = behind[&at];
+    for (topic_partition, stable) in source.list_offsets(&requested, IsolationLevel::ReadCommitted).await {
+        let (copied, end) = behind[&topic_partition];
         let stable = stable.ok().and_then(|stable| stable.offset);
         let Some(stable) = stable.filter(|stable| stable.0 < end && stable.0 <= copied) else { continue };
         // Kafka before 3.0 does not name the producers.
-        let open = source.open_transactions(&at).await.unwrap_or_default();
+        let open = source.open_transactions(&topic_partition).await.unwrap_or_default();
         let producers = if open.is_empty() {
             String::new()
         } else {
             format!(" of producer id {}", some_of(open.iter().map(|open| open.producer_id)))
         };
         let message = format!(
-            "an open transaction{producers} holds back {at} at offset {stable}; commit or abort it, or wait for its timeout"
+            "an open transaction{producers} holds back {topic_partition} at offset {stable}; commit or abort it, or wait for its timeout"
         );
-        problems.push(of_partition(&at, of_link(Reason::OpenTransaction, message)));
+        problems.push(of_partition(&topic_partition, of_link(Reason::OpenTransaction, message)));
     }
     problems
 }
@@ -107,19 +109,23 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             offsets(&link.source, &partitions, OffsetSpec::Latest),
             contradicted(session, &positions, has_reconnected || rounds % THOROUGH_ROUNDS == 0),
         );
-        let measured = ends.iter().filter(|(_, end)| end.is_ok()).map(|(at, _)| at.clone()).collect();
+        let measured = ends
+            .iter()
+            .filter(|(_, end)| end.is_ok())
+            .map(|(topic_partition, _)| topic_partition.clone())
+            .collect();
         let mut problems: Vec<Problem> = Vec::new();
         {
             let mut state = link.monitor.lock();
-            for (at, end) in ends {
-                match (state.partitions.get_mut(&at), end) {
+            for (topic_partition, end) in ends {
+                match (state.partitions.get_mut(&topic_partition), end) {
                     (Some(partition), Ok(end)) => {
                         partition.lag.observe(end, now);
-                        partition.needs_start |=
-                            contradicted.contains(&at) || positions.get(&at).is_some_and(|it| end < it.next);
+                        partition.needs_start |= contradicted.contains(&topic_partition)
+                            || positions.get(&topic_partition).is_some_and(|it| end < it.next);
                     }
                     (Some(_), Err(error)) => {
-                        problems.push(of_partition(&at, Side::Source.failed("read", &error)))
+                        problems.push(of_partition(&topic_partition, Side::Source.failed("read", &error)))
                     }
                     (None, _) => {}
                 }
@@ -128,7 +134,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                 state.partitions.values().all(|state| state.progress.is_some() || state.problem.is_some());
             state.is_measured |= has_started;
         }
-        positions.keys().for_each(|at| tombstones::check(session, at));
+        positions.keys().for_each(|topic_partition| tombstones::check(session, topic_partition));
         // One failure may be a change of leader.
         let is_lasting = std::mem::replace(&mut was_failing, !problems.is_empty());
         link.monitor.set("lag", if is_lasting { problems } else { Vec::new() }, kept_histories(&positions));
@@ -143,7 +149,9 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             let state = link.monitor.lock();
             let behind = state.partitions.iter().filter(|(_, state)| is_behind(state));
             behind
-                .filter_map(|(at, state)| Some((at.clone(), (state.lag.copied?, state.lag.source_end))))
+                .filter_map(|(topic_partition, state)| {
+                    Some((topic_partition.clone(), (state.lag.copied?, state.lag.source_end)))
+                })
                 .collect()
         };
         link.monitor.set("transactions", held_back(&link.source, &behind).await, Vec::new());

@@ -67,10 +67,10 @@ pub(crate) async fn positions_of<E: Env>(
         described => described?,
     };
     let mut offsets = BTreeMap::new();
-    for (at, offset) in described {
+    for (partition, offset) in described {
         match offset {
-            Ok(offset) => offsets.extend(offset.start.map(|start| (at, start.into()))),
-            Err(error) if is_needed(&at) => return Err(error),
+            Ok(offset) => offsets.extend(offset.start.map(|start| (partition, start.into()))),
+            Err(error) if is_needed(&partition) => return Err(error),
             Err(_) => {}
         }
     }

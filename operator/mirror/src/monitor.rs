@@ -134,8 +134,8 @@ impl Monitor {
             report.problems.extend(problems.iter().cloned());
             report.warnings.extend(warnings.iter().cloned());
         }
-        for (at, partition) in &state.partitions {
-            let topic = report.topics.entry(at.topic.clone());
+        for (topic_partition, partition) in &state.partitions {
+            let topic = report.topics.entry(topic_partition.topic.clone());
             let topic = topic.or_insert_with(|| TopicReport {
                 target: partition.route.target.clone(),
                 ..Default::default()
@@ -150,7 +150,7 @@ impl Monitor {
             topic.lag_seconds = topic.lag_seconds.max(seconds);
             if let Some(problem) = &partition.problem {
                 topic.state = topic.state.max(TopicState::Failed);
-                report.problems.push(of_partition(at, problem.clone()));
+                report.problems.push(of_partition(topic_partition, problem.clone()));
             } else if partition.progress.is_none() {
                 topic.state = topic.state.max(TopicState::Pending);
             }
@@ -169,10 +169,10 @@ impl Monitor {
     pub fn partitions(&self) -> Vec<PartitionStats> {
         let state = self.lock();
         let now = state.now().monotonic_ms;
-        let stats = |(at, partition): (&TopicPartition, &PartitionState)| PartitionStats {
-            topic: at.topic.clone(),
+        let stats = |(topic_partition, partition): (&TopicPartition, &PartitionState)| PartitionStats {
+            topic: topic_partition.topic.clone(),
             target_topic: partition.route.target.clone(),
-            partition: at.partition.0,
+            partition: topic_partition.partition.0,
             is_copying: partition.is_copying && partition.problem.is_none(),
             lag_records: partition.lag.records(),
             lag_seconds: partition.lag.seconds(now),
@@ -189,10 +189,10 @@ impl Monitor {
     /// The figures of the group offsets that the worker has copied.
     pub fn checkpoints(&self) -> Vec<CheckpointStats> {
         let state = self.lock();
-        let stats = |((group, at), meter): (&(String, TopicPartition), &Meter)| CheckpointStats {
+        let stats = |((group, partition), meter): (&(String, TopicPartition), &Meter)| CheckpointStats {
             group: group.clone(),
-            target_topic: at.topic.clone(),
-            partition: at.partition.0,
+            target_topic: partition.topic.clone(),
+            partition: partition.partition.0,
             latency_ms: meter.summary(state.now().monotonic_ms),
         };
         state.checkpoints.iter().map(stats).collect()

@@ -285,14 +285,14 @@ impl Lag {
     /// Notes the timestamp of the first record that a worker fetched, which says how old a backlog is.
     pub(crate) fn backdate(&mut self, timestamp: i64, now: Now) {
         if timestamp > 0 && !self.ends.is_empty() {
-            self.complete_at = self.complete_at.map(|at| at.min(now.monotonic_ms_at(timestamp)));
+            self.complete_at = self.complete_at.map(|time| time.min(now.monotonic_ms_at(timestamp)));
         }
     }
 
     /// Counts the time for which the copy was behind before this worker started it. Only the first call has an effect.
     pub(crate) fn inherit(&mut self, behind_since: i64) {
         if !std::mem::replace(&mut self.has_history, true) && self.records() > 0 {
-            self.complete_at = self.complete_at.map(|at| at.min(behind_since));
+            self.complete_at = self.complete_at.map(|time| time.min(behind_since));
             self.seen_complete_at = Some(behind_since);
         }
     }
@@ -306,9 +306,9 @@ impl Lag {
     }
 
     fn settle(&mut self) {
-        while let Some((_, at)) = self.ends.pop_front_if(|(end, _)| Some(*end) <= self.copied) {
-            self.complete_at = Some(at);
-            self.seen_complete_at = Some(at);
+        while let Some((_, time)) = self.ends.pop_front_if(|(end, _)| Some(*end) <= self.copied) {
+            self.complete_at = Some(time);
+            self.seen_complete_at = Some(time);
         }
     }
 
@@ -319,7 +319,7 @@ impl Lag {
     /// Zero for a complete copy, unless the source has not been seen for a while.
     pub(crate) fn seconds(&self, now: i64) -> f64 {
         const FRESH_MS: i64 = 10_000;
-        let age = self.complete_at.map_or(0, |at| (now - at).max(0));
+        let age = self.complete_at.map_or(0, |time| (now - time).max(0));
         if self.records() == 0 && age < FRESH_MS { 0.0 } else { age as f64 / 1000.0 }
     }
 }
@@ -332,8 +332,8 @@ mod tests {
     fn lag_in_seconds_is_the_age_of_the_last_complete_copy() {
         let mut lag = Lag::default();
         lag.advance(0);
-        for (end, at) in [(0, 1000), (10, 2000), (20, 3000), (30, 4000)] {
-            lag.observe(end, Now { wall_ms: 9000 - at, monotonic_ms: at });
+        for (end, time) in [(0, 1000), (10, 2000), (20, 3000), (30, 4000)] {
+            lag.observe(end, Now { wall_ms: 9000 - time, monotonic_ms: time });
         }
         assert_eq!((lag.records(), lag.seconds(5000)), (30, 4.0));
         lag.advance(25);

@@ -56,14 +56,21 @@ fn own<E: Env>(session: &Session<'_, E>, settings: &str) -> Option<Peer> {
     let routes = session.routes.borrow().clone()?;
     let state = session.link.monitor.lock();
     let mut topics = BTreeMap::new();
-    for at in routes.values().flat_map(|route| route.source_partitions()).filter(|at| session.owns(at)) {
-        let health =
-            match state.partitions.get(&at).map(|partition| (&partition.problem, &partition.progress)) {
-                Some((Some(problem), _)) => Health::of(problem),
-                Some((None, Some(_))) => continue,
-                _ => Health::Starting,
-            };
-        let worst: &mut Health = topics.entry(at.topic).or_default();
+    for topic_partition in routes
+        .values()
+        .flat_map(|route| route.source_partitions())
+        .filter(|topic_partition| session.owns(topic_partition))
+    {
+        let health = match state
+            .partitions
+            .get(&topic_partition)
+            .map(|partition| (&partition.problem, &partition.progress))
+        {
+            Some((Some(problem), _)) => Health::of(problem),
+            Some((None, Some(_))) => continue,
+            _ => Health::Starting,
+        };
+        let worst: &mut Health = topics.entry(topic_partition.topic).or_default();
         *worst = health.max(*worst);
     }
     let settings = digest(&format!("{}{settings}", state.base.source_cluster_id.as_ref()?));

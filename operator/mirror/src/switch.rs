@@ -37,7 +37,9 @@ pub(crate) type TopicEnds = BTreeMap<String, Result<Vec<i64>, ClientError>>;
 
 pub(crate) fn by_topic(offsets: BTreeMap<TopicPartition, Result<i64, ClientError>>) -> TopicEnds {
     let mut topics: BTreeMap<String, Vec<_>> = BTreeMap::new();
-    offsets.into_iter().for_each(|(at, offset)| topics.entry(at.topic).or_default().push(offset));
+    offsets
+        .into_iter()
+        .for_each(|(partition, offset)| topics.entry(partition.topic).or_default().push(offset));
     topics.into_iter().map(|(name, offsets)| (name, offsets.into_iter().collect())).collect()
 }
 
@@ -58,7 +60,9 @@ pub(crate) async fn all_final_ends<E: Env>(
             }
         }
         let probed = client.mirror_end_offsets(link, &all).await;
-        ends.extend(by_topic(probed.into_iter().map(|(at, end)| (at, end.map(|end| end.0))).collect()));
+        ends.extend(by_topic(
+            probed.into_iter().map(|(partition, end)| (partition, end.map(|end| end.0))).collect(),
+        ));
         topics.retain(|name| {
             attempts > 0 && matches!(ends.get(name), Some(Err(error)) if error.code() == Some(ErrorCode::ProducerFenced))
         });

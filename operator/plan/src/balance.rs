@@ -162,9 +162,11 @@ fn check_replication_factors(
     let is_impossible = |placed: &PlacedPartition| placed.replication_factor > brokers && is_included(placed);
     match partitions.iter().find(|(_, placed)| is_impossible(placed)) {
         None => Ok(()),
-        Some((at, PlacedPartition { replication_factor, .. })) => {
-            Err(TooFewBrokers { partition: at.clone(), replication_factor: *replication_factor, brokers })
-        }
+        Some((partition, PlacedPartition { replication_factor, .. })) => Err(TooFewBrokers {
+            partition: partition.clone(),
+            replication_factor: *replication_factor,
+            brokers,
+        }),
     }
 }
 

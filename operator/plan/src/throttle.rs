@@ -54,24 +54,27 @@ impl Throttle {
     /// Measures the load and adjusts the rate. `others_lag` means that unthrottled replicas are out of sync.
     pub fn adapt(&mut self, now: Instant, transfers: &Transfers, others_lag: bool) {
         let running = transfers.iter().filter(|(_, transfer)| transfer.remaining_bytes.is_some());
-        self.throttled.extend(running.clone().map(|(at, _)| at.clone()));
+        self.throttled.extend(running.clone().map(|(partition, _)| partition.clone()));
         if let Some((then, sizes)) = &self.measured {
             let elapsed = now.saturating_since(*then);
             if elapsed < INTERVAL {
                 return;
             }
-            let grown = running
-                .filter_map(|(at, transfer)| Some((transfer, transfer.bytes.checked_sub(*sizes.get(at)?)?)));
+            let grown = running.filter_map(|(partition, transfer)| {
+                Some((transfer, transfer.bytes.checked_sub(*sizes.get(partition)?)?))
+            });
             self.written_bytes_per_second = busiest_broker_bytes(grown) / elapsed.as_secs();
             self.steps = if others_lag { self.steps / 2 } else { self.steps + 1 }.clamp(1, STEPS);
         }
-        self.measured =
-            Some((now, transfers.iter().map(|(at, transfer)| (at.clone(), transfer.bytes)).collect()));
+        self.measured = Some((
+            now,
+            transfers.iter().map(|(partition, transfer)| (partition.clone(), transfer.bytes)).collect(),
+        ));
     }
 
     /// Whether the throttle applies to a partition's lagging replicas. It does until the last reassignment has finished.
-    pub fn applies_to(&self, at: &TopicPartition) -> bool {
-        self.throttled.contains(at)
+    pub fn applies_to(&self, partition: &TopicPartition) -> bool {
+        self.throttled.contains(partition)
     }
 
     /// The throttle rate for every broker, given the spec's `limit` in bytes per second.

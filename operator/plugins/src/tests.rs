@@ -78,8 +78,8 @@ pub(crate) fn zip(name: &str, content: &str) -> Vec<u8> {
     encoder.finish().unwrap();
     entry.finish(descriptor).unwrap();
     let mut bytes = archive.finish().unwrap();
-    while let Some(at) = bytes.windows(name.len()).position(|window| window == placeholder.as_bytes()) {
-        bytes[at..][..name.len()].copy_from_slice(name.as_bytes());
+    while let Some(position) = bytes.windows(name.len()).position(|window| window == placeholder.as_bytes()) {
+        bytes[position..][..name.len()].copy_from_slice(name.as_bytes());
     }
     bytes
 }

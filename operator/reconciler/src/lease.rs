@@ -222,7 +222,7 @@ impl<E: Env> Lease<E> {
                 outcome = self.renew(due + (self.renew_limit - self.renew_interval) / 2) => outcome,
             };
             match outcome {
-                Ok(at) => renewed = at,
+                Ok(time) => renewed = time,
                 Err(error) => return error,
             }
         }

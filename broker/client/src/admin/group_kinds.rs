@@ -64,12 +64,13 @@ impl<E: Env> Client<E> {
         let group = response.groups.into_iter().next().ok_or_else(|| missing(id))?;
         let mut group = from_streams_group(group, self.coordinator(id).await?);
         let inputs = group.members.iter().flat_map(|member| member.assignment.iter().flatten());
-        let topics = Vec::from_iter(BTreeSet::from_iter(inputs.map(|at| at.topic.clone())));
+        let topics = Vec::from_iter(BTreeSet::from_iter(inputs.map(|partition| partition.topic.clone())));
         if !topics.is_empty() && self.fetch_topics(&topics).await.is_ok() {
             let topics = &self.metadata().topics;
             for inputs in group.members.iter_mut().filter_map(|member| member.assignment.as_mut()) {
-                inputs
-                    .retain(|at| topics.get(&at.topic).is_none_or(|it| it.partition(at.partition).is_some()));
+                inputs.retain(|partition| {
+                    topics.get(&partition.topic).is_none_or(|it| it.partition(partition.partition).is_some())
+                });
             }
         }
         Ok(group)

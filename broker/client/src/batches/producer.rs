@@ -262,7 +262,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     self.is_refreshing = false;
                     std::mem::take(&mut self.leaderless)
                         .into_iter()
-                        .for_each(|at| self.route(at, &mut events));
+                        .for_each(|topic_partition| self.route(topic_partition, &mut events));
                 }
                 Step::Connected(id, connected) => {
                     let leader = self.leaders.entry(id).or_default();
@@ -507,11 +507,13 @@ pub(super) fn produce_request<'a>(
     batches: impl Iterator<Item = (&'a TopicPartition, Bytes)>,
     limit: Duration,
 ) -> ProduceRequest {
-    let data = |at: &TopicPartition, bytes: Bytes| PartitionProduceData {
-        index: at.partition.0,
+    let data = |partition: &TopicPartition, bytes: Bytes| PartitionProduceData {
+        index: partition.partition.0,
         records: Some(bytes.into()),
     };
-    let topics = by_topic(batches.map(|(at, bytes)| (at, Uuid::ZERO, data(at, bytes))).collect()).into_iter();
+    let topics =
+        by_topic(batches.map(|(partition, bytes)| (partition, Uuid::ZERO, data(partition, bytes))).collect())
+            .into_iter();
     let topic_data =
         topics.map(|(name, topic_id, partition_data)| TopicProduceData { name, topic_id, partition_data });
     ProduceRequest {
@@ -556,8 +558,13 @@ fn send_append<E: Env>(connection: Connection<E>, link: &str, parts: &Parts, lim
         log_start_offset: part.offsets.1.0,
         records: (!part.bytes.is_empty()).then(|| part.bytes.clone().into()),
     };
-    let topics =
-        by_topic(parts.iter().map(|(at, part)| (at, part.topic_id, data(at, part))).collect()).into_iter();
+    let topics = by_topic(
+        parts
+            .iter()
+            .map(|(topic_partition, part)| (topic_partition, part.topic_id, data(topic_partition, part)))
+            .collect(),
+    )
+    .into_iter();
     let topics =
         topics.map(|(name, topic_id, partitions)| MirrorAppendTopic { name, topic_id, partitions }).collect();
     let request =

@@ -112,17 +112,17 @@ mod tests {
 
     #[test]
     fn an_incremental_request_has_only_what_changed() {
-        let at = |index| TopicPartition::new("t", PartitionIndex(index));
+        let topic_partition = |index| TopicPartition::new("t", PartitionIndex(index));
         let from = |partition, fetch_offset| FetchPartition { partition, fetch_offset, ..Default::default() };
         let mut session = Session::default();
-        (0..3).for_each(|index| session.set(&at(index), Uuid::ONE, from(index, 0)));
+        (0..3).for_each(|index| session.set(&topic_partition(index), Uuid::ONE, from(index, 0)));
         let full = session.request();
         assert_eq!((full.session_id, full.session_epoch, full.topics[0].partitions.len()), (0, 0, 3));
 
         session.advance(7);
-        session.set(&at(1), Uuid::ONE, from(1, 5));
-        session.remove(&at(2));
-        assert_eq!([0, 1, 2].map(|index| session.is_current(&at(index))), [true, false, false]);
+        session.set(&topic_partition(1), Uuid::ONE, from(1, 5));
+        session.remove(&topic_partition(2));
+        assert_eq!([0, 1, 2].map(|index| session.is_current(&topic_partition(index))), [true, false, false]);
         let next = session.request();
         assert_eq!((next.session_id, next.session_epoch), (7, 1));
         assert_eq!(next.topics[0].partitions, [from(1, 5)]);

@@ -99,7 +99,9 @@ impl<E: Env> Client<E> {
     ) -> Result<BTreeMap<TopicPartition, ClientError>, ClientError> {
         let id = producer.transactional_id.as_str();
         let build = |_| {
-            let topics = by_topic(partitions.iter().map(|at| (at, Uuid::ZERO, at.partition.0)).collect());
+            let topics = by_topic(
+                partitions.iter().map(|partition| (partition, Uuid::ZERO, partition.partition.0)).collect(),
+            );
             let topics =
                 topics.into_iter().map(|(name, _, partitions)| AddPartitionsToTxnTopic { name, partitions });
             AddPartitionsToTxnRequest {
@@ -123,9 +125,9 @@ impl<E: Env> Client<E> {
             let response = self.call(route, ADD_PARTITIONS_VERSION, &build, accept).await?;
             let refused: Vec<(TopicPartition, ErrorCode)> = refusals(&response).collect();
             if !refused.iter().any(|(_, code)| is_early(*code)) {
-                let error = |(at, code): (TopicPartition, ErrorCode)| {
-                    let error = ClientError::broker(format!("partition {at}"), code.code());
-                    (at, error)
+                let error = |(partition, code): (TopicPartition, ErrorCode)| {
+                    let error = ClientError::broker(format!("partition {partition}"), code.code());
+                    (partition, error)
                 };
                 return Ok(refused.into_iter().map(error).collect());
             }

@@ -101,8 +101,8 @@ impl<E: Env> Pool<E> {
         {
             return Ok(connection.clone());
         }
-        if let Some((at, error)) = &slot.failure
-            && self.env.now().saturating_since(*at) < RECONNECT_BACKOFF
+        if let Some((time, error)) = &slot.failure
+            && self.env.now().saturating_since(*time) < RECONNECT_BACKOFF
         {
             return Err(error.clone());
         }

@@ -429,7 +429,7 @@ impl Accumulator {
             let expiry =
                 oldest.map(|batch| batch.created_at.max(queue.last_progress) + self.config.delivery_timeout);
             let backoff = oldest.map(|_| queue.not_before);
-            [linger, expiry, backoff].into_iter().flatten().filter(|at| *at > now).min()
+            [linger, expiry, backoff].into_iter().flatten().filter(|time| *time > now).min()
         };
         self.queues.values().filter_map(of_queue).min()
     }

@@ -87,9 +87,9 @@ pub(super) async fn run<E: Env>(shared: Arc<Shared<E>>) {
     }
 }
 
-async fn sleep_until<E: Env>(env: &E, at: Option<Instant>) {
-    match at {
-        Some(at) => env.sleep_until(at).await,
+async fn sleep_until<E: Env>(env: &E, time: Option<Instant>) {
+    match time {
+        Some(time) => env.sleep_until(time).await,
         None => std::future::pending().await,
     }
 }
@@ -156,7 +156,7 @@ impl<E: Env> Sender<E> {
         let released_bytes = state.accumulator.take_released_bytes();
         shared.free_bytes.add_permits(released_bytes);
         let deadline = state.accumulator.next_deadline(now);
-        let not_before = Some(self.not_before).filter(|at| *at > now);
+        let not_before = Some(self.not_before).filter(|time| *time > now);
         [deadline, not_before].into_iter().flatten().min()
     }
 

@@ -157,11 +157,12 @@ impl World {
     fn step(&mut self, step: &Step) {
         match step {
             Step::Append(index) => {
-                let at = partition(*index);
+                let topic_partition = partition(*index);
                 let value = Some(Bytes::from(self.next_value.to_string()));
                 let record = ProducerRecord { value, ..Default::default() };
-                let (result, index, _) = self.accumulator.append(&at, &record, TimestampMs(0), 40, self.now);
-                self.deliveries.push((at, self.next_value, index, result));
+                let (result, index, _) =
+                    self.accumulator.append(&topic_partition, &record, TimestampMs(0), 40, self.now);
+                self.deliveries.push((topic_partition, self.next_value, index, result));
                 self.next_value += 1;
             }
             Step::Drain => {
@@ -229,14 +230,14 @@ impl World {
 
     fn check(&self) {
         let mut acked: BTreeMap<&TopicPartition, Vec<(i64, u64)>> = BTreeMap::new();
-        for (at, value, index, result) in &self.deliveries {
-            let log = self.logs.get(at).map_or(&[][..], |log| &log.values);
+        for (partition, value, index, result) in &self.deliveries {
+            let log = self.logs.get(partition).map_or(&[][..], |log| &log.values);
             let count = log.iter().filter(|other| *other == value).count();
             match outcome(result, *index) {
                 Ok((written, index)) => {
-                    assert!(count >= 1, "record {value} of {at} is acknowledged, but not in the log");
+                    assert!(count >= 1, "record {value} of {partition} is acknowledged, but not in the log");
                     let base = written.base_offset.expect("these brokers always return the offset");
-                    acked.entry(at).or_default().push((base.0 + i64::from(index), *value));
+                    acked.entry(partition).or_default().push((base.0 + i64::from(index), *value));
                 }
                 Err(ClientError::Broker(_)) if !self.has_lost_producer_state => {
                     // Rejected, unless an earlier attempt succeeded and its response was lost.
@@ -246,16 +247,19 @@ impl World {
             }
             assert!(
                 count <= 1 || self.has_lost_producer_state,
-                "record {value} of {at} is in the log {count} times"
+                "record {value} of {partition} is in the log {count} times"
             );
         }
-        for (at, acked) in acked {
+        for (partition, acked) in acked {
             for (offset, value) in &acked {
-                assert_eq!(self.logs[at].values[*offset as usize], *value, "offset of {value} in {at}");
+                assert_eq!(
+                    self.logs[partition].values[*offset as usize], *value,
+                    "offset of {value} in {partition}"
+                );
             }
             if !self.has_lost_producer_state {
-                let values = &self.logs[at].values;
-                assert!(values.is_sorted(), "{at} is out of order: {values:?}");
+                let values = &self.logs[partition].values;
+                assert!(values.is_sorted(), "{partition} is out of order: {values:?}");
             }
         }
     }

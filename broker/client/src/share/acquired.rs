@@ -25,19 +25,25 @@ pub struct Acquired {
 impl Acquired {
     pub(super) fn read(
         key: Key,
-        at: &TopicPartition,
+        partition: &TopicPartition,
         data: PartitionData,
     ) -> Result<Option<Self>, ClientError> {
-        ClientError::check(|| format!("partition {at}"), data.error_code, data.error_message.as_deref())?;
+        ClientError::check(
+            || format!("partition {partition}"),
+            data.error_code,
+            data.error_message.as_deref(),
+        )?;
         let mut ranges =
             Vec::from_iter(data.acquired_records.iter().map(|it| (it.first_offset, it.last_offset)));
         ranges.sort_unstable();
         let Some(first_offset) = ranges.first().map(|(first, _)| Offset(*first)) else { return Ok(None) };
         let bytes = data.records.as_ref().and_then(|records| records.as_bytes()).cloned().unwrap_or_default();
-        let next = crate::fetcher::next_offset(&bytes, true)
-            .map_err(|error| ClientError::Corrupt { partition: at.to_string(), reason: error.to_string() })?;
+        let next = crate::fetcher::next_offset(&bytes, true).map_err(|error| ClientError::Corrupt {
+            partition: partition.to_string(),
+            reason: error.to_string(),
+        })?;
         let batches = FetchedPartition {
-            partition: at.clone(),
+            partition: partition.clone(),
             first_offset,
             next_offset: next.unwrap_or(first_offset),
             high_watermark: Offset::UNKNOWN,
@@ -109,8 +115,8 @@ mod tests {
             acquired_records: [(1, 2), (5, 7)].map(range).into(),
             ..Default::default()
         };
-        let at = TopicPartition::new("t", PartitionIndex(0));
-        let mut acquired = Acquired::read((Uuid::ZERO, 0), &at, data).unwrap().unwrap();
+        let partition = TopicPartition::new("t", PartitionIndex(0));
+        let mut acquired = Acquired::read((Uuid::ZERO, 0), &partition, data).unwrap().unwrap();
         assert_eq!(Vec::from_iter(acquired.records().map(|it| it.unwrap().offset.0)), [1, 2, 5, 6, 7]);
         let sent = |acquired: &Acquired| {
             let batches = acquired.acknowledgements().into_iter();

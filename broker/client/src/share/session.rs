@@ -79,7 +79,7 @@ impl<E: Env> Session<E> {
         for topic in response.responses {
             for data in topic.partitions {
                 let key = (topic.topic_id, data.partition_index);
-                match partitions.get(&key).map(|at| Acquired::read(key, at, data)) {
+                match partitions.get(&key).map(|partition| Acquired::read(key, partition, data)) {
                     Some(Ok(records)) => acquired.extend(records),
                     Some(Err(error)) => drop(errors.insert(key, error)),
                     None => {}

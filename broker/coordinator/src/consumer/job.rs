@@ -95,8 +95,9 @@ impl Job {
 fn assign(assignor: Assignor, group: &ConsumerGroup, topics: &TopicsImage) -> Vec<(Member, Partitions)> {
     let topics = group.subscribed_topics(topics);
     let by_name: BTreeMap<&str, usize> =
-        topics.iter().zip(0..).map(|(topic, at)| (&*topic.name, at)).collect();
-    let by_id: BTreeMap<Uuid, usize> = topics.iter().zip(0..).map(|(topic, at)| (topic.id, at)).collect();
+        topics.iter().zip(0..).map(|(topic, node_index)| (&*topic.name, node_index)).collect();
+    let by_id: BTreeMap<Uuid, usize> =
+        topics.iter().zip(0..).map(|(topic, node_index)| (topic.id, node_index)).collect();
     // Static members are ordered by instance id, so that they keep their ranges when they get new member ids.
     let mut members: Vec<&Member> = group.members().collect();
     members.sort_by_key(|&member| (member.metadata.instance_id.is_none(), &member.metadata.instance_id));
@@ -107,7 +108,7 @@ fn assign(assignor: Assignor, group: &ConsumerGroup, topics: &TopicsImage) -> Ve
     let mut known = BTreeMap::<*const Subscription, usize>::new();
     for member in &members {
         let subscription = &member.metadata.subscription;
-        let at = *known.entry(Arc::as_ptr(subscription)).or_insert_with(|| {
+        let node_index = *known.entry(Arc::as_ptr(subscription)).or_insert_with(|| {
             let matched = subscription.regex.as_ref().and_then(|regex| group.regex_topics(regex));
             let names = subscription.names.iter().chain(matched.into_iter().flatten());
             let topics: BTreeSet<usize> = names.filter_map(|name| by_name.get(&**name).copied()).collect();
@@ -116,7 +117,7 @@ fn assign(assignor: Assignor, group: &ConsumerGroup, topics: &TopicsImage) -> Ve
         });
         let previous = group.target(&member.id).into_iter().flat_map(|target| target.iter());
         let previous = previous.filter_map(|(topic_id, index)| Some((*by_id.get(topic_id)?, *index)));
-        input.members.push((at, previous.collect()));
+        input.members.push((node_index, previous.collect()));
     }
     let targets = (assignor.assign(&input).into_iter())
         .map(|slots| slots.into_iter().map(|(topic, index)| (topics[topic].id, index)).collect());

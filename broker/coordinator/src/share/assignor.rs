@@ -26,10 +26,10 @@ impl ShareGroup {
             Vec::from_iter(self.members.keys().map(|id| self.targets.get(id).cloned().unwrap_or_default()));
         let mut targets = vec![Partitions::new(); previous.len()];
         for (members, partitions) in &classes {
-            let held = members.iter().enumerate().flat_map(|(at, member)| {
-                previous[*member]
-                    .iter()
-                    .filter_map(move |partition| Some((partitions.binary_search(partition).ok()?, at)))
+            let held = members.iter().enumerate().flat_map(|(node_index, member)| {
+                previous[*member].iter().filter_map(move |partition| {
+                    Some((partitions.binary_search(partition).ok()?, node_index))
+                })
             });
             let pairs: Vec<(usize, usize)> = if partitions.len() >= members.len() {
                 spread(partitions.len(), members.len(), held).into_iter().enumerate().collect()

@@ -16,7 +16,10 @@ const KAFKA_STABLE_GROUP: &str = "00030008636f6e73756d657200000001000572616e6765
 0000003617367";
 
 fn hex(text: &str) -> Bytes {
-    (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
+    (0..text.len())
+        .step_by(2)
+        .map(|position| u8::from_str_radix(&text[position..position + 2], 16).unwrap())
+        .collect()
 }
 
 fn decode(key: &str, value: Option<&str>) -> GroupRecord {
@@ -105,10 +108,10 @@ fn flipped_bits_never_load_an_inconsistent_group() {
     let key = hex(KAFKA_GROUP_KEY);
     let value = hex(KAFKA_STABLE_GROUP);
     let mut groups = 0;
-    for at in 0..value.len() {
+    for position in 0..value.len() {
         for bit in 0..8 {
             let mut changed = value.to_vec();
-            changed[at] ^= 1 << bit;
+            changed[position] ^= 1 << bit;
             let Ok(record) = GroupRecord::decode(key.clone(), Some(Bytes::from(changed))) else { continue };
             groups += 1;
             let mut harness = Harness::new();
@@ -148,11 +151,11 @@ fn transactional_offsets_wait_for_their_marker() {
         let key = OffsetCommitKey { group: "g".to_owned(), topic: "t".to_owned(), partition: 0 };
         GroupRecord::Offset { key, value: Some(OffsetCommitValue { offset, ..Default::default() }) }
     };
-    let at =
+    let position =
         |offset, producer_id| RecordPosition { offset: Offset(offset), producer_id: ProducerId(producer_id) };
     let mut harness = Harness::new();
-    harness.coordinator.apply(&commit(1), at(0, -1));
-    harness.coordinator.apply(&commit(2), at(1, 77));
+    harness.coordinator.apply(&commit(1), position(0, -1));
+    harness.coordinator.apply(&commit(2), position(1, 77));
     let pending = OffsetFetchRequestGroup { group_id: "g".to_owned(), topics: None, ..Default::default() };
     let fetched = |harness: &Harness, require_stable| {
         let response = harness.coordinator.fetch_offsets(&pending, 8, require_stable, &Topics);
@@ -164,12 +167,12 @@ fn transactional_offsets_wait_for_their_marker() {
     harness.coordinator.apply_end_transaction(ProducerId(77), true);
     assert_eq!(fetched(&harness, true), (2, ErrorCode::None));
 
-    harness.coordinator.apply(&commit(3), at(2, 77));
+    harness.coordinator.apply(&commit(3), position(2, 77));
     harness.coordinator.apply_end_transaction(ProducerId(77), false);
     assert_eq!(fetched(&harness, true), (2, ErrorCode::None), "aborted");
 
-    harness.coordinator.apply(&commit(4), at(3, 77));
-    harness.coordinator.apply(&commit(5), at(4, -1));
+    harness.coordinator.apply(&commit(4), position(3, 77));
+    harness.coordinator.apply(&commit(5), position(4, -1));
     harness.coordinator.apply_end_transaction(ProducerId(77), true);
     assert_eq!(fetched(&harness, true), (5, ErrorCode::None), "the later one in the log");
 }

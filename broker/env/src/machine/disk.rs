@@ -374,8 +374,8 @@ impl File for MachineFile {
             .blocking(move || {
                 let mut buffer = Vec::with_capacity(size_bytes);
                 while buffer.len() < size_bytes {
-                    let at = position + buffer.len() as u64;
-                    match rustix::io::pread(&*file, rustix::buffer::spare_capacity(&mut buffer), at) {
+                    let cursor = position + buffer.len() as u64;
+                    match rustix::io::pread(&*file, rustix::buffer::spare_capacity(&mut buffer), cursor) {
                         Ok(0) => break,
                         Ok(_) | Err(Errno::INTR) => {}
                         Err(errno) => return Err(errno.into()),

@@ -266,16 +266,16 @@ impl ConnWriter<MachineFile> for MachineWriter {
             match part {
                 Part::Bytes(bytes) => gathered.push(bytes),
                 Part::File { file, position, size_bytes } if size_bytes < SENDFILE_BYTES_MIN || is_tls => {
-                    let mut at = position;
+                    let mut cursor = position;
                     let end = position + size_bytes;
-                    while at < end {
-                        let size_bytes = (end - at).min(gathered_bytes_max - gathered_from_files);
-                        gathered.push(read_range(&file, at, size_bytes as usize).await?);
-                        at += size_bytes;
+                    while cursor < end {
+                        let size_bytes = (end - cursor).min(gathered_bytes_max - gathered_from_files);
+                        gathered.push(read_range(&file, cursor, size_bytes as usize).await?);
+                        cursor += size_bytes;
                         gathered_from_files += size_bytes;
                         if gathered_from_files == gathered_bytes_max {
                             // `MSG_MORE` makes the kernel hold the data until more follows, so the end must not have it.
-                            let is_end = at == end && parts.peek().is_none();
+                            let is_end = cursor == end && parts.peek().is_none();
                             self.send_bytes(
                                 &gathered,
                                 if is_end { SendFlags::empty() } else { SendFlags::MORE },
@@ -329,19 +329,19 @@ impl MachineWriter {
     /// Sends the range without a copy through user space.
     async fn send_file(&mut self, file: &MachineFile, position: u64, size_bytes: u64) -> io::Result<()> {
         let end = position + size_bytes;
-        let mut at = position;
+        let mut cursor = position;
         let Writer::Plain(half) = &self.0 else { unreachable!("with TLS, file ranges are read into memory") };
         let stream: &TcpStream = half.as_ref();
-        while at < end {
-            let chunk_end = end.min(at + SENDFILE_CHUNK_BYTES);
-            if !file.is_cached(at, chunk_end - at)? {
-                file.read_ahead(at, chunk_end - at).await?;
+        while cursor < end {
+            let chunk_end = end.min(cursor + SENDFILE_CHUNK_BYTES);
+            if !file.is_cached(cursor, chunk_end - cursor)? {
+                file.read_ahead(cursor, chunk_end - cursor).await?;
             }
-            while at < chunk_end {
-                let requested = (chunk_end - at) as usize;
+            while cursor < chunk_end {
+                let requested = (chunk_end - cursor) as usize;
                 let sent = stream
                     .async_io(Interest::WRITABLE, || {
-                        let mut from = at;
+                        let mut from = cursor;
                         retry_on_eintr(|| {
                             file.inline(|file| rustix::fs::sendfile(stream, file, Some(&mut from), requested))
                         })
@@ -353,7 +353,7 @@ impl MachineWriter {
                         "the file was truncated while it was being sent",
                     ));
                 }
-                at += sent as u64;
+                cursor += sent as u64;
             }
         }
         Ok(())

@@ -80,14 +80,14 @@ async fn append<E: Env>(
         return Err(ErrorCode::InvalidRequest);
     }
     let appended = match topic {
-        OFFSETS_TOPIC => groups.runtime.append_marker(partition.at.partition, marker).await,
+        OFFSETS_TOPIC => groups.runtime.append_marker(partition.topic_partition.partition, marker).await,
         _ => partition.append_marker(&replicas.node.env, marker).await,
     };
     let written = appended.map_err(|error| {
         if let PartitionError::Append(error) = &error {
-            replicas.logs.failures.append_failed(&partition.at, error);
+            replicas.logs.failures.append_failed(&partition.topic_partition, error);
         }
-        tracing::debug!(partition = %partition.at, producer_id = marker.producer_id.0, %error, "rejected a transaction marker");
+        tracing::debug!(partition = %partition.topic_partition, producer_id = marker.producer_id.0, %error, "rejected a transaction marker");
         error.code()
     })?;
     if written.info.has_rolled {

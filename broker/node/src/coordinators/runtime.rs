@@ -284,13 +284,13 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         let written = partition.append_waiting(&self.node.env, batch, true).await.map_err(|error| {
             match &error {
                 PartitionError::Append(AppendError::Storage(error)) => {
-                    self.logs.failures.storage_failed(&partition.at, error);
+                    self.logs.failures.storage_failed(&partition.topic_partition, error);
                 }
                 // A fenced producer or an ended transaction is the client's problem.
                 PartitionError::Append(_) if batch.header().attributes.is_transactional() => {
-                    tracing::debug!(partition = %partition.at, %error, "rejected transactional coordinator records");
+                    tracing::debug!(partition = %partition.topic_partition, %error, "rejected transactional coordinator records");
                 }
-                error => tracing::warn!(partition = %partition.at, %error,
+                error => tracing::warn!(partition = %partition.topic_partition, %error,
                     "failed to append coordinator records; the change is discarded, and clients get an error"),
             }
             error.code()
@@ -349,7 +349,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
 
     /// Runs a shard's timers until it is unloaded. Each has a task of its own, so that a stalled one delays no other.
     async fn run_timers(self: Arc<Self>, shard: Arc<Shard<E, S>>) {
-        let index = shard.partition.at.partition;
+        let index = shard.partition.topic_partition.partition;
         while self.shards.read().get(&index).is_some_and(|current| Arc::ptr_eq(current, &shard)) {
             let next = shard.state.lock().await.as_ref().and_then(S::deadline);
             let sleep = async {

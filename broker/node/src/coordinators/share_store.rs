@@ -57,7 +57,7 @@ impl<E: Env> ShareStore<E> {
                     this.node.env.sleep(Duration::from_millis(interval_ms)).await;
                     let Some(shard) = shard.upgrade() else { return };
                     if let Err(error) = this.prune(&shard).await {
-                        tracing::debug!(partition = %shard.partition().at, %error, "failed to prune the state of share groups; retrying later");
+                        tracing::debug!(partition = %shard.partition().topic_partition, %error, "failed to prune the state of share groups; retrying later");
                     }
                 }
             }

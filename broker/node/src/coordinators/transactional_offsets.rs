@@ -44,7 +44,7 @@ impl<E: Env> Coordinators<E> {
             match self.admit(&write, partition).map_err(|error| error_of_append(error.code(), false))? {
                 Admission::Now(check) => check,
                 Admission::AfterVerification(guard) => {
-                    match self.verify(&write, std::slice::from_ref(&partition.at)).await.pop() {
+                    match self.verify(&write, std::slice::from_ref(&partition.topic_partition)).await.pop() {
                         Some(ErrorCode::None) => TransactionCheck::Verified(guard),
                         // Clients retry this error without looking for the group's coordinator again.
                         Some(ErrorCode::NetworkException) | None => {

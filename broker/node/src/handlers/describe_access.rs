@@ -67,7 +67,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: DescribeAccessRequest
     });
     DescribeAccessResponse {
         principal: requester.principal().to_string(),
-        lifetime_ms: expires_at.map_or(-1, |at| at.0.saturating_sub(node.env.wall_clock().0).max(0)),
+        lifetime_ms: expires_at.map_or(-1, |time| time.0.saturating_sub(node.env.wall_clock().0).max(0)),
         topic_operations: operations.collect(),
         ..Default::default()
     }

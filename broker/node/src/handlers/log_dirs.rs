@@ -34,8 +34,8 @@ pub(crate) async fn describe<E: Env>(
     let log_dirs = &logs.dirs;
     let mut described = vec![Described::new(); log_dirs.all.len()];
     let mut describe = |partition: &Partition<E>| {
-        let topic = &partition.at.topic;
-        let partition_index = partition.at.partition.0;
+        let topic = &partition.topic_partition.topic;
+        let partition_index = partition.topic_partition.partition.0;
         let has = |dir: &Described| dir.get(topic).is_some_and(|known| known.contains_key(&partition_index));
         if described.iter().any(has) {
             return;

@@ -156,7 +156,7 @@ async fn begin<E: Env>(
     let (epoch, info) = append.await.map_err(|error: PartitionError| {
         count(Traffic::FailedProduce, 1);
         if let PartitionError::Append(error) = &error {
-            replicas.logs.failures.append_failed(&partition.at, error);
+            replicas.logs.failures.append_failed(&partition.topic_partition, error);
         }
         failed(error)
     })?;

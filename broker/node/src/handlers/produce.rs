@@ -184,7 +184,9 @@ fn append<E: Env>(
     policy: AckPolicy,
 ) -> Appended<E> {
     let Some(records) = records else { return failed(index, ErrorCode::InvalidRecord) };
-    if model::is_internal_topic(&partition.at.topic) && head.client_id.as_deref() != Some(ADMIN_CLIENT_ID) {
+    if model::is_internal_topic(&partition.topic_partition.topic)
+        && head.client_id.as_deref() != Some(ADMIN_CLIENT_ID)
+    {
         return failed(index, ErrorCode::InvalidTopicException);
     }
     let Some(config) = partition.if_writable(|log| Arc::clone(log.config())) else {
@@ -367,7 +369,7 @@ fn refused<E: Env>(
 ) -> Appended<E> {
     replicas.count(Some(partition), Traffic::FailedProduce, 1);
     if let PartitionError::Append(error) = &error {
-        replicas.logs.failures.append_failed(&partition.at, error);
+        replicas.logs.failures.append_failed(&partition.topic_partition, error);
     }
     let mut response = response_of(index, error.code());
     if head.api_version >= ERROR_MESSAGE_VERSION {

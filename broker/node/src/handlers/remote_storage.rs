@@ -47,11 +47,13 @@ pub(crate) async fn describe<E: Env>(
     }
     let topics: Option<BTreeSet<_>> = request.topics.as_ref().map(|topics| topics.iter().collect());
     for partition in replicas.logs.table.all() {
-        let at = &partition.at;
-        let is_visible = || access.as_ref().is_none_or(|access| access.reveals(Describe, Topic, &at.topic));
+        let topic_partition = &partition.topic_partition;
+        let is_visible =
+            || access.as_ref().is_none_or(|access| access.reveals(Describe, Topic, &topic_partition.topic));
         let is_listed = !response.has_more
-            && (&at.topic, at.partition.0) >= (&request.first_topic, request.first_partition)
-            && topics.as_ref().is_none_or(|topics| topics.contains(&at.topic))
+            && (&topic_partition.topic, topic_partition.partition.0)
+                >= (&request.first_topic, request.first_partition)
+            && topics.as_ref().is_none_or(|topics| topics.contains(&topic_partition.topic))
             && is_visible();
         let Some(view) = (is_listed || with_bucket).then(|| remote.view(&partition)).flatten() else {
             continue;
@@ -61,23 +63,23 @@ pub(crate) async fn describe<E: Env>(
             if response.partition_reason.is_empty() && is_visible() {
                 let (reason, detail) = fields(view.problem.as_ref());
                 response.partition_reason = reason;
-                response.partition_detail = format!("partition {at}: {detail}");
+                response.partition_detail = format!("partition {topic_partition}: {detail}");
             }
         }
         if is_listed && response.replicas.len() == PAGE_REPLICA_COUNT_MAX {
             response.has_more = true;
         } else if is_listed {
-            response.replicas.push(replica(at, &view));
+            response.replicas.push(replica(topic_partition, &view));
         }
     }
     response
 }
 
-fn replica(at: &TopicPartition, view: &RemoteView) -> DescribedRemoteReplica {
+fn replica(partition: &TopicPartition, view: &RemoteView) -> DescribedRemoteReplica {
     let (reason, detail) = fields(view.problem.as_ref());
     DescribedRemoteReplica {
-        topic: at.topic.clone(),
-        partition: at.partition.0,
+        topic: partition.topic.clone(),
+        partition: partition.partition.0,
         is_leader: view.is_leader,
         is_tiered: view.is_tiered,
         log_start_offset: view.log_start_offset.0,

@@ -20,11 +20,14 @@ pub(crate) async fn describe<E: Env>(
         let counts = partition.traffic.get();
         let [bytes_in, bytes_out] =
             [Traffic::BytesIn, Traffic::LeaderBytesOut].map(|kind| counts.of(kind) as i64);
-        let traffic = PartitionTraffic { index: partition.at.partition.0, bytes_in, bytes_out };
+        let traffic = PartitionTraffic { index: partition.topic_partition.partition.0, bytes_in, bytes_out };
         match topics.last_mut() {
             _ if bytes_in == 0 && bytes_out == 0 => {}
-            Some(last) if last.name == partition.at.topic => last.partitions.push(traffic),
-            _ => topics.push(TopicTraffic { name: partition.at.topic.clone(), partitions: vec![traffic] }),
+            Some(last) if last.name == partition.topic_partition.topic => last.partitions.push(traffic),
+            _ => topics.push(TopicTraffic {
+                name: partition.topic_partition.topic.clone(),
+                partitions: vec![traffic],
+            }),
         }
     }
     DescribeTrafficResponse {

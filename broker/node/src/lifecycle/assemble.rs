@@ -33,7 +33,8 @@ impl<E: Env> Node<E> {
         let metadata = Arc::new(MetadataCache::default());
         let logs = Arc::new(LogManager::new(node.clone(), metadata.clone(), log_dirs, files));
         let failures = logs.failures.clone();
-        let on_storage_error = Box::new(move |at: &_, error: &_| failures.storage_failed(at, error));
+        let on_storage_error =
+            Box::new(move |partition: &_, error: &_| failures.storage_failed(partition, error));
         let active =
             Arc::new(ActiveController::new(node.clone(), raft.clone(), metadata.clone(), on_storage_error));
         let controller = Arc::new(ControllerChannel::new(node.clone(), raft.clone(), active.clone()));

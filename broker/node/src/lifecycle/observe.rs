@@ -163,7 +163,7 @@ impl<E: Env> Node<E> {
         let (metadata_end, metadata) = self.raft.committed_image();
         let partitions = self.logs.table.all().into_iter();
         let led = partitions
-            .filter_map(|led| Some((led.topic_id, led.at.partition, led.leader_epoch()?)))
+            .filter_map(|led| Some((led.topic_id, led.topic_partition.partition, led.leader_epoch()?)))
             .collect();
         ClusterView {
             quorum_leader: (leader.epoch, leader.node),
@@ -208,12 +208,12 @@ impl<E: Env> Node<E> {
         let stall_deadline = self.context.env.now() + STALL_WAIT_MAX;
         let mut isr_min = (Uuid::ZERO, 0);
         let partitions = self.logs.table.all().into_iter().filter_map(|partition| {
-            let at = partition.at.clone();
+            let topic_partition = partition.topic_partition.clone();
             // Skip a partition that was deleted from the metadata and is about to be removed here.
-            let registration = image.partition(partition.topic_id, at.partition)?;
+            let registration = image.partition(partition.topic_id, topic_partition.partition)?;
             // The partitions of a topic are consecutive.
             if isr_min.0 != partition.topic_id {
-                let value = match configs.topic_value(&at.topic, "min.insync.replicas") {
+                let value = match configs.topic_value(&topic_partition.topic, "min.insync.replicas") {
                     Some(ConfigValue::Int(count)) => usize::try_from(count).unwrap_or(0),
                     _ => 0,
                 };
@@ -223,7 +223,7 @@ impl<E: Env> Node<E> {
             let is_leader = partition.leader_epoch().is_some();
             partition.with_within(stall_deadline.saturating_since(self.context.env.now()), |log| {
                 PartitionView {
-                    topic_partition: at,
+                    topic_partition,
                     is_leader,
                     size_bytes: log.size_bytes(),
                     log_start_offset: log.log_start_offset(),
@@ -301,7 +301,9 @@ impl<E: Env> Node<E> {
                 let replicas = self.logs.table.all().into_iter();
                 (
                     remote.status(),
-                    replicas.filter_map(|it| remote.view(&it).map(|view| (it.at.clone(), view))).collect(),
+                    replicas
+                        .filter_map(|it| remote.view(&it).map(|view| (it.topic_partition.clone(), view)))
+                        .collect(),
                 )
             }),
             transactions,

@@ -60,8 +60,8 @@ impl Checkpoints {
         let mut result = Ok(());
         for (which, file) in &self.files {
             let mut file = file.lock().await;
-            partitions.iter().for_each(|at| file.set(at, None));
-            if result.is_ok() && partitions.iter().any(|at| file.outdated.contains(at)) {
+            partitions.iter().for_each(|partition| file.set(partition, None));
+            if result.is_ok() && partitions.iter().any(|partition| file.outdated.contains(partition)) {
                 result = file.write(log_dir, *which).await;
             }
         }
@@ -73,8 +73,8 @@ impl Checkpoints {
         for (_, file) in &self.files {
             let mut file = file.lock().await;
             let others: Vec<TopicPartition> =
-                file.offsets.keys().filter(|at| !is_kept(at)).cloned().collect();
-            others.iter().for_each(|at| file.set(at, None));
+                file.offsets.keys().filter(|partition| !is_kept(partition)).cloned().collect();
+            others.iter().for_each(|partition| file.set(partition, None));
         }
     }
 
@@ -87,7 +87,7 @@ impl Checkpoints {
         let mut is_written = true;
         for (which, file) in &self.files {
             let mut file = file.lock().await;
-            logs.iter().for_each(|(at, checkpoint)| file.set(at, entry(*which, *checkpoint)));
+            logs.iter().for_each(|(partition, checkpoint)| file.set(partition, entry(*which, *checkpoint)));
             is_written &=
                 file.write(log_dir, *which).await.inspect_err(|error| report(*which, error)).is_ok();
         }
@@ -96,15 +96,15 @@ impl Checkpoints {
 }
 
 impl CheckpointFile {
-    fn set(&mut self, at: &TopicPartition, offset: Option<Offset>) {
-        let before = match (self.offsets.get_mut(at), offset) {
+    fn set(&mut self, partition: &TopicPartition, offset: Option<Offset>) {
+        let before = match (self.offsets.get_mut(partition), offset) {
             (Some(known), Some(offset)) => Some(std::mem::replace(known, offset)),
-            (None, Some(offset)) => self.offsets.insert(at.clone(), offset),
-            (_, None) => self.offsets.remove(at),
+            (None, Some(offset)) => self.offsets.insert(partition.clone(), offset),
+            (_, None) => self.offsets.remove(partition),
         };
         self.is_certain &= before == offset;
         if before > Some(Offset(0)) && offset <= Some(Offset(0)) {
-            self.outdated.insert(at.clone());
+            self.outdated.insert(partition.clone());
         }
     }
 
@@ -145,7 +145,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 turn.step().await;
                 let Some(partition) = self.table.by_id(key.0, key.1) else { continue };
                 match partition.try_with(|log| self.checkpoint_in(dir, log)) {
-                    Some(checkpoint) => file.set(partition.at(), entry(which, checkpoint)),
+                    Some(checkpoint) => file.set(partition.topic_partition(), entry(which, checkpoint)),
                     None => file.visits.repeat(key),
                 }
             }

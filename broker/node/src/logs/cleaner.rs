@@ -139,7 +139,9 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
                     let failures = Arc::clone(&logs.failures);
                     let reading = logs.node.spawn_with_output("cleaner", async move {
                         let dirtiness = storage::dirtiness(&*partition, now).await;
-                        dirtiness.inspect_err(|error| failures.read_failed(partition.at(), error)).ok()
+                        dirtiness
+                            .inspect_err(|error| failures.read_failed(partition.topic_partition(), error))
+                            .ok()
                     });
                     env::timeout(env, LOG_WAIT_MAX, reading).await.flatten()
                 }
@@ -223,18 +225,18 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             Ok(false) | Err(ReadError::NotLeader) => Outcome::Interrupted,
             // Another log may fit, and free the space for this one.
             Err(ReadError::Storage(error)) if error.is_transient() && error.is_disk_full() => {
-                tracing::warn!(partition = %partition.at(), %error,
+                tracing::warn!(partition = %partition.topic_partition(), %error,
                     "failed to compact the log for lack of disk space; it keeps all its records, retrying later");
                 Outcome::Failed { backoff: DISK_FULL_BACKOFF }
             }
             Err(ReadError::Storage(error)) => {
-                self.failures.storage_failed(partition.at(), &error);
+                self.failures.storage_failed(partition.topic_partition(), &error);
                 Outcome::Interrupted
             }
             Err(error) => {
-                tracing::error!(partition = %partition.at(), %error,
+                tracing::error!(partition = %partition.topic_partition(), %error,
                     "failed to compact the log; it keeps all its records, retrying in an hour");
-                self.failures.read_failed(partition.at(), &error);
+                self.failures.read_failed(partition.topic_partition(), &error);
                 Outcome::Failed { backoff: RETRY_BACKOFF }
             }
         };
@@ -250,7 +252,7 @@ fn replicated_end<E: Env>(raft: &MetadataLog<E>, partition: &impl LogOwner<E>) -
     let high_watermark = partition.with(|log| log.high_watermark());
     let Some(image) = raft.current_image() else { return Offset(0) };
     let topic = image.topic_by_id(partition.key().0);
-    let registration = topic.and_then(|topic| topic.partitions.get(&partition.at().partition));
+    let registration = topic.and_then(|topic| topic.partitions.get(&partition.topic_partition().partition));
     if registration.is_some_and(|it| it.replicas.iter().all(|replica| it.isr.contains(replica))) {
         high_watermark
     } else {

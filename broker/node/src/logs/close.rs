@@ -21,7 +21,7 @@ const STALL_WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// The last offsets of a log, and the indexes of the directories whose checkpoints list it.
 struct Closed {
-    at: TopicPartition,
+    topic_partition: TopicPartition,
     dirs: Vec<usize>,
     checkpoint: LogCheckpoint,
     is_clean: bool,
@@ -43,7 +43,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         for dir in &self.dirs.all {
             let entries: Vec<_> = closed
                 .iter()
-                .map(|log| (&log.at, log.dirs.contains(&dir.index).then_some(log.checkpoint)))
+                .map(|log| (&log.topic_partition, log.dirs.contains(&dir.index).then_some(log.checkpoint)))
                 .collect();
             let writing = dir.checkpoints.write_last(&dir.log_dir, &entries);
             is_clean &= if has_stalled.load(Ordering::Relaxed) {
@@ -52,8 +52,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 writing.await
             };
         }
-        for at in self.unopened.all() {
-            tracing::warn!(partition = %at, "the log was never opened; the next start recovers all logs");
+        for topic_partition in self.unopened.all() {
+            tracing::warn!(partition = %topic_partition, "the log was never opened; the next start recovers all logs");
             is_clean = false;
         }
         is_clean
@@ -62,7 +62,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// `None` for a stalled log, which keeps its last checkpoint. Once one was given up, others are not awaited for long.
     async fn close_log(&self, mut partition: Arc<P>, has_stalled: &AtomicBool) -> Option<Closed> {
         let env = &self.node.env;
-        let at = partition.at().clone();
+        let topic_partition = partition.topic_partition().clone();
         let ready = async {
             while partition.try_with(|log| is_directory_stalled(log)) != Some(false) {
                 env.sleep(RELEASE_WAIT).await;
@@ -72,21 +72,21 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let limit = if has_stalled.load(Ordering::Relaxed) { RELEASE_WAIT } else { STALL_WAIT_MAX };
         if env::timeout(env, limit, ready).await.is_none() {
             has_stalled.store(true, Ordering::Relaxed);
-            tracing::warn!(partition = %at,
+            tracing::warn!(partition = %topic_partition,
                 "failed to close the log because its disk does not respond; the next start recovers all logs");
             return None;
         }
         // A log that is not closed keeps these offsets. Without them, deleted records would reappear at the next start.
         let (dirs, checkpoint) =
             partition.with(|log| (self.dirs.checkpoint_dirs(log).collect(), log.checkpoint()));
-        let unclosed = Closed { at, dirs, checkpoint, is_clean: false };
+        let unclosed = Closed { topic_partition, dirs, checkpoint, is_clean: false };
         // A request in progress may hold the partition a moment longer.
         for _ in 0..RELEASE_ATTEMPTS {
             partition = match Arc::try_unwrap(partition) {
                 Ok(partition) => match partition.into_log().close().await {
                     Ok(checkpoint) => return Some(Closed { checkpoint, is_clean: true, ..unclosed }),
                     Err(error) => {
-                        tracing::error!(partition = %unclosed.at, %error,
+                        tracing::error!(partition = %unclosed.topic_partition, %error,
                             "failed to close the log; the next start recovers all logs");
                         return Some(unclosed);
                     }
@@ -95,7 +95,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             };
             env.sleep(RELEASE_WAIT).await;
         }
-        tracing::warn!(partition = %unclosed.at,
+        tracing::warn!(partition = %unclosed.topic_partition,
             "failed to close the log because it is still in use; the next start recovers all logs");
         Some(unclosed)
     }

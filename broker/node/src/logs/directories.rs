@@ -122,7 +122,7 @@ impl LogPlacement {
     pub(super) async fn place<'a, E: Env, P: LogOwner<E>>(
         &self,
         logs: &'a LogManager<E, P>,
-        (at, topic_id): (&TopicPartition, Uuid),
+        (topic_partition, topic_id): (&TopicPartition, Uuid),
         assigned: Option<Uuid>,
     ) -> Result<&'a Directory<E>, StorageError> {
         let all = &logs.dirs.all;
@@ -131,7 +131,7 @@ impl LogPlacement {
         }
         let mut found = None;
         for dir in all {
-            if found.is_none() && dir.log_dir.has(at).await? {
+            if found.is_none() && dir.log_dir.has(topic_partition).await? {
                 found = Some(dir);
             }
         }
@@ -144,7 +144,8 @@ impl LogPlacement {
             counts
         });
         let dir = found.unwrap_or_else(|| {
-            let requested = logs.dirs.requested_dirs.lock().get(&(topic_id, at.partition.0)).copied();
+            let requested =
+                logs.dirs.requested_dirs.lock().get(&(topic_id, topic_partition.partition.0)).copied();
             let best = all.iter().min_by_key(|dir| {
                 let is_assigned = assigned == Some(dir.log_dir.directory_id());
                 (

@@ -32,7 +32,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             let insert_count = self.table.insert_count();
             let (misplaced, is_complete) = self.misplaced_replicas(&image, cursor.as_ref()).await;
             cursor = (misplaced.len() == PARTITION_COUNT_MAX)
-                .then(|| misplaced[PARTITION_COUNT_MAX - 1].0.at().clone());
+                .then(|| misplaced[PARTITION_COUNT_MAX - 1].0.topic_partition().clone());
             if !misplaced.is_empty() {
                 let request = self.assign_request(&misplaced);
                 let decide =
@@ -77,10 +77,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let mut turn = Turn::default();
         for partition in self.table.all() {
             turn.step().await;
-            if misplaced.len() == PARTITION_COUNT_MAX || after.is_some_and(|after| partition.at() <= after) {
+            if misplaced.len() == PARTITION_COUNT_MAX
+                || after.is_some_and(|after| partition.topic_partition() <= after)
+            {
                 continue;
             }
-            let registration = image.partition(partition.key().0, partition.at().partition);
+            let registration = image.partition(partition.key().0, partition.topic_partition().partition);
             let known =
                 registration.and_then(|registration| registration.directory_of(self.node.config.node_id));
             match partition.try_with(|log| self.dirs.of(log).log_dir.directory_id()) {
@@ -96,7 +98,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let mut directories: BTreeMap<Uuid, Vec<TopicData>> = BTreeMap::new();
         for (partition, directory) in replicas {
             let topics = directories.entry(*directory).or_default();
-            let data = PartitionData { partition_index: partition.at().partition.0 };
+            let data = PartitionData { partition_index: partition.topic_partition().partition.0 };
             match topics.last_mut() {
                 Some(topic) if topic.topic_id == partition.key().0 => topic.partitions.push(data),
                 _ => topics.push(TopicData { topic_id: partition.key().0, partitions: vec![data] }),

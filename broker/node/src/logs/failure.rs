@@ -29,7 +29,7 @@ pub(crate) struct DiskFailures<E: Env> {
 /// A damaged segment of a partition.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct CorruptSegment {
-    pub(crate) at: TopicPartition,
+    pub(crate) topic_partition: TopicPartition,
     /// The segment's base offset.
     pub(crate) segment: Offset,
 }
@@ -41,12 +41,12 @@ impl<E: Env> DiskFailures<E> {
     }
 
     /// Handles a storage error. This is the only place that takes a log directory offline.
-    pub(crate) fn storage_failed(&self, at: &TopicPartition, error: &StorageError) {
+    pub(crate) fn storage_failed(&self, partition: &TopicPartition, error: &StorageError) {
         if let Some(segment) = error.unreadable_segment().or_else(|| error.lost_segment()) {
-            return self.segment_failed(at, segment, error);
+            return self.segment_failed(partition, segment, error);
         }
         if error.is_unreadable() {
-            return tracing::error!(partition = %at, %error, "failed to read a file of a partition; check the disk");
+            return tracing::error!(partition = %partition, %error, "failed to read a file of a partition; check the disk");
         }
         if error.is_transient() {
             let count = self.transient_count.fetch_add(1, Ordering::Relaxed) + 1;
@@ -57,11 +57,11 @@ impl<E: Env> DiskFailures<E> {
                 } else {
                     "ran out of file descriptors; raise the process's limit (ulimit -n)"
                 };
-                tracing::warn!(partition = %at, %error, count, "{problem}; clients get a retriable error");
+                tracing::warn!(partition = %partition, %error, count, "{problem}; clients get a retriable error");
             }
             return;
         }
-        tracing::error!(partition = %at, %error, "log directory failed; stopping the node. Check the disk");
+        tracing::error!(partition = %partition, %error, "log directory failed; stopping the node. Check the disk");
         self.node.metrics.offline_log_dirs.set(1);
         let dir = self
             .node
@@ -74,26 +74,26 @@ impl<E: Env> DiskFailures<E> {
     }
 
     /// Reports a failed append, if the disk caused it.
-    pub(crate) fn append_failed(&self, at: &TopicPartition, error: &AppendError) {
+    pub(crate) fn append_failed(&self, partition: &TopicPartition, error: &AppendError) {
         match error {
-            AppendError::Storage(error) => self.storage_failed(at, error),
-            AppendError::LogCorrupt(error) => self.read_failed(at, error),
+            AppendError::Storage(error) => self.storage_failed(partition, error),
+            AppendError::LogCorrupt(error) => self.read_failed(partition, error),
             _ => {}
         }
     }
 
     /// Reports a failed log operation, if the disk caused it.
-    pub(crate) fn log_failed(&self, at: &TopicPartition, error: &LogError) {
+    pub(crate) fn log_failed(&self, partition: &TopicPartition, error: &LogError) {
         if let LogError::Storage(error) = error {
-            self.storage_failed(at, error);
+            self.storage_failed(partition, error);
         }
     }
 
     /// Reports a failed read, if the disk or corruption caused it.
-    pub(crate) fn read_failed(&self, at: &TopicPartition, error: &ReadError) {
+    pub(crate) fn read_failed(&self, partition: &TopicPartition, error: &ReadError) {
         match error {
-            ReadError::Storage(error) => self.storage_failed(at, error),
-            ReadError::Corrupt { segment, .. } => self.segment_failed(at, *segment, error),
+            ReadError::Storage(error) => self.storage_failed(partition, error),
+            ReadError::Corrupt { segment, .. } => self.segment_failed(partition, *segment, error),
             _ => {}
         }
     }
@@ -103,24 +103,27 @@ impl<E: Env> DiskFailures<E> {
         for segment in partition.with(|log| log.corrupt_segments().clone()) {
             let reason =
                 "the segment has corrupt records, and the partition rejects produce requests meanwhile";
-            self.segment_failed(partition.at(), segment, &reason);
+            self.segment_failed(partition.topic_partition(), segment, &reason);
         }
-        self.queue_lost_segments(partition.at(), partition.with(|log| log.lost_segments().collect()));
+        self.queue_lost_segments(
+            partition.topic_partition(),
+            partition.with(|log| log.lost_segments().collect()),
+        );
     }
 
     /// Queues segments that have lost a file.
-    pub(super) fn queue_lost_segments(&self, at: &TopicPartition, segments: Vec<Offset>) {
+    pub(super) fn queue_lost_segments(&self, partition: &TopicPartition, segments: Vec<Offset>) {
         for segment in segments {
-            self.segment_failed(at, segment, &"a file of the segment is lost");
+            self.segment_failed(partition, segment, &"a file of the segment is lost");
         }
     }
 
-    fn segment_failed(&self, at: &TopicPartition, segment: Offset, error: &dyn std::fmt::Display) {
+    fn segment_failed(&self, partition: &TopicPartition, segment: Offset, error: &dyn std::fmt::Display) {
         let mut corrupt = self.corrupt.lock();
         // Clients retry, and one line is enough.
-        if corrupt.insert(CorruptSegment { at: at.clone(), segment }) {
+        if corrupt.insert(CorruptSegment { topic_partition: partition.clone(), segment }) {
             self.node.metrics.corrupt_segments.set(corrupt.len() as i64);
-            tracing::error!(partition = %at, segment = segment.0, %error, "failed to read segment; repairing it");
+            tracing::error!(partition = %partition, segment = segment.0, %error, "failed to read segment; repairing it");
             self.repair_due.notify_one();
         }
     }

@@ -36,8 +36,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
 
         match storage::segments_without_files(&**partition).await {
-            Ok(segments) => self.failures.queue_lost_segments(partition.at(), segments),
-            Err(error) => self.failures.storage_failed(partition.at(), &error),
+            Ok(segments) => self.failures.queue_lost_segments(partition.topic_partition(), segments),
+            Err(error) => self.failures.storage_failed(partition.topic_partition(), &error),
         }
 
         // As after an upgrade, a roll by retention, or a full disk.

@@ -79,7 +79,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             storage::flush_in_slot(&*owner, scope, slots)
                 .await
                 .inspect(|()| owner.on_flushed())
-                .inspect_err(|error| failures.log_failed(owner.at(), error))
+                .inspect_err(|error| failures.log_failed(owner.topic_partition(), error))
         })
     }
 

@@ -62,11 +62,11 @@ impl OpenFailure {
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Opens a log. After a failure it is listed as unopened, or the node stops.
     pub(crate) async fn open(&self, placement: &LogPlacement, opening: &Opening) -> Option<Log<E>> {
-        let at = TopicPartition::new(&*opening.topic.name, opening.index);
-        match self.open_log(placement, &at, opening).await {
+        let partition = TopicPartition::new(&*opening.topic.name, opening.index);
+        match self.open_log(placement, &partition, opening).await {
             Ok(log) => Some(log),
             Err(failure) => {
-                self.open_failed(&at, opening, failure).await;
+                self.open_failed(&partition, opening, failure).await;
                 None
             }
         }
@@ -75,32 +75,35 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     async fn open_log(
         &self,
         placement: &LogPlacement,
-        at: &TopicPartition,
+        partition: &TopicPartition,
         opening: &Opening,
     ) -> Result<Log<E>, OpenFailure> {
         let assigned = opening.registration.directory_of(self.node.config.node_id);
-        let home = placement.place(self, (at, opening.topic.id), assigned).await?;
-        let dir = home.log_dir.partition_path(at);
+        let home = placement.place(self, (partition, opening.topic.id), assigned).await?;
+        let dir = home.log_dir.partition_path(partition);
         let on_disk = read_partition_metadata(&self.node.env, &dir).await?;
         let is_other_topic = on_disk.is_some_and(|id| id != opening.topic.id);
         mistakes::inject!(NewTopicTakesAnOldLog => let is_other_topic = false);
         if is_other_topic && self.must_delete_stray(&home.log_dir, on_disk) {
-            delete_now(&home.log_dir, at).await?;
+            delete_now(&home.log_dir, partition).await?;
         } else if is_other_topic {
             // The topic was deleted and created again while this node was down.
-            let retired =
-                home.log_dir.retire(at, PartitionDirState::Stray).await.map_err(|error| error.source)?;
-            tracing::warn!(partition = %at, dir = %retired.name,
+            let retired = home
+                .log_dir
+                .retire(partition, PartitionDirState::Stray)
+                .await
+                .map_err(|error| error.source)?;
+            tracing::warn!(partition = %partition, dir = %retired.name,
                 "found the log of an earlier topic with the same name; renamed it as a stray and starting an empty log. \
                 Delete the stray directory if it is not needed");
         }
         let is_known = on_disk == Some(opening.topic.id);
         if !is_known {
-            home.checkpoints.forget(&home.log_dir, std::slice::from_ref(at)).await?;
+            home.checkpoints.forget(&home.log_dir, std::slice::from_ref(partition)).await?;
         }
         let checkpointed = opening.shutdown_state.checkpointed.get(home.index).filter(|_| is_known);
         let offset = |of: fn(&Checkpointed) -> &Offsets| {
-            checkpointed.and_then(|checkpointed| of(checkpointed).get(at)).copied().unwrap_or_default()
+            checkpointed.and_then(|checkpointed| of(checkpointed).get(partition)).copied().unwrap_or_default()
         };
         let log = OpenLog {
             env: self.node.env.clone(),
@@ -115,8 +118,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         };
         let mut log = log.open().await?;
         // Consumers can go on reading and committing when all brokers are full.
-        let access =
-            if model::is_internal_topic(&at.topic) { ReserveAccess::Half } else { ReserveAccess::None };
+        let access = if model::is_internal_topic(&partition.topic) {
+            ReserveAccess::Half
+        } else {
+            ReserveAccess::None
+        };
         log.set_space(Arc::clone(home.log_dir.space()), access);
         if !is_known && log.log_end_offset() == Offset(0) {
             log.set_topic(opening.topic.id);
@@ -126,11 +132,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         Ok(log)
     }
 
-    async fn open_failed(&self, at: &TopicPartition, opening: &Opening, failure: OpenFailure) {
+    async fn open_failed(&self, partition: &TopicPartition, opening: &Opening, failure: OpenFailure) {
         match failure {
             reason if reason.is_transient() => {
-                if !self.unopened.insert(at, opening.topic.id, &opening.shutdown_state) {
-                    tracing::warn!(partition = %at, %reason,
+                if !self.unopened.insert(partition, opening.topic.id, &opening.shutdown_state) {
+                    tracing::warn!(partition = %partition, %reason,
                         "failed to open the log for lack of disk space or file descriptors; this replica is offline until \
                         a retry succeeds");
                 }
@@ -138,19 +144,19 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             OpenFailure::Log(OpenError::Storage(error)) | OpenFailure::File(FileError::Storage(error))
                 if error.is_unreadable() =>
             {
-                let is_retry = self.unopened.insert(at, opening.topic.id, &opening.shutdown_state);
+                let is_retry = self.unopened.insert(partition, opening.topic.id, &opening.shutdown_state);
                 if is_retry && self.is_redundant(&opening.registration) {
-                    return self.set_unreadable_aside(at, &error).await;
+                    return self.set_unreadable_aside(partition, &error).await;
                 }
-                self.unopened.delay_retry(at, self.node.env.now() + UNREADABLE_RETRY);
-                tracing::error!(partition = %at, %error,
+                self.unopened.delay_retry(partition, self.node.env.now() + UNREADABLE_RETRY);
+                tracing::error!(partition = %partition, %error,
                 "failed to open the log; this replica is offline until a retry succeeds. It is rebuilt once another broker \
                  leads the partition. If there is none, restore the file or move it out of the directory; see \
                  docs/operations/repair-corrupt-records.md");
             }
             reason => {
-                tracing::error!(partition = %at, %reason, "failed to open the log; stopping the node");
-                self.node.fail(format!("log of {at} cannot be opened: {reason}"));
+                tracing::error!(partition = %partition, %reason, "failed to open the log; stopping the node");
+                self.node.fail(format!("log of {partition} cannot be opened: {reason}"));
             }
         }
     }
@@ -165,13 +171,13 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     }
 
     /// Renames the directory of a log that cannot be read, so that the next attempt opens an empty one.
-    async fn set_unreadable_aside(&self, at: &TopicPartition, error: &StorageError) {
+    async fn set_unreadable_aside(&self, partition: &TopicPartition, error: &StorageError) {
         for home in self.dirs.all.iter().filter(|dir| error.path.starts_with(dir.log_dir.path())) {
-            match home.log_dir.retire(at, PartitionDirState::Stray).await {
-                Ok(stray) => tracing::error!(partition = %at, %error, dir = %stray.name,
+            match home.log_dir.retire(partition, PartitionDirState::Stray).await {
+                Ok(stray) => tracing::error!(partition = %partition, %error, dir = %stray.name,
                 "failed to open the log; set its directory aside and replicating the partition from the leader. Delete \
                  that directory once the replica is in sync"),
-                Err(RetireError { source, .. }) => self.failures.storage_failed(at, &source),
+                Err(RetireError { source, .. }) => self.failures.storage_failed(partition, &source),
             }
         }
     }

@@ -63,7 +63,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
 
     fn warn_of_producers(&self, before: ProducerCounts, now: ProducerCounts) {
         let largest = self.table.all().into_iter().max_by_key(|it| it.try_with(|log| log.producers().len()));
-        let largest_partition = largest.map(|partition| partition.at().to_string());
+        let largest_partition = largest.map(|partition| partition.topic_partition().to_string());
         let pool_bytes = self.node.config.memory.producer_state_bytes;
 
         if now.throttled > before.throttled {

@@ -30,9 +30,9 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             match self.move_log(&partition, to).await {
                 Ok(()) | Err(LogError::NotLeader) => {}
                 Err(LogError::Storage(error)) => {
-                    tracing::warn!(partition = %partition.at(), %error,
+                    tracing::warn!(partition = %partition.topic_partition(), %error,
                         "failed to move the log to another log directory; the move is cancelled");
-                    self.failures.storage_failed(partition.at(), &error);
+                    self.failures.storage_failed(partition.topic_partition(), &error);
                     self.dirs.requested_dirs.lock().remove(&partition.key());
                 }
             }
@@ -67,7 +67,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             return Ok(());
         }
         create_files(&self.node.env, partition).await?;
-        let mut relocation = Relocation::begin(&**partition, partition.at(), &dir.log_dir).await;
+        let mut relocation = Relocation::begin(&**partition, partition.topic_partition(), &dir.log_dir).await;
         let caught_up = async {
             for which in OffsetCheckpoint::ALL {
                 self.try_checkpoint(dir, which, &[partition.key()]).await?;
@@ -90,7 +90,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             };
             match &finished {
                 Ok(Some(old)) => {
-                    tracing::info!(partition = %partition.at(), dir = %dirs.1.path().display(),
+                    tracing::info!(partition = %partition.topic_partition(), dir = %dirs.1.path().display(),
                         "moved log to another log directory");
                     logs.dirs.report_due.notify_one();
                     // Reads in progress have its files open.

@@ -13,7 +13,7 @@ use super::{Directory, LogManager, LogOwner};
 
 /// A log that nothing uses any more.
 pub(crate) struct Retired {
-    pub(crate) at: TopicPartition,
+    pub(crate) topic_partition: TopicPartition,
     /// The index of its log directory; unknown if it was never opened.
     dir: Option<usize>,
     remains: Arc<Remains>,
@@ -42,15 +42,19 @@ impl Drop for Remains {
 }
 
 impl Retired {
-    pub(crate) fn unopened(at: TopicPartition) -> Self {
-        Self { at, dir: None, remains: Arc::default() }
+    pub(crate) fn unopened(partition: TopicPartition) -> Self {
+        Self { topic_partition: partition, dir: None, remains: Arc::default() }
     }
 }
 
 /// Deletes the unopened log of a topic that was deleted while this node was down.
-pub(super) async fn delete_now<E: Env>(log_dir: &LogDir<E>, at: &TopicPartition) -> Result<(), StorageError> {
-    tracing::info!(partition = %at, "deleting the log of a deleted topic, because the log directory needs the space");
-    let retired = log_dir.retire(at, PartitionDirState::Deleted).await.map_err(|error| error.source)?;
+pub(super) async fn delete_now<E: Env>(
+    log_dir: &LogDir<E>,
+    partition: &TopicPartition,
+) -> Result<(), StorageError> {
+    tracing::info!(partition = %partition, "deleting the log of a deleted topic, because the log directory needs the space");
+    let retired =
+        log_dir.retire(partition, PartitionDirState::Deleted).await.map_err(|error| error.source)?;
     log_dir.remove(&retired).await
 }
 
@@ -64,20 +68,21 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let delay_ms = if dir.log_dir.space().is_low() { 0 } else { delay_ms.max(0).unsigned_abs() };
         let remains =
             Remains::new(dir, partition.with(|log| log.size_bytes()), Duration::from_millis(delay_ms));
-        Retired { at: partition.at().clone(), dir: Some(dir.index), remains }
+        Retired { topic_partition: partition.topic_partition().clone(), dir: Some(dir.index), remains }
     }
 
     /// Renames the directories of retired logs, with one fsync for all, and deletes their files later.
     pub(crate) async fn remove(self: &Arc<Self>, logs: &[Retired]) {
-        let names: Vec<TopicPartition> = logs.iter().map(|log| log.at.clone()).collect();
+        let names: Vec<TopicPartition> = logs.iter().map(|log| log.topic_partition.clone()).collect();
         for home in &self.dirs.all {
             let mut renamed = Vec::new();
             for log in logs.iter().filter(|log| log.dir.is_none_or(|index| index == home.index)) {
-                match home.log_dir.retire_without_sync(&log.at, PartitionDirState::Deleted).await {
+                match home.log_dir.retire_without_sync(&log.topic_partition, PartitionDirState::Deleted).await
+                {
                     Ok(dir) => renamed.push((dir, Arc::clone(&log.remains))),
                     // The log was never opened, or never had a record.
                     Err(error) if error.source.kind() == io::ErrorKind::NotFound => {}
-                    Err(error) => self.failures.storage_failed(&log.at, &error),
+                    Err(error) => self.failures.storage_failed(&log.topic_partition, &error),
                 }
             }
             if let Some((first, _)) = renamed.first()
@@ -118,8 +123,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         Directory { index, log_dir, checkpoints, .. }: &Directory<E>,
     ) {
         let _exclusive = self.unopened.hold().await;
-        let is_known = |at: &TopicPartition| {
-            self.table.at(at).is_some() || self.unopened.contains(at) || self.unopened.is_busy(at)
+        let is_known = |topic_partition: &TopicPartition| {
+            self.table.at(topic_partition).is_some()
+                || self.unopened.contains(topic_partition)
+                || self.unopened.is_busy(topic_partition)
         };
         checkpoints.retain(is_known).await;
         let contents = match log_dir.list().await {

@@ -80,7 +80,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             }
             Err(error) => {
                 // Not reported if the topic has just been deleted.
-                self.failures.read_failed(partition.at(), &error);
+                self.failures.read_failed(partition.topic_partition(), &error);
                 false
             }
         }

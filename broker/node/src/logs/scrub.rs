@@ -43,7 +43,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             match storage::scrub_segment(partition, segment, CHECK_BYTES).await {
                 Ok(size_bytes) => self.throttle_scrub(size_bytes).await,
                 Err(error) => {
-                    self.failures.read_failed(partition.at(), &error);
+                    self.failures.read_failed(partition.topic_partition(), &error);
                     if !matches!(error, ReadError::Corrupt { .. }) {
                         break;
                     }
@@ -58,7 +58,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let mut from = Offset(0);
         while let Some((segment, size_bytes)) = partition.with(|log| log.underived_segment_from(from)) {
             if let Err(error) = storage::scrub_transactions(partition, segment).await {
-                self.failures.read_failed(partition.at(), &error);
+                self.failures.read_failed(partition.topic_partition(), &error);
             }
             from = segment.plus(1);
             self.throttle_scrub(size_bytes).await;

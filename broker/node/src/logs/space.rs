@@ -140,7 +140,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 .flatten()
             {
                 Some(Ok(true)) => self.flush_soon(&partition),
-                Some(Err(error)) => self.failures.log_failed(partition.at(), &error),
+                Some(Err(error)) => self.failures.log_failed(partition.topic_partition(), &error),
                 Some(Ok(false)) | None => {}
             }
         }

@@ -43,8 +43,8 @@ impl<P> LogTable<P> {
     }
 
     /// A partition by topic name and index.
-    pub(crate) fn at(&self, at: &TopicPartition) -> Option<Arc<P>> {
-        self.by_name(&at.topic, at.partition.0)
+    pub(crate) fn at(&self, partition: &TopicPartition) -> Option<Arc<P>> {
+        self.by_name(&partition.topic, partition.partition.0)
     }
 
     /// All partitions, in order of topic and number.
@@ -62,9 +62,9 @@ impl<P> LogTable<P> {
     }
 
     /// Adds a partition.
-    pub(crate) fn insert(&self, at: TopicPartition, topic_id: Uuid, partition: Arc<P>) {
+    pub(crate) fn insert(&self, topic_partition: TopicPartition, topic_id: Uuid, partition: Arc<P>) {
         let mut table = self.table.write();
-        let TopicPartition { topic, partition: PartitionIndex(number) } = at;
+        let TopicPartition { topic, partition: PartitionIndex(number) } = topic_partition;
         table.insert_count += 1;
         table.ids.insert(topic.clone(), topic_id);
         let entry = table.by_id.entry(topic_id);

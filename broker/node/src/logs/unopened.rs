@@ -24,8 +24,8 @@ pub(crate) struct Unopened {
 
 impl Unopened {
     /// Whether a log is still to be opened.
-    pub(crate) fn contains(&self, at: &TopicPartition) -> bool {
-        self.partitions.lock().contains_key(at)
+    pub(crate) fn contains(&self, partition: &TopicPartition) -> bool {
+        self.partitions.lock().contains_key(partition)
     }
 
     /// All unopened logs.
@@ -37,21 +37,21 @@ impl Unopened {
     pub(crate) fn due(&self, now: Instant) -> Vec<TopicPartition> {
         let mut retry_at = self.retry_at.lock();
         retry_at.retain(|_, due| *due > now);
-        self.all().into_iter().filter(|at| !retry_at.contains_key(at)).collect()
+        self.all().into_iter().filter(|partition| !retry_at.contains_key(partition)).collect()
     }
 
     /// Adds a log whose opening has failed. Returns whether it had failed before.
     pub(super) fn insert(
         &self,
-        at: &TopicPartition,
+        partition: &TopicPartition,
         topic_id: Uuid,
         shutdown_state: &Arc<ShutdownState>,
     ) -> bool {
-        self.partitions.lock().insert(at.clone(), (topic_id, Arc::clone(shutdown_state))).is_some()
+        self.partitions.lock().insert(partition.clone(), (topic_id, Arc::clone(shutdown_state))).is_some()
     }
 
-    pub(super) fn delay_retry(&self, at: &TopicPartition, until: Instant) {
-        self.retry_at.lock().insert(at.clone(), until);
+    pub(super) fn delay_retry(&self, partition: &TopicPartition, until: Instant) {
+        self.retry_at.lock().insert(partition.clone(), until);
     }
 
     /// Blocks adding and removing partitions until the guard is dropped.
@@ -71,26 +71,26 @@ impl Unopened {
     }
 
     /// The topic id of a log that is still to be opened.
-    pub(crate) fn topic_id_of(&self, at: &TopicPartition) -> Option<Uuid> {
-        self.partitions.lock().get(at).map(|(id, _)| *id)
+    pub(crate) fn topic_id_of(&self, partition: &TopicPartition) -> Option<Uuid> {
+        self.partitions.lock().get(partition).map(|(id, _)| *id)
     }
 
     /// Removes one partition, and returns whether it was listed.
-    pub(crate) fn remove(&self, at: &TopicPartition) -> bool {
-        self.partitions.lock().remove(at).is_some()
+    pub(crate) fn remove(&self, partition: &TopicPartition) -> bool {
+        self.partitions.lock().remove(partition).is_some()
     }
 
     /// Whether a task is opening or removing the log with this name. No other may until it has ended.
-    pub(crate) fn is_busy(&self, at: &TopicPartition) -> bool {
-        self.busy.borrow().contains(at)
+    pub(crate) fn is_busy(&self, partition: &TopicPartition) -> bool {
+        self.busy.borrow().contains(partition)
     }
 
-    pub(crate) fn set_busy(&self, at: &TopicPartition, is_busy: bool) {
+    pub(crate) fn set_busy(&self, partition: &TopicPartition, is_busy: bool) {
         self.busy.send_if_modified(|busy| {
             if is_busy {
-                busy.insert(at.clone())
+                busy.insert(partition.clone())
             } else {
-                busy.remove(at)
+                busy.remove(partition)
             };
             busy.is_empty()
         });

@@ -93,8 +93,8 @@ impl<E: Env> ActiveController<E> {
 
     async fn await_commit<R>(&self, outcome: Result<(R, Recorded), RecordError>) -> Result<R, RecordError> {
         if let Err(RecordError::Append(AppendError::Storage(error))) = &outcome {
-            let at = TopicPartition { topic: METADATA_TOPIC.to_owned(), partition: PartitionIndex(0) };
-            (self.on_storage_error)(&at, error);
+            let partition = TopicPartition { topic: METADATA_TOPIC.to_owned(), partition: PartitionIndex(0) };
+            (self.on_storage_error)(&partition, error);
         }
         let (response, recorded) = outcome?;
         mistakes::inject!(ControllerWaitsForItsBroker => self.raft.applied_from(Offset(0)).await);

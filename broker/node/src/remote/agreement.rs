@@ -132,7 +132,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
              accept the loss by deleting the records before offset {}",
             offsets.start,
             offsets.end.plus(-1),
-            partition.at(),
+            partition.topic_partition(),
             self.config.bucket,
             partition.folder(),
             offsets.end

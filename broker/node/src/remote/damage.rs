@@ -32,7 +32,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             return Ok(());
         }
 
-        tracing::warn!(partition = %self.partition.at(), error = %damage.error,
+        tracing::warn!(partition = %self.partition.topic_partition(), error = %damage.error,
             "an object of the backup is missing or corrupt; uploading its records again. Earlier recovery points that \
              name it stay damaged. Check the bucket's lifecycle rules");
         with_log(self.partition, |log| log.set_uploaded(None))?;

@@ -53,9 +53,11 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
         let version = stored.as_ref().and_then(|stored| stored.version.clone());
         let head = match stored {
             Some(stored) => stored.head.clone(),
-            None => {
-                Head::empty(&partition.at().topic, writer, with_log(partition, |log| log.log_start_offset())?)
-            }
+            None => Head::empty(
+                &partition.topic_partition().topic,
+                writer,
+                with_log(partition, |log| log.log_start_offset())?,
+            ),
         };
 
         let dropped = Vec::new();
@@ -68,7 +70,7 @@ impl<'a, E: Env, P: RemoteOwner<E>> HeadWriter<'a, E, P> {
     /// Fails unless the current metadata has this leadership.
     pub(super) fn check_leadership(&self) -> Result<(), RemoteError> {
         let RemoteStorage { node, raft, .. } = &**self.remote;
-        let name = self.partition.at();
+        let name = self.partition.topic_partition();
 
         let leads = raft.current_image().is_some_and(|image| {
             let registration = image.partition(self.partition.key().0, name.partition);

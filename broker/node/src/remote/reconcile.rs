@@ -68,7 +68,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         }
 
         if let Some(offset) = truncation {
-            tracing::warn!(partition = %self.partition.at(), from = self.head.end().0, to = offset.0,
+            tracing::warn!(partition = %self.partition.topic_partition(), from = self.head.end().0, to = offset.0,
                 "truncating a partition in the bucket, because its replicas have lost those records; the objects are kept \
                  for ottla.remote.delete.delay.ms");
             self.truncate(offset).await?;
@@ -113,7 +113,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         let message = format!(
             "the copy of {} in {} {what}, as after a restore of older volumes; to keep the brokers' records and discard \
              the differing ones in the bucket, {}",
-            self.partition.at(),
+            self.partition.topic_partition(),
             self.remote.config.bucket,
             takeover_advice(self.head.writer.generation.max(self.writer.generation))
         );

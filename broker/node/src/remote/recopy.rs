@@ -191,7 +191,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
 
         self.partition.remote().progress.lock().has_erased_records = false;
         self.sweep_soon();
-        tracing::debug!(partition = %self.partition.at(), size_bytes = self.head.size_bytes(), "replaced the copy of a compacted partition");
+        tracing::debug!(partition = %self.partition.topic_partition(), size_bytes = self.head.size_bytes(), "replaced the copy of a compacted partition");
         with_log(self.partition, |log| log.pause_cleaning(Duration::ZERO))
     }
 }

@@ -104,7 +104,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
     pub(crate) fn claim_failed(&self, partition: &P, error: &RemoteError) {
         if partition.remote().progress.lock().claim_failures.add(error) {
-            tracing::warn!(partition = %partition.at(), %error,
+            tracing::warn!(partition = %partition.topic_partition(), %error,
                 "a partition is offline until its leader has read the bucket, which may have records that it lacks");
         }
     }
@@ -145,7 +145,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         cut: Option<MirrorCut>,
         extent: LogExtent,
     ) -> Result<Recovery, RemoteError> {
-        let is_in_bucket = self.node.configs(&self.metadata.image()).is_in_bucket(&partition.at().topic);
+        let is_in_bucket =
+            self.node.configs(&self.metadata.image()).is_in_bucket(&partition.topic_partition().topic);
         let mut head_writer =
             HeadWriter::open(self, partition, Leadership { writer, is_in_bucket }, None).await?;
 
@@ -153,7 +154,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             && head_writer.head.writer.epoch < cut.epoch
             && head_writer.head.end() > cut.offset
         {
-            tracing::info!(partition = %partition.at(), to = cut.offset.0, "truncating a partition in the bucket for a mirror link");
+            tracing::info!(partition = %partition.topic_partition(), to = cut.offset.0, "truncating a partition in the bucket for a mirror link");
             head_writer.truncate(cut.offset).await?;
         }
 
@@ -173,7 +174,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     }
 
     fn is_tiered(&self, partition: &P) -> bool {
-        self.node.configs(&self.metadata.image()).is_tiered(&partition.at().topic)
+        self.node.configs(&self.metadata.image()).is_tiered(&partition.topic_partition().topic)
     }
 
     async fn recovery(

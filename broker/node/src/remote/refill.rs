@@ -172,7 +172,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
         let appended = storage::append_as_follower(&**partition, &batches, &head.epochs, is_allowed).await;
         let appended = appended.map_err(|error| {
-            self.logs.failures.append_failed(partition.at(), &error);
+            self.logs.failures.append_failed(partition.topic_partition(), &error);
             RemoteError::retry(error.to_string())
         })?;
 

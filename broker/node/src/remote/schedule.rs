@@ -237,12 +237,12 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 progress.failures = Failures::default();
             }
             Err(error) => {
-                tracing::debug!(partition = %partition.at(), %error, "failed to update a partition in the bucket; retrying");
+                tracing::debug!(partition = %partition.topic_partition(), %error, "failed to update a partition in the bucket; retrying");
                 let backoff = BACKOFF_MAX.min(TICK * (1 << progress.failures.count.min(8)));
                 progress.paused_until = env.now() + jittered(env, backoff);
 
                 if progress.failures.add(&error) && error.kind.is_of_partition() {
-                    tracing::error!(partition = %partition.at(), %error, "the uploads of a partition have stopped; its records stay on the disks");
+                    tracing::error!(partition = %partition.topic_partition(), %error, "the uploads of a partition have stopped; its records stay on the disks");
                 }
             }
         }

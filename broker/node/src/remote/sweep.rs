@@ -240,7 +240,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
                 progress.sweep.not_before = remote.node.env.now() + remote.config.check_interval;
                 progress.sweep.failure_count += 1;
                 if progress.sweep.failure_count == LASTING_FAILURE_COUNT {
-                    tracing::warn!(partition = %self.partition.at(), %error,
+                    tracing::warn!(partition = %self.partition.topic_partition(), %error,
                         "failed to find a partition's unused objects, so they stay in the bucket; retrying");
                 }
                 return Err(error);
@@ -356,7 +356,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
     /// Empties the head of a topic that is no longer uploaded. The head itself stays, to fence former leaders.
     async fn clear(&mut self) -> Result<(), RemoteError> {
         assert!(!self.is_in_bucket, "{} is cleared although it is tiered or backed up", self.folder);
-        tracing::info!(partition = %self.partition.at(),
+        tracing::info!(partition = %self.partition.topic_partition(),
             "deleting a partition from the bucket, because it is no longer tiered or backed up; recovery points keep theirs");
 
         let log_start = with_log(self.partition, |log| log.log_start_offset())?;

@@ -91,7 +91,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         if own.version.is_none() {
             own.head = Head {
                 was_compacted: kept.was_compacted,
-                ..Head::empty(&partition.at().topic, writer, kept.log_start)
+                ..Head::empty(&partition.topic_partition().topic, writer, kept.log_start)
             };
         }
 

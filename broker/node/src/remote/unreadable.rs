@@ -22,7 +22,7 @@ pub(super) struct Unreadable {
 
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     pub(super) fn report_unreadable(&self, partition: &P, offset: Offset, error: RemoteError) {
-        tracing::debug!(partition = %partition.at(), %error, "failed to read from the bucket; the client retries");
+        tracing::debug!(partition = %partition.topic_partition(), %error, "failed to read from the bucket; the client retries");
         let is_of_object = error.kind.is_of_partition();
         // The bucket's own status shows an outage.
         let is_store_down = self.status().problem.is_some_and(|it| it.kind != RemoteErrorKind::OtherOwner);
@@ -38,7 +38,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let is_lasting = now >= unreadable.since + FAILURE_TOLERATED;
         if is_of_object || is_lasting && unreadable.reported.is_none() {
             if unreadable.reported.is_none() {
-                tracing::error!(partition = %partition.at(), offset = offset.0, %error,
+                tracing::error!(partition = %partition.topic_partition(), offset = offset.0, %error,
                     "failed to read records from the bucket; their consumers wait until they are restored or deleted");
             }
             unreadable.offset = offset;

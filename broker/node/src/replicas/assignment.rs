@@ -127,9 +127,10 @@ impl<E: Env> Assigner<E> {
         // Only after former leaders have resigned: a smaller `min.insync.replicas` would let one of them commit alone.
         for partition in self.reconfigured(before, &image, delta) {
             turn.step().await;
-            let is_tiered = |image| replicas.node.configs(image).is_tiered_by_kafka(&partition.at.topic);
+            let is_tiered =
+                |image| replicas.node.configs(image).is_tiered_by_kafka(&partition.topic_partition.topic);
             if is_tiered(before) != is_tiered(&image) {
-                self.assign(&mut changes, &partition.at);
+                self.assign(&mut changes, &partition.topic_partition);
             }
             self.reconfigure(&mut changes, &partition);
         }
@@ -153,7 +154,7 @@ impl<E: Env> Assigner<E> {
             let mut changes = self.current_changes(None);
             let postponed = std::mem::take(&mut *self.postponed.lock());
             for partition in postponed.into_iter().filter_map(|key| logs.table.by_id(key.0, key.1)) {
-                self.assign(&mut changes, &partition.at);
+                self.assign(&mut changes, &partition.topic_partition);
                 self.reconfigure(&mut changes, &partition);
             }
             self.start_disk_work(changes);
@@ -184,51 +185,54 @@ impl<E: Env> Assigner<E> {
     fn assigned(
         &self,
         image: &MetadataImage,
-        at: &TopicPartition,
+        partition: &TopicPartition,
     ) -> Option<(Arc<TopicImage>, Arc<PartitionRegistration>)> {
-        let topic = image.topic(&at.topic)?;
-        let registration = topic.partitions.get(&at.partition)?;
+        let topic = image.topic(&partition.topic)?;
+        let registration = topic.partitions.get(&partition.partition)?;
         let is_here = registration.replicas.contains(&self.replicas.node.config.node_id);
         is_here.then(|| (Arc::clone(topic), Arc::clone(registration)))
     }
 
     /// Makes the replica with this name what the metadata says, or begins to.
-    fn assign(&self, changes: &mut Changes<E>, at: &TopicPartition) {
+    fn assign(&self, changes: &mut Changes<E>, topic_partition: &TopicPartition) {
         let logs = &self.replicas.logs;
-        let assigned = self.assigned(&changes.image, at);
-        self.remove_unless(changes, at, assigned.as_ref().map(|(topic, _)| topic.id));
-        let Some((topic, registration)) = assigned.filter(|_| !logs.unopened.is_busy(at)) else { return };
-        if let Some(partition) = logs.table.at(at) {
+        let assigned = self.assigned(&changes.image, topic_partition);
+        self.remove_unless(changes, topic_partition, assigned.as_ref().map(|(topic, _)| topic.id));
+        let Some((topic, registration)) = assigned.filter(|_| !logs.unopened.is_busy(topic_partition)) else {
+            return;
+        };
+        if let Some(partition) = logs.table.at(topic_partition) {
             if !self.lead_or_follow(&changes.image, &partition, &registration) {
                 self.postpone(&partition);
             }
             return;
         }
-        let index = at.partition;
+        let index = topic_partition.partition;
         let (config, _) = self.config_of(changes, topic.id, &topic.name);
         let shutdown_state = logs
             .unopened
             .shutdown_state_of(&topic, index)
             .unwrap_or_else(|| Arc::clone(&changes.shutdown_state));
-        logs.unopened.set_busy(at, true);
+        logs.unopened.set_busy(topic_partition, true);
         changes.openings.push(Opening { topic, index, registration, config, shutdown_state });
     }
 
     /// Takes the replica with this name out of service, unless it belongs to the topic `kept`.
-    fn remove_unless(&self, changes: &mut Changes<E>, at: &TopicPartition, kept: Option<Uuid>) {
+    fn remove_unless(&self, changes: &mut Changes<E>, topic_partition: &TopicPartition, kept: Option<Uuid>) {
         let logs = &self.replicas.logs;
-        let partition = self.replicas.logs.table.at(at);
-        let topic_id = partition.as_ref().map(|it| it.topic_id).or_else(|| logs.unopened.topic_id_of(at));
-        if topic_id.is_none() || topic_id == kept || logs.unopened.is_busy(at) {
+        let partition = self.replicas.logs.table.at(topic_partition);
+        let topic_id =
+            partition.as_ref().map(|it| it.topic_id).or_else(|| logs.unopened.topic_id_of(topic_partition));
+        if topic_id.is_none() || topic_id == kept || logs.unopened.is_busy(topic_partition) {
             return;
         }
         if let Some(partition) = &partition {
-            logs.table.remove(partition.topic_id, at.partition.0);
+            logs.table.remove(partition.topic_id, topic_partition.partition.0);
             self.stop_leading(partition, || partition.resign());
         }
-        logs.unopened.remove(at);
-        logs.unopened.set_busy(at, true);
-        changes.removals.push((at.clone(), partition));
+        logs.unopened.remove(topic_partition);
+        logs.unopened.set_busy(topic_partition, true);
+        changes.removals.push((topic_partition.clone(), partition));
     }
 
     /// Gives a partition the role that the metadata assigns to this broker. Returns `false` if it must be postponed.
@@ -243,7 +247,7 @@ impl<E: Env> Assigner<E> {
         }
         let replicas = &self.replicas;
         let node = &self.replicas.node;
-        let topic = &partition.at.topic;
+        let topic = &partition.topic_partition.topic;
         let own_id = node.config.node_id;
         // Its first local offset must not reach other brokers as the log start offset.
         let leader =
@@ -342,7 +346,7 @@ impl<E: Env> Assigner<E> {
         if self.postponed.lock().contains(&partition.key()) {
             return;
         }
-        let (config, isr_min) = self.config_of(changes, partition.topic_id, &partition.at.topic);
+        let (config, isr_min) = self.config_of(changes, partition.topic_id, &partition.topic_partition.topic);
         if partition.reconfigure(config, isr_min) {
             self.replicas.logs.flush_if_needed(partition);
         } else {

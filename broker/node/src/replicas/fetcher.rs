@@ -140,7 +140,7 @@ impl<E: Env> FetcherManager<E> {
         if fetcher.broker_epoch.swap(broker_epoch, Ordering::Relaxed) != broker_epoch {
             fetcher.restarted.notify_one();
         }
-        let registration = image.partition(partition.topic_id, partition.at.partition);
+        let registration = image.partition(partition.topic_id, partition.topic_partition.partition);
         let is_in_sync = registration.is_some_and(|it| it.isr.contains(&self.node.config.node_id));
         fetcher.added.lock().insert(key, (Arc::clone(partition), is_in_sync));
         fetcher.changed.notify_one();
@@ -168,7 +168,7 @@ impl<E: Env> FetcherManager<E> {
         }
         for partition in self.logs.table.all() {
             // The others are fetched when they get their new role.
-            if let Some(it) = image.partition(partition.topic_id, partition.at.partition)
+            if let Some(it) = image.partition(partition.topic_id, partition.topic_partition.partition)
                 && partition.follows(FollowedLeader { leader: it.leader, epoch: it.leader_epoch })
             {
                 self.fetch(&partition, it.leader);

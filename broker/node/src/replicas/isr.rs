@@ -85,7 +85,8 @@ impl<E: Env> IsrUpdater<E> {
                     }
                 };
                 let hands_over = isr.iter().all(|(id, _)| *id != self.node.config.node_id);
-                let result = results.get(&(partition.topic_id, partition.at.partition.0)).copied();
+                let result =
+                    results.get(&(partition.topic_id, partition.topic_partition.partition.0)).copied();
                 let result = match result {
                     // Apache Kafka's controllers write no record if the ISR was and remains only the leader.
                     Some((ErrorCode::None, epoch)) if epoch == *partition_epoch => {
@@ -94,12 +95,12 @@ impl<E: Env> IsrUpdater<E> {
                     }
                     Some((ErrorCode::None, _)) => continue,
                     Some((ErrorCode::NewLeaderElected, _)) if hands_over => {
-                        tracing::info!(partition = %partition.at,
+                        tracing::info!(partition = %partition.topic_partition,
                             "handed the leadership over and left the ISR, because the log directory is full");
                         continue;
                     }
                     Some((ErrorCode::InvalidRequest, _)) if hands_over => {
-                        tracing::warn!(partition = %partition.at,
+                        tracing::warn!(partition = %partition.topic_partition,
                             "the controller refused to take the leadership from this broker, whose log directory is full; \
                             retrying later. Free disk space, or upgrade the controllers");
                         let now = self.node.env.now();
@@ -109,7 +110,7 @@ impl<E: Env> IsrUpdater<E> {
                     result => result.map(|(error, _)| error),
                 };
                 self.node.metrics.isr_updates_failed.add(1);
-                tracing::debug!(partition = %partition.at, ?result, "the controller did not change the ISR");
+                tracing::debug!(partition = %partition.topic_partition, ?result, "the controller did not change the ISR");
                 // Other errors mean that the controller's metadata is newer or older than this leader's.
                 deliver(Box::new(match result {
                     Some(ErrorCode::IneligibleReplica) => LeaderView::on_isr_rejected,
@@ -197,7 +198,7 @@ impl<E: Env> IsrUpdater<E> {
         let mut topics: Vec<TopicData> = Vec::new();
         for change in changes {
             let data = PartitionData {
-                partition_index: change.partition.at.partition.0,
+                partition_index: change.partition.topic_partition.partition.0,
                 leader_epoch: change.leader_epoch,
                 new_isr_with_epochs: change.isr.iter().map(state).collect(),
                 partition_epoch: change.partition_epoch,

@@ -116,8 +116,9 @@ impl<E: Env> LogComparison<E> {
         }
         let elect_longest = |topic: &TopicImage, index: PartitionIndex, partition: &PartitionRegistration| {
             let own = self.logs.table.by_id(topic.id, index.0)?;
-            let end_of =
-                |other: &NodeId| (*other, ends.get(other).and_then(|ends| ends.get(&own.at)).copied());
+            let end_of = |other: &NodeId| {
+                (*other, ends.get(other).and_then(|ends| ends.get(&own.topic_partition)).copied())
+            };
             let own_end = own.with(|log| log.log_end_offset());
             let (leader, end) =
                 replication::longest_log((own_id, own_end), partition.last_known_elr.iter().map(end_of))?;
@@ -128,7 +129,7 @@ impl<E: Env> LogComparison<E> {
                 return None;
             }
             if partition.is_comparing_logs() {
-                tracing::info!(partition = %own.at, broker = leader.0, %end, "found the longest log after all replicas crashed");
+                tracing::info!(partition = %own.topic_partition, broker = leader.0, %end, "found the longest log after all replicas crashed");
             }
             let broker_epoch = image.cluster.brokers.get(&leader)?.epoch.0;
             Some(PartitionData {

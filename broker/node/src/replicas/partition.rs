@@ -44,7 +44,7 @@ const NOT_LEADING: i32 = -1;
 
 /// A replica on this broker, shared by requests, fetchers and background tasks.
 pub(crate) struct Partition<E: Env> {
-    pub(crate) at: TopicPartition,
+    pub(crate) topic_partition: TopicPartition,
     pub(crate) topic_id: Uuid,
     state: StallLock<E, PartitionState<E>>,
     published: PublishedOffsets,
@@ -114,12 +114,12 @@ impl<E: Env> LogAccess<E> for Partition<E> {
 }
 
 impl<E: Env> LogOwner<E> for Partition<E> {
-    fn at(&self) -> &TopicPartition {
-        &self.at
+    fn topic_partition(&self) -> &TopicPartition {
+        &self.topic_partition
     }
 
     fn key(&self) -> PartitionKey {
-        (self.topic_id, self.at.partition.0)
+        (self.topic_id, self.topic_partition.partition.0)
     }
 
     fn try_with<R>(&self, operation: impl FnOnce(&mut Log<E>) -> R) -> Option<R> {
@@ -136,9 +136,14 @@ impl<E: Env> LogOwner<E> for Partition<E> {
 }
 
 impl<E: Env> Partition<E> {
-    pub(crate) fn new(at: TopicPartition, topic_id: Uuid, log: Log<E>, changed: &Arc<ChangedLogs>) -> Self {
+    pub(crate) fn new(
+        partition: TopicPartition,
+        topic_id: Uuid,
+        log: Log<E>,
+        changed: &Arc<ChangedLogs>,
+    ) -> Self {
         Self {
-            at,
+            topic_partition: partition,
             topic_id,
             published: PublishedOffsets::default(),
             state: StallLock::new(PartitionState {

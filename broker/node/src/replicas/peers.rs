@@ -81,7 +81,7 @@ pub(super) fn others_in_sync<E: Env>(
     partition: &Partition<E>,
 ) -> Vec<NodeId> {
     let topic = image.topic_by_id(partition.topic_id);
-    let registration = topic.and_then(|topic| topic.partitions.get(&partition.at.partition));
+    let registration = topic.and_then(|topic| topic.partitions.get(&partition.topic_partition.partition));
     let in_sync = registration.into_iter().flat_map(|registration| &registration.isr);
     let is_live = |id: &&NodeId| image.cluster.brokers.get(*id).is_some_and(|broker| broker.is_active());
     in_sync.filter(|id| **id != node.config.node_id).filter(is_live).copied().collect()

@@ -100,7 +100,7 @@ impl<E: Env> RemoteRecovery<E> {
         registration: &PartitionRegistration,
     ) -> bool {
         let is_affected = || {
-            self.node.configs(image).is_in_bucket(&partition.at.topic)
+            self.node.configs(image).is_in_bucket(&partition.topic_partition.topic)
                 || image.restore_phase().is_some()
                 || image.topic_restore(partition.topic_id).is_some()
         };
@@ -132,7 +132,7 @@ impl<E: Env> RemoteRecovery<E> {
         registration: &PartitionRegistration,
     ) -> Option<Election> {
         let configs = self.node.configs(image);
-        let topic = &partition.at.topic;
+        let topic = &partition.topic_partition.topic;
         let epoch = registration.leader_epoch;
         if image.is_hidden(partition.topic_id) {
             return Some(Election { epoch, cut: None, restore: Some(Restoring::Topic), deadline: None });
@@ -146,7 +146,7 @@ impl<E: Env> RemoteRecovery<E> {
 
         let latest = log.leader_epochs().latest();
         let may_lack_markers = log.size_bytes() == 0 && has_transactions;
-        let cut = image.mirror_cuts(topic).find(|cut| cut.partition == partition.at.partition);
+        let cut = image.mirror_cuts(topic).find(|cut| cut.partition == partition.topic_partition.partition);
         let cut = cut.filter(|cut| cut.epoch <= epoch && latest < Some(cut.epoch));
         let may_be_new = is_alone && (latest.is_none() || may_lack_markers);
         let may_differ =
@@ -163,8 +163,9 @@ impl<E: Env> RemoteRecovery<E> {
     /// Whether the replica still waits to lead in `epoch`.
     fn is_elected(&self, partition: &Partition<E>, epoch: LeaderEpoch) -> bool {
         let image = self.metadata.image();
-        let registration =
-            image.topic_by_id(partition.topic_id).and_then(|it| it.partitions.get(&partition.at.partition));
+        let registration = image
+            .topic_by_id(partition.topic_id)
+            .and_then(|it| it.partitions.get(&partition.topic_partition.partition));
         partition.leader_epoch().is_none()
             && registration
                 .is_some_and(|it| (it.leader, it.leader_epoch) == (self.node.config.node_id, epoch))
@@ -181,14 +182,14 @@ impl<E: Env> RemoteRecovery<E> {
             let Err(error) = recovered else { break };
 
             let is_turned_off = election.restore.is_none()
-                && !self.node.configs(&self.metadata.image()).is_in_bucket(&partition.at.topic);
+                && !self.node.configs(&self.metadata.image()).is_in_bucket(&partition.topic_partition.topic);
             if is_turned_off || election.deadline.is_some_and(|deadline| env.now() >= deadline) {
-                tracing::warn!(partition = %partition.at, %error,
+                tracing::warn!(partition = %partition.topic_partition, %error,
                     "failed to compare a leader's log with its backup; serving the log as it is");
                 let _ = self.remove_marker(&partition).await;
                 break;
             }
-            tracing::debug!(partition = %partition.at, %error, "failed to compare a leader's log with the bucket; retrying");
+            tracing::debug!(partition = %partition.topic_partition, %error, "failed to compare a leader's log with the bucket; retrying");
             env.sleep(RETRY_BACKOFF).await;
         }
         if let Some((_, is_done)) =
@@ -249,7 +250,7 @@ impl<E: Env> RemoteRecovery<E> {
         };
         if election.restore.is_none() && !partition.with(|log| is_downloading(log)) {
             let to = head.as_ref().map_or(start, |head| head.end());
-            tracing::warn!(partition = %partition.at, %from, %to, "the leader lacks records that the bucket has; adding them to its log");
+            tracing::warn!(partition = %partition.topic_partition, %from, %to, "the leader lacks records that the bucket has; adding them to its log");
         }
         if head.is_some() && election.deadline.is_none() {
             let own = Arc::clone(partition);
@@ -295,7 +296,7 @@ impl<E: Env> RemoteRecovery<E> {
 
         let truncated = spawn_detached(&self.node.env, "truncate", truncate).await;
         self.truncations.checkpoint(vec![truncation]).await;
-        truncated.inspect_err(|error| self.logs.failures.log_failed(&partition.at, error))?;
+        truncated.inspect_err(|error| self.logs.failures.log_failed(&partition.topic_partition, error))?;
         Ok(())
     }
 
@@ -336,7 +337,7 @@ impl<E: Env> RemoteRecovery<E> {
             let epoch =
                 || (Self::is_settled(partition) && self.is_elected(partition, epoch)).then_some(epoch);
             let appended = storage::append_as_leader(&**partition, &batch, epoch).await;
-            appended.inspect_err(|error| failures.append_failed(&partition.at, error))?;
+            appended.inspect_err(|error| failures.append_failed(&partition.topic_partition, error))?;
         }
         if !markers.is_empty() || tail.is_some() {
             self.logs.flush_all(partition).await?;

@@ -108,14 +108,18 @@ impl<E: Env> Repairer<E> {
 
     /// Returns whether the repair is finished. `has_waited` means that other replicas have had time to provide the
     /// records.
-    async fn repair(&self, CorruptSegment { at, segment }: &CorruptSegment, has_waited: bool) -> bool {
+    async fn repair(
+        &self,
+        CorruptSegment { topic_partition, segment }: &CorruptSegment,
+        has_waited: bool,
+    ) -> bool {
         // The partition may have been deleted or reassigned.
-        let Some(partition) = self.logs.table.at(at) else { return true };
+        let Some(partition) = self.logs.table.at(topic_partition) else { return true };
         if partition.with(|log| log.future().is_some()) {
             return false;
         }
         let accepts_loss = matches!(
-            self.node.configs(&self.metadata.image()).topic_value(&at.topic, ACCEPTS_DATA_LOSS),
+            self.node.configs(&self.metadata.image()).topic_value(&topic_partition.topic, ACCEPTS_DATA_LOSS),
             Some(ConfigValue::Boolean(true))
         );
         let may_have_copy =
@@ -133,7 +137,7 @@ impl<E: Env> Repairer<E> {
             Ok(is_rewritten) => {
                 if is_rewritten {
                     self.node.metrics.repaired_segments.add(1);
-                    tracing::info!(partition = %at, segment = segment.0, "repaired a corrupt segment");
+                    tracing::info!(partition = %topic_partition, segment = segment.0, "repaired a corrupt segment");
                 }
                 !partition.with(|log| {
                     log.corrupt_segments().contains(segment)
@@ -141,8 +145,8 @@ impl<E: Env> Repairer<E> {
                 })
             }
             Err(RepairError::Log(error)) => {
-                tracing::warn!(partition = %at, segment = segment.0, %error, "failed to repair a corrupt segment; retrying");
-                self.logs.failures.read_failed(&partition.at, &error);
+                tracing::warn!(partition = %topic_partition, segment = segment.0, %error, "failed to repair a corrupt segment; retrying");
+                self.logs.failures.read_failed(&partition.topic_partition, &error);
                 false
             }
             // Just after a start. The next attempt can use the bucket.
@@ -152,8 +156,8 @@ impl<E: Env> Repairer<E> {
                 false
             }
             Err(error @ RepairError::NoCopy { .. }) => {
-                let topic = &at.topic;
-                tracing::error!(partition = %at, segment = segment.0, %error,
+                let topic = &topic_partition.topic;
+                tracing::error!(partition = %topic_partition, segment = segment.0, %error,
                     "failed to repair a corrupt segment; retrying. Start a broker that has a replica of these records, or \
                      accept their loss with `ottla configs set topic {topic} {ACCEPTS_DATA_LOSS}=true`; see \
                      docs/operations/repair-corrupt-records.md");
@@ -184,7 +188,7 @@ impl<E: Env> Repairer<E> {
         };
 
         // The bucket often has all of a segment but its end. Each retry would download the rest in vain.
-        let key = CorruptSegment { at: partition.at.clone(), segment };
+        let key = CorruptSegment { topic_partition: partition.topic_partition.clone(), segment };
         let gap = self.gaps.lock().get(&key).cloned();
         if let Some(Gap { offsets, generation }) = gap
             && unrecoverable == Unrecoverable::Keep
@@ -226,7 +230,7 @@ impl<E: Env> Repairer<E> {
     fn other_replicas(&self, partition: &Partition<E>) -> Vec<NodeId> {
         let image = self.metadata.image();
         let topic = image.topic_by_id(partition.topic_id);
-        let registration = topic.and_then(|topic| topic.partitions.get(&partition.at.partition));
+        let registration = topic.and_then(|topic| topic.partitions.get(&partition.topic_partition.partition));
         let replicas = registration.into_iter().flat_map(|registration| &registration.replicas);
         replicas.filter(|id| **id != self.node.config.node_id).copied().collect()
     }
@@ -257,13 +261,13 @@ impl<E: Env> Repairer<E> {
         offset: Offset,
     ) -> Result<Bytes, ClientError> {
         let fetch = FetchPartition {
-            partition: partition.at.partition.0,
+            partition: partition.topic_partition.partition.0,
             fetch_offset: offset.0,
             partition_max_bytes: COPY_BYTES_MAX,
             ..FetchPartition::default()
         };
         let topic = FetchTopic {
-            topic: partition.at.topic.clone(),
+            topic: partition.topic_partition.topic.clone(),
             topic_id: partition.topic_id,
             partitions: vec![fetch],
         };
@@ -277,7 +281,7 @@ impl<E: Env> Repairer<E> {
         for _ in 0..COPY_COUNT_MAX {
             let response = connection.request(&request, self.node.config.request_timeout).await?;
             for data in response.responses.into_iter().flat_map(|topic| topic.partitions) {
-                ClientError::check(|| format!("fetch {}", partition.at), data.error_code, None)?;
+                ClientError::check(|| format!("fetch {}", partition.topic_partition), data.error_code, None)?;
                 if let Some(Records::Bytes(bytes)) = data.records
                     && !bytes.is_empty()
                 {

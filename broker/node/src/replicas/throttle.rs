@@ -88,15 +88,15 @@ impl<E: Env> ReplicationThrottle<E> {
     /// Whether replication to node `to` is throttled.
     pub(crate) fn applies_to(&self, partition: &Partition<E>, to: NodeId) -> bool {
         let image = self.metadata.image();
-        let at = &partition.at;
-        let registration = image.partition(partition.topic_id, at.partition);
+        let topic_partition = &partition.topic_partition;
+        let registration = image.partition(partition.topic_id, topic_partition.partition);
         if registration.is_none_or(|registration| registration.isr.contains(&to)) {
             return false;
         }
         let Some(key) = self.replicas else { return true };
-        let throttled = self.node.configs(&image).topic_value(&at.topic, key);
+        let throttled = self.node.configs(&image).topic_value(&topic_partition.topic, key);
         let Some(ConfigValue::List(throttled)) = throttled else { return false };
-        let own = format!("{}:{}", at.partition, self.node.config.node_id);
+        let own = format!("{}:{}", topic_partition.partition, self.node.config.node_id);
         throttled.iter().any(|replica| *replica == own || replica == "*")
     }
 

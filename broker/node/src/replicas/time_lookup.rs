@@ -36,7 +36,7 @@ pub(crate) async fn by_time<E: Env>(
                 Ok(found) => return Ok(found.or(local)),
                 Err(error) if error.kind == RemoteErrorKind::Retry => env.sleep(REMOTE_RETRY_BACKOFF).await,
                 Err(error) => {
-                    tracing::debug!(partition = %partition.at, %error, "failed to look up a time in the bucket; the client retries");
+                    tracing::debug!(partition = %partition.topic_partition, %error, "failed to look up a time in the bucket; the client retries");
                     return Err(ErrorCode::KafkaStorageError);
                 }
             }
@@ -65,7 +65,7 @@ async fn local_by_time<E: Env>(
         found => found,
     };
     found.map_err(|error| {
-        replicas.logs.failures.read_failed(&partition.at, &error);
+        replicas.logs.failures.read_failed(&partition.topic_partition, &error);
         error.code()
     })
 }

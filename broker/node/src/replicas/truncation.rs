@@ -73,7 +73,7 @@ impl<E: Env> Truncation<E> {
     fn announce(&self, following: FollowedLeader, offset: Offset, message: &str) -> Arc<Partition<E>> {
         let from = self.0.with(|log| log.log_end_offset()).0;
         let to = offset.0;
-        tracing::info!(partition = %self.0.at, leader = following.leader.0, from, to, "{message}");
+        tracing::info!(partition = %self.0.topic_partition, leader = following.leader.0, from, to, "{message}");
         Arc::clone(&self.0)
     }
 }
@@ -127,7 +127,7 @@ impl<E: Env> Truncations<E> {
                 [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart]
             {
                 if let Err(error) = self.logs.try_checkpoint(&self.logs.dirs.all[dir], which, &keys).await {
-                    self.logs.failures.storage_failed(&first.at, &error);
+                    self.logs.failures.storage_failed(&first.topic_partition, &error);
                     failed.insert(dir);
                     break;
                 }

@@ -130,7 +130,7 @@ impl<E: Env> Shares<E> {
             let error = match self.dead_letters.write(shared, &queue, letters).await {
                 Ok(count) => {
                     if blocked.is_some() {
-                        tracing::info!(group_id, partition = %shared.log.at, "the dead-letter queue accepts records again");
+                        tracing::info!(group_id, partition = %shared.log.topic_partition, "the dead-letter queue accepts records again");
                     }
                     return count;
                 }
@@ -145,7 +145,7 @@ impl<E: Env> Shares<E> {
                 shared.change(Delivery::request_write);
 
                 if reported.as_ref().is_none_or(|(last, at)| *last != error || now >= *at + REPORT_INTERVAL) {
-                    tracing::warn!(group_id, partition = %shared.log.at, offset = letters[0].offset, topic = queue.topic, %error,
+                    tracing::warn!(group_id, partition = %shared.log.topic_partition, offset = letters[0].offset, topic = queue.topic, %error,
                         "failed to write to the dead-letter queue; retrying, and the record stays unfinished");
                     reported = Some((error.clone(), now));
                 }
@@ -157,7 +157,7 @@ impl<E: Env> Shares<E> {
         }
 
         metrics.discarded.add(letters.len() as u64);
-        tracing::warn!(group_id, partition = %shared.log.at, offset = letters[0].offset, count = letters.len(),
+        tracing::warn!(group_id, partition = %shared.log.topic_partition, offset = letters[0].offset, count = letters.len(),
             "finished records without their dead letters, because the group's queue was switched off while they waited");
         letters.len()
     }

@@ -161,7 +161,7 @@ impl<E: Env> Shares<E> {
             if let Err(error) =
                 storage::verify_again(&*shared.log, Offset(offsets.start), read.size_bytes).await
             {
-                self.replicas.logs.failures.read_failed(&shared.log.at, &error);
+                self.replicas.logs.failures.read_failed(&shared.log.topic_partition, &error);
             }
             return Err((ErrorCode::KafkaStorageError, UNREADABLE));
         };

@@ -63,7 +63,7 @@ impl<E: Env> Shares<E> {
                 ) if is_loaded => break,
                 Err(error) => {
                     if shared.is_current() && !std::mem::replace(&mut has_warned, true) {
-                        tracing::warn!(group_id = &*shared.key.group_id, partition = %shared.log.at, %error,
+                        tracing::warn!(group_id = &*shared.key.group_id, partition = %shared.log.topic_partition, %error,
                             "failed to read or write the state of a share group; retrying. Check __share_group_state or, \
                              if the group has no state (INVALID_REQUEST), reset its offsets");
                     }
@@ -115,7 +115,7 @@ impl<E: Env> Shares<E> {
                     ..state
                 })
             } else if delivery.offsets().end > end {
-                tracing::warn!(group_id = &*key.group_id, partition = %shared.log.at, offset = delivery.offsets().end, log_end_offset = end,
+                tracing::warn!(group_id = &*key.group_id, partition = %shared.log.topic_partition, offset = delivery.offsets().end, log_end_offset = end,
                     "a share group is beyond the end of the log, as after an unclean election; moving it back");
                 Operation::Initialize {
                     state_epoch: state.state_epoch,

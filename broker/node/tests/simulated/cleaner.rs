@@ -78,11 +78,12 @@ fn compacted_topics_keep_the_newest_record_of_each_key() {
         }
         world.sleep(Duration::from_secs(20)).await;
         // The active segment is never cleaned.
-        let expected = [(0, "once"), (17, "again"), (18, "again")].map(|(at, key)| (at, key.to_owned()));
+        let expected =
+            [(0, "once"), (17, "again"), (18, "again")].map(|(partition, key)| (partition, key.to_owned()));
         assert_eq!(read_all(&client).await, expected);
-        let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+        let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         let checkpoint = OffsetCheckpoint::Cleaner.read(&env, Path::new(DIR)).await.unwrap();
-        assert_eq!(checkpoint, BTreeMap::from([(at.clone(), Offset(18))]));
+        assert_eq!(checkpoint, BTreeMap::from([(partition.clone(), Offset(18))]));
         assert!(node.stop().await);
         let node = Node::start(host.boot(), config()).await.unwrap();
         assert_eq!(read_all(&client).await, expected);

@@ -216,7 +216,7 @@ async fn write_to_isolated_leader<'a>(
     world: &World,
     hosts: &'a [Host; 3],
     leader: i32,
-    at: &TopicPartition,
+    partition: &TopicPartition,
 ) -> &'a Host {
     let host = &hosts[leader as usize - 1];
     for other in hosts.iter().filter(|other| other.name() != host.name()) {
@@ -228,7 +228,7 @@ async fn write_to_isolated_leader<'a>(
     for _ in 0..100 {
         let record = ProducerRecord {
             topic: TOPIC.to_owned(),
-            partition: Some(at.partition),
+            partition: Some(partition.partition),
             value: Some("only here".into()),
             ..ProducerRecord::default()
         };

@@ -88,7 +88,7 @@ impl Quorum {
                 // A lagging or dead voter could block all commits.
                 let caught_up_at = leader.caught_up_at(voter.key);
                 let is_up_to_date =
-                    caught_up_at.is_some_and(|at| now.saturating_since(at) < self.config.timeouts.fetch);
+                    caught_up_at.is_some_and(|time| now.saturating_since(time) < self.config.timeouts.fetch);
                 if is_up_to_date || stage == ChangeStage::Possible {
                     Ok(voters.with(voter))
                 } else {
@@ -107,7 +107,7 @@ impl Quorum {
                 let voters = voters.without(voter.id);
                 // Without a live majority, the change could be neither committed nor undone.
                 match leader.majority_contact_at(&voters, self.own_id()) {
-                    Some(at) if now.saturating_since(at) >= self.config.timeouts.fetch => {
+                    Some(time) if now.saturating_since(time) >= self.config.timeouts.fetch => {
                         Err(ErrorCode::RequestTimedOut)
                     }
                     _ => Ok(voters),

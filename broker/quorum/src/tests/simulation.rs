@@ -278,13 +278,15 @@ impl World {
         let timer = self.nodes.iter().enumerate().filter_map(deadline).min();
         let message = self.messages.first_key_value().map(|(key, _)| key.0);
         match (timer, message) {
-            (Some((at, node)), message) if at < end && message.is_none_or(|message| at < message) => {
+            (Some((index, node)), message)
+                if index < end && message.is_none_or(|message| index < message) =>
+            {
                 // Always advance the clock, or a deadline without effect would loop forever.
-                self.now = at + Duration::from_nanos(1);
+                self.now = index + Duration::from_nanos(1);
                 self.step(node, Event::Tick);
             }
-            (_, Some(at)) if at < end => {
-                self.now = self.now.max(at);
+            (_, Some(index)) if index < end => {
+                self.now = self.now.max(index);
                 let (_, message) = self.messages.pop_first().unwrap();
                 self.deliver(message);
             }
@@ -315,13 +317,13 @@ impl World {
     }
 
     /// Restarts a node with an empty disk, unless another voter's is lost too, which the quorum need not survive.
-    fn lose_disk(&mut self, at: usize) {
-        let lost = BTreeSet::from([at]);
+    fn lose_disk(&mut self, index: usize) {
+        let lost = BTreeSet::from([index]);
         if self.has_all_disks() && self.newest_voters().all(|voters| self.can_elect(voters, &lost)) {
-            self.crash(at);
-            let number = self.nodes[at].disk.replica.directory_id.0[0] / 16 + 1;
-            self.nodes[at].disk = Disk::new(at, number, VoterSet::from_static([]));
-            self.start(at);
+            self.crash(index);
+            let number = self.nodes[index].disk.replica.directory_id.0[0] / 16 + 1;
+            self.nodes[index].disk = Disk::new(index, number, VoterSet::from_static([]));
+            self.start(index);
         }
     }
 
@@ -330,7 +332,7 @@ impl World {
         if !self.rng.one_in(15) || !self.has_all_disks() {
             return;
         }
-        let [at, about] = [(); 2].map(|()| self.rng.below(self.nodes.len() as u64) as usize);
+        let [index, about] = [(); 2].map(|()| self.rng.below(self.nodes.len() as u64) as usize);
         let replica = self.nodes[about].disk.replica;
         let change = match self.rng.below(5) {
             0..2 => VoterChange::Add(voter(replica, 0)),
@@ -339,20 +341,20 @@ impl World {
         };
         let stage = if self.rng.one_in(2) { ChangeStage::Appended } else { ChangeStage::Committed };
         let id = RequestId(self.number());
-        if let Some(process) = &mut self.nodes[at].process {
+        if let Some(process) = &mut self.nodes[index].process {
             process.inbound.insert(id, (ADMINISTRATOR, id, 0));
             let request = Request::ChangeVoters { epoch: None, change, stage };
-            self.step(at, Event::RequestReceived { id, request });
+            self.step(index, Event::RequestReceived { id, request });
         }
     }
 
-    fn start(&mut self, at: usize) {
-        if self.nodes[at].process.as_ref().is_some_and(|process| !process.quorum.is_stopping()) {
+    fn start(&mut self, index: usize) {
+        if self.nodes[index].process.as_ref().is_some_and(|process| !process.quorum.is_stopping()) {
             return;
         }
-        self.crash(at);
+        self.crash(index);
         let node_count = self.nodes.len();
-        let node = &mut self.nodes[at];
+        let node = &mut self.nodes[index];
         node.incarnation += 1;
         let disk = &node.disk;
         let mut epochs: Vec<(LeaderEpoch, Offset)> = Vec::new();
@@ -392,12 +394,12 @@ impl World {
             snapshot: Vec::new(),
         });
         // What recovery found may never have been flushed.
-        self.flush_soon(at);
-        self.step(at, Event::Start);
+        self.flush_soon(index);
+        self.step(index, Event::Start);
     }
 
-    fn crash(&mut self, at: usize) {
-        let node = &mut self.nodes[at];
+    fn crash(&mut self, index: usize) {
+        let node = &mut self.nodes[index];
         node.process = None;
         let torn = self.rng.below((node.disk.records.len() - node.disk.flushed) as u64 + 1);
         node.disk.records.truncate(node.disk.flushed + torn as usize);
@@ -416,36 +418,36 @@ impl World {
         (0..self.nodes.len()).for_each(|node| self.append(node));
     }
 
-    fn append(&mut self, at: usize) {
-        let process = self.nodes[at].process.as_ref();
+    fn append(&mut self, index: usize) {
+        let process = self.nodes[index].process.as_ref();
         let Some(leadership) = process.and_then(|process| process.quorum.leadership()) else { return };
-        let event = self.append_records(at, leadership.epoch(), 1 + self.seed % 3, Vec::new());
-        self.step(at, event);
+        let event = self.append_records(index, leadership.epoch(), 1 + self.seed % 3, Vec::new());
+        self.step(index, event);
     }
 
     fn append_records(
         &mut self,
-        at: usize,
+        index: usize,
         epoch: LeaderEpoch,
         count: u64,
         voters: Vec<(Offset, VoterSet)>,
     ) -> Event {
         for _ in 0..count {
             let value = self.number();
-            let records = &mut self.nodes[at].disk.records;
+            let records = &mut self.nodes[index].disk.records;
             let offset = Offset(records.len() as i64);
-            let set = voters.iter().find(|(at, _)| *at == offset).map(|(_, set)| set.clone());
+            let set = voters.iter().find(|(index, _)| *index == offset).map(|(_, set)| set.clone());
             records.push(Record { epoch, value, voters: set });
         }
-        let end = self.flush_soon(at);
+        let end = self.flush_soon(index);
         Event::Appended { epoch, end, size_bytes: count, voters }
     }
 
-    fn flush_soon(&mut self, at: usize) -> Offset {
-        let end = self.nodes[at].disk.records.len();
-        let incarnation = self.nodes[at].incarnation;
+    fn flush_soon(&mut self, index: usize) -> Offset {
+        let end = self.nodes[index].disk.records.len();
+        let incarnation = self.nodes[index].incarnation;
         let delay = self.rng.ms(6);
-        self.post(delay, Message::Flushed { node: at, incarnation, end });
+        self.post(delay, Message::Flushed { node: index, incarnation, end });
         Offset(end as i64)
     }
 
@@ -533,14 +535,14 @@ impl World {
         }
     }
 
-    fn step(&mut self, at: usize, event: Event) {
+    fn step(&mut self, index: usize, event: Event) {
         let mut events = VecDeque::from([event]);
         while let Some(event) = events.pop_front() {
             let crashes = self.is_failing && self.rng.one_in(60);
             let writes_first = self.rng.one_in(2);
-            let Node { disk, process: Some(process), .. } = &mut self.nodes[at] else { return };
+            let Node { disk, process: Some(process), .. } = &mut self.nodes[index] else { return };
             let step = process.quorum.step(event, self.now);
-            let actions = match step.unwrap_or_else(|error| panic!("node {at}: {error}")) {
+            let actions = match step.unwrap_or_else(|error| panic!("node {index}: {error}")) {
                 Step::Act(actions) => actions,
                 Step::Persist(persist) => {
                     let state = *persist.state();
@@ -552,74 +554,80 @@ impl World {
                         disk.election = Some(state);
                     }
                     if crashes {
-                        return self.crash(at);
+                        return self.crash(index);
                     }
                     process.quorum.persisted(persist)
                 }
             };
             for action in actions {
-                self.act(at, action, &mut events);
+                self.act(index, action, &mut events);
             }
         }
     }
 
-    fn act(&mut self, at: usize, action: Action, events: &mut VecDeque<Event>) {
-        let incarnation = self.nodes[at].incarnation;
+    fn act(&mut self, index: usize, action: Action, events: &mut VecDeque<Event>) {
+        let incarnation = self.nodes[index].incarnation;
         match action {
             Action::Lead(leadership) => {
-                let before = self.leaders.insert(leadership.epoch(), (at, incarnation));
+                let before = self.leaders.insert(leadership.epoch(), (index, incarnation));
                 assert_eq!(before, None, "epoch {} has two leaders", leadership.epoch());
-                let disk = &self.nodes[at].disk;
+                let disk = &self.nodes[index].disk;
                 assert_eq!(disk.election.map(|election| election.epoch), Some(leadership.epoch()));
                 assert!(
                     disk.records.starts_with(&self.committed),
-                    "node {at} leads without all committed records"
+                    "node {index} leads without all committed records"
                 );
             }
             Action::Append(batch) => {
-                let voters = batch.voters(Offset(self.nodes[at].disk.records.len() as i64));
-                events.push_back(self.append_records(at, batch.epoch, batch.records.len() as u64, voters));
+                let voters = batch.voters(Offset(self.nodes[index].disk.records.len() as i64));
+                events.push_back(self.append_records(index, batch.epoch, batch.records.len() as u64, voters));
             }
-            Action::Commit(offset) => self.commit(at, offset.0 as usize),
-            Action::TakeSnapshot(id) => self.take_snapshot(at, id, events),
+            Action::Commit(offset) => self.commit(index, offset.0 as usize),
+            Action::TakeSnapshot(id) => self.take_snapshot(index, id, events),
             Action::Resign { epoch } => {
                 // An append may have been in flight.
                 let count = self.rng.below(2);
-                events.push_back(self.append_records(at, epoch, count, Vec::new()));
+                events.push_back(self.append_records(index, epoch, count, Vec::new()));
             }
             Action::SendRequest { to, id, request } => {
                 let to_node = node_of(to);
-                self.nodes[at].process.as_mut().unwrap().in_flight.insert(id, to);
-                self.send(at, to_node, || Message::Request {
-                    from: at,
+                self.nodes[index].process.as_mut().unwrap().in_flight.insert(id, to);
+                self.send(index, to_node, || Message::Request {
+                    from: index,
                     to: to_node,
                     id,
                     request: request.clone(),
                 });
-                self.post(REQUEST_TIMEOUT, Message::Timeout { node: at, incarnation, to, id });
+                self.post(REQUEST_TIMEOUT, Message::Timeout { node: index, incarnation, to, id });
             }
             Action::Reply { id, reply } => {
-                let inbound = self.nodes[at].process.as_mut().unwrap().inbound.remove(&id);
+                let inbound = self.nodes[index].process.as_mut().unwrap().inbound.remove(&id);
                 let (to, id, start) = inbound.expect("each request gets one response");
                 if to == ADMINISTRATOR {
                     return;
                 }
                 let records = match reply.content {
                     ReplyContent::Fetch { fetched: Fetched::Records, .. } => {
-                        let behind = &self.nodes[at].disk.records[start..];
+                        let behind = &self.nodes[index].disk.records[start..];
                         behind[..behind.len().min(1 + self.rng.below(5) as usize)].to_vec()
                     }
                     _ => Vec::new(),
                 };
-                self.send(at, to, || Message::Reply { from: at, to, id, reply, records: records.clone() });
+                self.send(index, to, || Message::Reply {
+                    from: index,
+                    to,
+                    id,
+                    reply,
+                    records: records.clone(),
+                });
             }
             Action::Replicate(id) => {
-                let node = &mut self.nodes[at];
+                let node = &mut self.nodes[index];
                 let records = node.process.as_mut().unwrap().fetched.remove(&id).unwrap();
                 assert!(!records.is_empty());
                 let is_damaged = self.is_failing && self.rng.one_in(50);
                 let records = if is_damaged { Vec::new() } else { records };
-                let disk = &mut self.nodes[at].disk;
+                let disk = &mut self.nodes[index].disk;
                 let base = disk.records.len() as i64;
                 let batches =
                     (base..).map(Offset).zip(&records).map(|(offset, record)| (record.epoch, offset));
@@ -627,11 +635,11 @@ impl World {
                 let size_bytes = records.len() as u64;
                 disk.records.extend(records);
                 let voters = disk.voters_from(base as usize);
-                let end = self.flush_soon(at);
+                let end = self.flush_soon(index);
                 events.push_back(Event::Replicated { batches, end, size_bytes, voters });
             }
             Action::Truncate(end) => {
-                let node = &mut self.nodes[at];
+                let node = &mut self.nodes[index];
                 assert!(
                     end.0 as usize >= node.process.as_ref().unwrap().committed,
                     "committed records are truncated"
@@ -641,10 +649,10 @@ impl World {
             }
             Action::FetchSnapshot { from, id } => {
                 let delay = self.rng.ms(300);
-                self.post(delay, Message::Snapshot { node: at, incarnation, from: from.0 as usize, id });
+                self.post(delay, Message::Snapshot { node: index, incarnation, from: from.0 as usize, id });
             }
             Action::InstallSnapshot(id) => {
-                let node = &mut self.nodes[at];
+                let node = &mut self.nodes[index];
                 let records = std::mem::take(&mut node.process.as_mut().unwrap().snapshot);
                 assert_eq!(records.len() as i64, id.end_offset.0);
                 assert!(self.committed.starts_with(&records), "the snapshot has uncommitted records");
@@ -656,13 +664,13 @@ impl World {
                 disk.log_start = log_start;
                 disk.snapshot = Some(id);
                 events.push_back(Event::SnapshotInstalled(id, disk.voters_at(flushed).clone()));
-                self.commit(at, flushed);
+                self.commit(index, flushed);
             }
         }
     }
 
-    fn take_snapshot(&mut self, at: usize, id: SnapshotId, events: &mut VecDeque<Event>) {
-        let node = &mut self.nodes[at];
+    fn take_snapshot(&mut self, index: usize, id: SnapshotId, events: &mut VecDeque<Event>) {
+        let node = &mut self.nodes[index];
         assert_eq!(node.process.as_ref().unwrap().committed as i64, id.end_offset.0);
         let end = id.end_offset.0 as usize;
         assert_eq!(node.disk.records[end - 1].epoch, id.epoch);
@@ -679,15 +687,15 @@ impl World {
         }
     }
 
-    fn commit(&mut self, at: usize, end: usize) {
-        let node = &mut self.nodes[at];
+    fn commit(&mut self, index: usize, end: usize) {
+        let node = &mut self.nodes[index];
         let process = node.process.as_mut().unwrap();
-        assert!(end >= process.committed, "node {at}: the high watermark decreased");
-        assert!(end <= node.disk.flushed, "node {at}: committed {end}, on disk {}", node.disk.flushed);
+        assert!(end >= process.committed, "node {index}: the high watermark decreased");
+        assert!(end <= node.disk.flushed, "node {index}: committed {end}, on disk {}", node.disk.flushed);
         process.committed = end;
         let records = &node.disk.records[..end];
         let common = end.min(self.committed.len());
-        assert_eq!(records[..common], self.committed[..common], "node {at} has other records");
+        assert_eq!(records[..common], self.committed[..common], "node {index} has other records");
         self.committed.extend_from_slice(&records[common..]);
     }
 }

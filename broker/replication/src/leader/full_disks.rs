@@ -122,7 +122,7 @@ impl LeaderView {
             self.assignment.isr.contains(id)
                 && self.followers.get(id).is_some_and(|follower| follower.caught_up_at > since)
         };
-        self.full.retry_at.is_none_or(|at| at <= now) && others.iter().all(is_ready)
+        self.full.retry_at.is_none_or(|time| time <= now) && others.iter().all(is_ready)
     }
 }
 

@@ -49,7 +49,7 @@ struct Snapshots {
 impl RecentTimes {
     pub(super) fn write(&self, text: &mut Text, metrics: &Metrics, apis: &[ApiKey], now: Instant) {
         let mut snapshots = self.0.lock();
-        let is_due = snapshots.newer_at.is_none_or(|at| now.duration_since(at) >= PERIOD);
+        let is_due = snapshots.newer_at.is_none_or(|time| now.duration_since(time) >= PERIOD);
         if is_due {
             snapshots.older = std::mem::take(&mut snapshots.newer);
             snapshots.newer_at = Some(now);

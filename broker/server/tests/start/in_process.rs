@@ -126,14 +126,14 @@ async fn consume(client: &Client<Machine>, topic: &str, count: usize) -> Vec<usi
     while values.len() < count {
         let fetched = consumer.poll(Duration::from_secs(5)).await.unwrap();
         for partition in fetched.partitions {
-            let at = partition.partition.clone();
+            let topic_partition = partition.partition.clone();
             let mut next = None;
             for record in partition.records() {
                 let record = record.unwrap();
                 next = Some(record.offset.plus(1));
                 values.push(std::str::from_utf8(&record.value.unwrap()).unwrap().parse().unwrap());
             }
-            next.into_iter().for_each(|next| consumer.store(&at, next));
+            next.into_iter().for_each(|next| consumer.store(&topic_partition, next));
         }
     }
     consumer.commit().await.unwrap();

@@ -66,8 +66,8 @@ fn a_power_loss_leaves_synced_or_newer_bytes() {
             let since = sync.as_mut().map(|(_, since)| since);
             for possible in [Some(&mut possible), since].into_iter().flatten() {
                 possible.sizes = (possible.sizes.0.min(size), possible.sizes.1.max(size));
-                for at in changed.clone().into_iter().flatten() {
-                    possible.bytes[at].insert(current[at]);
+                for position in changed.clone().into_iter().flatten() {
+                    possible.bytes[position].insert(current[position]);
                 }
             }
             assert_eq!(files.read(id, 0, SIZE_MAX).unwrap(), &current[..size], "seed {seed}");
@@ -77,10 +77,13 @@ fn a_power_loss_leaves_synced_or_newer_bytes() {
         let after = files.read_path(Path::new("/f")).unwrap().to_vec();
         let (least, most) = possible.sizes;
         assert!((least..=most).contains(&after.len()), "seed {seed}: {} of {least}..={most}", after.len());
-        for (at, byte) in after.iter().enumerate() {
+        for (position, byte) in after.iter().enumerate() {
             // Where the file may have grown, what was never written is 0.
-            let hole = *byte == 0 && at >= least;
-            assert!(hole || possible.bytes[at].contains(byte), "seed {seed}: byte {at} is {byte}");
+            let hole = *byte == 0 && position >= least;
+            assert!(
+                hole || possible.bytes[position].contains(byte),
+                "seed {seed}: byte {position} is {byte}"
+            );
         }
     }
 }
@@ -150,8 +153,8 @@ fn used_space_is_accounted_for() {
         let mut rng = Rng::new(round);
         let path = format!("/f{}", rng.below(5));
         let id = files.open(Path::new(&path), OpenMode::Create).unwrap();
-        let at = rng.below(50_000) as usize;
-        write(&mut files, id, at, 5000, 1);
+        let position = rng.below(50_000) as usize;
+        write(&mut files, id, position, 5000, 1);
         files.reserve(id, rng.below(200_000));
         if rng.one_in(2) {
             files.set_size(id, rng.below(50_000)).unwrap();

@@ -32,7 +32,7 @@ pub(crate) struct Partitions {
 
 /// The replicas of one partition.
 struct Logs {
-    at: TopicPartition,
+    topic_partition: TopicPartition,
     /// The highest of all high watermarks.
     committed: Offset,
     replicas: BTreeMap<NodeId, Replica>,
@@ -172,7 +172,7 @@ impl Partitions {
 
     /// The sum of the high watermarks of the chosen partitions.
     pub(crate) fn committed_count(&self, is_chosen: impl Fn(&TopicPartition) -> bool) -> i64 {
-        self.logs.values().filter(|logs| is_chosen(&logs.at)).map(|logs| logs.committed.0).sum()
+        self.logs.values().filter(|logs| is_chosen(&logs.topic_partition)).map(|logs| logs.committed.0).sum()
     }
 
     /// The newest committed metadata.
@@ -182,7 +182,7 @@ impl Partitions {
 
     /// The high watermark of each partition.
     pub(crate) fn committed(&self) -> BTreeMap<TopicPartition, Offset> {
-        self.logs.values().map(|logs| (logs.at.clone(), logs.committed)).collect()
+        self.logs.values().map(|logs| (logs.topic_partition.clone(), logs.committed)).collect()
     }
 
     /// Whether a node has rolled a segment and not flushed the previous one.
@@ -191,8 +191,8 @@ impl Partitions {
     }
 
     /// A partition's leader in the newest committed metadata.
-    pub(crate) fn leader(&self, at: &TopicPartition) -> Option<NodeId> {
-        Some(self.metadata.1.topic(&at.topic)?.partitions.get(&at.partition)?.leader)
+    pub(crate) fn leader(&self, partition: &TopicPartition) -> Option<NodeId> {
+        Some(self.metadata.1.topic(&partition.topic)?.partitions.get(&partition.partition)?.leader)
     }
 
     /// Whether a node is fenced or is not a registered broker.
@@ -212,15 +212,17 @@ impl Logs {
         let parts = dir.rsplit_once('-').and_then(|(topic, index)| Some((topic, index.parse().ok()?)));
         let (topic, index) = parts.expect("a topic and a number");
         Self {
-            at: TopicPartition::new(topic, PartitionIndex(index)),
+            topic_partition: TopicPartition::new(topic, PartitionIndex(index)),
             committed: Offset(0),
             replicas: BTreeMap::new(),
         }
     }
 
     fn check_leader_candidates(&self, image: &MetadataImage, undetected_losses: &BTreeSet<NodeId>) {
-        let Self { at, committed, replicas } = self;
-        let partition = image.topic(&at.topic).and_then(|topic| topic.partitions.get(&at.partition));
+        let Self { topic_partition, committed, replicas } = self;
+        let partition = image
+            .topic(&topic_partition.topic)
+            .and_then(|topic| topic.partitions.get(&topic_partition.partition));
         for id in partition
             .into_iter()
             .flat_map(|partition| leader_candidates(partition))
@@ -229,7 +231,7 @@ impl Logs {
             let end = replicas.get(id).map_or(Offset(0), |replica| replica.end);
             assert!(
                 end >= *committed,
-                "incomplete ISR or ELR member: {at} on node {id} ends at {end}, \
+                "incomplete ISR or ELR member: {topic_partition} on node {id} ends at {end}, \
                  below the committed offset {committed}: {partition:?}"
             );
         }

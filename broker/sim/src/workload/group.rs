@@ -59,8 +59,10 @@ pub(crate) async fn commit_and_peek(context: WorkloadContext, topic: SharedTopic
     let mut rng = context.rng();
     let committer = context.client();
     let peeker = context.client();
-    let at = topic.any_partition(&mut rng);
-    let count = |context: &WorkloadContext| context.committed_count(|at| model::is_internal_topic(&at.topic));
+    let partition = topic.any_partition(&mut rng);
+    let count = |context: &WorkloadContext| {
+        context.committed_count(|partition| model::is_internal_topic(&partition.topic))
+    };
     for offset in (1..).map(Offset).take_while(|_| context.is_running()) {
         let before = count(&context);
         let assert_committed = move |context: &WorkloadContext| {
@@ -74,7 +76,7 @@ pub(crate) async fn commit_and_peek(context: WorkloadContext, topic: SharedTopic
                 assert_committed(&other);
             }
         });
-        let outcomes = committer.commit_offsets(GROUP, &[(at.clone(), offset.into())].into()).await;
+        let outcomes = committer.commit_offsets(GROUP, &[(partition.clone(), offset.into())].into()).await;
         if outcomes.into_iter().all(|(_, outcome)| outcome.is_ok()) {
             assert_committed(&context);
             context.succeeded("commit-and-peek");

@@ -100,11 +100,11 @@ impl Queue {
     }
 
     /// Whether a broker has been the partition's leader since that epoch. A deposed one delivers from its old state.
-    async fn is_current(&self, at: &TopicPartition, (leader, epoch): (NodeId, LeaderEpoch)) -> bool {
+    async fn is_current(&self, partition: &TopicPartition, (leader, epoch): (NodeId, LeaderEpoch)) -> bool {
         self.context.env.sleep(2 * crate::cluster::POLL_INTERVAL).await;
         let agreement = &self.context.agreement;
-        agreement.leader_epoch(at) == Some(epoch)
-            && agreement.checker.partitions.lock().leader(at) == Some(leader)
+        agreement.leader_epoch(partition) == Some(epoch)
+            && agreement.checker.partitions.lock().leader(partition) == Some(leader)
     }
 
     /// One session, with one fetch and its acknowledgement. Returns `None` unless that succeeds.
@@ -113,7 +113,7 @@ impl Queue {
         let env = &self.context.env;
         let mut rng = self.context.rng();
         let topic = client.topic(&self.topic.name).await.ok()?;
-        let at = self.topic.partitions().nth(index as usize)?;
+        let partition = self.topic.partitions().nth(index as usize)?;
         let leader = topic.partitions.get(index as usize).map(|it| (it.leader, it.leader_epoch))?;
         let connection = client.broker(leader.0, Lane::Fetch).await.ok()?;
         let sent = env.now();
@@ -138,21 +138,21 @@ impl Queue {
             Vec::from_iter(data.acquired_records.iter().flat_map(|it| it.first_offset..=it.last_offset));
         assert!(
             data.acquired_records.iter().all(|it| it.delivery_count <= DELIVERY_COUNT_MAX),
-            "delivery limit: {at} {:?}",
+            "delivery limit: {partition} {:?}",
             data.acquired_records
         );
         offsets.first()?;
-        let is_current = self.is_current(&at, leader).await;
+        let is_current = self.is_current(&partition, leader).await;
         for offset in &offsets {
             assert!(
                 headers.iter().any(|it| (it.base_offset.0..it.next_offset().0).contains(offset)),
-                "undelivered: {at}@{offset} is acquired, but not sent"
+                "undelivered: {partition}@{offset} is acquired, but not sent"
             );
             let mut records = self.records.lock();
             let record = records.entry((index, *offset)).or_default();
             assert!(
-                !is_current || record.accepted_at.is_none_or(|at| at >= sent),
-                "redelivered: {at}@{offset} was accepted at {:?}",
+                !is_current || record.accepted_at.is_none_or(|partition| partition >= sent),
+                "redelivered: {partition}@{offset} was accepted at {:?}",
                 record.accepted_at
             );
             record.deliveries.extend(is_current.then_some((sent, received, leader.1)));
@@ -194,7 +194,7 @@ impl Queue {
         let data =
             connection.request(&request, REQUEST_TIMEOUT).await.ok()?.responses.pop()?.partitions.pop()?;
         let confirmed_at = (data.acknowledge_error_code == 0).then(|| env.now());
-        let is_current = self.is_current(&at, leader).await;
+        let is_current = self.is_current(&partition, leader).await;
         for (offset, kind) in offsets.into_iter().zip(kinds) {
             let mut records = self.records.lock();
             let record = records.entry((index, offset)).or_default();
@@ -204,7 +204,7 @@ impl Queue {
                 .find(|it| is_current && it.0 > received && it.1 < held_until && it.2 == leader.1);
             assert!(
                 other.is_none(),
-                "two locks: {at}@{offset} went to another member at {other:?}, while {member_id} held it"
+                "two locks: {partition}@{offset} went to another member at {other:?}, while {member_id} held it"
             );
             record.accepted_at = record.accepted_at.or(confirmed_at.filter(|_| kind == ACCEPT));
         }
@@ -215,12 +215,15 @@ impl Queue {
     pub(crate) async fn drain(&self) {
         let client = self.context.client();
         let env = &self.context.env;
-        for at in self.topic.partitions() {
-            let end = self.context.committed_count(|it| *it == at);
+        for partition in self.topic.partitions() {
+            let end = self.context.committed_count(|it| *it == partition);
             let mut deadline = env.now() + DRAIN_LIMIT;
             loop {
-                let described =
-                    client.describe_share_offsets(GROUP).await.ok().and_then(|mut all| all.remove(&at)?.ok());
+                let described = client
+                    .describe_share_offsets(GROUP)
+                    .await
+                    .ok()
+                    .and_then(|mut all| all.remove(&partition)?.ok());
                 if described
                     .as_ref()
                     .is_some_and(|it| (it.start, it.lag) == (Some(model::Offset(end)), Some(0)))
@@ -229,9 +232,9 @@ impl Queue {
                 }
                 assert!(
                     env.now() < deadline,
-                    "undelivered: {at} ends at {end}, and the group stays at {described:?}"
+                    "undelivered: {partition} ends at {end}, and the group stays at {described:?}"
                 );
-                match self.consume(&client, "last", at.partition.0).await {
+                match self.consume(&client, "last", partition.partition.0).await {
                     Some(()) => deadline = env.now() + DRAIN_LIMIT,
                     None => env.sleep(Duration::from_millis(100)).await,
                 }
@@ -240,10 +243,10 @@ impl Queue {
                 !self
                     .records
                     .lock()
-                    .get(&(at.partition.0, *offset))
+                    .get(&(partition.partition.0, *offset))
                     .is_some_and(|it| it.may_be_accepted || it.may_have_failed)
             });
-            assert!(skipped.is_none(), "undelivered: no member accepted {at}@{skipped:?}");
+            assert!(skipped.is_none(), "undelivered: no member accepted {partition}@{skipped:?}");
         }
     }
 }

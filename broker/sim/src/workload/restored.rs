@@ -53,32 +53,35 @@ pub(crate) struct Original {
     pub(super) outputs: Vec<(Value, (TopicPartition, Offset))>,
 }
 
-async fn read(context: &WorkloadContext, at: &TopicPartition) -> (Range<Offset>, Records) {
+async fn read(context: &WorkloadContext, partition: &TopicPartition) -> (Range<Offset>, Records) {
     let client = context.client();
     let mut records = Records::new();
     let offsets = loop {
-        match offset_of(&client, at, OffsetSpec::Earliest)
+        match offset_of(&client, partition, OffsetSpec::Earliest)
             .await
-            .zip(offset_of(&client, at, OffsetSpec::Latest).await)
+            .zip(offset_of(&client, partition, OffsetSpec::Latest).await)
         {
             Some(((start, _), (end, _))) => break start..end,
             None => context.env.sleep(POLL_INTERVAL).await,
         }
     };
-    let read = read_to_end(context, &client, at, offsets.clone(), IsolationLevel::ReadCommitted, |fetched| {
-        for record in fetched.records().map(|it| it.unwrap_or_else(|error| panic!("changed: {error}"))) {
-            let key = String::from_utf8_lossy(&record.key.unwrap_or_default()).into_owned();
-            records.insert(record.offset, (key, record.value.as_deref().and_then(Value::decode)));
-        }
-    });
-    read.await.unwrap_or_else(|reason| panic!("unreadable: {at} {reason}"));
+    let read =
+        read_to_end(context, &client, partition, offsets.clone(), IsolationLevel::ReadCommitted, |fetched| {
+            for record in fetched.records().map(|it| it.unwrap_or_else(|error| panic!("changed: {error}"))) {
+                let key = String::from_utf8_lossy(&record.key.unwrap_or_default()).into_owned();
+                records.insert(record.offset, (key, record.value.as_deref().and_then(Value::decode)));
+            }
+        });
+    read.await.unwrap_or_else(|reason| panic!("unreadable: {partition} {reason}"));
     (offsets, records)
 }
 
 async fn commits(context: &WorkloadContext, group: &str) -> Offsets {
     loop {
         match context.client().fetch_offsets(group, None).await {
-            Ok(offsets) => return offsets.into_iter().map(|(at, it)| (at, it.offset)).collect(),
+            Ok(offsets) => {
+                return offsets.into_iter().map(|(partition, it)| (partition, it.offset)).collect();
+            }
             Err(_) => context.env.sleep(POLL_INTERVAL).await,
         }
     }
@@ -102,9 +105,9 @@ impl Original {
         };
         transactions.iter().for_each(|it| it.describe(&mut original));
         for topic in shared.iter().cloned().chain(transactions.into_iter().flat_map(Transactions::topics)) {
-            for at in topic.partitions() {
-                let (offsets, records) = read(context, &at).await;
-                original.logs.push((at, offsets, records));
+            for partition in topic.partitions() {
+                let (offsets, records) = read(context, &partition).await;
+                original.logs.push((partition, offsets, records));
             }
         }
         original.commits = commits(context, original.group).await;
@@ -114,11 +117,11 @@ impl Original {
     /// `context` is that of the restored cluster.
     pub(crate) async fn check_restored(&self, context: &WorkloadContext, promise: &Promise) {
         let mut values = BTreeSet::new();
-        for (at, kept, expected) in &self.logs {
-            let (offsets, found) = promise.read(context, at).await;
+        for (partition, kept, expected) in &self.logs {
+            let (offsets, found) = promise.read(context, partition).await;
             assert!(
                 offsets.start <= kept.start,
-                "restore: {at} starts at {}, and the original at {}",
+                "restore: {partition} starts at {}, and the original at {}",
                 offsets.start,
                 kept.start
             );
@@ -126,15 +129,15 @@ impl Original {
                 expected.range(..offsets.end).chain(found.range(kept.start..)).map(|(offset, _)| offset);
             if let Some(offset) = compared.find(|offset| expected.get(offset) != found.get(offset)) {
                 panic!(
-                    "restore: {at}@{offset} was {:?} and is {:?}",
+                    "restore: {partition}@{offset} was {:?} and is {:?}",
                     expected.get(offset),
                     found.get(offset)
                 );
             }
             values.extend(found.into_values().filter_map(|(_, value)| value));
         }
-        for (writes, at) in &self.tables {
-            let (offsets, found) = promise.read(context, at).await;
+        for (writes, partition) in &self.tables {
+            let (offsets, found) = promise.read(context, partition).await;
             let newest = BTreeMap::from_iter(found.into_values());
             for (key, writes) in writes {
                 let writes = &writes[..writes.partition_point(|it| it.offset < offsets.end)];
@@ -143,25 +146,26 @@ impl Original {
                 let allowed = &writes[certain.unwrap_or(0)..];
                 assert!(
                     allowed.iter().any(|it| it.value == found) || certain.is_none() && found.is_none(),
-                    "restore: key {key} of {at} is {found:?} at {}, after {allowed:?}",
+                    "restore: key {key} of {partition} is {found:?} at {}, after {allowed:?}",
                     offsets.end
                 );
             }
         }
         let restored = commits(context, self.group).await;
-        for at in restored.keys().chain(promise.commits.keys()) {
-            let [before, now, last] = [&promise.commits, &restored, &self.commits].map(|it| it.get(at));
+        for partition in restored.keys().chain(promise.commits.keys()) {
+            let [before, now, last] =
+                [&promise.commits, &restored, &self.commits].map(|it| it.get(partition));
             assert!(
                 before <= now && now <= last,
-                "restore: the group is at {now:?} in {at}, and not from {before:?} to {last:?}"
+                "restore: the group is at {now:?} in {partition}, and not from {before:?} to {last:?}"
             );
         }
-        for (output, (at, offset)) in
-            self.outputs.iter().filter(|(_, (at, offset))| Some(offset) < restored.get(at))
+        for (output, (partition, offset)) in
+            self.outputs.iter().filter(|(_, (partition, offset))| Some(offset) < restored.get(partition))
         {
             assert!(
                 values.contains(output) || promise.lacks_partitions,
-                "restore: the group skips {at}@{offset}, whose output {output} is lost"
+                "restore: the group skips {partition}@{offset}, whose output {output} is lost"
             );
         }
     }
@@ -169,26 +173,26 @@ impl Original {
 
 impl Promise {
     /// The restored records, and their offsets without the markers that the restore has added.
-    async fn read(&self, context: &WorkloadContext, at: &TopicPartition) -> (Range<Offset>, Records) {
-        let (offsets, records) = read(context, at).await;
+    async fn read(&self, context: &WorkloadContext, partition: &TopicPartition) -> (Range<Offset>, Records) {
+        let (offsets, records) = read(context, partition).await;
         let [promised, uploaded] =
-            [&self.ends, &self.uploaded].map(|it| it.get(at).copied().unwrap_or_default());
+            [&self.ends, &self.uploaded].map(|it| it.get(partition).copied().unwrap_or_default());
         assert!(
             promised <= uploaded && uploaded <= offsets.end,
-            "restore: {at} ends at {}, its head at {uploaded}, and it was committed up to {promised} before the point",
+            "restore: {partition} ends at {}, its head at {uploaded}, and it was committed up to {promised} before the point",
             offsets.end
         );
 
-        let saved_start = self.starts.get(at).copied().unwrap_or(offsets.start);
+        let saved_start = self.starts.get(partition).copied().unwrap_or(offsets.start);
         assert!(
             offsets.start == saved_start,
-            "restore: {at} starts at {}, and its point at {saved_start}",
+            "restore: {partition} starts at {}, and its point at {saved_start}",
             offsets.start
         );
         let later = records.range(uploaded..).next();
         assert!(
             !self.is_exact || later.is_none(),
-            "restore: {at} has {later:?}, after its point's end at {uploaded}"
+            "restore: {partition} has {later:?}, after its point's end at {uploaded}"
         );
 
         (offsets.start..uploaded, records)

@@ -149,7 +149,9 @@ impl Transactions {
 
     /// Adds what a restore must have of the ledger, the group and its outputs.
     pub(super) fn describe(&self, original: &mut super::Original) {
-        original.tables.extend(self.ledger.partitions().map(|at| (self.history.ledger_writes(&at), at)));
+        original.tables.extend(
+            self.ledger.partitions().map(|partition| (self.history.ledger_writes(&partition), partition)),
+        );
         original.group = GROUP;
         original.outputs = self.history.outputs();
     }

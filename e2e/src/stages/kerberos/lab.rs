@@ -181,7 +181,9 @@ impl<'a> Lab<'a> {
             listed.stdout.lines().filter_map(|line| line.split_once("(0x")?.1.strip_suffix(')')).collect();
         ensure!(!keys.is_empty(), "klist shows no key: {}", listed.text());
         for hex in keys {
-            let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16));
+            let bytes = (0..hex.len())
+                .step_by(2)
+                .map(|position| u8::from_str_radix(&hex[position..position + 2], 16));
             self.secrets.borrow_mut().push(bytes.collect::<Result<_, _>>()?);
         }
         Ok(())

@@ -13,35 +13,38 @@ use crate::harness::mirror::{TARGET_CLUSTER_ID, start_broker};
 use crate::harness::process::Process;
 
 /// The offset, timestamp and epoch for each time or code of ListOffsets.
-fn look_up(lab: &mut Lab<'_>, at: &str, times: &[i64]) -> Result<Vec<[i64; 3]>> {
-    times.iter().map(|time| lab.clients.call("lookup", at, json!({"topic": TOPIC, "time": time}))).collect()
+fn look_up(lab: &mut Lab<'_>, address: &str, times: &[i64]) -> Result<Vec<[i64; 3]>> {
+    times
+        .iter()
+        .map(|time| lab.clients.call("lookup", address, json!({"topic": TOPIC, "time": time})))
+        .collect()
 }
 
 pub(super) fn same_results(lab: &mut Lab<'_>) -> Result<()> {
     // Such a pool makes objects of 384 KiB, so the aborted transaction spans several.
     let settings = [("ottla.remote.memory.bytes", "2097152")];
     let broker = lab.start_with_topic(&settings)?;
-    let at = &broker.bootstrap();
-    lab.clients.begin(at, "long", TOPIC, 5)?;
+    let address = &broker.bootstrap();
+    lab.clients.begin(address, "long", TOPIC, 5)?;
     lab.produce(&broker, 300, 5000)?;
     lab.clients.end("long", false)?;
-    lab.clients.produce_transactions(at, TOPIC)?;
-    eventually("the markers", || lab.clients.has_no_open_transaction(at, TOPIC))?;
-    let committed = lab.clients.read(at, TOPIC)?;
-    let all = lab.clients.read_uncommitted(at, TOPIC)?;
+    lab.clients.produce_transactions(address, TOPIC)?;
+    eventually("the markers", || lab.clients.has_no_open_transaction(address, TOPIC))?;
+    let committed = lab.clients.read(address, TOPIC)?;
+    let all = lab.clients.read_uncommitted(address, TOPIC)?;
     ensure!(
         committed.len() > 400 && committed.len() < all.len(),
         "the topic lacks committed or aborted records"
     );
     let times: Vec<_> =
         all.iter().step_by(37).map(|it| it.timestamp).chain([0, i64::MAX, -1, -2, -3]).collect();
-    let found = look_up(lab, at, &times)?;
+    let found = look_up(lab, address, &times)?;
 
     let end = lab.offload(&broker)?;
-    let tiers: Vec<_> = look_up(lab, at, &[-4, -5, -6])?.iter().map(|it| it[0]).collect();
+    let tiers: Vec<_> = look_up(lab, address, &[-4, -5, -6])?.iter().map(|it| it[0]).collect();
     same(&[end, end - 1, end], &tiers)?;
-    same(&found, &look_up(lab, at, &times)?)?;
-    same(&all, &lab.clients.read_uncommitted(at, TOPIC)?)?;
+    same(&found, &look_up(lab, address, &times)?)?;
+    same(&all, &lab.clients.read_uncommitted(address, TOPIC)?)?;
     let verified = lab.verify(&broker)?;
     ensure!(verified["endOffset"] == end && verified["objects"].as_u64() > Some(3), "{verified}");
     ensure!(
@@ -49,11 +52,11 @@ pub(super) fn same_results(lab: &mut Lab<'_>) -> Result<()> {
         "the metric differs from {verified}"
     );
     let broker = broker.stop(&[])?.0.start(lab.context, Kind::Ottla)?;
-    same(&committed, &lab.clients.read(at, TOPIC)?)?;
+    same(&committed, &lab.clients.read(address, TOPIC)?)?;
 
     lab.ottla(&broker, "topics delete-records orders --before-offset 250 --execute")?;
-    same(&committed[committed.partition_point(|it| it.offset < 250)..], &lab.clients.read(at, TOPIC)?)?;
-    ensure!(look_up(lab, at, &[-2, 0])?.iter().all(|it| it[0] == 250), "a lookup finds deleted records");
+    same(&committed[committed.partition_point(|it| it.offset < 250)..], &lab.clients.read(address, TOPIC)?)?;
+    ensure!(look_up(lab, address, &[-2, 0])?.iter().all(|it| it[0] == 250), "a lookup finds deleted records");
     broker.stop(&[]).map(drop)
 }
 

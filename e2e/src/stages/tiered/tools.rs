@@ -14,16 +14,16 @@ use crate::harness::mirror::start_broker;
 pub(super) fn export(lab: &mut Lab<'_>) -> Result<()> {
     let broker = lab.start_with_topic(&[])?;
     let broker = lab.restart(broker, &[])?;
-    let at = &broker.bootstrap();
+    let address = &broker.bootstrap();
     lab.clients.call::<i64>(
         "produce",
-        at,
+        address,
         json!({"topic": TOPIC, "count": 50, "settings": {"compression.type": "gzip"}}),
     )?;
-    lab.clients.produce_transactions(at, TOPIC)?;
-    lab.clients.begin(at, "first", TOPIC, 3)?;
-    lab.clients.begin(at, "second", TOPIC, 3)?;
-    let end = lab.clients.begin(at, "open", TOPIC, 3)?;
+    lab.clients.produce_transactions(address, TOPIC)?;
+    lab.clients.begin(address, "first", TOPIC, 3)?;
+    lab.clients.begin(address, "second", TOPIC, 3)?;
+    let end = lab.clients.begin(address, "open", TOPIC, 3)?;
     lab.clients.end("first", true)?;
     lab.clients.end("second", false)?;
     lab.ottla(&broker, "topics delete-records orders --before-offset 120 --execute")?;
@@ -32,7 +32,7 @@ pub(super) fn export(lab: &mut Lab<'_>) -> Result<()> {
         ensure!(found["startOffset"] == 120 && found["endOffset"] == end, "{found}");
         Ok(())
     })?;
-    let expected = lab.clients.read(at, TOPIC)?;
+    let expected = lab.clients.read(address, TOPIC)?;
     let source = broker.kill()?;
     for kind in [Kind::Ottla, Kind::Kafka] {
         let target = start_broker(lab.context, Kind::Ottla, CLUSTER_ID)?;

@@ -39,9 +39,9 @@ fn split_at_next_key<'a>(
     value: &'a str,
 ) -> Option<(&'a str, &'a str, &'a str)> {
     key(kind, name).filter(|key| !key.is_sensitive())?;
-    value.match_indices(',').find_map(|(at, _)| {
-        let (next, rest) = value[at + 1..].split_once('=')?;
-        key(kind, next.trim()).map(|_| (&value[..at], next.trim(), rest))
+    value.match_indices(',').find_map(|(position, _)| {
+        let (next, rest) = value[position + 1..].split_once('=')?;
+        key(kind, next.trim()).map(|_| (&value[..position], next.trim(), rest))
     })
 }
 

@@ -98,12 +98,12 @@ impl ConsumeLoop<'_> {
     ) -> Result<Option<Vec<Acquired>>, Failure> {
         if let Some(ends) = self.ends.as_ref().filter(|_| consumer.is_assigned()) {
             let offsets = client.describe_share_offsets(group).await?;
-            let start = |at| offsets.get(at)?.as_ref().ok()?.start;
+            let start = |partition| offsets.get(partition)?.as_ref().ok()?.start;
             // A new group gets its start offsets at its first fetch, and without them would skip what arrives next.
             // Apache Kafka stores them only with the first acknowledgement.
-            let is_read = |(at, end): (_, &Offset)| match start(at) {
+            let is_read = |(partition, end): (_, &Offset)| match start(partition) {
                 Some(start) => start >= *end,
-                None => consumer.is_idle_in(at) && matches!(offsets.get(at), Some(Ok(_))),
+                None => consumer.is_idle_in(partition) && matches!(offsets.get(partition), Some(Ok(_))),
             };
             if ends.iter().all(is_read) {
                 return Ok(None);

@@ -58,7 +58,7 @@ async fn coordinator_lost(client: &Client<Machine>, group: &str) -> Failure {
             Err(error) => return error.into(),
             Ok(_) => {}
         }
-        if note_at.take_if(|at| env.now() >= *at).is_some() {
+        if note_at.take_if(|time| env.now() >= *time).is_some() {
             note(&format!("group {group} is rebalancing; waiting for its other members to rejoin or expire"));
         }
     }

@@ -65,11 +65,11 @@ impl BatchReader {
                 )));
             }
             let missing = desired.saturating_sub(self.buffer.len()).max(READ_BYTES);
-            let at = self.position + self.buffer.len() as u64;
-            let read = self.file.read_at(at, missing).await.map_err(|error| unreadable(path, &error))?;
+            let cursor = self.position + self.buffer.len() as u64;
+            let read = self.file.read_at(cursor, missing).await.map_err(|error| unreadable(path, &error))?;
             if read.is_empty() {
                 // The file was truncated while it was being read.
-                self.size_bytes = at;
+                self.size_bytes = cursor;
             }
             self.buffer.extend_from_slice(&read);
         }

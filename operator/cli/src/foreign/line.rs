@@ -69,8 +69,8 @@ impl<'a> Line<'a> {
 
     /// Removes `flag` if it has `value`.
     pub fn remove(&mut self, flag: &str, value: &str) {
-        if let Some(at) = self.options.windows(2).position(|pair| pair == [flag, value]) {
-            self.options.drain(at..at + 2);
+        if let Some(index) = self.options.windows(2).position(|pair| pair == [flag, value]) {
+            self.options.drain(index..index + 2);
         }
     }
 

@@ -128,8 +128,9 @@ pub(super) fn without_affixes(script: &str) -> &str {
 fn without(words: &VecDeque<String>, selector: &str) -> Option<VecDeque<String>> {
     let mut rest = words.clone();
     for part in selector.split_whitespace() {
-        let at = rest.iter().position(|word| word == part).filter(|at| *at == 0 || part.starts_with('-'))?;
-        rest.remove(at);
+        let index =
+            rest.iter().position(|word| word == part).filter(|index| *index == 0 || part.starts_with('-'))?;
+        rest.remove(index);
     }
     Some(rest)
 }

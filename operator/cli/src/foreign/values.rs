@@ -118,7 +118,7 @@ fn split_times(times: &str) -> (&str, &str) {
     match times.split_once(':') {
         Some((start, end)) if !start.contains('T') => (start, end),
         _ => match times.find("Z:") {
-            Some(at) => (&times[..=at], &times[at + 2..]),
+            Some(position) => (&times[..=position], &times[position + 2..]),
             None => times.strip_suffix(":end").map_or((times, ""), |start| (start, "end")),
         },
     }

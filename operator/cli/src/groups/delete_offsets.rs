@@ -32,7 +32,11 @@ pub async fn run(env: Machine, args: DeleteOffsets) -> Outcome {
     partitions.dedup();
     if super::offset_kind(&client, id).await? != Some(OffsetKind::Share) {
         let outcomes = client.delete_offsets(id, &partitions).await;
-        return report_outcomes(outcomes, |at| format!("offset of group {id} in {at} deleted"), |_, _| None);
+        return report_outcomes(
+            outcomes,
+            |partition| format!("offset of group {id} in {partition} deleted"),
+            |_, _| None,
+        );
     }
     if let Some(name) = topics.iter().find(|name| name.contains(':')) {
         let message = format!("'{name}' names partitions, but share group {id} can delete only whole topics");

@@ -123,8 +123,8 @@ fn parse_list(list: &str) -> Result<BTreeMap<String, String>, Error> {
         let (key, value) = rest.split_once('=').filter(|(key, _)| !key.contains(',')).ok_or_else(invalid)?;
         let (value, after) = match value.trim_start().strip_prefix('[') {
             Some(bracketed) => {
-                let is_end = |(at, _): &(usize, &str)| {
-                    matches!(bracketed[at + 1..].trim_start().chars().next(), None | Some(','))
+                let is_end = |(position, _): &(usize, &str)| {
+                    matches!(bracketed[position + 1..].trim_start().chars().next(), None | Some(','))
                 };
                 let (end, _) = bracketed.match_indices(']').find(is_end).ok_or_else(invalid)?;
                 (&bracketed[..end], bracketed[end + 1..].trim_start())

@@ -108,7 +108,7 @@ impl Reader {
     async fn step_or_wait(&mut self, env: &Machine) -> Result<(), Error> {
         match self.step(env).await {
             Err(Error::Client(error)) if error.is_timeout() || error.retry_class() != RetryClass::Never => {
-                if self.last_warning.is_none_or(|at| env.now().saturating_since(at) >= WARNING_INTERVAL) {
+                if self.last_warning.is_none_or(|time| env.now().saturating_since(time) >= WARNING_INTERVAL) {
                     note(&format!("warning: {error}; retrying"));
                     self.last_warning = Some(env.now());
                 }

@@ -25,14 +25,17 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
     let mut under_replicated = Vec::new();
     for topic in metadata.topics.values() {
         for partition in &topic.partitions {
-            let at = TopicPartition::new(&topic.name, partition.index);
-            let adding =
-                reassignments.as_ref().ok().and_then(|all| all.get(&at)).map_or(0, |one| one.adding.len());
+            let topic_partition = TopicPartition::new(&topic.name, partition.index);
+            let adding = reassignments
+                .as_ref()
+                .ok()
+                .and_then(|all| all.get(&topic_partition))
+                .map_or(0, |one| one.adding.len());
             count += 1;
             if partition.leader == NodeId::NONE {
-                offline.push(at.to_string());
+                offline.push(topic_partition.to_string());
             } else if partition.isr.len() + adding < partition.replicas.len() {
-                under_replicated.push(at.to_string());
+                under_replicated.push(topic_partition.to_string());
             }
         }
     }

@@ -294,7 +294,7 @@ impl Screen {
         let mut rest = text.trim();
         for number in 1..=lines {
             // One column is kept for the ellipsis.
-            let end = rest.char_indices().nth(width - 1).map_or(rest.len(), |(at, _)| at);
+            let end = rest.char_indices().nth(width - 1).map_or(rest.len(), |(position, _)| position);
             let end =
                 if end < rest.len() && number < lines { rest[..end].rfind(' ').unwrap_or(end) } else { end };
             let line = &rest[..end];

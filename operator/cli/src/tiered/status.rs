@@ -173,13 +173,13 @@ async fn partition_rows(
     let mut rows = Vec::new();
     for (name, topic) in client.describe_topics(topics).await {
         for partition in topic?.partitions {
-            let at = TopicPartition::new(&name, partition.index);
-            rows.push(match leaders.get(&at) {
+            let topic_partition = TopicPartition::new(&name, partition.index);
+            rows.push(match leaders.get(&topic_partition) {
                 Some((id, replica, of_bucket)) => {
-                    partition_row(&at, Some((*id, replica)), of_bucket.or(replica.problem.as_ref()).cloned())
+                    partition_row(&topic_partition, Some((*id, replica)), of_bucket.or(replica.problem.as_ref()).cloned())
                 }
                 None => partition_row(
-                    &at,
+                    &topic_partition,
                     None,
                     problem(
                         "Unknown",
@@ -193,7 +193,7 @@ async fn partition_rows(
 }
 
 fn partition_row(
-    at: &TopicPartition,
+    partition: &TopicPartition,
     leader: Option<(NodeId, &RemoteReplica)>,
     problem: Option<RemoteProblem>,
 ) -> Row {
@@ -208,10 +208,10 @@ fn partition_row(
     let remote = replica.and_then(|it| it.remote_bytes);
     let (lag, lag_seconds) = replica.map(|it| (it.lag_bytes, it.lag.as_secs())).unzip();
     Row {
-        name: at.to_string(),
+        name: partition.to_string(),
         json: json!({
-            "topic": at.topic,
-            "partition": at.partition.0,
+            "topic": partition.topic,
+            "partition": partition.partition.0,
             "state": state,
             "message": message,
             "leader": leader.map(|id| id.0),
@@ -225,7 +225,7 @@ fn partition_row(
             "lagSeconds": lag_seconds,
         }),
         cells: vec![
-            at.to_string(),
+            partition.to_string(),
             state,
             join(leader),
             join(start),

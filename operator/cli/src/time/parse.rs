@@ -115,7 +115,7 @@ fn offset_seconds(zone: &str) -> Result<i64, String> {
 /// The numbers of `8:05:30` or `080530`.
 fn clock_fields(text: &str) -> Result<Vec<i8>, String> {
     if is_digits(text) && text.len().is_multiple_of(2) {
-        (0..text.len()).step_by(2).map(|at| digits(&text[at..at + 2])).collect()
+        (0..text.len()).step_by(2).map(|position| digits(&text[position..position + 2])).collect()
     } else {
         text.split(':').map(digits).collect()
     }

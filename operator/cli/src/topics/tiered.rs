@@ -11,9 +11,9 @@ const COLUMNS: &[&str] = &["PARTITION", "LEADER", "REPLICAS", "ISR", "LOCAL", "R
 
 /// Adds the columns to the table of the topic's partitions, and returns a line with their totals.
 pub fn extend_table(view: &mut View, topic: &DescribedTopic, tiering: &Tiering) -> String {
-    let at = std::mem::replace(&mut view.columns, COLUMNS).len();
+    let index = std::mem::replace(&mut view.columns, COLUMNS).len();
     for (row, partition) in view.rows.iter_mut().zip(&topic.partitions) {
-        row.cells.splice(at..at, cells(&tiering.figures(&topic.name, [partition.index])));
+        row.cells.splice(index..index, cells(&tiering.figures(&topic.name, [partition.index])));
     }
     let [local, remote, lag] = cells(&total(topic, tiering));
     format!("tiered  local {local}  remote {remote}  upload lag {lag}\n")
@@ -22,8 +22,8 @@ pub fn extend_table(view: &mut View, topic: &DescribedTopic, tiering: &Tiering) 
 /// Adds the field `tiered` to the topic and its partitions.
 pub fn extend_json(json: &mut Value, topic: &DescribedTopic, tiering: &Tiering) {
     json["tiered"] = total(topic, tiering).to_json();
-    for (at, partition) in topic.partitions.iter().enumerate() {
-        json["partitions"][at]["tiered"] = tiering.figures(&topic.name, [partition.index]).to_json();
+    for (index, partition) in topic.partitions.iter().enumerate() {
+        json["partitions"][index]["tiered"] = tiering.figures(&topic.name, [partition.index]).to_json();
     }
 }
 

@@ -27,14 +27,14 @@ pub struct Load {
 
 pub fn loads(snapshot: &Snapshot) -> BTreeMap<NodeId, Load> {
     let mut loads = BTreeMap::<NodeId, Load>::new();
-    for (at, partition) in snapshot.partitions() {
+    for (topic_partition, partition) in snapshot.partitions() {
         for id in &partition.replicas {
-            let is_adding = snapshot.reassignment(&at).is_some_and(|it| it.adding.contains(id));
+            let is_adding = snapshot.reassignment(&topic_partition).is_some_and(|it| it.adding.contains(id));
             let load = loads.entry(*id).or_insert(Load { bytes: Some(0), ..Load::default() });
             load.replicas += 1;
             load.leaders += usize::from(partition.leader == *id);
             load.out_of_sync += usize::from(!partition.isr.contains(id) && !is_adding);
-            load.bytes = total([load.bytes, snapshot.size(&at, *id).or(is_adding.then_some(0))]);
+            load.bytes = total([load.bytes, snapshot.size(&topic_partition, *id).or(is_adding.then_some(0))]);
         }
     }
     loads
@@ -68,11 +68,14 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     for topic in snapshot.metadata.topics.values().filter(|topic| is_shown(&topic.name)) {
         let partitions = topic.partitions.iter().map(|it| (TopicPartition::new(&topic.name, it.index), it));
         let partitions: Vec<_> = partitions
-            .filter(|(at, it)| call.text("unhealthy").is_empty() || snapshot.health(at, it) != Health::InSync)
+            .filter(|(partition, it)| {
+                call.text("unhealthy").is_empty() || snapshot.health(partition, it) != Health::InSync
+            })
             .collect();
         rows.extend(partitions.chunks(ROW_PARTITIONS).map(<[_]>::to_vec));
     }
-    let grid =
-        call.page(&rows, |row| row.iter().map(|(at, it)| topics::partition(&snapshot, at, it)).collect());
+    let grid = call.page(&rows, |row| {
+        row.iter().map(|(partition, it)| topics::partition(&snapshot, partition, it)).collect()
+    });
     Ok(json!({"brokers": brokers.collect::<Vec<_>>(), "grid": grid}))
 }

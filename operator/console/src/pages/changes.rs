@@ -48,10 +48,10 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         (snapshot, _) => snapshot?,
     };
     let reassignments = snapshot.reassignments.as_ref().map(|all| {
-        let all: Vec<_> = all.iter().map(|(at, it)| (at, it, progress(&snapshot, at, it))).collect();
-        let mut page = call.page(&all, |(at, it, progress)| {
+        let all: Vec<_> = all.iter().map(|(partition, it)| (partition, it, progress(&snapshot, partition, it))).collect();
+        let mut page = call.page(&all, |(partition, it, progress)| {
             let from: Vec<NodeId> = it.replicas.iter().copied().filter(|id| !it.adding.contains(id)).collect();
-            json!({"topic": at.topic, "partition": at.partition.0, "from": ids(&from), "to": ids(&it.target()), "progress": progress})
+            json!({"topic": partition.topic, "partition": partition.partition.0, "from": ids(&from), "to": ids(&it.target()), "progress": progress})
         });
         let sum = all.iter().try_fold([0, 0], |[copied, all], (.., it)| it.map(|it| [copied + it[0], all + it[1]]));
         page["progress"] = json!(sum);
@@ -73,11 +73,16 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
 }
 
 /// The bytes that the new replicas have, and those that they need.
-fn progress(snapshot: &Snapshot, at: &TopicPartition, reassignment: &Reassignment) -> Option<[i64; 2]> {
-    let size = snapshot.size(at, snapshot.metadata.leader(&at.topic, at.partition)?.0)?;
+fn progress(
+    snapshot: &Snapshot,
+    partition: &TopicPartition,
+    reassignment: &Reassignment,
+) -> Option<[i64; 2]> {
+    let size =
+        snapshot.size(partition, snapshot.metadata.leader(&partition.topic, partition.partition)?.0)?;
     // A broker that reports its disks without the replica has not created it yet.
     let copied = |id: &NodeId| {
-        snapshot.log_dirs.get(id)?.is_ok().then(|| snapshot.size(at, *id).unwrap_or(0).min(size))
+        snapshot.log_dirs.get(id)?.is_ok().then(|| snapshot.size(partition, *id).unwrap_or(0).min(size))
     };
     let copied = total(reassignment.adding.iter().map(copied))?;
     Some([copied, size * reassignment.adding.len() as i64])

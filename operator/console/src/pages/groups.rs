@@ -72,14 +72,17 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     let Positions { offsets: committed, share } = positions(call, &group).await?;
     let mut assigned = BTreeMap::<&TopicPartition, Vec<&str>>::new();
     for member in &group.members {
-        for at in member.assignment.iter().flatten() {
-            assigned.entry(at).or_default().push(&member.client_id);
+        for partition in member.assignment.iter().flatten() {
+            assigned.entry(partition).or_default().push(&member.client_id);
         }
     }
     let partitions: BTreeSet<&TopicPartition> =
         committed.keys().chain(share.keys()).chain(assigned.keys().copied()).collect();
     let partitions: Vec<TopicPartition> = partitions.into_iter().cloned().collect();
-    if partitions.iter().any(|at| call.client.metadata().leader(&at.topic, at.partition).is_none()) {
+    if partitions
+        .iter()
+        .any(|partition| call.client.metadata().leader(&partition.topic, partition.partition).is_none())
+    {
         call.client.all_topics().await?;
     }
     let ranges = snapshot::ranges(&call.client, &partitions, IsolationLevel::ReadUncommitted).await;
@@ -87,27 +90,27 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     let backlogs = committed
         .iter()
         .filter(|_| share.is_empty())
-        .filter_map(|(at, it)| Some(backlog(at, it.offset, *ranges.get(at)?)))
+        .filter_map(|(partition, it)| Some(backlog(partition, it.offset, *ranges.get(partition)?)))
         .collect();
     let overheads = snapshot::overheads(&call.session, &metadata, backlogs).await;
-    let lag_of = |at: &TopicPartition| {
-        if share.contains_key(at) {
-            share_lag(&share, at, *ranges.get(at)?)
+    let lag_of = |partition: &TopicPartition| {
+        if share.contains_key(partition) {
+            share_lag(&share, partition, *ranges.get(partition)?)
         } else {
-            lag(at, committed.get(at).map(|it| it.offset), *ranges.get(at)?, &overheads)
+            lag(partition, committed.get(partition).map(|it| it.offset), *ranges.get(partition)?, &overheads)
         }
     };
-    let rows = call.page(&partitions, |at| {
+    let rows = call.page(&partitions, |partition| {
         json!({
-            "topic": at.topic,
-            "partition": at.partition.0,
-            "committed": committed.get(at).map(|it| it.offset.0),
-            "start": ranges.get(at).map(|it| it.start.0),
-            "end": ranges.get(at).map(|it| it.end.0),
-            "lag": lag_of(at),
-            "client": assigned.get(at).and_then(|clients| clients.last()),
-            "clientCount": assigned.get(at).map_or(0, Vec::len),
-            "error": share.get(at).and_then(|it| it.as_ref().err()).map(ToString::to_string),
+            "topic": partition.topic,
+            "partition": partition.partition.0,
+            "committed": committed.get(partition).map(|it| it.offset.0),
+            "start": ranges.get(partition).map(|it| it.start.0),
+            "end": ranges.get(partition).map(|it| it.end.0),
+            "lag": lag_of(partition),
+            "client": assigned.get(partition).and_then(|clients| clients.last()),
+            "clientCount": assigned.get(partition).map_or(0, Vec::len),
+            "error": share.get(partition).and_then(|it| it.as_ref().err()).map(ToString::to_string),
         })
     });
     let members = group.members.iter().take(PAGE_ROWS).map(|member| {
@@ -128,8 +131,8 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         "kind": group.kind,
         "assignor": group.assignor,
         "coordinator": group.coordinator.0,
-        "lag": total(partitions.iter().filter(|at| metadata.topics.contains_key(&at.topic)).map(lag_of)),
-        "topics": partitions.iter().map(|at| &at.topic).collect::<BTreeSet<_>>(),
+        "lag": total(partitions.iter().filter(|partition| metadata.topics.contains_key(&partition.topic)).map(lag_of)),
+        "topics": partitions.iter().map(|partition| &partition.topic).collect::<BTreeSet<_>>(),
         "partitions": rows,
         "members": members.collect::<Vec<_>>(),
         "memberCount": group.members.len(),
@@ -144,7 +147,8 @@ pub async fn preview_deletion(call: &Call<'_>) -> Result<Value> {
     let snapshot = call.snapshot().await?;
     let partitions = positions.partitions();
     let copies = super::copies::read(call, &snapshot, true).await.links;
-    let links: BTreeSet<&String> = partitions.iter().filter_map(|at| copies.get(&at.topic)).collect();
+    let links: BTreeSet<&String> =
+        partitions.iter().filter_map(|partition| copies.get(&partition.topic)).collect();
     Ok(json!({"offsets": partitions.len(), "links": links, "kind": group.kind}))
 }
 

@@ -19,9 +19,9 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     let snapshot = snapshot?;
     let mut counts = BTreeMap::<Health, usize>::new();
     let mut bytes = snapshot.log_dirs.values().any(Result::is_ok).then_some(0);
-    for (at, partition) in snapshot.partitions() {
-        *counts.entry(snapshot.health(&at, partition)).or_default() += 1;
-        bytes = total([bytes, snapshot.size(&at, partition.leader)]);
+    for (topic_partition, partition) in snapshot.partitions() {
+        *counts.entry(snapshot.health(&topic_partition, partition)).or_default() += 1;
+        bytes = total([bytes, snapshot.size(&topic_partition, partition.leader)]);
     }
     let is_own = |name: &&String| admin::state_topics::contents(name).is_none();
     let groups = snapshot.groups.iter().flatten().filter(|it| !snapshot.lags(it).is_empty());

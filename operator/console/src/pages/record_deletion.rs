@@ -33,8 +33,10 @@ struct Plan {
 pub async fn preview(call: &Call<'_>) -> Result<Value> {
     let (offset, time) = match (call.text("before"), call.number::<i64>("at")?) {
         ("end", _) => (None, None),
-        ("offset", Some(at @ 0..)) => (Some(Offset(at)), None),
-        ("time", Some(at @ 0..)) if at <= call.client.env().wall_clock().0 => (None, Some(TimestampMs(at))),
+        ("offset", Some(partition @ 0..)) => (Some(Offset(partition)), None),
+        ("time", Some(partition @ 0..)) if partition <= call.client.env().wall_clock().0 => {
+            (None, Some(TimestampMs(partition)))
+        }
         _ => {
             return Err(
                 Kind::Invalid.error("Choose all records, an offset of 0 or more, or a time in the past.")
@@ -60,17 +62,18 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
         None => BTreeMap::new(),
     };
     let mut changes = Vec::new();
-    for (at, range) in ranges {
+    for (partition, range) in ranges {
         if offset.is_some_and(|offset| offset > range.end) {
             let end = range.end;
             return Err(Kind::Invalid.error(format!(
-                "Partition {at} ends at offset {end}. Choose a lower offset, or another partition."
+                "Partition {partition} ends at offset {end}. Choose a lower offset, or another partition."
             )));
         }
-        let to = range.nearest(offset.or(at_time.get(&at).copied().flatten()).unwrap_or(range.end)).offset;
+        let to =
+            range.nearest(offset.or(at_time.get(&partition).copied().flatten()).unwrap_or(range.end)).offset;
         if to > range.start {
             changes.push(Change {
-                partition: at.partition.0,
+                partition: partition.partition.0,
                 from: range.start.to_string(),
                 to: to.to_string(),
             });
@@ -92,11 +95,11 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
     }
     let mut before = BTreeMap::new();
     for change in changes {
-        let at = TopicPartition::new(name, PartitionIndex(change.partition));
+        let partition = TopicPartition::new(name, PartitionIndex(change.partition));
         let Ok(offset @ 0..) = change.to.parse::<i64>() else {
-            return Err(Kind::Invalid.error(format!("The new start offset of {at} is not valid.")));
+            return Err(Kind::Invalid.error(format!("The new start offset of {partition} is not valid.")));
         };
-        before.insert(at, Some(Offset(offset)));
+        before.insert(partition, Some(Offset(offset)));
     }
     let outcomes = call.client.delete_records(&before).await;
     let done = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).count();

@@ -29,15 +29,15 @@ struct Plan {
 }
 
 pub async fn preview(call: &Call<'_>) -> Result<Value> {
-    let at = || {
+    let partition = || {
         call.number::<i64>("at")?.ok_or_else(|| Kind::Invalid.error("Enter where to reset the offsets to."))
     };
     let to = match call.text("to") {
         "earliest" => ResetTo::Earliest,
         "latest" => ResetTo::Latest,
-        "offset" => ResetTo::Offset(at()?),
-        "time" => ResetTo::Time(TimestampMs(at()?.max(0))),
-        "shift" => ResetTo::ShiftBy(at()?),
+        "offset" => ResetTo::Offset(partition()?),
+        "time" => ResetTo::Time(TimestampMs(partition()?.max(0))),
+        "shift" => ResetTo::ShiftBy(partition()?),
         _ => return Err(Kind::Invalid.error("Reset to earliest, latest, offset, time or shift.")),
     };
     let group = groups::describe(call).await?;
@@ -47,22 +47,22 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
         name => call.topic().await?.partitions.iter().map(|it| TopicPartition::new(name, it.index)).collect(),
     };
     if let Some(only) = call.number::<i32>("partition")? {
-        partitions.retain(|at| at.partition.0 == only);
+        partitions.retain(|partition| partition.partition.0 == only);
     }
     current.require_known(&partitions)?;
     let bounds = bounds(&call.client, &partitions, &current.offsets, to).await?;
     let snapshot = call.snapshot().await?;
     let copies = super::copies::read(call, &snapshot, true).await.links;
-    let change = |(at, bounds): (TopicPartition, admin::reset::Bounds)| {
+    let change = |(partition, bounds): (TopicPartition, admin::reset::Bounds)| {
         let position = new_offset(to, bounds)?;
         let copied =
-            copies.get(&at.topic).map(|link| format!("mirror link {link} may overwrite this offset"));
+            copies.get(&partition.topic).map(|link| format!("mirror link {link} may overwrite this offset"));
         Some(Change {
             from: bounds.committed.map(|offset| offset.to_string()),
             to: position.offset.to_string(),
             remark: copied.or(position.remark),
-            partition: at.partition.0,
-            topic: at.topic,
+            partition: partition.partition.0,
+            topic: partition.topic,
         })
     };
     let changes: Vec<Change> = bounds.into_iter().filter_map(change).collect();
@@ -86,28 +86,28 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
     let current = groups::positions(call, &group).await?;
     let mut offsets = BTreeMap::<TopicPartition, OffsetCommit>::new();
     for change in changes {
-        let at = TopicPartition::new(change.topic, PartitionIndex(change.partition));
-        current.require_known(std::slice::from_ref(&at))?;
-        if current.offsets.get(&at).map(|it| it.offset.to_string()) != change.from {
+        let partition = TopicPartition::new(change.topic, PartitionIndex(change.partition));
+        current.require_known(std::slice::from_ref(&partition))?;
+        if current.offsets.get(&partition).map(|it| it.offset.to_string()) != change.from {
             let message = format!(
-                "The offset of {at} has changed since the preview. Nothing was reset; preview again."
+                "The offset of {partition} has changed since the preview. Nothing was reset; preview again."
             );
             return Err(Kind::Conflict.error(message));
         }
         let offset = change.to.parse().ok().filter(|offset| *offset >= 0);
-        let offset =
-            offset.ok_or_else(|| Kind::Invalid.error(format!("The new offset of {at} is not valid.")))?;
-        offsets.insert(at, Offset(offset).into());
+        let offset = offset
+            .ok_or_else(|| Kind::Invalid.error(format!("The new offset of {partition} is not valid.")))?;
+        offsets.insert(partition, Offset(offset).into());
     }
     let outcomes = call.client.set_group_offsets(OffsetKind::of(group.kind), id, &offsets).await;
     let done = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).count();
     if done > 0 {
         call.record_change("reset a group's offsets", id);
     }
-    let Some((at, Err(error))) = outcomes.into_iter().find(|(_, outcome)| outcome.is_err()) else {
+    let Some((partition, Err(error))) = outcomes.into_iter().find(|(_, outcome)| outcome.is_err()) else {
         return Ok(json!({"count": done}));
     };
-    let error = needing(format!("Read on group {id} and on topic {}", at.topic))(error);
+    let error = needing(format!("Read on group {id} and on topic {}", partition.topic))(error);
     Err(error.kind.error(format!(
         "{done} of {} were reset. {}",
         counted(offsets.len(), "offset"),

@@ -61,11 +61,13 @@ fn summary<'a>(
         name: &topic.name,
         partition_count: partitions.len(),
         replicas: topic.partitions.iter().map(|it| it.replicas.len()).min().unwrap_or(0),
-        health: partitions.iter().map(|(at, it)| snapshot.health(at, it)).max(),
+        health: partitions.iter().map(|(partition, it)| snapshot.health(partition, it)).max(),
         records: total(
-            partitions.iter().map(|(at, _)| snapshot.ranges.get(at).map(|it| it.end.0 - it.start.0)),
+            partitions
+                .iter()
+                .map(|(partition, _)| snapshot.ranges.get(partition).map(|it| it.end.0 - it.start.0)),
         ),
-        bytes: total(partitions.iter().map(|(at, it)| snapshot.size(at, it.leader))),
+        bytes: total(partitions.iter().map(|(partition, it)| snapshot.size(partition, it.leader))),
         tiered: snapshot.tiered(&topic.name, &topic.partitions),
         rate: rates.get(&topic.name).copied(),
         lag: readers.get(topic.name.as_str()).and_then(|groups| groups.last()?.1.and(groups.first()?.1)),
@@ -140,21 +142,21 @@ pub fn ids(nodes: &[NodeId]) -> Vec<i32> {
     nodes.iter().map(|node| node.0).collect()
 }
 
-pub fn partition(snapshot: &Snapshot, at: &TopicPartition, partition: &Partition) -> Value {
-    let range = snapshot.ranges.get(at);
-    let reassignment = snapshot.reassignment(at);
+pub fn partition(snapshot: &Snapshot, topic_partition: &TopicPartition, partition: &Partition) -> Value {
+    let range = snapshot.ranges.get(topic_partition);
+    let reassignment = snapshot.reassignment(topic_partition);
     json!({
-        "topic": at.topic,
-        "partition": at.partition.0,
+        "topic": topic_partition.topic,
+        "partition": topic_partition.partition.0,
         "leader": (partition.leader != NodeId::NONE).then_some(partition.leader.0),
         "replicas": ids(&partition.replicas),
         "isr": ids(&partition.isr),
         "adding": reassignment.map(|it| ids(&it.adding)).unwrap_or_default(),
         "removing": reassignment.map(|it| ids(&it.removing)).unwrap_or_default(),
-        "health": snapshot.health(at, partition),
+        "health": snapshot.health(topic_partition, partition),
         "start": range.map(|range| range.start.0),
         "end": range.map(|range| range.end.0),
-        "bytes": snapshot.size(at, partition.leader),
-        "tiered": snapshot.tiered(&at.topic, std::slice::from_ref(partition)),
+        "bytes": snapshot.size(topic_partition, partition.leader),
+        "tiered": snapshot.tiered(&topic_partition.topic, std::slice::from_ref(partition)),
     })
 }

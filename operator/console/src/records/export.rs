@@ -33,10 +33,10 @@ struct ExportRequest {
 pub async fn lines(call: &Call<'_>) -> Result<Value> {
     let requested: ExportRequest = parse_body(&call.body)?;
     let topic = call.current_topic().await?;
-    let at = TopicPartition::new(&topic.name, PartitionIndex(requested.partition));
-    if requested.topic_id != topic.id.to_string() || topic.partition(at.partition).is_none() {
+    let partition = TopicPartition::new(&topic.name, PartitionIndex(requested.partition));
+    if requested.topic_id != topic.id.to_string() || topic.partition(partition.partition).is_none() {
         return Err(Kind::Conflict
-            .error(format!("Topic {} was created again since the search. Search again.", at.topic)));
+            .error(format!("Topic {} was created again since the search. Search again.", partition.topic)));
     }
     let left: Option<BTreeSet<Offset>> =
         requested.offsets.iter().take(OFFSETS_MAX).map(|it| it.parse().ok().map(Offset)).collect();
@@ -50,18 +50,18 @@ pub async fn lines(call: &Call<'_>) -> Result<Value> {
     let mut text = String::new();
     let mut written = 0;
     'fetches: while let Some(&first) = left.first().filter(|_| started.elapsed() < RESPONSE_TIME) {
-        let fetched = match call.client.fetch_batches_at(isolation(call), &at, first).await {
+        let fetched = match call.client.fetch_batches_at(isolation(call), &partition, first).await {
             Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {
                 left.pop_first();
                 continue;
             }
-            fetched => fetched.map_err(needing(format!("Read on topic {}", at.topic)))?,
+            fetched => fetched.map_err(needing(format!("Read on topic {}", partition.topic)))?,
         };
         for record in fetched.records() {
             let record = record?;
             if left.contains(&record.offset) {
                 left = left.split_off(&record.offset.plus(1));
-                let plain = record_json(&at, &record);
+                let plain = record_json(&partition, &record);
                 let decoded =
                     if is_decoded { decoded_line(&plain, reader.decode(record).await) } else { None };
                 text.extend([decoded.unwrap_or_else(|| plain.to_string()).as_str(), "\n"]);

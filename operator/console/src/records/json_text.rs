@@ -38,9 +38,9 @@ pub fn unescaped(text: &str) -> Cow<'_, str> {
 fn resolve(text: &str, is_needed: fn(char) -> bool) -> Cow<'_, str> {
     let mut out = String::new();
     let mut rest = text;
-    while let Some(at) = rest.find('\\') {
-        out += &rest[..at];
-        rest = &rest[at..];
+    while let Some(position) = rest.find('\\') {
+        out += &rest[..position];
+        rest = &rest[position..];
         let found = escape(rest);
         let length = found.map_or(1, |(_, length)| length);
         match found {
@@ -58,7 +58,9 @@ fn escape(text: &str) -> Option<(char, usize)> {
     if let Some(index) = b"\"\\/bfnrt".iter().position(|known| known == letter) {
         return Some((char::from(b"\"\\/\x08\x0c\n\r\t"[index]), 2));
     }
-    let unit = |at: usize| u16::from_str_radix(text.get(at..at + 6)?.strip_prefix("\\u")?, 16).ok();
+    let unit = |position: usize| {
+        u16::from_str_radix(text.get(position..position + 6)?.strip_prefix("\\u")?, 16).ok()
+    };
     let character = char::decode_utf16([0, 6].into_iter().map_while(unit)).next()?.ok()?;
     Some((character, 6 * character.len_utf16()))
 }
@@ -75,7 +77,7 @@ pub fn tokens(json: &str) -> impl Iterator<Item = &str> {
             is_end
         };
         let length = match rest.chars().next()? {
-            '"' => rest.bytes().position(ends_string).map(|at| at + 1),
+            '"' => rest.bytes().position(ends_string).map(|position| position + 1),
             mark if PUNCTUATION.contains(&mark) => Some(1),
             _ => rest.find(|it: char| it.is_whitespace() || PUNCTUATION.contains(&it)),
         };

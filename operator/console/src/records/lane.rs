@@ -29,7 +29,7 @@ pub struct Match<T> {
 }
 
 pub struct Lane<T = serde_json::Value> {
-    pub at: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Why it cannot be read any further in this step.
     pub failure: Option<String>,
     /// In the order of the search.
@@ -72,10 +72,10 @@ pub struct Chunk<T> {
 }
 
 impl<T> Lane<T> {
-    pub fn new(at: TopicPartition, range: LogRange, position: Offset, direction: Direction) -> Self {
+    pub fn new(partition: TopicPartition, range: LogRange, position: Offset, direction: Direction) -> Self {
         let frontier = position.clamp(range.start, range.end);
         Self {
-            at,
+            topic_partition: partition,
             failure: None,
             pending: VecDeque::new(),
             direction,

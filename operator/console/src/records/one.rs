@@ -18,41 +18,43 @@ use crate::error::{Error, Kind, Result, needing};
 const DETAIL_BYTES: usize = 128 << 10;
 const WHOLE_BYTES: usize = 4 << 20;
 
-fn missing(at: &TopicPartition, offset: Offset) -> Error {
+fn missing(partition: &TopicPartition, offset: Offset) -> Error {
     Kind::NotFound.error(format!(
-        "Partition {at} has no record at offset {offset}. It may have been deleted by retention or compaction, or \
+        "Partition {partition} has no record at offset {offset}. It may have been deleted by retention or compaction, or \
          belong to a transaction that is not committed."
     ))
 }
 
-pub async fn fetch_one(call: &Call<'_>, at: &TopicPartition, offset: Offset) -> Result<Record> {
+pub async fn fetch_one(call: &Call<'_>, partition: &TopicPartition, offset: Offset) -> Result<Record> {
     let _permit = call.console.reads.acquire().await;
-    Ok(fetch(call, at, offset).await?.0)
+    Ok(fetch(call, partition, offset).await?.0)
 }
 
 /// The record, and what is known of its transaction.
 async fn fetch(
     call: &Call<'_>,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     offset: Offset,
 ) -> Result<(Record, Option<&'static str>)> {
-    let about = needing(format!("Read on topic {}", at.topic));
+    let about = needing(format!("Read on topic {}", partition.topic));
     call.client
-        .topic(&at.topic)
+        .topic(&partition.topic)
         .await
         .map_err(&about)?
-        .partition(at.partition)
-        .ok_or_else(|| missing(at, offset))?;
-    let fetched =
-        call.client.fetch_batches_at(isolation(call), at, offset).await.map_err(|error| {
-            match error.code() {
-                Some(ErrorCode::OffsetOutOfRange) => missing(at, offset),
-                _ => about(error),
-            }
-        })?;
+        .partition(partition.partition)
+        .ok_or_else(|| missing(partition, offset))?;
+    let fetched = call.client.fetch_batches_at(isolation(call), partition, offset).await.map_err(
+        |error| match error.code() {
+            Some(ErrorCode::OffsetOutOfRange) => missing(partition, offset),
+            _ => about(error),
+        },
+    )?;
     let mut records = fetched.records();
-    let record =
-        records.next().transpose()?.filter(|it| it.offset == offset).ok_or_else(|| missing(at, offset))?;
+    let record = records
+        .next()
+        .transpose()?
+        .filter(|it| it.offset == offset)
+        .ok_or_else(|| missing(partition, offset))?;
     Ok((record, transactions::of_last(&records, isolation(call))))
 }
 
@@ -60,10 +62,10 @@ pub async fn one(call: &Call<'_>) -> Result<Response> {
     let topic = call.topic().await?;
     let place = call.number::<i32>("partition")?.zip(call.number::<i64>("offset")?);
     let (partition, offset) = place.ok_or_else(|| Kind::Invalid.error("Name a partition and an offset."))?;
-    let at = TopicPartition::new(&topic.name, PartitionIndex(partition));
+    let topic_partition = TopicPartition::new(&topic.name, PartitionIndex(partition));
     let mut reader = Reader::new(call, &topic.name)?;
     let _permit = call.console.reads.acquire().await;
-    let (record, transaction) = fetch(call, &at, Offset(offset)).await?;
+    let (record, transaction) = fetch(call, &topic_partition, Offset(offset)).await?;
     let decoded = reader.decode(record).await;
     if call.text("download").is_empty() {
         let mut shown =
@@ -75,9 +77,9 @@ pub async fn one(call: &Call<'_>) -> Result<Response> {
         page["record"] = shown[0].take();
         return Ok(reply(&page));
     }
-    let (name, content) = download(call, &at, decoded)?;
+    let (name, content) = download(call, &topic_partition, decoded)?;
     let mut response = process::http::text(StatusCode::OK, content);
-    let attachment = format!("attachment; filename=\"{at}-{offset}-{name}\"");
+    let attachment = format!("attachment; filename=\"{topic_partition}-{offset}-{name}\"");
     response
         .headers_mut()
         .extend(HeaderValue::try_from(attachment).map(|value| (CONTENT_DISPOSITION, value)));
@@ -88,11 +90,13 @@ pub async fn one(call: &Call<'_>) -> Result<Response> {
 /// The end of the file's name, and its content. A key or value is as stored, unless `decoded` is set.
 fn download(
     call: &Call<'_>,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     Decoded { record, parts: [key, value] }: Decoded,
 ) -> Result<(String, Bytes)> {
     let (name, part) = match call.text("download") {
-        "record" => return Ok(("record.jsonl".to_owned(), format!("{}\n", record_json(at, &record)).into())),
+        "record" => {
+            return Ok(("record.jsonl".to_owned(), format!("{}\n", record_json(partition, &record)).into()));
+        }
         "header" => {
             let index: usize = call.number("header")?.unwrap_or_default();
             let header = (record.headers.get(index)).ok_or_else(|| {

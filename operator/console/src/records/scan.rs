@@ -60,7 +60,7 @@ pub async fn run(
         }
         let share = (2 * limit / blocking.len()).clamp(2, limit.max(2));
         let offsets: BTreeMap<_, _> =
-            blocking.iter_mut().map(|lane| (lane.at.clone(), lane.next_fetch(share))).collect();
+            blocking.iter_mut().map(|lane| (lane.topic_partition.clone(), lane.next_fetch(share))).collect();
         let bytes = (FETCH_BYTES / blocking.len()).clamp(16 << 10, 512 << 10) as i32;
         let mut outcomes: BTreeMap<_, _> =
             client.fetch_each_up_to(isolation, &offsets, bytes).await.into_iter().collect();
@@ -72,20 +72,20 @@ pub async fn run(
             tokio::time::sleep(EMPTY_ROUND_DELAY).await;
         }
         for lane in blocking {
-            let chunk = match outcomes.remove(&lane.at) {
+            let chunk = match outcomes.remove(&lane.topic_partition) {
                 Some(Ok(fetched)) => read(&fetched, isolation, lane, query, share).await,
                 Some(Err(error)) => Err(error),
                 None => continue,
             };
             match chunk.map_err(Error::from) {
                 Ok(_) if empty_rounds > EMPTY_ROUNDS_MAX => {
-                    let offset = offsets[&lane.at];
+                    let offset = offsets[&lane.topic_partition];
                     lane.failure =
                         Some(format!("its leader returns nothing at offset {offset}; a quota may apply."));
                 }
                 Ok(chunk) => lane.add(chunk, share),
                 Err(error) if error.kind == Kind::Denied => {
-                    return Err(denied(&format!("Read on topic {}", lane.at.topic)));
+                    return Err(denied(&format!("Read on topic {}", lane.topic_partition.topic)));
                 }
                 Err(error) => lane.failure = Some(error.message),
             }
@@ -133,7 +133,7 @@ async fn read(
         matches.push(Match {
             offset,
             timestamp,
-            item: query.row(lane.at.partition.0, record, transaction).await,
+            item: query.row(lane.topic_partition.partition.0, record, transaction).await,
         });
     }
     Ok(Chunk { matches, has_more, times, next: fetched.next_offset, bytes: fetched.bytes.len() })

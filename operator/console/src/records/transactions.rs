@@ -24,8 +24,8 @@ pub async fn complete(client: &Client<Machine>, topic: &str, rows: &mut [Value])
     for row in rows.iter_mut().filter(|row| row["transaction"] == "unknown") {
         let place = row["partition"].as_i64().zip(row["offset"].as_str().and_then(|it| it.parse().ok()));
         if let Some((partition, offset)) = place {
-            let at = TopicPartition::new(topic, PartitionIndex(partition as i32));
-            open.entry(at).or_default().insert(Offset(offset), &mut row["transaction"]);
+            let topic_partition = TopicPartition::new(topic, PartitionIndex(partition as i32));
+            open.entry(topic_partition).or_default().insert(Offset(offset), &mut row["transaction"]);
         }
     }
     let rounds = async {
@@ -33,12 +33,14 @@ pub async fn complete(client: &Client<Machine>, topic: &str, rows: &mut [Value])
         let mut before = usize::MAX;
         while (1..before).contains(&count(&open)) {
             before = count(&open);
-            let firsts =
-                open.iter().filter_map(|(at, rows)| Some((at.clone(), *rows.keys().next()?))).collect();
-            for (at, fetched) in
+            let firsts = open
+                .iter()
+                .filter_map(|(topic_partition, rows)| Some((topic_partition.clone(), *rows.keys().next()?)))
+                .collect();
+            for (topic_partition, fetched) in
                 client.fetch_each_up_to(IsolationLevel::ReadCommitted, &firsts, FETCH_BYTES).await
             {
-                if let (Some(rows), Ok(fetched)) = (open.get_mut(&at), fetched) {
+                if let (Some(rows), Ok(fetched)) = (open.get_mut(&topic_partition), fetched) {
                     settle(rows, &fetched);
                 }
             }

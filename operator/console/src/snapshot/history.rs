@@ -47,8 +47,8 @@ pub struct History {
 }
 
 /// Kafka's and Ottla's own topics are not the applications' traffic.
-fn counts(at: &TopicPartition) -> bool {
-    admin::state_topics::contents(&at.topic).is_none()
+fn counts(partition: &TopicPartition) -> bool {
+    admin::state_topics::contents(&partition.topic).is_none()
 }
 
 impl History {
@@ -85,20 +85,27 @@ impl History {
         let mut bytes = Some(0);
         let mut topics = BTreeMap::new();
         let growth = |from: Option<i64>, to: Option<i64>| Some(to?.saturating_sub(from?).max(0));
-        for (at, partition) in now.partitions() {
+        for (topic_partition, partition) in now.partitions() {
             // A topic that was created again has unrelated offsets.
-            let id = |snapshot: &Snapshot| snapshot.metadata.topics.get(&at.topic).map(|topic| topic.id);
+            let id = |snapshot: &Snapshot| {
+                snapshot.metadata.topics.get(&topic_partition.topic).map(|topic| topic.id)
+            };
             if id(last) != id(now) {
                 continue;
             }
-            let end = |snapshot: &Snapshot| snapshot.ranges.get(&at).map(|range| range.end.0);
+            let end = |snapshot: &Snapshot| snapshot.ranges.get(&topic_partition).map(|range| range.end.0);
             let added = growth(end(last), end(now));
-            if counts(&at) {
+            if counts(&topic_partition) {
                 records = total([records, added]);
-                bytes =
-                    total([bytes, growth(last.size(&at, partition.leader), now.size(&at, partition.leader))]);
+                bytes = total([
+                    bytes,
+                    growth(
+                        last.size(&topic_partition, partition.leader),
+                        now.size(&topic_partition, partition.leader),
+                    ),
+                ]);
             }
-            let sum = topics.entry(at.topic).or_insert(Some(0));
+            let sum = topics.entry(topic_partition.topic).or_insert(Some(0));
             *sum = total([*sum, added]);
         }
         let rate = |count: i64| count as f64 / seconds;
@@ -129,12 +136,15 @@ impl History {
 
 /// The records per second in the five minutes before a snapshot, newest first, by lookups of timestamps.
 pub async fn estimate(client: &Client<Machine>, snapshot: &Snapshot) -> Vec<Point> {
-    if snapshot.partitions().any(|(at, _)| counts(&at) && !snapshot.ranges.contains_key(&at)) {
+    if snapshot
+        .partitions()
+        .any(|(partition, _)| counts(&partition) && !snapshot.ranges.contains_key(&partition))
+    {
         return Vec::new();
     }
     let mut ends: BTreeMap<TopicPartition, i64> = (snapshot.ranges.iter())
-        .filter(|(at, range)| counts(at) && range.end > range.start)
-        .map(|(at, range)| (at.clone(), range.end.0))
+        .filter(|(partition, range)| counts(partition) && range.end > range.start)
+        .map(|(partition, range)| (partition.clone(), range.end.0))
         .collect();
     let partitions: Vec<_> = ends.keys().cloned().collect();
     let mut points = Vec::new();

@@ -105,7 +105,7 @@ fn backlogs(groups: &[Group], ranges: &BTreeMap<TopicPartition, LogRange>) -> BT
         .filter(|group| group.share.is_empty())
         .flat_map(|group| group.committed.iter().flatten());
     committed
-        .filter_map(|(at, offset)| Some(backlog(at, *offset, *ranges.get(at)?)))
+        .filter_map(|(partition, offset)| Some(backlog(partition, *offset, *ranges.get(partition)?)))
         .filter(|it| it.offsets() > 0)
         .collect()
 }
@@ -135,9 +135,9 @@ pub async fn ranges(
         offsets(client, partitions, OffsetSpec::Earliest, isolation),
         offsets(client, partitions, OffsetSpec::Latest, isolation)
     );
-    let range = |(at, end): (TopicPartition, Option<Offset>)| {
-        let (start, end) = (*starts.get(&at)?).zip(end)?;
-        Some((at, LogRange { start, end: end.max(start) }))
+    let range = |(partition, end): (TopicPartition, Option<Offset>)| {
+        let (start, end) = (*starts.get(&partition)?).zip(end)?;
+        Some((partition, LogRange { start, end: end.max(start) }))
     };
     ends.into_iter().filter_map(range).collect()
 }
@@ -151,16 +151,16 @@ pub async fn offsets(
 ) -> BTreeMap<TopicPartition, Option<Offset>> {
     let metadata = client.metadata();
     let mut by_leader = BTreeMap::<_, BTreeMap<_, _>>::new();
-    for at in partitions {
-        if let Some((leader, _)) = metadata.leader(&at.topic, at.partition) {
-            by_leader.entry(leader).or_default().insert(at.clone(), spec);
+    for partition in partitions {
+        if let Some((leader, _)) = metadata.leader(&partition.topic, partition.partition) {
+            by_leader.entry(leader).or_default().insert(partition.clone(), spec);
         }
     }
     let calls = by_leader
         .values()
         .map(|specs| tokio::time::timeout(PART_TIME_MAX, client.list_offsets(specs, isolation)));
     let outcomes = join_all(calls).await.into_iter().flatten().flatten();
-    outcomes.filter_map(|(at, listed)| Some((at, listed.ok()?.offset))).collect()
+    outcomes.filter_map(|(partition, listed)| Some((partition, listed.ok()?.offset))).collect()
 }
 
 async fn log_dirs(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<NodeId, Result<Vec<LogDir>>> {
@@ -200,7 +200,9 @@ async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
                 tokio::time::timeout_at(deadline, Positions::read(client, kind, &listed.id)).await
         {
             share = positions.share;
-            committed = Some(positions.offsets.into_iter().map(|(at, commit)| (at, commit.offset)).collect());
+            committed = Some(
+                positions.offsets.into_iter().map(|(partition, commit)| (partition, commit.offset)).collect(),
+            );
         }
         // A share group has state in every partition that it assigns.
         let assigns = matches!(listed.protocol_type.as_str(), "consumer" | "streams");

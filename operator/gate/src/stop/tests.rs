@@ -14,8 +14,8 @@ fn ids(numbers: &[i32]) -> BTreeSet<NodeId> {
 }
 
 fn partition(index: i32, replicas: &[i32], in_sync: &[i32], needed: usize) -> Partition {
-    let at = TopicPartition::new("orders", PartitionIndex(index));
-    Partition { at, replicas: ids(replicas), in_sync: ids(in_sync), needed }
+    let partition = TopicPartition::new("orders", PartitionIndex(index));
+    Partition { topic_partition: partition, replicas: ids(replicas), in_sync: ids(in_sync), needed }
 }
 
 fn stop(nodes: &[i32]) -> Stop {

@@ -73,9 +73,10 @@ fn with_unbalanced_volumes(body: impl AsyncFnOnce(&Arc<Harness>, DesiredSpec) + 
             let client = client(harness);
             let ids = [NodeId(0)];
             let first = client.describe_log_dirs(&ids).await.remove(0).1.unwrap().remove(0).path;
-            let all = (0..ORDERS_PARTITION_COUNT).map(|at| TopicPartition::new(ORDERS, PartitionIndex(at)));
+            let all =
+                (0..ORDERS_PARTITION_COUNT).map(|index| TopicPartition::new(ORDERS, PartitionIndex(index)));
             client
-                .alter_replica_log_dirs(ids[0], &all.map(|at| (at, first.clone())).collect())
+                .alter_replica_log_dirs(ids[0], &all.map(|index| (index, first.clone())).collect())
                 .await
                 .unwrap();
             fill(harness, 2 * MEBIBYTE).await;

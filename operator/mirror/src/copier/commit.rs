@@ -82,8 +82,8 @@ impl<E: Env> Transactions<E> {
     }
 
     /// Whether the running transaction may still change the partition's progress.
-    pub(super) fn has(&self, at: &TopicPartition) -> bool {
-        self.running.contains_key(at)
+    pub(super) fn has(&self, partition: &TopicPartition) -> bool {
+        self.running.contains_key(partition)
     }
 }
 
@@ -114,9 +114,9 @@ impl<E: Env> Copier<'_, E> {
         let counts = write_counts(&self.slots, transactions.window.size_bytes());
         let state = session.link.monitor.lock();
         let mut shares = Vec::new();
-        for (at, slot) in &mut self.slots {
+        for (partition, slot) in &mut self.slots {
             let Phase::Copying(copying) = &mut slot.phase else { continue };
-            let count = counts.get(at).copied().unwrap_or(0);
+            let count = counts.get(partition).copied().unwrap_or(0);
             let next = if count == copying.unsent.len() {
                 copying.queued_end
             } else if let Some((_, last)) = copying.unsent[..count].last() {
@@ -127,26 +127,29 @@ impl<E: Env> Copier<'_, E> {
             if copying.unsent.is_empty() && copying.stored.is_some_and(|stored| stored.next == next) {
                 continue;
             }
-            let Some(progress) = state.partitions.get(at).and_then(|state| state.progress.as_ref()) else {
+            let Some(progress) = state.partitions.get(partition).and_then(|state| state.progress.as_ref())
+            else {
                 continue;
             };
             let whole = copying.stored.map(|stored| stored.whole);
             let (key, progress, whole) = match whole
-                .filter(|(_, at)| now.saturating_since(*at) < WHOLE_INTERVAL)
+                .filter(|(_, partition)| now.saturating_since(*partition) < WHOLE_INTERVAL)
             {
                 Some(whole) => {
-                    (Progress::recent_key(&slot.route, at.partition.0), progress.since(whole.0), whole)
+                    (Progress::recent_key(&slot.route, partition.partition.0), progress.since(whole.0), whole)
                 }
-                None => (Progress::key(&slot.route.copy_id, at.partition.0), progress.clone(), (next, now)),
+                None => {
+                    (Progress::key(&slot.route.copy_id, partition.partition.0), progress.clone(), (next, now))
+                }
             };
             let split =
                 |(bytes, tag): (Vec<u8>, Tag)| (Piece { bytes, runs: tag.contents.runs.clone() }, tag);
             let (batches, tags) = copying.unsent.drain(..count).map(split).unzip();
             let route = Arc::clone(&slot.route);
             let progress = Progress { next, ..progress };
-            shares.push(Share { source: at.clone(), route, key, progress, batches });
+            shares.push(Share { source: partition.clone(), route, key, progress, batches });
             let member = Member { attempt: slot.attempt, tags, stored: Stored { next, whole } };
-            transactions.running.insert(at.clone(), member);
+            transactions.running.insert(partition.clone(), member);
         }
         drop(state);
         if shares.is_empty() {
@@ -165,7 +168,7 @@ impl<E: Env> Copier<'_, E> {
         transactions.writer = Some(writer);
         let members = std::mem::take(&mut transactions.running);
         let size_bytes = members.values().flat_map(|member| &member.tags).map(|tag| tag.size_bytes).sum();
-        let members = members.into_iter().map(|(at, member)| ((at, member.attempt), member));
+        let members = members.into_iter().map(|(partition, member)| ((partition, member.attempt), member));
         match outcome {
             Outcome::Prepared(Ok(())) => {
                 if std::mem::take(&mut transactions.cannot_prepare) {
@@ -192,15 +195,17 @@ impl<E: Env> Copier<'_, E> {
     }
 
     fn on_committed(&mut self, attempt: &Attempt, member: Member, offsets: Vec<Offset>) {
-        let at = &attempt.0;
+        let topic_partition = &attempt.0;
         let is_current = self.is_current(attempt);
-        let Some(copying) = self.copying(at).filter(|_| is_current) else { return };
+        let Some(copying) = self.copying(topic_partition).filter(|_| is_current) else { return };
         copying.stored = Some(member.stored);
         if !offsets.is_empty() {
             let target = copying.target.clone();
             let written = |(tag, offset)| (target.clone(), Ok(Acknowledged { tag, offset }));
             self.on_written(member.tags.into_iter().zip(offsets).map(written).collect());
-            self.update(at, |partition| partition.progress.iter_mut().for_each(|it| it.map.add_marker()));
+            self.update(topic_partition, |partition| {
+                partition.progress.iter_mut().for_each(|it| it.map.add_marker())
+            });
         }
     }
 
@@ -223,11 +228,11 @@ impl<E: Env> Copier<'_, E> {
         }
         let now = self.session.link.env().now();
         for attempt in members {
-            let at = &attempt.0;
-            match refused.get(at) {
-                _ if !self.is_current(&attempt) || self.copying(at).is_none() => {}
-                Some(error) => self.fail(at, write_problem(error)),
-                None => self.halt(at, Phase::Waiting(now)),
+            let partition = &attempt.0;
+            match refused.get(partition) {
+                _ if !self.is_current(&attempt) || self.copying(partition).is_none() => {}
+                Some(error) => self.fail(partition, write_problem(error)),
+                None => self.halt(partition, Phase::Waiting(now)),
             }
         }
     }
@@ -272,21 +277,21 @@ fn write_counts(
     slots: &BTreeMap<TopicPartition, Slot>,
     size_bytes: usize,
 ) -> BTreeMap<TopicPartition, usize> {
-    let mut waiting = Vec::from_iter(slots.iter().filter_map(|(at, slot)| match &slot.phase {
-        Phase::Copying(copying) if !copying.unsent.is_empty() => Some((at, copying)),
+    let mut waiting = Vec::from_iter(slots.iter().filter_map(|(partition, slot)| match &slot.phase {
+        Phase::Copying(copying) if !copying.unsent.is_empty() => Some((partition, copying)),
         _ => None,
     }));
     waiting.sort_by_key(|(_, copying)| copying.written_at);
 
     let mut counts = BTreeMap::new();
     let mut taken_bytes = 0;
-    for (at, copying) in waiting {
+    for (partition, copying) in waiting {
         for (bytes, _) in &copying.unsent {
             if taken_bytes >= size_bytes {
                 return counts;
             }
             taken_bytes += bytes.len();
-            *counts.entry(at.clone()).or_default() += 1;
+            *counts.entry(partition.clone()).or_default() += 1;
         }
     }
     counts

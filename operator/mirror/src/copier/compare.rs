@@ -52,7 +52,8 @@ async fn probe<E: Env, T>(
     while !open.is_empty() {
         let can_grow = pass + 1 < PARTITION_BYTES.len();
         for chunk in std::mem::take(&mut open).chunks(PARTITIONS_PER_REQUEST) {
-            let chunk = chunk.iter().map(|(at, offset)| (at.clone(), Offset(*offset))).collect();
+            let chunk =
+                chunk.iter().map(|(partition, offset)| (partition.clone(), Offset(*offset))).collect();
             let outcomes = client.fetch_each_up_to(isolation, &chunk, PARTITION_BYTES[pass]).await;
             let may_be_full =
                 outcomes.iter().any(|(_, fetched)| fetched.as_ref().is_ok_and(|it| !it.bytes.is_empty()));
@@ -61,13 +62,15 @@ async fn probe<E: Env, T>(
                     if fetched.bytes.is_empty() { may_be_full } else { can_grow && !is_enough(fetched) };
                 is_short && fetched.next_offset < fetched.high_watermark
             };
-            for (at, fetched) in outcomes {
+            for (partition, fetched) in outcomes {
                 match fetched {
-                    Ok(fetched) if needs_more(&fetched) => open.push((at, fetched.first_offset.0)),
+                    Ok(fetched) if needs_more(&fetched) => open.push((partition, fetched.first_offset.0)),
                     Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {
-                        drop(results.insert(at, Ok(None)))
+                        drop(results.insert(partition, Ok(None)))
                     }
-                    fetched => drop(results.insert(at, fetched.map(|fetched| Some(inspect(&fetched))))),
+                    fetched => {
+                        drop(results.insert(partition, fetched.map(|fetched| Some(inspect(&fetched)))))
+                    }
                 }
             }
         }
@@ -82,7 +85,7 @@ pub(super) async fn ends_before<E: Env>(
     offsets: Vec<(TopicPartition, i64)>,
 ) -> Results<bool> {
     let probed = probe(client, IsolationLevel::ReadUncommitted, offsets, |_| true, |_| ()).await;
-    probed.into_iter().map(|(at, found)| (at, found.map(|found| found.is_none()))).collect()
+    probed.into_iter().map(|(partition, found)| (partition, found.map(|found| found.is_none()))).collect()
 }
 
 /// The first batch, and its bytes if it has committed records.
@@ -141,12 +144,14 @@ pub(super) async fn fingerprints<E: Env>(
             };
             last_in_batch(fetched, keeps_offsets).filter(is_usable)
         };
-        for (at, last) in probe(target, isolation, std::mem::take(&mut offsets), |_| true, inspect).await {
+        for (partition, last) in
+            probe(target, isolation, std::mem::take(&mut offsets), |_| true, inspect).await
+        {
             match last.map(Option::flatten) {
-                Ok(Some(Ok(last))) => drop(results.insert(at, Ok(last))),
-                Ok(Some(Err(earlier))) => offsets.push((at, earlier)),
+                Ok(Some(Ok(last))) => drop(results.insert(partition, Ok(last))),
+                Ok(Some(Err(earlier))) => offsets.push((partition, earlier)),
                 Ok(None) => {}
-                Err(error) => drop(results.insert(at, Err(error))),
+                Err(error) => drop(results.insert(partition, Err(error))),
             }
         }
     }
@@ -159,7 +164,8 @@ pub(super) async fn compare<E: Env>(
     source: &Client<E>,
     last: &BTreeMap<TopicPartition, (Fingerprint, i64)>,
 ) -> Results<Option<Comparison>> {
-    let offsets: Vec<_> = last.iter().map(|(at, (record, _))| (at.clone(), record.offset)).collect();
+    let offsets: Vec<_> =
+        last.iter().map(|(partition, (record, _))| (partition.clone(), record.offset)).collect();
     let inspect = |fetched: &FetchedPartition| {
         let (copied, next) = last.get(&fetched.partition)?;
         (!fetched.bytes.is_empty())
@@ -171,7 +177,7 @@ pub(super) async fn compare<E: Env>(
     let probed = probe(source, IsolationLevel::ReadCommitted, offsets, is_enough, inspect).await;
     probed
         .into_iter()
-        .map(|(at, found)| (at, found.map(|found| found.unwrap_or(Some(Comparison::Unknown)))))
+        .map(|(partition, found)| (partition, found.map(|found| found.unwrap_or(Some(Comparison::Unknown)))))
         .collect()
 }
 
@@ -184,21 +190,23 @@ pub(crate) async fn differing<E: Env>(
 ) -> Result<Vec<TopicPartition>, Problem> {
     const ACTION: &str = "read the last copied record";
     let mut last = BTreeMap::new();
-    for (at, record) in
-        fingerprints(target, ends.iter().map(|(at, end)| (at.clone(), end - 1)).collect(), true).await
+    for (partition, record) in
+        fingerprints(target, ends.iter().map(|(partition, end)| (partition.clone(), end - 1)).collect(), true)
+            .await
     {
         let record = record.map_err(|error| Side::Target.failed(ACTION, &error))?;
-        let next = if is_compacted { record.offset + 1 } else { ends[&at] };
-        last.insert(at, (record, next));
+        let next = if is_compacted { record.offset + 1 } else { ends[&partition] };
+        last.insert(partition, (record, next));
     }
     let mut differing = Vec::new();
-    for (at, comparison) in compare(source, &last).await {
-        let lagging =
-            || ClientError::NotAvailable(format!("the leader of {at} does not serve what was copied yet"));
+    for (partition, comparison) in compare(source, &last).await {
+        let lagging = || {
+            ClientError::NotAvailable(format!("the leader of {partition} does not serve what was copied yet"))
+        };
         let comparison = comparison
             .and_then(|it| it.ok_or_else(lagging))
             .map_err(|error| Side::Source.failed(ACTION, &error))?;
-        differing.extend(matches!(comparison, Comparison::Differs(_)).then_some(at));
+        differing.extend(matches!(comparison, Comparison::Differs(_)).then_some(partition));
     }
     Ok(differing)
 }

@@ -34,23 +34,23 @@ impl<E: Env> Copier<'_, E> {
         for result in results {
             let fetched = match result {
                 Ok(fetched) => fetched,
-                Err((at, FetchFailure::Interrupted)) => {
-                    self.restart(&at);
+                Err((topic_partition, FetchFailure::Interrupted)) => {
+                    self.restart(&topic_partition);
                     continue;
                 }
-                Err((at, FetchFailure::Truncated { from, position })) => {
-                    self.raise(&at, Difference::SourceTruncated(from.0, position.0));
-                    self.restart(&at);
+                Err((topic_partition, FetchFailure::Truncated { from, position })) => {
+                    self.raise(&topic_partition, Difference::SourceTruncated(from.0, position.0));
+                    self.restart(&topic_partition);
                     continue;
                 }
-                Err((at, failure)) => {
-                    self.obstruct(&at, fetch_problem(&at, failure));
+                Err((topic_partition, failure)) => {
+                    self.obstruct(&topic_partition, fetch_problem(&topic_partition, failure));
                     continue;
                 }
             };
-            let at = fetched.partition.clone();
+            let topic_partition = fetched.partition.clone();
             size_bytes += fetched.bytes.len();
-            let record = self.update(&at, |partition| {
+            let record = self.update(&topic_partition, |partition| {
                 partition.lag.source_start = fetched.log_start_offset.0.max(0);
                 let progress = partition.progress.as_mut()?;
                 let mut has_new_epoch = false;
@@ -60,18 +60,18 @@ impl<E: Env> Copier<'_, E> {
                 }
                 // The target's log end is the progress, so the epoch that belongs to it has to be stored first.
                 (has_new_epoch && session.link.keeps_offsets())
-                    .then(|| progress_record(session, &partition.route, &at, progress))
+                    .then(|| progress_record(session, &partition.route, &topic_partition, progress))
             });
-            let attempt = self.slots.get(&at).map_or(0, |slot| slot.attempt);
-            match (record.flatten(), self.copying(&at)) {
+            let attempt = self.slots.get(&topic_partition).map_or(0, |slot| slot.attempt);
+            match (record.flatten(), self.copying(&topic_partition)) {
                 (Some(record), Some(copying)) => {
                     let held_bytes = fetched.bytes.len();
                     copying.buffered_bytes = copying.buffered_bytes + held_bytes;
                     copying.held = Some(fetched);
                     self.buffered_bytes += held_bytes;
-                    self.fetcher.set_paused(&at, true);
+                    self.fetcher.set_paused(&topic_partition, true);
                     records.push(record);
-                    waiting.push((at, attempt));
+                    waiting.push((topic_partition, attempt));
                 }
                 _ => self.enqueue(&fetched),
             }
@@ -97,35 +97,40 @@ impl<E: Env> Copier<'_, E> {
     }
 
     /// Stops a partition once what is queued has been written.
-    fn obstruct(&mut self, at: &TopicPartition, problem: Problem) {
-        self.fetcher.remove(at);
-        match self.copying(at) {
+    fn obstruct(&mut self, partition: &TopicPartition, problem: Problem) {
+        self.fetcher.remove(partition);
+        match self.copying(partition) {
             Some(copying) if copying.writes > 0 => copying.obstacle = Some(Obstacle::Problem(problem)),
-            _ => self.fail(at, problem),
+            _ => self.fail(partition, problem),
         }
     }
 
     /// Starts a partition again once what is queued has been written, which compares it with its source.
-    pub(super) fn restart(&mut self, at: &TopicPartition) {
-        self.fetcher.remove(at);
-        match self.copying(at) {
+    pub(super) fn restart(&mut self, partition: &TopicPartition) {
+        self.fetcher.remove(partition);
+        match self.copying(partition) {
             Some(copying) if copying.writes > 0 => drop(copying.obstacle.get_or_insert(Obstacle::Restart)),
-            _ => self.halt(at, Phase::Waiting(self.session.link.env().now())),
+            _ => self.halt(partition, Phase::Waiting(self.session.link.env().now())),
         }
     }
 
     /// Notes a difference that the leaders themselves have confirmed. The next start stores it.
-    fn raise(&self, at: &TopicPartition, difference: Difference) {
-        let found =
-            Finding { is_final: true, ..finding(self.session.link.config.settings.mode, at, difference) };
-        self.slots.get(at).into_iter().for_each(|slot| self.session.raise(&slot.route.copy_id, &found));
+    fn raise(&self, partition: &TopicPartition, difference: Difference) {
+        let found = Finding {
+            is_final: true,
+            ..finding(self.session.link.config.settings.mode, partition, difference)
+        };
+        self.slots
+            .get(partition)
+            .into_iter()
+            .for_each(|slot| self.session.raise(&slot.route.copy_id, &found));
     }
 
     pub(super) fn enqueue(&mut self, fetched: &FetchedPartition) {
-        let at = &fetched.partition;
+        let topic_partition = &fetched.partition;
         let link = self.session.link;
-        let line = self.target_line(at);
-        let Some(copying) = self.copying(at) else { return };
+        let line = self.target_line(topic_partition);
+        let Some(copying) = self.copying(topic_partition) else { return };
         let converted = if link.keeps_offsets() {
             convert::keeping_offsets(fetched, line)
         } else {
@@ -145,7 +150,7 @@ impl<E: Env> Copier<'_, E> {
         let is_idle = pieces.is_empty() && copying.writes == 0;
         if let Some(timestamp) = pieces.first().and_then(|(_, contents)| contents.max_timestamp) {
             let now = Now::read(link.env());
-            self.update(at, |partition| {
+            self.update(topic_partition, |partition| {
                 partition
                     .meters
                     .age_ms
@@ -158,21 +163,23 @@ impl<E: Env> Copier<'_, E> {
         for (bytes, contents) in pieces {
             let offsets = link.keeps_offsets().then_some((expected_end, log_start));
             expected_end = Offset(contents.next);
-            self.write(at, bytes, contents, offsets);
+            self.write(topic_partition, bytes, contents, offsets);
         }
         if is_idle {
-            self.advance(at, converted.next, |_| {});
+            self.advance(topic_partition, converted.next, |_| {});
         }
         match converted.failure {
-            Some(failure) => self.obstruct(at, conversion_problem(at, failure)),
-            None if is_idle && converted.next >= fetched.last_stable_offset.0 => self.recover(at),
+            Some(failure) => self.obstruct(topic_partition, conversion_problem(topic_partition, failure)),
+            None if is_idle && converted.next >= fetched.last_stable_offset.0 => {
+                self.recover(topic_partition)
+            }
             None => {}
         }
-        self.unbuffer(at, 0);
+        self.unbuffer(topic_partition, 0);
     }
 
-    fn target_line(&self, at: &TopicPartition) -> TargetLine {
-        let window = match (&self.transactions, self.slots.get(at).map(|slot| &slot.phase)) {
+    fn target_line(&self, partition: &TopicPartition) -> TargetLine {
+        let window = match (&self.transactions, self.slots.get(partition).map(|slot| &slot.phase)) {
             (Some(transactions), _) => transactions.window,
             (None, Some(Phase::Copying(copying))) => self.producer.window(&copying.target),
             (None, _) => TransferWindow::default(),
@@ -182,26 +189,26 @@ impl<E: Env> Copier<'_, E> {
     }
 
     /// A partition is not fetched while this much of it is buffered.
-    fn partition_bytes(&self, at: &TopicPartition) -> usize {
+    fn partition_bytes(&self, partition: &TopicPartition) -> usize {
         // Writes get their size when they are queued, so a long queue would not follow the network.
         const QUEUED_WINDOWS: usize = 4;
-        let line = self.target_line(at);
+        let line = self.target_line(partition);
         let useful_bytes = if line.is_distant { QUEUED_WINDOWS * line.window_bytes } else { usize::MAX };
         self.buffers.partition_bytes().min(useful_bytes)
     }
 
     pub(super) fn write(
         &mut self,
-        at: &TopicPartition,
+        partition: &TopicPartition,
         bytes: Vec<u8>,
         contents: Contents,
         offsets: Option<(Offset, Offset)>,
     ) {
-        let Some(Slot { phase: Phase::Copying(copying), .. }) = self.slots.get_mut(at) else { return };
+        let Some(Slot { phase: Phase::Copying(copying), .. }) = self.slots.get_mut(partition) else { return };
         if copying.writes == 0 {
             copying.written_at = self.session.link.env().now();
         }
-        let tag = Tag { source: at.clone(), size_bytes: bytes.len(), contents };
+        let tag = Tag { source: partition.clone(), size_bytes: bytes.len(), contents };
         copying.writes = copying.writes + 1;
         copying.buffered_bytes = copying.buffered_bytes + tag.size_bytes;
         self.buffered_bytes += tag.size_bytes;
@@ -213,20 +220,20 @@ impl<E: Env> Copier<'_, E> {
     }
 
     /// Releases buffered bytes, and pauses or resumes the partition by what is left.
-    pub(super) fn unbuffer(&mut self, at: &TopicPartition, size_bytes: usize) {
+    pub(super) fn unbuffer(&mut self, partition: &TopicPartition, size_bytes: usize) {
         // After a failure, one fetch shows whether the target takes writes again.
-        let has_failed = self.slots.get(at).is_some_and(|slot| slot.failures > 0);
-        let limit = if has_failed { 1 } else { self.partition_bytes(at) };
-        let Some(copying) = self.copying(at) else { return };
+        let has_failed = self.slots.get(partition).is_some_and(|slot| slot.failures > 0);
+        let limit = if has_failed { 1 } else { self.partition_bytes(partition) };
+        let Some(copying) = self.copying(partition) else { return };
         copying.buffered_bytes -= size_bytes;
         let is_full = copying.buffered_bytes >= limit || copying.held.is_some();
         self.buffered_bytes -= size_bytes;
-        self.fetcher.set_paused(at, is_full);
+        self.fetcher.set_paused(partition, is_full);
     }
 
-    fn advance(&self, at: &TopicPartition, next: i64, also: impl FnOnce(&mut PartitionState)) {
+    fn advance(&self, topic_partition: &TopicPartition, next: i64, also: impl FnOnce(&mut PartitionState)) {
         let keeps_offsets = self.session.link.keeps_offsets();
-        self.update(at, |partition| {
+        self.update(topic_partition, |partition| {
             partition.lag.advance(next);
             if let Some(progress) = &mut partition.progress {
                 partition.is_dirty |= std::mem::replace(&mut progress.next, next) != next && !keeps_offsets;
@@ -243,30 +250,31 @@ impl<E: Env> Copier<'_, E> {
         let now = Now::read(self.session.link.env());
         let instant = self.session.link.env().now();
         for (target, result) in events {
-            let Acknowledged { tag: Tag { source: at, size_bytes, contents }, offset } = match result {
-                Ok(acknowledged) => acknowledged,
-                Err(error) => {
-                    if let Some(at) = self.sources.get(&target).cloned() {
-                        self.fail(&at, write_problem(&error));
+            let Acknowledged { tag: Tag { source: topic_partition, size_bytes, contents }, offset } =
+                match result {
+                    Ok(acknowledged) => acknowledged,
+                    Err(error) => {
+                        if let Some(topic_partition) = self.sources.get(&target).cloned() {
+                            self.fail(&topic_partition, write_problem(&error));
+                        }
+                        continue;
                     }
-                    continue;
-                }
-            };
+                };
             // The target has put a batch where earlier records were, so it has lost those.
-            if self.copying(&at).is_some()
+            if self.copying(&topic_partition).is_some()
                 && let Some((from, to)) =
-                    self.update(&at, |it| it.progress.as_mut()?.rewind(offset.0)).flatten()
+                    self.update(&topic_partition, |it| it.progress.as_mut()?.rewind(offset.0)).flatten()
             {
-                self.raise(&at, Difference::CopiedAgain(from, to));
-                self.halt(&at, Phase::Waiting(instant));
+                self.raise(&topic_partition, Difference::CopiedAgain(from, to));
+                self.halt(&topic_partition, Phase::Waiting(instant));
             }
-            let Some(copying) = self.copying(&at) else { continue };
+            let Some(copying) = self.copying(&topic_partition) else { continue };
             copying.writes = copying.writes - 1;
             copying.written_at = instant;
             // Markers and aborted batches after the last write count as copied too.
             let next = if copying.writes == 0 { copying.queued_end } else { contents.next };
             let obstacle = if copying.writes == 0 { copying.obstacle.take() } else { None };
-            self.advance(&at, next, |partition| {
+            self.advance(&topic_partition, next, |partition| {
                 if let Some(progress) = &mut partition.progress {
                     progress.add_batch(&contents.runs, offset.0);
                 }
@@ -281,11 +289,11 @@ impl<E: Env> Copier<'_, E> {
                         .record(now.wall_ms.saturating_sub(timestamp) as f64, now.monotonic_ms);
                 }
             });
-            self.unbuffer(&at, size_bytes);
+            self.unbuffer(&topic_partition, size_bytes);
             match obstacle {
-                Some(Obstacle::Problem(problem)) => self.fail(&at, problem),
-                Some(Obstacle::Restart) => self.restart(&at),
-                None if size_bytes > 0 => self.recover(&at),
+                Some(Obstacle::Problem(problem)) => self.fail(&topic_partition, problem),
+                Some(Obstacle::Restart) => self.restart(&topic_partition),
+                None if size_bytes > 0 => self.recover(&topic_partition),
                 None => {}
             }
         }

@@ -66,28 +66,43 @@ pub(super) fn found<K: Ord + std::fmt::Display, V: Clone>(
 }
 
 /// The problem of a leader that does not serve an offset that it has.
-pub(super) fn lagging(side: Side, at: &TopicPartition) -> Problem {
-    let error = ClientError::NotAvailable(format!("the leader of {at} does not serve what was copied yet"));
+pub(super) fn lagging(side: Side, partition: &TopicPartition) -> Problem {
+    let error =
+        ClientError::NotAvailable(format!("the leader of {partition} does not serve what was copied yet"));
     side.failed("find the log end", &error)
 }
 
 /// The result of reading one record, unless it is corrupt or the link may not read it. Those cannot be compared.
-fn readable<V: Clone>(results: &Results<V>, at: &TopicPartition, side: Side) -> Result<Option<V>, Problem> {
+fn readable<V: Clone>(
+    results: &Results<V>,
+    partition: &TopicPartition,
+    side: Side,
+) -> Result<Option<V>, Problem> {
     let is_lasting = |error: &ClientError| {
         is_denied(error)
             || matches!(cause(error), ClientError::Corrupt { .. })
             || error.code() == Some(ErrorCode::CorruptMessage)
     };
-    match results.get(at) {
+    match results.get(partition) {
         Some(Err(error)) if !is_lasting(error) => Err(side.failed("read the last copied record", error)),
         result => Ok(result.cloned().and_then(Result::ok)),
     }
 }
 
-fn known_progress<E: Env>(session: &Session<'_, E>, at: &TopicPartition, route: &Route) -> Option<Progress> {
+fn known_progress<E: Env>(
+    session: &Session<'_, E>,
+    topic_partition: &TopicPartition,
+    route: &Route,
+) -> Option<Progress> {
     let is_current = !session.link.keeps_offsets() && route.state != LinkState::Paused;
-    let own = session.link.monitor.lock().partitions.get(at).and_then(|partition| partition.progress.clone());
-    let stored = Progress::stored(&session.store, route, at.partition.0);
+    let own = session
+        .link
+        .monitor
+        .lock()
+        .partitions
+        .get(topic_partition)
+        .and_then(|partition| partition.progress.clone());
+    let stored = Progress::stored(&session.store, route, topic_partition.partition.0);
     let Some(mut own) = own.filter(|_| is_current) else { return stored };
     // Transactions store their producer themselves.
     stored
@@ -113,14 +128,18 @@ pub(super) async fn observe<E: Env>(
 ) -> Result<Vec<Result<Observed, Problem>>, Problem> {
     let link = session.link;
     let keeps_offsets = session.link.keeps_offsets();
-    let sources: Vec<TopicPartition> = due.iter().map(|(at, _)| at.clone()).collect();
-    let targets: Vec<TopicPartition> = due.iter().map(|(at, route)| route.target_of(at)).collect();
+    let sources: Vec<TopicPartition> =
+        due.iter().map(|(topic_partition, _)| topic_partition.clone()).collect();
+    let targets: Vec<TopicPartition> =
+        due.iter().map(|(topic_partition, route)| route.target_of(topic_partition)).collect();
     let target_ends = async {
         if !keeps_offsets {
             return offsets(&link.target, &targets, OffsetSpec::Latest).await;
         }
         let ends = link.target.mirror_end_offsets(link.id(), &targets).await;
-        ends.into_iter().map(|(at, end)| (at, end.map(|end| end.0))).collect::<Offsets>()
+        ends.into_iter()
+            .map(|(topic_partition, end)| (topic_partition, end.map(|end| end.0)))
+            .collect::<Offsets>()
     };
     let (target_starts, target_ends, target_configs) = futures::join!(
         offsets(&link.target, &targets, OffsetSpec::Earliest),
@@ -130,11 +149,12 @@ pub(super) async fn observe<E: Env>(
     // The worker that appended stored the epoch first.
     session.store.catch_up().await.map_err(|error| Side::Target.failed("read the state topic", &error))?;
     let known: Vec<Option<Progress>> =
-        due.iter().map(|(at, route)| known_progress(session, at, route)).collect();
-    let last_offsets = targets.iter().zip(&known).filter_map(|(at, known)| {
-        let log = *target_starts.get(at)?.as_ref().ok()?..*target_ends.get(at)?.as_ref().ok()?;
+        due.iter().map(|(topic_partition, route)| known_progress(session, topic_partition, route)).collect();
+    let last_offsets = targets.iter().zip(&known).filter_map(|(topic_partition, known)| {
+        let log = *target_starts.get(topic_partition)?.as_ref().ok()?
+            ..*target_ends.get(topic_partition)?.as_ref().ok()?;
         let last = if keeps_offsets { log.end - 1 } else { last_surviving(known.as_ref()?, log.end)?.1 };
-        log.contains(&last).then(|| (at.clone(), last))
+        log.contains(&last).then(|| (topic_partition.clone(), last))
     });
     let last_records = fingerprints(&link.target, last_offsets.collect(), keeps_offsets).await;
 
@@ -149,107 +169,118 @@ pub(super) async fn observe<E: Env>(
         ),
     );
     // A copy that started inside an open transaction would have only its last part.
-    let from_latest = due
-        .iter()
-        .zip(&known)
-        .filter(|((at, route), known)| at.partition.0 < route.latest && (keeps_offsets || known.is_none()));
-    let from_latest: Vec<TopicPartition> = from_latest.map(|((at, _), _)| at.clone()).collect();
+    let from_latest = due.iter().zip(&known).filter(|((topic_partition, route), known)| {
+        topic_partition.partition.0 < route.latest && (keeps_offsets || known.is_none())
+    });
+    let from_latest: Vec<TopicPartition> =
+        from_latest.map(|((topic_partition, _), _)| topic_partition.clone()).collect();
     let stable_ends = stable_offsets(&link.source, &from_latest).await;
     let value =
         |configs: &Configs, topic: &str, key: &str| configs.get(topic)?.as_ref().ok()?.get(key).cloned();
     let is_compacted = |configs: &Configs, topic: &str| {
         value(configs, topic, "cleanup.policy").map(|policy| policy.contains("compact"))
     };
-    let compared = sources.iter().zip(&targets).zip(&known).filter_map(|((at, target), known)| {
-        let mut record: Fingerprint = *last_records.get(target)?.as_ref().ok()?;
-        let known = known.as_ref();
-        let mut next = *target_ends.get(target)?.as_ref().ok()?;
-        if !keeps_offsets {
-            (record.offset, _, next) = last_surviving(known?, next)?;
-        }
-        // Compaction may have removed a final tombstone from the copy.
-        if is_compacted(&target_configs, &target.topic) != Some(false) {
-            next = record.offset + 1;
-        }
-        let is_exact =
-            known.and_then(|known| known.exact_from).map_or(keeps_offsets, |from| record.offset >= from);
-        (is_exact && record.offset < *ends.get(at)?.as_ref().ok()?).then(|| (at.clone(), (record, next)))
-    });
+    let compared =
+        sources.iter().zip(&targets).zip(&known).filter_map(|((topic_partition, target), known)| {
+            let mut record: Fingerprint = *last_records.get(target)?.as_ref().ok()?;
+            let known = known.as_ref();
+            let mut next = *target_ends.get(target)?.as_ref().ok()?;
+            if !keeps_offsets {
+                (record.offset, _, next) = last_surviving(known?, next)?;
+            }
+            // Compaction may have removed a final tombstone from the copy.
+            if is_compacted(&target_configs, &target.topic) != Some(false) {
+                next = record.offset + 1;
+            }
+            let is_exact =
+                known.and_then(|known| known.exact_from).map_or(keeps_offsets, |from| record.offset >= from);
+            (is_exact && record.offset < *ends.get(topic_partition)?.as_ref().ok()?)
+                .then(|| (topic_partition.clone(), (record, next)))
+        });
     let comparisons = compare(&link.source, &compared.collect()).await;
 
     // MirrorMaker 2's last records are not compared, but show since when its copies are behind.
-    let taken_over = sources.iter().zip(&targets).zip(&known).filter_map(|((at, target), known)| {
-        let end = *target_ends.get(target)?.as_ref().ok()?;
-        let is_taken_over = !keeps_offsets && known.is_none() && end > 0;
-        (is_taken_over && is_compacted(&source_configs, &at.topic)?).then(|| (target.clone(), end - 1))
-    });
+    let taken_over =
+        sources.iter().zip(&targets).zip(&known).filter_map(|((topic_partition, target), known)| {
+            let end = *target_ends.get(target)?.as_ref().ok()?;
+            let is_taken_over = !keeps_offsets && known.is_none() && end > 0;
+            (is_taken_over && is_compacted(&source_configs, &topic_partition.topic)?)
+                .then(|| (target.clone(), end - 1))
+        });
     let taken_over = fingerprints(&link.target, taken_over.collect(), true).await;
 
     let now = Now::read(link.env());
     let mut beginnings = BTreeMap::new();
-    let observe_one = |((at, route), mut known): (&(TopicPartition, Arc<Route>), Option<Progress>)| {
-        let target = route.target_of(at);
-        let listing = |side| (side, "list offsets");
-        let source = found(&starts, at, listing(Side::Source))?..found(&ends, at, listing(Side::Source))?;
-        if let Some(partition) = link.monitor.lock().partitions.get_mut(at) {
-            partition.lag.source_start = source.start;
-            partition.lag.observe(source.end, now);
-        }
-        let target_end = found(&target_ends, &target, (Side::Target, "find the log end"))?;
-        let target_log = found(&target_starts, &target, listing(Side::Target))?..target_end;
-        let mut first = source.start;
-        if stable_ends.contains_key(at) {
-            let beginning = beginnings
-                .entry(at.topic.clone())
-                .or_insert_with(|| Beginning::of(&session.store, &at.topic, route.source_id));
-            let noted = beginning.as_ref().and_then(|beginning| beginning.offset(at.partition.0));
-            first = noted
-                .map_or_else(|| found(&stable_ends, at, listing(Side::Source)), Ok)?
-                .min(source.end)
-                .max(first);
-        }
-        let last_record = readable(&comparisons, at, Side::Source)?.unwrap_or(Some(Comparison::Unknown));
-        let mut last_record = last_record.ok_or_else(|| lagging(Side::Source, at))?;
-        let last = readable(&last_records, &target, Side::Target)?;
-        let last_timestamp =
-            last.or(readable(&taken_over, &target, Side::Target)?).and_then(|last| last.timestamp);
-        let last = last.filter(|_| !keeps_offsets);
-        if let Some((known, last)) = known.as_mut().zip(last) {
-            match last_record {
-                Comparison::Differs(_) if !known.producers.contains(&last.producer_id) => {
-                    last_record = Comparison::Replaced(last.offset)
-                }
-                // The first release and MirrorMaker 2 store no producer ids.
-                _ => known.note_producer(last.producer_id),
+    let observe_one =
+        |((topic_partition, route), mut known): (&(TopicPartition, Arc<Route>), Option<Progress>)| {
+            let target = route.target_of(topic_partition);
+            let listing = |side| (side, "list offsets");
+            let source = found(&starts, topic_partition, listing(Side::Source))?
+                ..found(&ends, topic_partition, listing(Side::Source))?;
+            if let Some(partition) = link.monitor.lock().partitions.get_mut(topic_partition) {
+                partition.lag.source_start = source.start;
+                partition.lag.observe(source.end, now);
             }
-        }
-        if !keeps_offsets {
-            found(&target_configs, &target.topic, (Side::Target, "describe the topic's configs"))?;
-        }
-        // Otherwise a compacted topic would be copied without the check for missed tombstones.
-        if let Some(Err(error)) = source_configs.get(&at.topic)
-            && !is_denied(error)
-        {
-            return Err(Side::Source.failed("describe the topic's configs", error));
-        }
-        let number =
-            |configs: &Configs, topic: &str, key: &str| value(configs, topic, key)?.parse::<i64>().ok();
-        let retains_as_long = RETENTION.iter().all(|key| {
-            let limits =
-                number(&source_configs, &at.topic, key).zip(number(&target_configs, &route.target, key));
-            limits.is_some_and(|(source, copy)| source < 0 || (0..=source).contains(&copy))
-        });
-        let on_gap = link.config.settings.on_gap_of(&at.topic);
-        Ok(Observed {
-            logs: Logs { source, target: target_log, first, last_record, on_gap, retains_as_long },
-            known,
-            last_timestamp,
-            batch_bytes_max: number(&target_configs, &route.target, "max.message.bytes")
-                .filter(|_| !keeps_offsets),
-            tombstone_ms: number(&source_configs, &at.topic, "delete.retention.ms")
-                .filter(|_| is_compacted(&source_configs, &at.topic) == Some(true)),
-        })
-    };
+            let target_end = found(&target_ends, &target, (Side::Target, "find the log end"))?;
+            let target_log = found(&target_starts, &target, listing(Side::Target))?..target_end;
+            let mut first = source.start;
+            if stable_ends.contains_key(topic_partition) {
+                let beginning = beginnings.entry(topic_partition.topic.clone()).or_insert_with(|| {
+                    Beginning::of(&session.store, &topic_partition.topic, route.source_id)
+                });
+                let noted =
+                    beginning.as_ref().and_then(|beginning| beginning.offset(topic_partition.partition.0));
+                first = noted
+                    .map_or_else(|| found(&stable_ends, topic_partition, listing(Side::Source)), Ok)?
+                    .min(source.end)
+                    .max(first);
+            }
+            let last_record =
+                readable(&comparisons, topic_partition, Side::Source)?.unwrap_or(Some(Comparison::Unknown));
+            let mut last_record = last_record.ok_or_else(|| lagging(Side::Source, topic_partition))?;
+            let last = readable(&last_records, &target, Side::Target)?;
+            let last_timestamp =
+                last.or(readable(&taken_over, &target, Side::Target)?).and_then(|last| last.timestamp);
+            let last = last.filter(|_| !keeps_offsets);
+            if let Some((known, last)) = known.as_mut().zip(last) {
+                match last_record {
+                    Comparison::Differs(_) if !known.producers.contains(&last.producer_id) => {
+                        last_record = Comparison::Replaced(last.offset)
+                    }
+                    // The first release and MirrorMaker 2 store no producer ids.
+                    _ => known.note_producer(last.producer_id),
+                }
+            }
+            if !keeps_offsets {
+                found(&target_configs, &target.topic, (Side::Target, "describe the topic's configs"))?;
+            }
+            // Otherwise a compacted topic would be copied without the check for missed tombstones.
+            if let Some(Err(error)) = source_configs.get(&topic_partition.topic)
+                && !is_denied(error)
+            {
+                return Err(Side::Source.failed("describe the topic's configs", error));
+            }
+            let number =
+                |configs: &Configs, topic: &str, key: &str| value(configs, topic, key)?.parse::<i64>().ok();
+            let retains_as_long = RETENTION.iter().all(|key| {
+                let limits = number(&source_configs, &topic_partition.topic, key).zip(number(
+                    &target_configs,
+                    &route.target,
+                    key,
+                ));
+                limits.is_some_and(|(source, copy)| source < 0 || (0..=source).contains(&copy))
+            });
+            let on_gap = link.config.settings.on_gap_of(&topic_partition.topic);
+            Ok(Observed {
+                logs: Logs { source, target: target_log, first, last_record, on_gap, retains_as_long },
+                known,
+                last_timestamp,
+                batch_bytes_max: number(&target_configs, &route.target, "max.message.bytes")
+                    .filter(|_| !keeps_offsets),
+                tombstone_ms: number(&source_configs, &topic_partition.topic, "delete.retention.ms")
+                    .filter(|_| is_compacted(&source_configs, &topic_partition.topic) == Some(true)),
+            })
+        };
     Ok(due.iter().zip(known).map(observe_one).collect())
 }
 

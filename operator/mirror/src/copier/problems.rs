@@ -8,25 +8,26 @@ use records::BatchError;
 use super::convert::Failure;
 use crate::problem::{Side, of_link};
 
-pub(super) fn fetch_problem(at: &TopicPartition, failure: FetchFailure) -> Problem {
+pub(super) fn fetch_problem(partition: &TopicPartition, failure: FetchFailure) -> Problem {
     match failure {
         // The next start compares the offsets and names the range.
-        FetchFailure::OutOfRange | FetchFailure::Interrupted | FetchFailure::Truncated { .. } => {
-            of_link(Reason::SourceUnavailable, format!("the position in {at} is outside the source's log"))
-        }
+        FetchFailure::OutOfRange | FetchFailure::Interrupted | FetchFailure::Truncated { .. } => of_link(
+            Reason::SourceUnavailable,
+            format!("the position in {partition} is outside the source's log"),
+        ),
         FetchFailure::Unreadable(offset, error) => {
-            conversion_problem(at, Failure::Unreadable(offset.0, error))
+            conversion_problem(partition, Failure::Unreadable(offset.0, error))
         }
         FetchFailure::Refused(error) => Side::Source.failed("fetch", &error),
     }
 }
 
-pub(super) fn conversion_problem(at: &TopicPartition, failure: Failure) -> Problem {
+pub(super) fn conversion_problem(partition: &TopicPartition, failure: Failure) -> Problem {
     let (reason, message) = match failure {
         Failure::Unreadable(offset, BatchError::OldMagic(magic)) => (
             Reason::UnsupportedMessageFormat,
             format!(
-                "{at} has records in message format v{magic} at offset {offset}, and only v2 is copied; set \
+                "{partition} has records in message format v{magic} at offset {offset}, and only v2 is copied; set \
                  message.format.version to 0.11 or later on the source, let the old records expire and use onGap: Skip, \
                  or exclude the topic"
             ),
@@ -34,13 +35,13 @@ pub(super) fn conversion_problem(at: &TopicPartition, failure: Failure) -> Probl
         Failure::Unreadable(offset, error) => (
             Reason::CorruptRecords,
             format!(
-                "the batch at offset {offset} of {at} on the source is unreadable: {error}; repair it there, or exclude the topic"
+                "the batch at offset {offset} of {partition} on the source is unreadable: {error}; repair it there, or exclude the topic"
             ),
         ),
         Failure::TooLarge { offset, size_bytes, limit } => (
             Reason::RecordTooLarge,
             format!(
-                "the record at offset {offset} of {at} needs {size_bytes} bytes, and the copy's max.message.bytes is \
+                "the record at offset {offset} of {partition} needs {size_bytes} bytes, and the copy's max.message.bytes is \
                  {limit}; raise it with configs.set"
             ),
         ),

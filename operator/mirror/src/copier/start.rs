@@ -44,7 +44,8 @@ pub(super) async fn start<E: Env>(
     session: &Session<'_, E>,
     due: Vec<(Attempt, Arc<Route>)>,
 ) -> Vec<(Attempt, Result<Started, Problem>)> {
-    let partitions: Vec<_> = due.iter().map(|((at, _), route)| (at.clone(), Arc::clone(route))).collect();
+    let partitions: Vec<_> =
+        due.iter().map(|((partition, _), route)| (partition.clone(), Arc::clone(route))).collect();
     match try_start(session, &partitions).await {
         Ok(results) => due.into_iter().map(|(attempt, _)| attempt).zip(results).collect(),
         Err(problem) => due.into_iter().map(|(attempt, _)| (attempt, Err(problem.clone()))).collect(),
@@ -66,10 +67,10 @@ async fn try_start<E: Env>(
             Some(started.map_err(|error| Side::Target.failed("start an idempotent producer", &error))?);
     }
     let taken_over = mm2::taken_over(session).await?;
-    let decide = |((at, _), observed): (&(TopicPartition, _), Result<Observed, Problem>)| {
+    let decide = |((topic_partition, _), observed): (&(TopicPartition, _), Result<Observed, Problem>)| {
         let observed = observed?;
         let known = observed.known.clone();
-        let peer = taken_over.as_ref().and_then(|peer| peer.partitions.get(at));
+        let peer = taken_over.as_ref().and_then(|peer| peer.partitions.get(topic_partition));
         let decision = if link.keeps_offsets() {
             resume::keeping_offsets(known, &observed.logs)
         } else {
@@ -86,20 +87,21 @@ async fn try_start<E: Env>(
     let is_own = |key: &&str| settings.configs.set.contains_key(*key) || link.filters.excludes_config(key);
     let follows_log_start = link.keeps_offsets() && !RETENTION.iter().any(is_own);
     let mut records = Vec::new();
-    let start_one = |((at, route), decided): (&(TopicPartition, Arc<Route>), Decided)| {
+    let start_one = |((topic_partition, route), decided): (&(TopicPartition, Arc<Route>), Decided)| {
         let (Observed { logs, known, batch_bytes_max, tombstone_ms, last_timestamp }, decision) = decided?;
         let copied =
             known.as_ref().map(|known| if link.keeps_offsets() { logs.target.end } else { known.next });
-        if let Some((partition, copied)) = link.monitor.lock().partitions.get_mut(at).zip(copied) {
+        if let Some((partition, copied)) = link.monitor.lock().partitions.get_mut(topic_partition).zip(copied)
+        {
             partition.lag.advance(copied);
         }
         let skipped = skipped_offsets(&decision);
-        let mut progress = apply(session, at, route, &logs, decision)?;
+        let mut progress = apply(session, topic_partition, route, &logs, decision)?;
         let history = (tombstone_ms.is_some() && !logs.target.is_empty()).then(|| History {
             began_at_ms: known.as_ref().map(|known| known.began_at_ms),
             // A time in the future is from a wrong clock.
             switched_at_ms: route.switched_at_ms.filter(|time| *time <= link.env().wall_clock().0),
-            lag: link.monitor.lock().base.earlier_lags.get(&at.topic).copied(),
+            lag: link.monitor.lock().base.earlier_lags.get(&topic_partition.topic).copied(),
             last_timestamp,
         });
         if known.is_none() && logs.target.is_empty() {
@@ -111,15 +113,17 @@ async fn try_start<E: Env>(
         let is_stored =
             link.keeps_offsets() && known.is_some_and(|known| known.exact_from == progress.exact_from);
         if writes(route) && !is_stored {
-            records.push(progress_record(session, route, at, &progress));
+            records.push(progress_record(session, route, topic_partition, &progress));
         }
         let keeps_history = follows_log_start && progress.keeps_history(logs.target.start, logs.source.start);
         if let Some(offsets) = skipped
             && history.is_some()
             && (keeps_history || !follows_log_start)
         {
-            let cause = format!("the copy of {at} has skipped records that the source had deleted");
-            session.raise(&route.copy_id, &tombstones::warning(at, offsets, &cause, keeps_history));
+            let cause =
+                format!("the copy of {topic_partition} has skipped records that the source had deleted");
+            session
+                .raise(&route.copy_id, &tombstones::warning(topic_partition, offsets, &cause, keeps_history));
         }
         Ok(Started {
             // A broker may forget the epochs of the records that it has deleted.
@@ -162,18 +166,18 @@ async fn confirm_truncations<E: Env>(
     due: &[(TopicPartition, Arc<Route>)],
     decided: &mut [Decided],
 ) {
-    let missed = |(at, route): &(TopicPartition, Arc<Route>), decided: &Decided| {
+    let missed = |(partition, route): &(TopicPartition, Arc<Route>), decided: &Decided| {
         let (observed, decision) = decided.as_ref().ok()?;
         let differences = match decision {
             Ok((_, warnings)) => warnings.as_slice(),
             Err(problem) => std::slice::from_ref(problem),
         };
         differences.iter().find_map(|difference| match (side, *difference) {
-            (Side::Source, Difference::SourceTruncated(_, to)) => Some((at.clone(), to)),
+            (Side::Source, Difference::SourceTruncated(_, to)) => Some((partition.clone(), to)),
             (Side::Target, Difference::TargetTruncated(_, to) | Difference::CopiedAgain(_, to))
                 if !matches!(observed.logs.last_record, Comparison::Replaced(_)) =>
             {
-                Some((route.target_of(at), to))
+                Some((route.target_of(partition), to))
             }
             _ => None,
         })
@@ -182,8 +186,10 @@ async fn confirm_truncations<E: Env>(
     let offsets = due.iter().zip(&*decided).filter_map(|(due, decided)| missed(due, decided)).collect();
     let results = ends_before(client, offsets).await;
     for (due, decided) in due.iter().zip(decided) {
-        match missed(due, decided).map(|(at, _)| (found(&results, &at, (side, "find the log end")), at)) {
-            Some((Ok(false), at)) => *decided = Err(lagging(side, &at)),
+        match missed(due, decided)
+            .map(|(partition, _)| (found(&results, &partition, (side, "find the log end")), partition))
+        {
+            Some((Ok(false), partition)) => *decided = Err(lagging(side, &partition)),
             Some((Err(problem), _)) => *decided = Err(problem),
             _ => {}
         }
@@ -193,37 +199,37 @@ async fn confirm_truncations<E: Env>(
 /// Brings the partition's findings in line with a decision, and returns the progress unless a problem remains.
 fn apply<E: Env>(
     session: &Session<'_, E>,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     route: &Route,
     logs: &Logs,
     decision: Decision,
 ) -> Result<Progress, Problem> {
     let findings = session.findings(&route.copy_id);
     let mode = session.link.config.settings.mode;
-    let raise = |difference| session.raise(&route.copy_id, &finding(mode, at, difference));
-    let stored = findings.problems(at.partition.0);
+    let raise = |difference| session.raise(&route.copy_id, &finding(mode, partition, difference));
+    let stored = findings.problems(partition.partition.0);
     let skipped = skipped_offsets(&decision);
     let (mut progress, warnings) = match decision {
         Ok(resumed) => resumed,
         Err(difference) => {
-            let new = finding(mode, at, difference);
+            let new = finding(mode, partition, difference);
             // A gap grows. The first sight of a truncation is the most exact.
             match stored.iter().find(|known| known.reason != Reason::RecordsLost) {
-                Some(known) => return Err(known.reported(&at.topic)),
+                Some(known) => return Err(known.reported(&partition.topic)),
                 None => raise(difference),
             }
-            return Err(new.reported(&at.topic));
+            return Err(new.reported(&partition.topic));
         }
     };
     let next = skipped.map_or(progress.next, |(from, _)| from);
     if let Some(known) = stored.iter().find(|known| !resume::is_resolved(known, next, logs)) {
-        return Err(known.reported(&at.topic));
+        return Err(known.reported(&partition.topic));
     }
     stored.iter().for_each(|known| findings.clear(known));
     let now = session.link.env().wall_clock().0;
     if let Some((from, to, _)) = progress.skipped.take().filter(|(.., when)| now - when < SKIPPED_MS)
-        && findings.get(Some(at.partition.0), Reason::RecordsSkipped).is_none()
-        && findings.cleared_until(Some(at.partition.0), Reason::RecordsSkipped).is_none()
+        && findings.get(Some(partition.partition.0), Reason::RecordsSkipped).is_none()
+        && findings.cleared_until(Some(partition.partition.0), Reason::RecordsSkipped).is_none()
     {
         raise(Difference::RecordsSkipped(from, to + 1));
     }

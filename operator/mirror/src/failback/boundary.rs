@@ -45,7 +45,7 @@ impl Walk {
 /// The highest such offset up to `cut` in a log without open transactions; `None` if it may lie before the log's start.
 pub(super) async fn at_or_before<E: Env>(
     client: &Client<E>,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     log: Range<i64>,
     cut: i64,
 ) -> Result<Option<i64>, ClientError> {
@@ -54,7 +54,7 @@ pub(super) async fn at_or_before<E: Env>(
     let mut size = WINDOW.0;
     while end > log.start && (end > walk.cut || walk.may_be_spanned()) {
         let start = (end - size).max(if end > walk.cut { walk.cut } else { 0 }).max(log.start);
-        let headers = headers(client, at, start..end).await?;
+        let headers = headers(client, partition, start..end).await?;
         headers.iter().rev().for_each(|header| walk.pass(header));
         end = headers.first().map_or(start, |first| first.base_offset.0.min(start));
         size = (size * 2).min(WINDOW.1);
@@ -64,15 +64,16 @@ pub(super) async fn at_or_before<E: Env>(
 
 async fn headers<E: Env>(
     client: &Client<E>,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     mut offsets: Range<i64>,
 ) -> Result<Vec<BatchHeader>, ClientError> {
     let mut headers = Vec::new();
     while !offsets.is_empty() {
-        let fetched =
-            client.fetch_batches_at(IsolationLevel::ReadUncommitted, at, Offset(offsets.start)).await?;
+        let fetched = client
+            .fetch_batches_at(IsolationLevel::ReadUncommitted, partition, Offset(offsets.start))
+            .await?;
         if fetched.next_offset.0 <= offsets.start {
-            return Err(ClientError::NotAvailable(format!("{at} is not readable to its end yet")));
+            return Err(ClientError::NotAvailable(format!("{partition} is not readable to its end yet")));
         }
         let all = Batches::new(&fetched.bytes).map_while(Result::ok).map(|batch| batch.header);
         headers.extend(

@@ -57,15 +57,18 @@ async fn lower_one<E: Env>(
 ) -> Result<(), ClientError> {
     let kind = OffsetKind::of(&group.kind);
     let mut commits = BTreeMap::new();
-    let current = match positions_of(&link.target, kind, &group.id, &|at| cuts.contains_key(at)).await {
-        Err(error) if kind == OffsetKind::Share && is_unsupported(&error) => return Ok(()),
-        current => current?,
-    };
-    for (at, commit) in current {
+    let current =
+        match positions_of(&link.target, kind, &group.id, &|partition| cuts.contains_key(partition)).await {
+            Err(error) if kind == OffsetKind::Share && is_unsupported(&error) => return Ok(()),
+            current => current?,
+        };
+    for (partition, commit) in current {
         // A share group may have finished records beyond the cut, wherever it starts. Setting its offset forgets them.
-        if let Some(&cut) = cuts.get(&at).filter(|cut| commit.offset > **cut || kind == OffsetKind::Share) {
+        if let Some(&cut) =
+            cuts.get(&partition).filter(|cut| commit.offset > **cut || kind == OffsetKind::Share)
+        {
             let offset = commit.offset.min(cut);
-            commits.insert(at, OffsetCommit { offset, leader_epoch: LeaderEpoch::NONE, ..commit });
+            commits.insert(partition, OffsetCommit { offset, leader_epoch: LeaderEpoch::NONE, ..commit });
         }
     }
     link.target

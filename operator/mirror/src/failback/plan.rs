@@ -102,11 +102,11 @@ pub(super) async fn cuts<E: Env>(
     let differing = differing(&link.source, &link.target, &comparable, is_compacted).await?;
 
     let mut cuts = Vec::new();
-    for (index, at) in all.iter().enumerate() {
+    for (index, partition) in all.iter().enumerate() {
         let log = starts[index]..ends[index];
         let source_start = source_starts[index];
         let mut common_end = common_end(index);
-        let offset = if differing.contains(at) {
+        let offset = if differing.contains(partition) {
             common_end = 0;
             Err(RECORD_DIFFERS)
         } else if common_end == log.end {
@@ -117,25 +117,25 @@ pub(super) async fn cuts<E: Env>(
             // Each replica compacts by itself, and an interrupted pass leaves no trace of how far it has looked.
             Err("compaction may have replaced earlier records by those after the switch")
         } else {
-            let lowered = boundary::at_or_before(&link.target, at, log.clone(), common_end).await;
+            let lowered = boundary::at_or_before(&link.target, partition, log.clone(), common_end).await;
             match lowered.map_err(|error| Side::Target.failed("read the diverged records", &error))? {
                 Some(offset) if offset == common_end || offset >= source_start => Ok(offset),
                 _ => Err("the first records of a transaction that may span the switch were deleted"),
             }
         };
-        cuts.push(cut(at, &log, offset, source_start..common_end));
+        cuts.push(cut(partition, &log, offset, source_start..common_end));
     }
     Ok(cuts)
 }
 
 /// `offset` is the cut, or why the partition is copied afresh. The source has the same records at the offsets `common`.
-fn cut(at: &TopicPartition, log: &Range<i64>, offset: Result<i64, &str>, common: Range<i64>) -> Cut {
+fn cut(partition: &TopicPartition, log: &Range<i64>, offset: Result<i64, &str>, common: Range<i64>) -> Cut {
     let first = offset.unwrap_or(log.start);
     let returning = (common.end - common.start.max(first)).max(0);
     Cut {
         range: RemovedRange {
-            topic: at.topic.clone(),
-            partition: at.partition.0,
+            topic: partition.topic.clone(),
+            partition: partition.partition.0,
             // A log without records still loses its offsets.
             first_offset: if log.is_empty() { common.end } else { first },
             last_offset: log.end - 1,

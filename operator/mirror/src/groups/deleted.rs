@@ -35,26 +35,28 @@ pub(super) async fn find<E: Env>(
             else {
                 continue;
             };
-            let at = TopicPartition::new(&route.source, PartitionIndex(index));
-            if !present.get(group).is_some_and(|partitions| partitions.contains(&at))
-                && (link.keeps_offsets() || session.owns(&at))
+            let partition = TopicPartition::new(&route.source, PartitionIndex(index));
+            if !present.get(group).is_some_and(|partitions| partitions.contains(&partition))
+                && (link.keeps_offsets() || session.owns(&partition))
                 && link.selects_group_id(group)
             {
-                gone.entry(group.to_owned()).or_default().insert(at);
+                gone.entry(group.to_owned()).or_default().insert(partition);
             }
         }
     }
     // A list also lacks a group whose coordinator is moving, or that the link may no longer describe.
     for (group, partitions) in &mut gone {
-        let offsets = positions_of(&link.source, kind, group, &|at| partitions.contains(at)).await;
-        partitions.retain(|at| offsets.as_ref().is_ok_and(|offsets| !offsets.contains_key(at)));
+        let offsets =
+            positions_of(&link.source, kind, group, &|partition| partitions.contains(partition)).await;
+        partitions.retain(|partition| offsets.as_ref().is_ok_and(|offsets| !offsets.contains_key(partition)));
     }
     // An answer also lacks the topics that were just deleted, or that the link may no longer describe.
-    let names = BTreeSet::from_iter(gone.values().flatten().map(|at| at.topic.clone()));
+    let names = BTreeSet::from_iter(gone.values().flatten().map(|partition| partition.topic.clone()));
     if !names.is_empty() {
         for (name, topic) in link.source.describe_topics(&Vec::from_iter(names)).await {
             if !topic.is_ok_and(|topic| topic.id == routes[&name].source_id) {
-                gone.values_mut().for_each(|partitions| partitions.retain(|at| at.topic != name));
+                gone.values_mut()
+                    .for_each(|partitions| partitions.retain(|partition| partition.topic != name));
             }
         }
     }
@@ -103,17 +105,21 @@ async fn remove_of_group<E: Env>(
     gone: &BTreeSet<TopicPartition>,
 ) -> Result<(), ClientError> {
     use ErrorCode::{GroupIdNotFound, GroupSubscribedToTopic, NonEmptyGroup};
-    let entry =
-        |at: &TopicPartition| (routes[&at.topic].target_of(at), key(kind, &routes[&at.topic], at, group));
+    let entry = |partition: &TopicPartition| {
+        (
+            routes[&partition.topic].target_of(partition),
+            key(kind, &routes[&partition.topic], partition, group),
+        )
+    };
     let keys: Keys = gone.iter().map(entry).collect();
     let outcome = match kind {
         OffsetKind::Committed => delete_committed(session, group, &keys).await,
         OffsetKind::Share => {
-            let topics = BTreeSet::from_iter(gone.iter().map(|at| &at.topic));
+            let topics = BTreeSet::from_iter(gone.iter().map(|partition| &partition.topic));
             let all: Keys = topics
                 .into_iter()
                 .flat_map(|name| routes[name].source_partitions())
-                .map(|at| entry(&at))
+                .map(|partition| entry(&partition))
                 .collect();
             delete_shared(session, group, &all).await
         }
@@ -128,8 +134,8 @@ async fn remove_of_group<E: Env>(
             ) => {}
         Err(error) => return Err(error),
     }
-    for at in keys.keys() {
-        session.link.monitor.lock().checkpoints.remove(&(group.to_owned(), at.clone()));
+    for partition in keys.keys() {
+        session.link.monitor.lock().checkpoints.remove(&(group.to_owned(), partition.clone()));
     }
     session.store.remove(keys.into_values().collect()).await
 }
@@ -150,17 +156,17 @@ async fn delete_shared<E: Env>(
     };
     session.store.catch_up().await?;
     let mut topics = BTreeSet::new();
-    for (at, key) in keys {
-        let Some(offset) = current.get(at).cloned().transpose()? else { continue };
+    for (partition, key) in keys {
+        let Some(offset) = current.get(partition).cloned().transpose()? else { continue };
         let copied = session.store.get::<Copied>(key).map(|copied| copied.1);
         if offset.start.is_some_and(|start| Some(start.0) != copied) {
             return Ok(false);
         }
-        topics.insert(at.topic.clone());
+        topics.insert(partition.topic.clone());
     }
     let outcomes = if topics.is_empty() {
         return Ok(false);
-    } else if current.keys().all(|at| topics.contains(&at.topic)) {
+    } else if current.keys().all(|partition| topics.contains(&partition.topic)) {
         target.delete_groups(&[group.to_owned()]).await
     } else {
         target.delete_share_offsets(group, &Vec::from_iter(topics)).await
@@ -177,9 +183,13 @@ async fn delete_committed<E: Env>(
     let target = &session.link.target;
     let current = offsets_of(target, group).await?;
     let partitions: Vec<TopicPartition> =
-        keys.keys().filter(|at| current.contains_key(*at)).cloned().collect();
-    let is_copied =
-        |at| session.store.get::<Copied>(&keys[at]).is_some_and(|copied| copied.1 == current[at].offset.0);
+        keys.keys().filter(|partition| current.contains_key(*partition)).cloned().collect();
+    let is_copied = |partition| {
+        session
+            .store
+            .get::<Copied>(&keys[partition])
+            .is_some_and(|copied| copied.1 == current[partition].offset.0)
+    };
     if partitions.is_empty() || !partitions.iter().all(is_copied) {
         return Ok(false);
     }

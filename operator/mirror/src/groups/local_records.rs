@@ -19,15 +19,19 @@ use crate::route::Route;
 /// The first committed record in a range of offsets whose producer is not one of `own`.
 async fn first_local<E: Env>(
     target: &Client<E>,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     (mut from, to): (i64, i64),
     own: &[i64],
 ) -> Result<Option<i64>, ClientError> {
     while from < to {
-        let fetched = match target.fetch_batches(at, Offset(from)).await {
+        let fetched = match target.fetch_batches(partition, Offset(from)).await {
             Err(error) if error.code() == Some(ErrorCode::OffsetOutOfRange) => {
-                let start =
-                    crate::lag::offsets(target, std::slice::from_ref(at), client::OffsetSpec::Earliest).await;
+                let start = crate::lag::offsets(
+                    target,
+                    std::slice::from_ref(partition),
+                    client::OffsetSpec::Earliest,
+                )
+                .await;
                 let start = start.into_values().next().unwrap_or(Err(error))?;
                 // Otherwise the copy has lost the range.
                 from = if start > from { start } else { to };
@@ -38,7 +42,7 @@ async fn first_local<E: Env>(
             fetched => fetched?,
         };
         let corrupt = |error: records::BatchError| ClientError::Corrupt {
-            partition: at.to_string(),
+            partition: partition.to_string(),
             reason: error.to_string(),
         };
         for batch in fetched.committed_batches().map_err(corrupt)? {
@@ -48,7 +52,9 @@ async fn first_local<E: Env>(
             }
         }
         if fetched.next_offset.0 <= from {
-            return Err(ClientError::NotAvailable(format!("{at} is not readable at offset {from} yet")));
+            return Err(ClientError::NotAvailable(format!(
+                "{partition} is not readable at offset {from} yet"
+            )));
         }
         from = fetched.next_offset.0;
     }
@@ -59,22 +65,22 @@ async fn first_local<E: Env>(
 pub(super) async fn search<E: Env>(
     session: &Session<'_, E>,
     route: &Route,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     range: (i64, i64),
     own: &[i64],
 ) -> bool {
-    let target = route.target_of(at);
+    let target = route.target_of(partition);
     let findings = session.findings(&route.copy_id);
     // Links write to these topics themselves.
-    if at.topic == HEARTBEATS_TOPIC {
+    if partition.topic == HEARTBEATS_TOPIC {
         return true;
     }
-    if let Some(known) = findings.get(Some(at.partition.0), Reason::LocalRecords) {
+    if let Some(known) = findings.get(Some(partition.partition.0), Reason::LocalRecords) {
         findings.extend(known, range.1);
         return true;
     }
     // A range is searched again if the worker has stopped before it stored its progress.
-    let accepted = findings.cleared_until(Some(at.partition.0), Reason::LocalRecords);
+    let accepted = findings.cleared_until(Some(partition.partition.0), Reason::LocalRecords);
     let range = (range.0.max(accepted.unwrap_or(0)), range.1);
     let found = first_local(&session.link.target, &target, range, own).await;
     let action = format!("search {target} on the target for other producers' records");
@@ -85,8 +91,10 @@ pub(super) async fn search<E: Env>(
                 "another producer has written to {target} on the target, first at offset {offset}; the offsets of groups \
                  stay before that record, so a group that moves reads everything after it"
             );
-            session
-                .raise(&route.copy_id, &Finding::new(Reason::LocalRecords, at, (offset, range.1), message));
+            session.raise(
+                &route.copy_id,
+                &Finding::new(Reason::LocalRecords, partition, (offset, range.1), message),
+            );
             true
         }
         Ok(None) => true,
@@ -97,18 +105,18 @@ pub(super) async fn search<E: Env>(
 /// Searches the gaps in the maps of this worker's partitions.
 pub(super) async fn search_gaps<E: Env>(session: &Session<'_, E>) {
     let mut open = Vec::new();
-    for (at, partition) in &session.link.monitor.lock().partitions {
+    for (topic_partition, partition) in &session.link.monitor.lock().partitions {
         let progress = partition.progress.as_ref().filter(|progress| !progress.gaps.is_empty());
-        open.extend(
-            progress.map(|it| (at.clone(), partition.route.clone(), it.gaps.clone(), it.producers.clone())),
-        );
+        open.extend(progress.map(|it| {
+            (topic_partition.clone(), partition.route.clone(), it.gaps.clone(), it.producers.clone())
+        }));
     }
-    for (at, route, gaps, own) in open {
+    for (topic_partition, route, gaps, own) in open {
         for gap in gaps {
-            if !search(session, &route, &at, gap, &own).await {
+            if !search(session, &route, &topic_partition, gap, &own).await {
                 break;
             }
-            if let Some(partition) = session.link.monitor.lock().partitions.get_mut(&at) {
+            if let Some(partition) = session.link.monitor.lock().partitions.get_mut(&topic_partition) {
                 partition
                     .progress
                     .iter_mut()
@@ -124,12 +132,12 @@ pub(super) async fn search_gaps<E: Env>(session: &Session<'_, E>) {
 pub(super) async fn limit_of_stopped<E: Env>(
     session: &Session<'_, E>,
     route: &Route,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     log: &Range<i64>,
 ) -> Option<i64> {
-    let progress =
-        Progress::stored(&session.store, route, at.partition.0).filter(|it| !it.producers.is_empty())?;
-    let target = route.target_of(at);
+    let progress = Progress::stored(&session.store, route, partition.partition.0)
+        .filter(|it| !it.producers.is_empty())?;
+    let target = route.target_of(partition);
     let end = log.end.min(progress.map.end());
     let mut length = 4;
     loop {
@@ -146,9 +154,9 @@ pub(super) async fn limit_of_stopped<E: Env>(
 pub(super) fn limit<E: Env>(
     session: &Session<'_, E>,
     route: &Route,
-    at: &TopicPartition,
+    partition: &TopicPartition,
     progress: &Progress,
 ) -> Option<i64> {
-    let found = session.findings(&route.copy_id).get(Some(at.partition.0), Reason::LocalRecords);
+    let found = session.findings(&route.copy_id).get(Some(partition.partition.0), Reason::LocalRecords);
     found.map(|found| found.offsets.0).into_iter().chain(progress.gaps.first().map(|(from, _)| *from)).min()
 }

@@ -65,11 +65,11 @@ pub(super) fn digests(
     offsets: &BTreeMap<TopicPartition, OffsetCommit>,
 ) -> BTreeMap<String, u32> {
     let mut texts: BTreeMap<String, String> = BTreeMap::new();
-    for (at, commit) in offsets {
+    for (partition, commit) in offsets {
         texts
-            .entry(at.topic.clone())
+            .entry(partition.topic.clone())
             .or_default()
-            .push_str(&format!("{}:{};", at.partition.0, commit.offset.0));
+            .push_str(&format!("{}:{};", partition.partition.0, commit.offset.0));
     }
     texts.into_iter().map(|(topic, text)| (topic, digest(&format!("{text}{group}")) as u32)).collect()
 }

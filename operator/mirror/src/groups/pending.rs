@@ -26,8 +26,7 @@ impl Pending {
         let all = partitions(OFFSETS_TOPIC, topic.partitions.len());
         let ends = offsets(source, &all, OffsetSpec::Latest).await;
         let stable = stable_offsets(source, &all).await;
-        let is_stable =
-            |at| matches!((ends.get(at), stable.get(at)), (Some(Ok(end)), Some(Ok(stable))) if stable >= end);
+        let is_stable = |partition| matches!((ends.get(partition), stable.get(partition)), (Some(Ok(end)), Some(Ok(stable))) if stable >= end);
         Self(all.iter().map(is_stable).collect())
     }
 

@@ -87,12 +87,13 @@ pub(super) async fn fetch<'a, E: Env>(
                 continue;
             }
         };
-        offsets.retain(|at, _| routes.contains_key(&at.topic));
+        offsets.retain(|partition, _| routes.contains_key(&partition.topic));
         if let Some(error) = offsets.values().find_map(|it| it.as_ref().err()) {
             synced.fail(OffsetKind::Share, &group.id, Side::Source, "fetch offsets", error);
         }
         if !offsets.is_empty() {
-            let starts = offsets.into_iter().filter_map(|(at, it)| Some((at, it.ok()?.start?.into())));
+            let starts =
+                offsets.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.start?.into())));
             fetched.push((group, Ok(starts.collect())));
         }
     }

@@ -32,15 +32,15 @@ async fn logs<E: Env>(
             .mirror_end_offsets(link.id(), copies)
             .await
             .into_iter()
-            .map(|(at, end)| (at, end.map(|end| end.0)))
+            .map(|(partition, end)| (partition, end.map(|end| end.0)))
             .collect()
     } else {
         lag::offsets(&link.target, copies, OffsetSpec::Latest).await
     };
     let mut logs = BTreeMap::new();
-    for ((at, start), end) in starts.into_iter().zip(ends.into_values()) {
+    for ((partition, start), end) in starts.into_iter().zip(ends.into_values()) {
         match start.and_then(|start| Ok(start..end?)) {
-            Ok(log) => drop(logs.insert(at, log)),
+            Ok(log) => drop(logs.insert(partition, log)),
             Err(error) => synced.problems.push(failure(Side::Target, "find the log end", &error)),
         }
     }
@@ -55,8 +55,8 @@ pub(super) fn key_prefix(kind: OffsetKind, route: &Route) -> String {
     format!("{prefix}{}/", route.copy_id)
 }
 
-pub(super) fn key(kind: OffsetKind, route: &Route, at: &TopicPartition, group: &str) -> String {
-    format!("{}{}/{group}", key_prefix(kind, route), at.partition)
+pub(super) fn key(kind: OffsetKind, route: &Route, partition: &TopicPartition, group: &str) -> String {
+    format!("{}{}/{group}", key_prefix(kind, route), partition.partition)
 }
 
 /// A group's offsets on the target in the topics where it has not moved since they were the source of a promotion. Those
@@ -68,17 +68,20 @@ async fn unmoved<E: Env>(
     group: &str,
     offsets: &BTreeMap<TopicPartition, OffsetCommit>,
 ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
-    let is_first = |at: &TopicPartition| {
-        let route = routes.get(&at.topic).filter(|route| !route.promoted_groups.is_empty());
-        route.is_some_and(|route| session.store.get::<Copied>(&key(kind, route, at, group)).is_none())
+    let is_first = |partition: &TopicPartition| {
+        let route = routes.get(&partition.topic).filter(|route| !route.promoted_groups.is_empty());
+        route.is_some_and(|route| session.store.get::<Copied>(&key(kind, route, partition, group)).is_none())
     };
     if !offsets.keys().any(is_first) {
         return Ok(BTreeMap::new());
     }
-    let mut current = positions_of(&session.link.target, kind, group, &|at| offsets.contains_key(at)).await?;
+    let mut current =
+        positions_of(&session.link.target, kind, group, &|partition| offsets.contains_key(partition)).await?;
     let digests = offset::digests(group, &current);
-    current.retain(|at, _| {
-        routes.get(&at.topic).is_some_and(|route| route.promoted_groups.contains(&digests[&at.topic]))
+    current.retain(|partition, _| {
+        routes
+            .get(&partition.topic)
+            .is_some_and(|route| route.promoted_groups.contains(&digests[&partition.topic]))
     });
     Ok(current)
 }
@@ -96,16 +99,20 @@ pub(super) async fn translate<'a, E: Env>(
     let sources: BTreeSet<&TopicPartition> =
         committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
     // Before the logs' ends, which then cover them.
-    let progress_of = |at: &&TopicPartition| {
+    let progress_of = |topic_partition: &&TopicPartition| {
         let state = link.monitor.lock();
-        let route = routes.get(&at.topic).filter(|_| !link.keeps_offsets())?;
-        let partition =
-            state.partitions.get(*at).filter(|partition| partition.route.copy_id == route.copy_id)?;
-        Some(((*at).clone(), partition.progress.clone()?))
+        let route = routes.get(&topic_partition.topic).filter(|_| !link.keeps_offsets())?;
+        let partition = state
+            .partitions
+            .get(*topic_partition)
+            .filter(|partition| partition.route.copy_id == route.copy_id)?;
+        Some(((*topic_partition).clone(), partition.progress.clone()?))
     };
     let progresses: BTreeMap<TopicPartition, Progress> = sources.iter().filter_map(progress_of).collect();
-    let copies: Vec<TopicPartition> =
-        sources.iter().filter_map(|at| Some(routes.get(&at.topic)?.target_of(at))).collect();
+    let copies: Vec<TopicPartition> = sources
+        .iter()
+        .filter_map(|topic_partition| Some(routes.get(&topic_partition.topic)?.target_of(topic_partition)))
+        .collect();
     let logs = logs(session, &copies, synced).await;
     let mut translated = Vec::new();
     let mut markers = BTreeMap::new();
@@ -121,17 +128,17 @@ pub(super) async fn translate<'a, E: Env>(
             Err(error) => return Err(failure(Side::Target, "fetch offsets", &error)),
         };
         let mut of_group = Vec::new();
-        for (at, commit) in offsets {
+        for (topic_partition, commit) in offsets {
             let (Some(route), source, progress) =
-                (routes.get(&at.topic), commit.offset.0, progresses.get(&at))
+                (routes.get(&topic_partition.topic), commit.offset.0, progresses.get(&topic_partition))
             else {
                 continue;
             };
-            let key = key(kind, route, &at, group);
-            let target = route.target_of(&at);
+            let key = key(kind, route, &topic_partition, group);
+            let target = route.target_of(&topic_partition);
             let Some(log) = logs.get(&target) else { continue };
             let stored: Option<Copied> = session.store.get(&key);
-            let mapped = match (trust.get(&at), progress) {
+            let mapped = match (trust.get(&topic_partition), progress) {
                 (Some(Trust::Stopped), _) => Some(stored.unwrap_or(Copied(0, log.start, 0))),
                 (Some(Trust::Trusted), None) => link.keeps_offsets().then_some(Copied(source, source, 0)),
                 (Some(Trust::Trusted), Some(progress)) => {
@@ -143,7 +150,7 @@ pub(super) async fn translate<'a, E: Env>(
             };
             let Some(mapped) = mapped else { continue };
             let previous = stored.or_else(|| match progress {
-                _ if trust[&at] == Trust::Stopped => None,
+                _ if trust[&topic_partition] == Trust::Stopped => None,
                 None => unmoved.get(&target).map(|current| Copied(current.offset.0, current.offset.0, 0)),
                 Some(progress) => {
                     let (source, offset) =
@@ -156,17 +163,27 @@ pub(super) async fn translate<'a, E: Env>(
             let marker = progress.and_then(|it| it.map.last_marker()).filter(|_| link.is_transactional());
             let marker =
                 marker.filter(|marker| mapped.1 > *marker && previous.is_none_or(|it| it.1 <= *marker));
-            if let Some(marker) = marker.filter(|_| !markers.contains_key(&at)) {
+            if let Some(marker) = marker.filter(|_| !markers.contains_key(&topic_partition)) {
                 markers.insert(
-                    at.clone(),
-                    local_records::search(session, route, &at, (marker, marker + 1), &[]).await,
+                    topic_partition.clone(),
+                    local_records::search(session, route, &topic_partition, (marker, marker + 1), &[]).await,
                 );
             }
-            let limit = progress.and_then(|progress| local_records::limit(session, route, &at, progress));
-            if trust[&at] == Trust::Stopped && !link.keeps_offsets() && !stopped.contains_key(&at) {
-                stopped.insert(at.clone(), local_records::limit_of_stopped(session, route, &at, log).await);
+            let limit = progress
+                .and_then(|progress| local_records::limit(session, route, &topic_partition, progress));
+            if trust[&topic_partition] == Trust::Stopped
+                && !link.keeps_offsets()
+                && !stopped.contains_key(&topic_partition)
+            {
+                stopped.insert(
+                    topic_partition.clone(),
+                    local_records::limit_of_stopped(session, route, &topic_partition, log).await,
+                );
             }
-            let others = [marker.filter(|_| !markers[&at]), stopped.get(&at).copied().flatten()];
+            let others = [
+                marker.filter(|_| !markers[&topic_partition]),
+                stopped.get(&topic_partition).copied().flatten(),
+            ];
             let limit = others.into_iter().flatten().chain(limit).min();
             let offsets = Translation::new(mapped, previous, log, limit);
             let commit = OffsetCommit {

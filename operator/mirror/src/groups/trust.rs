@@ -33,26 +33,29 @@ pub(super) async fn assess<E: Env>(
     let link = session.link;
     let opened = link.source.connections_opened();
     let metadata = link.source.metadata();
-    let now =
-        |at: &TopicPartition| (opened, metadata.leader(&at.topic, at.partition).map(|(_, epoch)| epoch));
-    comparisons.retain(|at, compared| *compared == now(at));
+    let now = |partition: &TopicPartition| {
+        (opened, metadata.leader(&partition.topic, partition.partition).map(|(_, epoch)| epoch))
+    };
+    comparisons.retain(|partition, compared| *compared == now(partition));
     let mut trust = BTreeMap::new();
     let mut due = Vec::new();
-    for (at, route) in partitions.iter().filter_map(|at| Some((*at, routes.get(&at.topic)?))) {
-        let problems = session.findings(&route.copy_id).problems(at.partition.0);
+    for (partition, route) in
+        partitions.iter().filter_map(|partition| Some((*partition, routes.get(&partition.topic)?)))
+    {
+        let problems = session.findings(&route.copy_id).problems(partition.partition.0);
         // Where offsets are kept, those before a gap still mean the same.
         if problems.iter().any(|problem| problem.reason != Reason::RecordsLost || !link.keeps_offsets()) {
-            trust.insert(at.clone(), Trust::Stopped);
-        } else if comparisons.contains_key(at) {
-            trust.insert(at.clone(), Trust::Trusted);
+            trust.insert(partition.clone(), Trust::Stopped);
+        } else if comparisons.contains_key(partition) {
+            trust.insert(partition.clone(), Trust::Trusted);
         } else {
-            due.push((at.clone(), Arc::clone(route)));
+            due.push((partition.clone(), Arc::clone(route)));
         }
     }
     let agreeing = if due.is_empty() { Vec::new() } else { copier::agrees(session, &due).await };
-    for ((at, _), agrees) in due.into_iter().zip(agreeing) {
-        comparisons.extend(agrees.then(|| (at.clone(), now(&at))));
-        trust.insert(at, if agrees { Trust::Trusted } else { Trust::Unconfirmed });
+    for ((partition, _), agrees) in due.into_iter().zip(agreeing) {
+        comparisons.extend(agrees.then(|| (partition.clone(), now(&partition))));
+        trust.insert(partition, if agrees { Trust::Trusted } else { Trust::Unconfirmed });
     }
     trust
 }

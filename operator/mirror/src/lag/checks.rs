@@ -31,13 +31,13 @@ pub(super) fn positions<E: Env>(
     session: &Session<'_, E>,
     earlier: &BTreeMap<TopicPartition, Position>,
 ) -> BTreeMap<TopicPartition, Position> {
-    let position = |(at, partition): (&TopicPartition, &PartitionState)| {
+    let position = |(topic_partition, partition): (&TopicPartition, &PartitionState)| {
         let progress = partition.progress.as_ref().filter(|_| partition.problem.is_none())?;
         let is_paused = partition.route.state == LinkState::Paused;
         let target_end = if session.link.keeps_offsets() {
             // Before its first fetch, a copy may be shorter than where it starts.
             progress.epochs.first().filter(|(_, first)| *first < progress.next).map_or(0, |_| progress.next)
-        } else if earlier.get(at).is_some_and(|it| it.next == progress.next)
+        } else if earlier.get(topic_partition).is_some_and(|it| it.next == progress.next)
             && progress.map.last_marker().is_some()
         {
             // A transaction's marker is written after its commit.
@@ -48,9 +48,9 @@ pub(super) fn positions<E: Env>(
         let follows = partition.follows_log_start && partition.is_copying;
         let target_start = if follows { partition.lag.source_start.min(target_end) } else { 0 };
         let history = partition.keeps_history.then(|| Box::new(progress.clone()));
-        let target = partition.route.target_of(at);
+        let target = partition.route.target_of(topic_partition);
         Some((
-            at.clone(),
+            topic_partition.clone(),
             Position { next: progress.next, target, target_end, target_start, is_paused, history },
         ))
     };
@@ -66,7 +66,10 @@ pub(super) async fn contradicted<E: Env>(
 ) -> BTreeSet<TopicPartition> {
     let link = session.link;
     let sources = Vec::from_iter(
-        positions.iter().filter(|(_, it)| it.is_paused || it.history.is_some()).map(|(at, _)| at.clone()),
+        positions
+            .iter()
+            .filter(|(_, it)| it.is_paused || it.history.is_some())
+            .map(|(partition, _)| partition.clone()),
     );
     let copies = Vec::from_iter(positions.values().map(|it| it.target.clone()));
     let following = Vec::from_iter(
@@ -80,10 +83,10 @@ pub(super) async fn contradicted<E: Env>(
         offsets(&link.target, &following, OffsetSpec::Earliest),
         offsets(&link.target, &copies, OffsetSpec::Latest),
     );
-    let listed = |offsets: &Offsets, at| offsets.get(at)?.as_ref().ok().copied();
-    let contradicted = positions.iter().filter(|(at, it)| {
-        let both_starts = listed(&copy_starts, &it.target).zip(listed(&starts, *at));
-        listed(&starts, *at).is_some_and(|start| start > it.next)
+    let listed = |offsets: &Offsets, partition| offsets.get(partition)?.as_ref().ok().copied();
+    let contradicted = positions.iter().filter(|(partition, it)| {
+        let both_starts = listed(&copy_starts, &it.target).zip(listed(&starts, *partition));
+        listed(&starts, *partition).is_some_and(|start| start > it.next)
             || it
                 .history
                 .as_ref()
@@ -93,14 +96,16 @@ pub(super) async fn contradicted<E: Env>(
             || listed(&copy_ends, &it.target).is_some_and(|end| end < it.target_end)
             || it.is_paused && is_thorough
     });
-    contradicted.map(|(at, _)| at.clone()).collect()
+    contradicted.map(|(partition, _)| partition.clone()).collect()
 }
 
 /// A warning for each topic that keeps records from before its source's log start.
 pub(super) fn kept_histories(positions: &BTreeMap<TopicPartition, Position>) -> Vec<Problem> {
     let mut follows: BTreeMap<&str, bool> = BTreeMap::new();
-    for (at, progress) in positions.iter().filter_map(|(at, it)| Some((at, it.history.as_ref()?))) {
-        *follows.entry(&at.topic).or_insert(true) &= progress.history_follows;
+    for (partition, progress) in
+        positions.iter().filter_map(|(partition, it)| Some((partition, it.history.as_ref()?)))
+    {
+        *follows.entry(&partition.topic).or_insert(true) &= progress.history_follows;
     }
     let warning = |(topic, follows): (&str, bool)| {
         let outlook = if follows {

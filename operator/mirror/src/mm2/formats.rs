@@ -122,22 +122,25 @@ mod tests {
     #[test]
     fn records_have_mirror_maker_2s_layout() {
         assert_eq!(hex(&heartbeat("a", "b", 1000)), "000161000162 000000000000000003e8");
-        let at = TopicPartition::new("a.t", PartitionIndex(2));
-        let record = checkpoint("g", &at, (10, 7), "");
+        let partition = TopicPartition::new("a.t", PartitionIndex(2));
+        let record = checkpoint("g", &partition, (10, 7), "");
         assert_eq!(hex(&record), "0001670003612e7400000002 0000000000000000000a00000000000000070000");
-        assert_eq!(parse_checkpoint(&record.0, &record.1), Some((("g".to_owned(), at.clone()), (10, 7))));
-        let (key, value) = sync(&at, (10, 7));
-        assert_eq!(parse_sync(&key, &value), Some((at.clone(), (10, 7))));
+        assert_eq!(
+            parse_checkpoint(&record.0, &record.1),
+            Some((("g".to_owned(), partition.clone()), (10, 7)))
+        );
+        let (key, value) = sync(&partition, (10, 7));
+        assert_eq!(parse_sync(&key, &value), Some((partition.clone(), (10, 7))));
         assert_eq!(parse_sync(&key[..3], &value), None);
     }
 
     #[test]
     fn connects_offset_is_the_last_one_copied() {
-        let at = TopicPartition::new("t", PartitionIndex(0));
-        let (key, value) = progress("c", "a", &at, 41);
+        let partition = TopicPartition::new("t", PartitionIndex(0));
+        let (key, value) = progress("c", "a", &partition, 41);
         assert_eq!(key, br#"["c",{"cluster":"a","partition":0,"topic":"t"}]"#);
-        assert_eq!(parse_progress("c", "a", &key, &value), Some((at.clone(), Some(42))));
-        assert_eq!(parse_progress("c", "a", &key, b""), Some((at, None)));
+        assert_eq!(parse_progress("c", "a", &key, &value), Some((partition.clone(), Some(42))));
+        assert_eq!(parse_progress("c", "a", &key, b""), Some((partition, None)));
         assert_eq!(parse_progress("MirrorCheckpointConnector", "a", &key, &value), None);
     }
 }

@@ -63,7 +63,9 @@ pub(super) async fn take<E: Env>(
         let partitions =
             || topic.partitions.iter().map(|partition| TopicPartition::new(name, partition.index));
         let peer = mm2::taken_over(session).await?;
-        let is_peers = peer.is_some_and(|peer| partitions().any(|at| peer.partitions.contains_key(&at)));
+        let is_peers = peer.is_some_and(|peer| {
+            partitions().any(|topic_partition| peer.partitions.contains_key(&topic_partition))
+        });
         // The topic of origins was lost, and the state topic was not.
         let is_own = session.store.get::<Progress>(&Progress::key(&existing.id.to_string(), 0)).is_some();
         if is_peers

@@ -40,7 +40,7 @@ pub struct Cluster {
     enforces_acls: Cell<bool>,
 }
 
-pub fn at(topic: &str, partition: i32) -> TopicPartition {
+pub fn topic_partition(topic: &str, partition: i32) -> TopicPartition {
     TopicPartition::new(topic, PartitionIndex(partition))
 }
 
@@ -256,7 +256,7 @@ impl Cluster {
     }
 
     pub async fn delete_records(&self, topic: &str, partition: i32, before: i64) {
-        let before = [(at(topic, partition), Some(Offset(before)))].into();
+        let before = [(topic_partition(topic, partition), Some(Offset(before)))].into();
         self.client.delete_records(&before).await.remove(0).1.unwrap();
     }
 
@@ -265,7 +265,7 @@ impl Cluster {
         let reader = self.reader.borrow().clone();
         reader.all_topics().await.ok()?.topics.get(topic)?.partition(PartitionIndex(partition))?;
         let list = async |spec| {
-            let expected = [(at(topic, partition), spec)].into();
+            let expected = [(topic_partition(topic, partition), spec)].into();
             let mut listed = reader.list_offsets(&expected, IsolationLevel::ReadUncommitted).await;
             Some(listed.remove(0).1.ok()?.offset?.0)
         };
@@ -276,7 +276,7 @@ impl Cluster {
     pub async fn open_transactions(&self, topic: &str) -> Vec<(i32, OpenTransaction)> {
         let mut open = Vec::new();
         for index in 0..self.topics().await.get(topic).map_or(0, |count| *count as i32) {
-            let transactions = self.client.open_transactions(&at(topic, index)).await.unwrap();
+            let transactions = self.client.open_transactions(&topic_partition(topic, index)).await.unwrap();
             open.extend(transactions.into_iter().map(|transaction| (index, transaction)));
         }
         open
@@ -285,15 +285,15 @@ impl Cluster {
     /// The committed records of a partition, once its open transactions have ended; none if it does not exist.
     pub async fn read(&self, topic: &str, partition: i32) -> Vec<Row> {
         let Some(offsets) = self.offsets(topic, partition).await else { return Vec::new() };
-        let at = at(topic, partition);
+        let partition_id = topic_partition(topic, partition);
         let mut rows = Vec::new();
         let config = FetcherConfig { isolation: IsolationLevel::ReadCommitted, ..FetcherConfig::default() };
         let mut fetcher = Fetcher::new(self.reader.borrow().clone(), config);
-        fetcher.assign(at.clone(), Offset(offsets.start));
+        fetcher.assign(partition_id.clone(), Offset(offsets.start));
         let deadline = self.world.now() + LIMIT;
-        while fetcher.position(&at) < Some(Offset(offsets.end)) {
+        while fetcher.position(&partition_id) < Some(Offset(offsets.end)) {
             let fetched = fetcher.poll(SECOND).await;
-            assert!(self.world.now() < deadline, "{at} cannot be read: {:?}", fetched.errors);
+            assert!(self.world.now() < deadline, "{partition_id} cannot be read: {:?}", fetched.errors);
             if !fetched.errors.is_empty() {
                 break;
             }
@@ -310,16 +310,21 @@ impl Cluster {
         self.read(topic, partition).await.iter().map(|row| row.number).collect()
     }
 
-    pub async fn try_commit(&self, group: &str, at: TopicPartition, offset: i64) -> Result<(), ClientError> {
+    pub async fn try_commit(
+        &self,
+        group: &str,
+        partition: TopicPartition,
+        offset: i64,
+    ) -> Result<(), ClientError> {
         self.client
-            .commit_offsets(group, &[(at, OffsetCommit::from(Offset(offset)))].into())
+            .commit_offsets(group, &[(partition, OffsetCommit::from(Offset(offset)))].into())
             .await
             .remove(0)
             .1
     }
 
     pub async fn commit(&self, group: &str, topic: &str, partition: i32, offset: i64) {
-        self.try_commit(group, at(topic, partition), offset).await.unwrap();
+        self.try_commit(group, topic_partition(topic, partition), offset).await.unwrap();
     }
 
     /// The number of the record that a group would read next.
@@ -330,6 +335,6 @@ impl Cluster {
 
     pub async fn committed(&self, group: &str, topic: &str, partition: i32) -> Option<i64> {
         let offsets = self.client.fetch_offsets(group, None).await.ok()?;
-        offsets.get(&at(topic, partition)).map(|commit| commit.offset.0)
+        offsets.get(&topic_partition(topic, partition)).map(|commit| commit.offset.0)
     }
 }

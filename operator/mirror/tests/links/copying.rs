@@ -9,7 +9,7 @@ use security::scram::ScramMechanism;
 use serde_json::json;
 use wire::mirror_append_request::{MirrorAppendPartition, MirrorAppendRequest, MirrorAppendTopic};
 
-use crate::cluster::{acl, at, record};
+use crate::cluster::{acl, record, topic_partition};
 use crate::link::Link;
 use crate::*;
 
@@ -49,7 +49,7 @@ fn a_source_with_gaps_is_copied_in_both_modes() {
     in_both_modes(async |a, b, mode| {
         // Only a mirror topic can be given arbitrary gaps.
         a.create(TOPIC, 1, &[(wire::MIRROR_LINK_CONFIG, "older"), ("retention.ms", "-1")]).await;
-        a.client.mirror_end_offsets("older", &[at(TOPIC, 0)]).await.remove(0).1.unwrap();
+        a.client.mirror_end_offsets("older", &[topic_partition(TOPIC, 0)]).await.remove(0).1.unwrap();
         let mut records = Vec::new();
         for (base, numbers) in [(10, [0, 1]), (FAR, [2, 3])] {
             let mut batch = BatchBuilder::new().base_offset(Offset(base));

@@ -4,7 +4,7 @@ use api::mirror_worker::Reason;
 use security::acl::{Acl, Operation, Permission, ResourceType};
 use serde_json::json;
 
-use crate::cluster::{acl, at, record};
+use crate::cluster::{acl, record, topic_partition};
 use crate::link::Link;
 use crate::*;
 
@@ -71,7 +71,7 @@ fn deleted_offsets_go_on_the_target_unless_the_group_has_moved_there() {
             b.commit("a/partly", "local", 0, 0).await;
             b.commit("moved", &copy, 0, 8).await;
             a.client.delete_groups(&["deleted".to_owned(), "moved".to_owned()]).await;
-            a.client.delete_offsets("a/partly", &[at(TOPIC, 0)]).await;
+            a.client.delete_offsets("a/partly", &[topic_partition(TOPIC, 0)]).await;
             link.expect(0, async || link.checkpoint_count()).await;
             for (group, offset) in groups.into_iter().zip([None, None, Some(8)]) {
                 assert_eq!(b.committed(group, &copy, 0).await, offset, "{group}");

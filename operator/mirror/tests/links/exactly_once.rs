@@ -5,7 +5,7 @@ use std::cell::Cell;
 use api::mirror_worker::{Reason, state_topic};
 use serde_json::{Value, json};
 
-use crate::cluster::{at, record};
+use crate::cluster::{record, topic_partition};
 use crate::link::Link;
 use crate::*;
 
@@ -238,6 +238,6 @@ fn a_target_that_cannot_run_transactions_is_reported_and_gets_no_record() {
         restart_with(1);
         link.copied(b, TOPIC, 0, 0..10).await;
         link.settled().await;
-        assert_eq!(b.client.open_transactions(&at(&link.copy(TOPIC), 0)).await, Ok(Vec::new()));
+        assert_eq!(b.client.open_transactions(&topic_partition(&link.copy(TOPIC), 0)).await, Ok(Vec::new()));
     });
 }

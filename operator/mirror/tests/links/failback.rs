@@ -4,7 +4,7 @@ use api::mirror_worker::{Reason, TopicState};
 use client::{MirrorChange, MirrorMark, RankedMember};
 use serde_json::json;
 
-use crate::cluster::{Row, at};
+use crate::cluster::{Row, topic_partition};
 use crate::link::{Link, Outage};
 use crate::transactor::Transactor;
 use crate::*;
@@ -58,10 +58,10 @@ fn the_cut_waits_for_open_transactions_and_lies_before_those_that_span_it() {
             let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
             let mut first = Transactor::new(a, "first").await;
             let mut second = Transactor::new(a, "second").await;
-            first.write(&at(TOPIC, 0), 10..12).await.unwrap();
-            second.write(&at(TOPIC, 0), 12..14).await.unwrap();
+            first.write(&topic_partition(TOPIC, 0), 10..12).await.unwrap();
+            second.write(&topic_partition(TOPIC, 0), 12..14).await.unwrap();
             first.end(true).await;
-            first.write(&at(TOPIC, 0), 100..102).await.unwrap();
+            first.write(&topic_partition(TOPIC, 0), 100..102).await.unwrap();
             second.end(true).await;
             link.copied(b, TOPIC, 0, 0..14).await;
             link.fail_over(b).await;

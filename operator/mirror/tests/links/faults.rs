@@ -13,7 +13,7 @@ use client::{ElectionType, Producer, ProducerConfig};
 use model::ErrorCode;
 use serde_json::json;
 
-use crate::cluster::{Row, at, record};
+use crate::cluster::{Row, record, topic_partition};
 use crate::invariants::{STOPPING, STORED_WARNINGS, writable_by_marks};
 use crate::link::Link;
 use crate::*;
@@ -88,7 +88,7 @@ impl Workload<'_> {
             let behind = self.a.world.random(|rng| rng.below(10)) as i64;
             let offset = (end - behind).max(self.commits.borrow()[partition]);
             self.commits.borrow_mut()[partition] = offset;
-            while self.a.try_commit(GROUP, at(TOPIC, partition as i32), offset).await.is_err() {
+            while self.a.try_commit(GROUP, topic_partition(TOPIC, partition as i32), offset).await.is_err() {
                 self.pause(SECOND / 10..SECOND).await;
             }
             self.pause(SECOND / 10..SECOND).await;
@@ -97,12 +97,15 @@ impl Workload<'_> {
 
     async fn observe(&self) {
         while self.is_writing.get() {
-            for (at, commit) in self.b.client.fetch_offsets(GROUP, None).await.unwrap_or_default() {
-                let partition = at.partition.0 as usize;
+            for (topic_partition, commit) in
+                self.b.client.fetch_offsets(GROUP, None).await.unwrap_or_default()
+            {
+                let partition = topic_partition.partition.0 as usize;
                 let target = commit.offset.0;
                 let position = Position { partition, target, source: self.commits.borrow()[partition] };
                 let is_new = self.positions.borrow_mut().insert(position);
-                if is_new && let Some(offsets) = self.b.offsets(&self.copy, at.partition.0).await {
+                if is_new && let Some(offsets) = self.b.offsets(&self.copy, topic_partition.partition.0).await
+                {
                     assert!(target <= offsets.end, "{position:?} is past the copy, {offsets:?}");
                 }
             }

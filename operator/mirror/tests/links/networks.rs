@@ -3,7 +3,7 @@
 use api::mirror_worker::Reason;
 use ottla_mirror::Buffers;
 
-use crate::cluster::{at, record};
+use crate::cluster::{record, topic_partition};
 use crate::link::{Link, Outage};
 use crate::transactor::Transactor;
 use crate::*;
@@ -147,7 +147,7 @@ fn neither_an_open_transaction_nor_a_pause_is_a_lack_of_progress() {
             assert!(link.report().lag_records() > 0);
         };
         let mut transactor = Transactor::new(a, "open").await;
-        transactor.write(&at(TOPIC, 0), 10..12).await.unwrap();
+        transactor.write(&topic_partition(TOPIC, 0), 10..12).await.unwrap();
         has_no_problem(&link).await;
         link.restart(json!({"state": "Paused"})).await;
         transactor.end(true).await;

@@ -4,7 +4,7 @@ use api::mirror_worker::{Reason, TopicState};
 use security::acl::{Acl, Operation, Permission, ResourceType};
 use serde_json::json;
 
-use crate::cluster::{acl, at};
+use crate::cluster::{acl, topic_partition};
 use crate::link::Link;
 use crate::transactor::Transactor;
 use crate::*;
@@ -21,7 +21,7 @@ async fn writable(a: &Cluster, b: &Cluster, topic: &str) -> [bool; 2] {
 async fn waiting<'a>(a: &'a Cluster, b: &Cluster) -> (Link, Transactor<'a>) {
     let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
     let mut open = Transactor::new(a, "open").await;
-    open.write(&at(TOPIC, 0), 10..15).await.unwrap();
+    open.write(&topic_partition(TOPIC, 0), 10..15).await.unwrap();
     link.restart(json!({"state": "Promoted"})).await;
     link.expect([false, false], async || writable(a, b, TOPIC).await).await;
     (link, open)
@@ -114,9 +114,9 @@ fn a_transaction_arrives_with_its_group_offsets() {
             a.commit(GROUP, TOPIC, 0, 0).await;
             let mut open = Transactor::new(a, "open").await;
             if has_output {
-                open.write(&at("output", 0), 0..1).await.unwrap();
+                open.write(&topic_partition("output", 0), 0..1).await.unwrap();
             }
-            open.commit_offset(GROUP, &at(TOPIC, 0), 10).await;
+            open.commit_offset(GROUP, &topic_partition(TOPIC, 0), 10).await;
             link.restart(json!({"state": "Promoted"})).await;
             a.world.sleep(15 * SECOND).await;
             assert!(!b.is_writable(TOPIC).await, "the input is promoted before its group's offset is known");
@@ -136,7 +136,7 @@ fn a_promotion_waits_for_the_first_offset_of_a_group_in_a_partition() {
         let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         a.commit("other", TOPIC, 0, 0).await;
         let open = Transactor::new(a, "open").await;
-        open.commit_offset(GROUP, &at(TOPIC, 0), 10).await;
+        open.commit_offset(GROUP, &topic_partition(TOPIC, 0), 10).await;
         link.restart(json!({"state": "Promoted"})).await;
         assert!(link.reports(Reason::OpenTransaction).await.message.contains(GROUP));
         open.end(true).await;

@@ -6,7 +6,7 @@ use model::Offset;
 use security::acl::ResourceType;
 use serde_json::json;
 
-use crate::cluster::{acl, at};
+use crate::cluster::{acl, topic_partition};
 use crate::link::Link;
 use crate::*;
 
@@ -22,13 +22,13 @@ async fn enable(clusters: &[&Cluster]) {
 }
 
 async fn reset(cluster: &Cluster, offset: i64) {
-    let offsets = [(at(TOPIC, 0), Offset(offset).into())].into();
+    let offsets = [(topic_partition(TOPIC, 0), Offset(offset).into())].into();
     cluster.client.set_group_offsets(OffsetKind::Share, WORKERS, &offsets).await.remove(0).1.unwrap();
 }
 
 async fn start(cluster: &Cluster, topic: &str) -> Option<i64> {
     let mut offsets = cluster.client.describe_share_offsets(WORKERS).await.ok()?;
-    Some(offsets.remove(&at(topic, 0))?.ok()?.start?.0)
+    Some(offsets.remove(&topic_partition(topic, 0))?.ok()?.start?.0)
 }
 
 async fn config(cluster: &Cluster, key: &str) -> String {

@@ -4,7 +4,7 @@ use api::mirror_worker::{Reason, TopicState};
 use model::ErrorCode;
 use serde_json::json;
 
-use crate::cluster::at;
+use crate::cluster::topic_partition;
 use crate::link::Link;
 use crate::transactor::Transactor;
 use crate::*;
@@ -14,7 +14,7 @@ async fn held_back<'a>(a: &'a Cluster, b: &Cluster) -> (Link, Transactor<'a>) {
     a.create(TOPIC, 1, &[]).await;
     a.write(TOPIC, 0, 0..10).await;
     let mut open = Transactor::new(a, "open").await;
-    open.write(&at(TOPIC, 0), 10..15).await.unwrap();
+    open.write(&topic_partition(TOPIC, 0), 10..15).await.unwrap();
     let link = Link::start(a, b, PRESERVING, json!({}));
     link.copied(b, TOPIC, 0, 0..10).await;
     (link, open)
@@ -26,7 +26,7 @@ fn only_committed_records_are_copied_and_groups_resume_at_the_same_record() {
         a.create(TOPIC, 1, &[]).await;
         let mut first = Transactor::new(a, "first").await;
         let mut second = Transactor::new(a, "second").await;
-        let partition = at(TOPIC, 0);
+        let partition = topic_partition(TOPIC, 0);
         a.write(TOPIC, 0, 0..5).await;
         first.write(&partition, 900..905).await.unwrap();
         second.write(&partition, 5..10).await.unwrap();
@@ -74,11 +74,11 @@ fn a_copy_that_starts_at_the_end_has_all_of_an_open_transaction() {
         a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..10).await;
         let mut open = Transactor::new(a, "open").await;
-        open.write(&at(TOPIC, 0), 10..15).await.unwrap();
+        open.write(&topic_partition(TOPIC, 0), 10..15).await.unwrap();
         settings["topics"] = json!({"startFrom": "Latest"});
         let link = Link::start(a, b, mode, settings);
         link.reaches(TOPIC, TopicState::Mirroring).await;
-        open.write(&at(TOPIC, 0), 15..20).await.unwrap();
+        open.write(&topic_partition(TOPIC, 0), 15..20).await.unwrap();
         open.end(true).await;
         link.copied(b, TOPIC, 0, 10..20).await;
     });
@@ -92,7 +92,7 @@ fn a_promotion_waits_for_an_open_transaction_which_can_still_end() {
             link.restart(json!({"state": "Promoted"})).await;
             link.reports(Reason::OpenTransaction).await;
             if !commits {
-                let refused = open.write(&at(TOPIC, 0), 15..20).await.unwrap_err();
+                let refused = open.write(&topic_partition(TOPIC, 0), 15..20).await.unwrap_err();
                 assert_eq!(refused.code(), Some(ErrorCode::PolicyViolation));
             }
             open.end(commits).await;
@@ -103,7 +103,7 @@ fn a_promotion_waits_for_an_open_transaction_which_can_still_end() {
             // A late transaction on the old source must not make it diverge.
             refuses_transactions(a).await;
             let mut moved = Transactor::new(b, "open").await;
-            moved.write(&at(TOPIC, 0), end..20).await.unwrap();
+            moved.write(&topic_partition(TOPIC, 0), end..20).await.unwrap();
             moved.end(true).await;
             Link::start(b, a, PRESERVING, json!({})).copied(a, TOPIC, 0, 0..20).await;
             assert_eq!(a.read(TOPIC, 0).await, b.read(TOPIC, 0).await);
@@ -118,7 +118,7 @@ fn a_failover_leaves_no_transaction_open_on_the_target() {
         a.kill();
         ottla_mirror::fail_over(&b.client, &link.config().name, |_| true).await.unwrap();
         let mut moved = Transactor::new(b, "open").await;
-        moved.write(&at(TOPIC, 0), 20..25).await.unwrap();
+        moved.write(&topic_partition(TOPIC, 0), 20..25).await.unwrap();
         moved.end(true).await;
         assert_eq!(b.numbers(TOPIC, 0).await, Vec::from_iter((0..10).chain(20..25)));
     });
@@ -126,7 +126,7 @@ fn a_failover_leaves_no_transaction_open_on_the_target() {
 
 /// Checks that a transaction cannot write to the topic, can end either way, and leaves nothing in its log.
 async fn refuses_transactions(cluster: &Cluster) {
-    let partition = at(TOPIC, 0);
+    let partition = topic_partition(TOPIC, 0);
     let offsets = cluster.offsets(TOPIC, 0).await;
     for commits in [false, true] {
         let mut stray = Transactor::new(cluster, "stray").await;

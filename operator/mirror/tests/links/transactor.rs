@@ -28,26 +28,31 @@ impl<'a> Transactor<'a> {
     /// Writes one batch in the open transaction, or in a new one.
     pub async fn write(
         &mut self,
-        at: &TopicPartition,
+        partition: &TopicPartition,
         numbers: std::ops::Range<u64>,
     ) -> Result<(), ClientError> {
         let client = &self.cluster.client;
-        let refused = client.add_partitions_to_transaction(&self.producer, &[at.clone()].into()).await?;
+        let refused =
+            client.add_partitions_to_transaction(&self.producer, &[partition.clone()].into()).await?;
         assert!(refused.is_empty(), "{refused:?}");
-        if self.batches.topic_id(at).is_none() {
-            self.batches.assign(at, client.topic(&at.topic).await?.id, Some(self.producer.identity()));
+        if self.batches.topic_id(partition).is_none() {
+            self.batches.assign(
+                partition,
+                client.topic(&partition.topic).await?.id,
+                Some(self.producer.identity()),
+            );
         }
         let mut builder = BatchBuilder::new();
         for number in numbers.map(|number| number.to_string()) {
             let now = env::Env::wall_clock(client.env());
             builder.push(now, Some(number.as_bytes()), Some(number.as_bytes()), &[]);
         }
-        self.batches.produce(at, builder.build().into(), ());
+        self.batches.produce(partition, builder.build().into(), ());
         self.batches.next().await.remove(0).1.map(drop)
     }
 
     /// Adds a group's offset to the open transaction, or to a new one. Only for a cluster with one node.
-    pub async fn commit_offset(&self, group: &str, at: &TopicPartition, offset: i64) {
+    pub async fn commit_offset(&self, group: &str, partition: &TopicPartition, offset: i64) {
         let client = &self.cluster.client;
         let described = client.describe_transaction(self.id).await.unwrap();
         let producer_id = described.producer_id.0;
@@ -58,7 +63,7 @@ impl<'a> Transactor<'a> {
         let add = AddOffsetsToTxnRequest { transactional_id, producer_id, producer_epoch, group_id };
         assert_eq!(broker.request_at(&add, 3, LIMIT).await.unwrap().error_code, 0);
         let partitions = vec![TxnOffsetCommitRequestPartition {
-            partition_index: at.partition.0,
+            partition_index: partition.partition.0,
             committed_offset: offset,
             ..Default::default()
         }];
@@ -68,7 +73,7 @@ impl<'a> Transactor<'a> {
             producer_id,
             producer_epoch,
             topics: vec![TxnOffsetCommitRequestTopic {
-                name: at.topic.clone(),
+                name: partition.topic.clone(),
                 partitions,
                 ..Default::default()
             }],

@@ -24,13 +24,13 @@ impl Moves {
         rebalance: bool,
     ) {
         let mut hosted: BTreeMap<NodeId, BTreeMap<TopicPartition, PlacedPartition>> = BTreeMap::new();
-        for (at, placed) in partitions {
-            for broker in self.targets.get(at).unwrap_or(&placed.replicas) {
+        for (partition, placed) in partitions {
+            for broker in self.targets.get(partition).unwrap_or(&placed.replicas) {
                 let Some(dirs) = log_dirs.get(broker) else { continue };
-                let current_dir = (0..).zip(dirs.values()).find(|(_, replicas)| replicas.contains(at));
+                let current_dir = (0..).zip(dirs.values()).find(|(_, replicas)| replicas.contains(partition));
                 let replicas = current_dir.map(|(dir, _)| NodeId(dir)).into_iter().collect();
                 let replica = PlacedPartition { replicas, replication_factor: 1, bytes: placed.bytes };
-                hosted.entry(*broker).or_default().insert(at.clone(), replica);
+                hosted.entry(*broker).or_default().insert(partition.clone(), replica);
             }
         }
         for (broker, replicas) in hosted {
@@ -49,20 +49,20 @@ impl Moves {
                 draft.level(Measure::Replicas);
             }
             let Moves { targets, causes, .. } = draft.moves(|_| true);
-            for ((at, dirs), cause) in targets.into_iter().zip(causes.into_values()) {
-                let PlacedPartition { replicas: current_dir, bytes, .. } = &replicas[&at];
+            for ((partition, dirs), cause) in targets.into_iter().zip(causes.into_values()) {
+                let PlacedPartition { replicas: current_dir, bytes, .. } = &replicas[&partition];
                 let destinations = if current_dir.is_empty() {
                     &mut self.new_replica_dirs
                 } else {
                     self.bytes += bytes;
-                    self.causes.entry(at.clone()).or_insert(if cause == Cause::VolumeFull {
+                    self.causes.entry(partition.clone()).or_insert(if cause == Cause::VolumeFull {
                         cause
                     } else {
                         Cause::LogDirs
                     });
                     &mut self.relocations
                 };
-                destinations.entry(broker).or_default().insert(at, paths[&dirs[0]].clone());
+                destinations.entry(broker).or_default().insert(partition, paths[&dirs[0]].clone());
             }
         }
     }

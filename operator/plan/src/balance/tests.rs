@@ -32,15 +32,15 @@ fn place(sizes: &[u64], brokers: &Brokers, replication_factor: usize) -> Partiti
         let follower = |place: usize| (distance - 1 + place) % (ids.len() - 1) + 1;
         let places = (0..replication_factor).map(|place| if place == 0 { 0 } else { follower(place - 1) });
         let replicas = places.map(|place| ids[(index + place) % ids.len()]).collect();
-        let at = TopicPartition::new("orders", PartitionIndex(index as i32));
-        (at, PlacedPartition { replicas, replication_factor, bytes: *bytes })
+        let partition = TopicPartition::new("orders", PartitionIndex(index as i32));
+        (partition, PlacedPartition { replicas, replication_factor, bytes: *bytes })
     });
     placed.collect()
 }
 
 fn execute(partitions: &mut Partitions, moves: &Moves) {
-    for (at, replicas) in &moves.targets {
-        partitions.get_mut(at).unwrap().replicas.clone_from(replicas);
+    for (partition, replicas) in &moves.targets {
+        partitions.get_mut(partition).unwrap().replicas.clone_from(replicas);
     }
 }
 
@@ -110,8 +110,11 @@ fn partitions_with_enough_replicas_stay_when_others_get_more() {
     assert_eq!(resize(&partitions, &all).unwrap(), Moves::default());
     partitions.get_mut(&last).unwrap().replication_factor = 3;
     let moves = resize(&partitions, &all).unwrap();
-    let [(at, replicas)] = &moves.targets.iter().collect::<Vec<_>>()[..] else { panic!("{moves:?}") };
-    assert_eq!((*at, replicas[..2].to_vec(), moves.bytes), (&last, partitions[&last].replicas.clone(), 10));
+    let [(partition, replicas)] = &moves.targets.iter().collect::<Vec<_>>()[..] else { panic!("{moves:?}") };
+    assert_eq!(
+        (*partition, replicas[..2].to_vec(), moves.bytes),
+        (&last, partitions[&last].replicas.clone(), 10)
+    );
     assert!(replicas[2] >= NodeId(3), "{moves:?}");
     // Too few brokers is an error only for partitions whose replication factor changes.
     partitions.get_mut(&last).unwrap().replication_factor = 6;

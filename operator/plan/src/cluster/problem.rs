@@ -104,8 +104,8 @@ impl Problem {
 pub fn summarize_partitions<'a>(partitions: impl IntoIterator<Item = &'a TopicPartition>) -> Vec<String> {
     const COUNT_MAX: usize = 10;
     let mut topics: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
-    for at in partitions {
-        topics.entry(&at.topic).or_default().insert(at.partition.0);
+    for partition in partitions {
+        topics.entry(&partition.topic).or_default().insert(partition.partition.0);
     }
     let beyond = |count: usize| count.checked_sub(COUNT_MAX).filter(|more| *more > 0);
     let names = topics.iter().take(COUNT_MAX).map(|(topic, indexes)| {

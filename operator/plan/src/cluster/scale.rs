@@ -191,11 +191,11 @@ pub fn lost_rack(
     let rack = |id: &NodeId| brokers.get(id)?.as_ref();
     // A broker whose rack is not known yet may be in any.
     let left: BTreeSet<&String> = desired_brokers(facts).map(|id| rack(&id)).collect::<Option<_>>()?;
-    partitions.iter().filter(|(_, placed)| placed.replication_factor > left.len()).find_map(|(at, placed)| {
+    partitions.iter().filter(|(_, placed)| placed.replication_factor > left.len()).find_map(|(partition, placed)| {
         let now: BTreeSet<&String> = placed.replicas.iter().filter_map(rack).collect();
         let lost = now.difference(&left).next().filter(|_| now.len() > left.len())?;
         let message = format!(
-            "cannot scale down: partition {at} is in {} racks, and without rack {lost} only {} would be left: keep a \
+            "cannot scale down: partition {partition} is in {} racks, and without rack {lost} only {} would be left: keep a \
             broker in that rack, lower the replication factor, or reassign the partitions with ottla reassign",
             now.len(),
             left.len()

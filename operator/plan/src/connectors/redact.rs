@@ -148,7 +148,7 @@ pub(super) fn literal_passwords<'a>(key: &str, value: &'a str, is_declared: bool
 fn embedded_passwords(text: &str) -> Vec<Range<usize>> {
     let mut ranges = Vec::new();
     for (marker, separator, stop) in [("://", ':', '/'), (":thin:", '/', ':')] {
-        for start in text.match_indices(marker).map(|(at, _)| at + marker.len()) {
+        for start in text.match_indices(marker).map(|(position, _)| position + marker.len()) {
             let authority =
                 text[start..].split(|it: char| it.is_whitespace() || it == stop).next().unwrap_or_default();
             if let Some((login, _)) = authority.rsplit_once('@')
@@ -159,8 +159,8 @@ fn embedded_passwords(text: &str) -> Vec<Range<usize>> {
             }
         }
     }
-    for (at, header) in text.to_ascii_lowercase().match_indices("authorization:") {
-        let value = text[at + header.len()..].trim_start_matches(' ');
+    for (position, header) in text.to_ascii_lowercase().match_indices("authorization:") {
+        let value = text[position + header.len()..].trim_start_matches(' ');
         let is_scheme = |word: &str| {
             ["basic", "bearer", "token", "apikey"].iter().any(|it| word.eq_ignore_ascii_case(it))
         };
@@ -169,11 +169,11 @@ fn embedded_passwords(text: &str) -> Vec<Range<usize>> {
         }
     }
     let mut end = 0;
-    for (at, _) in text.match_indices('=') {
+    for (position, _) in text.match_indices('=') {
         let mut words =
-            text[..at].trim_end().rsplit(|it: char| !it.is_ascii_alphanumeric() && !"._-".contains(it));
-        if at >= end && words.next().is_some_and(is_password_name) {
-            let range = assigned_value(text, at + 1);
+            text[..position].trim_end().rsplit(|it: char| !it.is_ascii_alphanumeric() && !"._-".contains(it));
+        if position >= end && words.next().is_some_and(is_password_name) {
+            let range = assigned_value(text, position + 1);
             end = range.end;
             ranges.push(range);
         }

@@ -151,12 +151,12 @@ fn merge(value: &mut Value, name: &str, patch: &Value) {
             // Init containers run before the operator's sidecar, unless they are listed after it.
             let mut next = if name == "initContainers" { 0 } else { list.len() };
             for patch in patches {
-                let at = list.iter().position(|item| item[key] == patch[key]).unwrap_or_else(|| {
+                let index = list.iter().position(|item| item[key] == patch[key]).unwrap_or_else(|| {
                     list.insert(next, Value::Null);
                     next
                 });
-                merge(&mut list[at], "", patch);
-                next = next.max(at + 1);
+                merge(&mut list[index], "", patch);
+                next = next.max(index + 1);
             }
             *value = if list.is_empty() { Value::Null } else { list.into() };
         }

@@ -148,7 +148,7 @@ async fn partitions<E: Env>(client: &Client<E>, writable: &BTreeSet<i32>) -> Opt
         Vec::with_capacity(metadata.topics.values().map(|topic| topic.partitions.len()).sum());
     for (name, topic) in &metadata.topics {
         partitions.extend(topic.partitions.iter().map(|partition| ProbedPartition {
-            at: TopicPartition::new(name.clone(), partition.index),
+            topic_partition: TopicPartition::new(name.clone(), partition.index),
             leader: (partition.leader != NodeId::NONE).then_some(partition.leader.0),
             replicas: ids(&partition.replicas),
             isr: ids(&partition.isr),

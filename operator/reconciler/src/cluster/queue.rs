@@ -30,16 +30,16 @@ enum FirstRound {
 }
 
 impl Queue {
-    /// Schedules a cluster for `at`, unless it is already due earlier.
-    pub(super) fn add(&mut self, key: Key, at: Instant) {
-        let due = self.due.entry(key).or_insert(at);
-        *due = at.min(*due);
+    /// Schedules a cluster for `time`, unless it is already due earlier.
+    pub(super) fn add(&mut self, key: Key, time: Instant) {
+        let due = self.due.entry(key).or_insert(time);
+        *due = time.min(*due);
     }
 
-    /// Schedules all clusters for `at`. Every existing cluster is either scheduled or being reconciled.
-    pub(super) fn add_all(&mut self, at: Instant) {
+    /// Schedules all clusters for `time`. Every existing cluster is either scheduled or being reconciled.
+    pub(super) fn add_all(&mut self, time: Instant) {
         let keys: Vec<Key> = self.due.keys().chain(&self.running).cloned().collect();
-        keys.into_iter().for_each(|key| self.add(key, at));
+        keys.into_iter().for_each(|key| self.add(key, time));
     }
 
     /// Takes the cluster that has been due longest and is not being reconciled.

@@ -195,11 +195,14 @@ fn unreachable(error: &ClientError) -> Problem {
 
 /// The replicas of each partition, with its desired replication factor.
 fn placed(facts: &Facts, layout: &Layout) -> BTreeMap<TopicPartition, PlacedPartition> {
-    let placed = layout.partitions.iter().map(|(at, partition)| {
+    let placed = layout.partitions.iter().map(|(topic_partition, partition)| {
         let gate::Partition { replicas, bytes, .. } = partition;
-        let desired = facts.replication_factors.get(&at.topic);
+        let desired = facts.replication_factors.get(&topic_partition.topic);
         let replication_factor = desired.copied().unwrap_or(replicas.len());
-        (at.clone(), PlacedPartition { replicas: replicas.clone(), replication_factor, bytes: *bytes })
+        (
+            topic_partition.clone(),
+            PlacedPartition { replicas: replicas.clone(), replication_factor, bytes: *bytes },
+        )
     });
     placed.collect()
 }

@@ -63,11 +63,11 @@ impl<E: Env> OffsetMover<E> {
         let mut reported = BTreeSet::new();
         loop {
             let image = self.metadata.image();
-            let at = &shard.partition().at;
+            let partition = &shard.partition().topic_partition;
             let Some(count) = image.topic(OFFSETS_TOPIC).map(|topic| topic.partitions.len() as i32) else {
                 return;
             };
-            let is_own = |group_id: &str| group_partition(group_id, count) == at.partition;
+            let is_own = |group_id: &str| group_partition(group_id, count) == partition.partition;
             let group_ids = match self.runtime.read(&shard, |state| state.misplaced_groups(is_own)).await {
                 Ok(group_ids) if !group_ids.is_empty() => group_ids,
                 Err(ErrorCode::CoordinatorNotAvailable) => BTreeSet::new(),
@@ -78,7 +78,7 @@ impl<E: Env> OffsetMover<E> {
                     && backoff == BACKOFF_MAX
                     && reported.insert(Arc::clone(&group_id))
                 {
-                    tracing::warn!(partition = %at, group_id = &*group_id, %error,
+                    tracing::warn!(partition = %partition, group_id = &*group_id, %error,
                         "failed to move the offsets of a group to its new coordinator, after partitions were added to \
                         {OFFSETS_TOPIC}; retrying until they expire. The group must have no members, and this broker \
                         must be allowed to read the group and its topics");
@@ -117,7 +117,7 @@ impl<E: Env> OffsetMover<E> {
             let deleted = self.runtime.write(shard, |state, _, _| state.on_offsets_moved(group_id, &offsets));
             deleted.await.map_err(|_| unavailable("the old offsets cannot be deleted"))?;
         }
-        tracing::info!(partition = %shard.partition().at, group_id, moved_count,
+        tracing::info!(partition = %shard.partition().topic_partition, group_id, moved_count,
             "moved the offsets that a group's new coordinator lacked, after partitions were added to {OFFSETS_TOPIC}");
         Ok(())
     }

@@ -38,7 +38,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         let warn = |error: &dyn std::fmt::Display, remedy: &str| {
             let key = S::key_of(decision);
             if self.is_warning_due(key) {
-                tracing::warn!(partition = %partition.at, key, %error,
+                tracing::warn!(partition = %partition.topic_partition, key, %error,
                     "failed to store a change of the group or transactional id in `key`, which is discarded; {remedy}");
             }
         };

@@ -23,13 +23,13 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         partition: &Arc<Partition<E>>,
         after_load: impl FnOnce(Arc<Shard<E, S>>) -> F,
     ) {
-        if partition.at.topic != S::TOPIC {
+        if partition.topic_partition.topic != S::TOPIC {
             return;
         }
         let (state, deadlines_changed, listed_end) = Default::default();
         let shard =
             Arc::new(Shard { partition: Arc::clone(partition), state, deadlines_changed, listed_end });
-        self.shards.write().insert(partition.at.partition, Arc::clone(&shard));
+        self.shards.write().insert(partition.topic_partition.partition, Arc::clone(&shard));
         let load = Arc::clone(self).load(Arc::clone(&shard));
         let after_load = after_load(shard);
         self.node.spawn("load-coordinator", async move {
@@ -40,11 +40,11 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
 
     /// Unloads a partition of this runtime's topic, after the request that is using it.
     pub(crate) fn on_resigned(self: &Arc<Self>, partition: &Partition<E>) {
-        if partition.at.topic != S::TOPIC {
+        if partition.topic_partition.topic != S::TOPIC {
             return;
         }
         let runtime = Arc::clone(self);
-        let index = partition.at.partition;
+        let index = partition.topic_partition.partition;
         let Some(shard) = self.shards.write().remove(&index) else { return };
         self.unloading.lock().insert(index);
         self.node.spawn("unload-coordinator", async move {
@@ -55,7 +55,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
 
     /// Whether a request may still decide on the state of an earlier leadership. It must not be able to append.
     pub(crate) fn is_unloading(&self, partition: &Partition<E>) -> bool {
-        partition.at.topic == S::TOPIC && self.unloading.lock().contains(&partition.at.partition)
+        partition.topic_partition.topic == S::TOPIC
+            && self.unloading.lock().contains(&partition.topic_partition.partition)
     }
 
     pub(crate) async fn unload_all(&self) {
@@ -75,13 +76,13 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     async fn load(self: Arc<Self>, shard: Arc<Shard<E, S>>) {
         let started = self.node.env.now();
         let (mut state, record_count) = loop {
-            let mut state = S::empty(&self.config, shard.partition.at.partition);
+            let mut state = S::empty(&self.config, shard.partition.topic_partition.partition);
             match apply_log(&shard.partition, &mut state).await {
                 Ok(record_count) => break (state, record_count),
                 Err(ReadError::NotLeader) => return,
                 // Requests keep getting COORDINATOR_LOAD_IN_PROGRESS, so clients wait.
                 Err(error) => {
-                    self.logs.failures.read_failed(&shard.partition.at, &error);
+                    self.logs.failures.read_failed(&shard.partition.topic_partition, &error);
                     match &error {
                         ReadError::Storage(error) if !error.is_transient() => return,
                         _ if shard.partition.leader_epoch().is_none() => return,
@@ -92,7 +93,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         };
         if record_count > 0 {
             let load_ms = self.node.env.now().saturating_since(started).as_millis() as u64;
-            tracing::info!(partition = %shard.partition.at, record_count, load_ms, "loaded the coordinator's state");
+            tracing::info!(partition = %shard.partition.topic_partition, record_count, load_ms, "loaded the coordinator's state");
         }
         // Do not serve state that other replicas may still lack.
         let end = shard.partition.with(|log| log.log_end_offset());
@@ -125,7 +126,7 @@ async fn apply_log<E: Env>(
 /// Replays one batch, and returns the number of records.
 fn apply_batch<E: Env>(partition: &Partition<E>, batch: &bytes::Bytes, state: &mut impl StateMachine) -> u64 {
     let skip = |offset: Offset, error: &dyn std::fmt::Display| {
-        tracing::warn!(partition = %partition.at, offset = offset.0, %error, "skipping a coordinator record that cannot be decoded");
+        tracing::warn!(partition = %partition.topic_partition, offset = offset.0, %error, "skipping a coordinator record that cannot be decoded");
     };
     let records = match RecordIter::new(batch, DECOMPRESSED_BYTES_MAX) {
         Ok(records) => records,

@@ -31,10 +31,16 @@ impl<E: Env> Transactions<E> {
     ) -> Vec<ErrorCode> {
         let TransactionPartitions { transactional_id, producer, partitions, verify_only } = registration;
         let image = self.replicas.metadata.image();
-        let exists = |at: &TopicPartition| registration_of(&image, &at.topic, at.partition).is_some();
+        let exists = |partition: &TopicPartition| {
+            registration_of(&image, &partition.topic, partition.partition).is_some()
+        };
         if !partitions.iter().all(exists) {
-            let error = |at| {
-                if exists(at) { ErrorCode::OperationNotAttempted } else { ErrorCode::UnknownTopicOrPartition }
+            let error = |partition| {
+                if exists(partition) {
+                    ErrorCode::OperationNotAttempted
+                } else {
+                    ErrorCode::UnknownTopicOrPartition
+                }
             };
             return partitions.iter().map(error).collect();
         }
@@ -44,8 +50,8 @@ impl<E: Env> Transactions<E> {
             Request::AddPartitions { producer, partitions, version }
         };
         let response = self.handle(transactional_id, request).await;
-        let error = |at| match &response {
-            Ok(response) if response.unverified.contains(at) => ErrorCode::TransactionAbortable,
+        let error = |partition| match &response {
+            Ok(response) if response.unverified.contains(partition) => ErrorCode::TransactionAbortable,
             Ok(_) => ErrorCode::None,
             Err(error) => *error,
         };
@@ -125,7 +131,9 @@ impl<E: Env> Transactions<E> {
                 errors.insert((topic.name.as_str(), result.partition_index), result.partition_error_code);
             }
         }
-        let error = |at: &TopicPartition| errors.get(&(at.topic.as_str(), at.partition.0)).copied();
+        let error = |partition: &TopicPartition| {
+            errors.get(&(partition.topic.as_str(), partition.partition.0)).copied()
+        };
         let errors = registration.partitions.iter().map(error);
         errors.map(|error| error.map_or(ErrorCode::UnknownServerError, ErrorCode::from_code)).collect()
     }
@@ -150,8 +158,8 @@ impl Entry for AddPartitionsToTxnTransaction {
 fn entry(registration: TransactionPartitions<'_>) -> AddPartitionsToTxnTransaction {
     // Apache Kafka requires each topic to appear once.
     let mut topics = BTreeMap::<&str, Vec<i32>>::new();
-    for at in registration.partitions {
-        topics.entry(&at.topic).or_default().push(at.partition.0);
+    for partition in registration.partitions {
+        topics.entry(&partition.topic).or_default().push(partition.partition.0);
     }
     let topics = topics
         .into_iter()

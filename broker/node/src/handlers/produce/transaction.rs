@@ -62,7 +62,7 @@ impl<E: Env> Transaction<E> {
         for appended in all {
             let appended: &mut Appended<E> = appended;
             if let Appended::ToVerify(partition, ..) = &*appended {
-                partitions.push(partition.at.clone());
+                partitions.push(partition.topic_partition.clone());
                 waiting.push(appended);
             }
         }

@@ -234,7 +234,7 @@ impl Session {
         }
         // 0 would tell the client that the session never expires.
         let remaining_ms =
-            login.expires_at.map(|at| at.0.saturating_sub(server.node.env.wall_clock().0).max(1));
+            login.expires_at.map(|time| time.0.saturating_sub(server.node.env.wall_clock().0).max(1));
         let limits = [
             remaining_ms.map(|ms| Duration::from_millis(ms as u64)),
             security.session_lifetimes.get(&mechanism).copied(),

@@ -105,7 +105,9 @@ impl Session {
         {
             let now = server.node.env.now();
             let is_handshake = frame.starts_with(&ApiKey::SaslHandshake.key().to_be_bytes());
-            if is_handshake && renewed_at.is_none_or(|at| now.saturating_since(at) >= RENEWAL_INTERVAL_MIN) {
+            if is_handshake
+                && renewed_at.is_none_or(|time| now.saturating_since(time) >= RENEWAL_INTERVAL_MIN)
+            {
                 self.stage = Some(Stage::AwaitsHandshake { has_api_versions: true });
             } else if now >= *expires_at {
                 return Admission::Close(format!(

@@ -25,7 +25,9 @@ impl<E: Env> Assigner<E> {
         partition: &Arc<Partition<E>>,
         registration: &PartitionRegistration,
     ) -> bool {
-        let cut = image.mirror_cuts(&partition.at.topic).find(|cut| cut.partition == partition.at.partition);
+        let cut = image
+            .mirror_cuts(&partition.topic_partition.topic)
+            .find(|cut| cut.partition == partition.topic_partition.partition);
         let Some(cut) = cut.filter(|cut| cut.epoch <= registration.leader_epoch) else { return true };
         if partition.check_replica(-1).is_ok_and(|epoch| epoch >= cut.epoch) {
             return true;
@@ -57,9 +59,9 @@ impl<E: Env> Assigner<E> {
 async fn truncate<E: Env>(replicas: &ReplicaManager<E>, partition: &Arc<Partition<E>>, offset: Offset) {
     let truncation = Truncation::begin(partition);
     let from = partition.with(|log| log.log_end_offset()).0;
-    tracing::info!(partition = %partition.at, from, to = offset.0, "truncating the log for a mirror link");
+    tracing::info!(partition = %partition.topic_partition, from, to = offset.0, "truncating the log for a mirror link");
     if let Err(error) = storage::truncate_to(&**partition, offset, || !replicas.node.is_stopping()).await {
-        replicas.logs.failures.log_failed(&partition.at, &error);
+        replicas.logs.failures.log_failed(&partition.topic_partition, &error);
         replicas.node.env.sleep(RETRY_BACKOFF).await;
     }
     replicas.logs.failures.queue_corrupt_segments(&**partition);

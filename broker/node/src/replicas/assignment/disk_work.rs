@@ -43,12 +43,15 @@ impl<E: Env> Assigner<E> {
             {
                 let _exclusive = unopened.hold().await;
                 let mut changes = self.current_changes(Some(applying));
-                batch.iter().filter(|_| !node.is_stopping()).for_each(|at| self.assign(&mut changes, at));
+                batch
+                    .iter()
+                    .filter(|_| !node.is_stopping())
+                    .for_each(|partition| self.assign(&mut changes, partition));
                 self.start_disk_work(changes);
             }
             tasks.closed().await;
             self.replicas.truncations.retry().await;
-            if batch.iter().any(|at| unopened.contains(at)) {
+            if batch.iter().any(|partition| unopened.contains(partition)) {
                 return;
             }
         }
@@ -102,28 +105,28 @@ impl<E: Env> Assigner<E> {
         log: Option<Log<E>>,
     ) -> Option<Arc<Partition<E>>> {
         let ReplicaManager { node, logs, truncations, .. } = &*self.replicas;
-        let at = TopicPartition::new(&*opening.topic.name, opening.index);
+        let topic_partition = TopicPartition::new(&*opening.topic.name, opening.index);
         let topic_id = opening.topic.id;
         let partition = log.map(|mut log| {
             if !before.configs.ptr_eq(&changes.image.configs) {
-                log.set_config(self.config_of(changes, topic_id, &at.topic).0);
+                log.set_config(self.config_of(changes, topic_id, &topic_partition.topic).0);
             }
-            Arc::new(Partition::new(at.clone(), topic_id, log, &logs.changed))
+            Arc::new(Partition::new(topic_partition.clone(), topic_id, log, &logs.changed))
         });
-        if self.assigned(&changes.image, &at).is_none_or(|(topic, _)| topic.id != topic_id) {
-            logs.unopened.remove(&at);
-            changes.removals.push((at, partition));
+        if self.assigned(&changes.image, &topic_partition).is_none_or(|(topic, _)| topic.id != topic_id) {
+            logs.unopened.remove(&topic_partition);
+            changes.removals.push((topic_partition, partition));
             return None;
         }
-        logs.unopened.set_busy(&at, false);
+        logs.unopened.set_busy(&topic_partition, false);
         let partition = partition?;
-        logs.table.insert(at.clone(), topic_id, Arc::clone(&partition));
-        if logs.unopened.remove(&at) && !opening.shutdown_state.is_clean {
+        logs.table.insert(topic_partition.clone(), topic_id, Arc::clone(&partition));
+        if logs.unopened.remove(&topic_partition) && !opening.shutdown_state.is_clean {
             // Startup has already checkpointed the recovery of the other logs.
             truncations.defer(Truncation::begin(&partition));
         }
         if !node.is_stopping() {
-            self.assign(changes, &at);
+            self.assign(changes, &topic_partition);
         }
         Some(partition)
     }
@@ -137,9 +140,9 @@ impl<E: Env> Assigner<E> {
         let ReplicaManager { node, logs, .. } = &*self.replicas;
         let mut turn = Turn::default();
         let (sender, mut retired) = tokio::sync::mpsc::unbounded_channel();
-        for (at, partition) in removals {
+        for (topic_partition, partition) in removals {
             turn.step().await;
-            let retiring = Arc::clone(&self).retire(at, partition);
+            let retiring = Arc::clone(&self).retire(topic_partition, partition);
             let sender = sender.clone();
             node.env.spawn("retire-log", async move { drop(sender.send(retiring.await)) });
         }
@@ -149,19 +152,23 @@ impl<E: Env> Assigner<E> {
             logs.remove(&group).await;
             let _exclusive = logs.unopened.hold().await;
             let mut changes = self.current_changes(applying.clone());
-            for Retired { at, .. } in &std::mem::take(&mut group) {
+            for Retired { topic_partition, .. } in &std::mem::take(&mut group) {
                 turn.step().await;
-                logs.unopened.set_busy(at, false);
+                logs.unopened.set_busy(topic_partition, false);
                 if !node.is_stopping() {
-                    self.assign(&mut changes, at);
+                    self.assign(&mut changes, topic_partition);
                 }
             }
             self.start_disk_work(changes);
         }
     }
 
-    async fn retire(self: Arc<Self>, at: TopicPartition, partition: Option<Arc<Partition<E>>>) -> Retired {
-        let Some(partition) = partition else { return Retired::unopened(at) };
+    async fn retire(
+        self: Arc<Self>,
+        topic_partition: TopicPartition,
+        partition: Option<Arc<Partition<E>>>,
+    ) -> Retired {
+        let Some(partition) = partition else { return Retired::unopened(topic_partition) };
         while !partition.resign() {
             self.replicas.node.env.sleep(STALL_CHECK_INTERVAL).await;
         }

@@ -70,20 +70,26 @@ async fn leader_epoch_end<E: Env>(
     epoch: LeaderEpoch,
 ) -> Result<EpochEnd, ClientError> {
     let requested = OffsetForLeaderPartition {
-        partition: partition.at.partition.0,
+        partition: partition.topic_partition.partition.0,
         current_leader_epoch: following.epoch.0,
         leader_epoch: epoch.0,
     };
     let request = OffsetForLeaderEpochRequest {
         replica_id: node.config.node_id.0,
-        topics: vec![OffsetForLeaderTopic { topic: partition.at.topic.clone(), partitions: vec![requested] }],
+        topics: vec![OffsetForLeaderTopic {
+            topic: partition.topic_partition.topic.clone(),
+            partitions: vec![requested],
+        }],
     };
     let response = connection.request(&request, node.config.request_timeout).await?;
     let response = response.topics.iter().flat_map(|topic| &topic.partitions).next();
     let response = response.ok_or_else(|| {
-        ClientError::NotAvailable(format!("the leader returned no epoch end offset for {}", partition.at))
+        ClientError::NotAvailable(format!(
+            "the leader returned no epoch end offset for {}",
+            partition.topic_partition
+        ))
     })?;
-    ClientError::check(|| format!("epochs of {}", partition.at), response.error_code, None)?;
+    ClientError::check(|| format!("epochs of {}", partition.topic_partition), response.error_code, None)?;
     Ok(EpochEnd { epoch: LeaderEpoch(response.leader_epoch), end: Offset(response.end_offset) })
 }
 
@@ -107,20 +113,23 @@ pub(super) async fn list_offset<E: Env>(
     timestamp: i64,
 ) -> Result<(Offset, LeaderEpoch), ClientError> {
     let requested = ListOffsetsPartition {
-        partition_index: partition.at.partition.0,
+        partition_index: partition.topic_partition.partition.0,
         current_leader_epoch: following.epoch.0,
         timestamp,
     };
     let request = ListOffsetsRequest {
         replica_id: node.config.node_id.0,
-        topics: vec![ListOffsetsTopic { name: partition.at.topic.clone(), partitions: vec![requested] }],
+        topics: vec![ListOffsetsTopic {
+            name: partition.topic_partition.topic.clone(),
+            partitions: vec![requested],
+        }],
         ..ListOffsetsRequest::default()
     };
     let response = connection.request(&request, node.config.request_timeout).await?;
     let response = response.topics.iter().flat_map(|topic| &topic.partitions).next();
     let response = response.ok_or_else(|| {
-        ClientError::NotAvailable(format!("the leader returned no offset for {}", partition.at))
+        ClientError::NotAvailable(format!("the leader returned no offset for {}", partition.topic_partition))
     })?;
-    ClientError::check(|| format!("offsets of {}", partition.at), response.error_code, None)?;
+    ClientError::check(|| format!("offsets of {}", partition.topic_partition), response.error_code, None)?;
     Ok((Offset(response.offset), LeaderEpoch(response.leader_epoch)))
 }

@@ -34,13 +34,15 @@ pub(super) fn must_restart<E: Env>(
     let image = manager.metadata.image();
     let own_id = manager.node.config.node_id;
     let topic = image.topic_by_id(partition.topic_id).filter(|_| source != leader);
-    topic.and_then(|topic| topic.partitions.get(&partition.at.partition)).is_some_and(|registration| {
-        let mut candidates =
-            registration.isr.iter().chain(&registration.elr).chain(&registration.last_known_elr);
-        (source != NodeId::NONE || registration.adding_replicas.contains(&own_id))
-            && !candidates.any(|id| *id == own_id)
-            && lacks_records(end, records)
-    })
+    topic.and_then(|topic| topic.partitions.get(&partition.topic_partition.partition)).is_some_and(
+        |registration| {
+            let mut candidates =
+                registration.isr.iter().chain(&registration.elr).chain(&registration.last_known_elr);
+            (source != NodeId::NONE || registration.adding_replicas.contains(&own_id))
+                && !candidates.any(|id| *id == own_id)
+                && lacks_records(end, records)
+        },
+    )
 }
 
 /// Whether compaction has removed records from the batches that follow `next`.

@@ -123,7 +123,7 @@ async fn truncate<E: Env>(
         let Some(truncation) = Truncation::begin_as_follower(&partition, following) else { continue };
         let end = common_end(&partition, &data);
         if let Err(error) = truncation.truncate_to(&manager.node.env, following, end).await {
-            manager.logs.failures.log_failed(&partition.at, &error);
+            manager.logs.failures.log_failed(&partition.topic_partition, &error);
             failures.extend(failed(&manager, &partition, following, &error.to_string()));
         }
         manager.logs.failures.queue_corrupt_segments(&*partition);
@@ -141,7 +141,12 @@ fn failed<E: Env>(
     reason: &str,
 ) -> Option<PartitionKey> {
     partition.follows(following).then(|| {
-        manager.failures.partition_failed(following.leader, &partition.at, reason, manager.node.env.now());
+        manager.failures.partition_failed(
+            following.leader,
+            &partition.topic_partition,
+            reason,
+            manager.node.env.now(),
+        );
         partition.key()
     })
 }

@@ -35,7 +35,9 @@ impl<E: Env> FetcherManager<E> {
         let image = self.metadata.image();
         let mut by_leader = BTreeMap::new();
         for partition in self.logs.table.all() {
-            let Some(state) = image.partition(partition.topic_id, partition.at.partition) else { continue };
+            let Some(state) = image.partition(partition.topic_id, partition.topic_partition.partition) else {
+                continue;
+            };
             let leader = state.leader;
             if leader == NodeId::NONE || state.isr.contains(&self.node.config.node_id) {
                 continue;

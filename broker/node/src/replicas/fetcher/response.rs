@@ -61,7 +61,7 @@ fn report_stall<E: Env>(partition: &Partition<E>, following: FollowedLeader, err
     let attempts = partition.stalled_fetch_count.fetch_add(1, Ordering::Relaxed).wrapping_add(1);
     if attempts.is_power_of_two() {
         let offset = partition.with(|log| log.log_end_offset());
-        tracing::warn!(partition = %partition.at, leader = following.leader.0, offset = offset.0, %error, attempts,
+        tracing::warn!(partition = %partition.topic_partition, leader = following.leader.0, offset = offset.0, %error, attempts,
             "failed to replicate corrupt or unreadable records of the leader; retrying until the leader has repaired them");
     }
 }
@@ -76,7 +76,7 @@ pub(super) async fn process_partition<E: Env>(
     precede_marker: bool,
 ) -> Result<(), String> {
     let storage_failed = |error: LogError| {
-        manager.logs.failures.log_failed(&partition.at, &error);
+        manager.logs.failures.log_failed(&partition.topic_partition, &error);
         error.to_string()
     };
     match ErrorCode::from_code(data.error_code) {
@@ -91,7 +91,7 @@ pub(super) async fn process_partition<E: Env>(
                 let Some(truncation) = Truncation::begin_as_follower(partition, following) else {
                     return Ok(());
                 };
-                tracing::info!(partition = %partition.at, leader = following.leader.0,
+                tracing::info!(partition = %partition.topic_partition, leader = following.leader.0,
                     "restarting the first copy of a compacted partition, because its leader may have removed tombstones or \
                      markers of the records copied so far");
                 let truncated =
@@ -128,7 +128,7 @@ pub(super) async fn process_partition<E: Env>(
                 if matches!(error, AppendError::Invalid(_) | AppendError::UnexpectedOffset { .. }) {
                     report_stall(partition, following, &error);
                 }
-                manager.logs.failures.append_failed(&partition.at, &error);
+                manager.logs.failures.append_failed(&partition.topic_partition, &error);
                 error.to_string()
             })?;
             let Some(info) = info else { return Ok(()) };

@@ -43,7 +43,7 @@ pub(super) async fn skip_uploaded<E: Env>(
             Err(error) => {
                 let attempts = partition.stalled_fetch_count.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
                 if attempts >= 4 && attempts.is_power_of_two() {
-                    tracing::warn!(partition = %partition.at, %error, attempts, "failed to start a replica from the bucket; retrying");
+                    tracing::warn!(partition = %partition.topic_partition, %error, attempts, "failed to start a replica from the bucket; retrying");
                 }
             }
         }
@@ -68,14 +68,14 @@ async fn restart<E: Env>(
     // Its metadata may be behind the leader's.
     partition.with(|log| log.config().tiering).ok_or("the topic is not tiered on this broker")?;
     let Some(truncation) = Truncation::begin_as_follower(partition, following) else { return Ok(()) };
-    tracing::info!(partition = %partition.at, leader = following.leader.0, offset = history.offsets.end.0,
+    tracing::info!(partition = %partition.topic_partition, leader = following.leader.0, offset = history.offsets.end.0,
         "starting the replica after the records that are in the bucket");
     let own = Arc::clone(partition);
     let restart = async move { storage::restart_after(&*own, history, || own.follows(following)).await };
     let restarted = spawn_detached(&manager.node.env, "truncate", restart).await;
     manager.truncations.checkpoint(vec![truncation]).await;
     restarted.map_err(|error| {
-        manager.logs.failures.log_failed(&partition.at, &error);
+        manager.logs.failures.log_failed(&partition.topic_partition, &error);
         error.to_string()
     })
 }

@@ -30,8 +30,9 @@ async fn partition(env: &SimEnv, config: &Arc<LogConfig>) -> Partition<SimEnv> {
         high_watermark: Offset(0),
         first_dirty_offset: Offset(0),
     };
-    let at = TopicPartition::new("t", PartitionIndex(0));
-    let partition = Partition::new(at, Uuid::default(), log.open().await.unwrap(), &Arc::default());
+    let topic_partition = TopicPartition::new("t", PartitionIndex(0));
+    let partition =
+        Partition::new(topic_partition, Uuid::default(), log.open().await.unwrap(), &Arc::default());
     storage::create(&partition).await.unwrap();
     partition
 }

@@ -386,7 +386,7 @@ pub(super) fn failed_read<E: Env>(
     partition: &Partition<E>,
     error: &ReadError,
 ) -> PartitionRead<E> {
-    replicas.logs.failures.read_failed(&partition.at, error);
+    replicas.logs.failures.read_failed(&partition.topic_partition, error);
     PartitionRead::failed(match error {
         // Clients retry this error, and the segment may be repaired soon.
         ReadError::Corrupt { .. }

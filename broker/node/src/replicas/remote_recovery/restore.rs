@@ -34,8 +34,9 @@ impl<E: Env> RemoteRecovery<E> {
         let restore = restore().ok_or("the restore was cancelled")?;
 
         let report = |error: &RemoteError| self.remote.claim_failed(partition, error);
-        let tail =
-            Box::pin(self.remote.topic_tail(&restore, partition.at.partition.0)).await.inspect_err(report)?;
+        let tail = Box::pin(self.remote.topic_tail(&restore, partition.topic_partition.partition.0))
+            .await
+            .inspect_err(report)?;
         let Some(tail) = tail else { return Ok(()) };
 
         let mut recovery = Recovery::default();

@@ -59,7 +59,7 @@ impl<E: Env> DeadLetterWriter<E> {
         let node = &self.replicas.node;
         let destination = self.destination(&queue.topic, shared.key.partition).await?;
 
-        let reserved_bytes = self.reservation_bytes(&shared.log.at.topic, &destination);
+        let reserved_bytes = self.reservation_bytes(&shared.log.topic_partition.topic, &destination);
         let mut reserved = self.memory.acquire_many(reserved_bytes as u32).await.expect("it is never closed");
         let EncodedLetters { bytes, count, uncopied } =
             self.encode(shared, queue, letters, &destination).await?;
@@ -76,7 +76,7 @@ impl<E: Env> DeadLetterWriter<E> {
         node.metrics.dead_letters.written.add(count as u64);
         node.metrics.dead_letters.uncopied.add(uncopied.len() as u64);
         if let Some((offset, reason)) = uncopied.first() {
-            tracing::warn!(group_id = &*shared.key.group_id, partition = %shared.log.at, offset, count = uncopied.len(),
+            tracing::warn!(group_id = &*shared.key.group_id, partition = %shared.log.topic_partition, offset, count = uncopied.len(),
                 topic = queue.topic, reason, "failed to copy keys and values; these dead letters have only their headers");
         }
         Ok(count)
@@ -116,7 +116,7 @@ impl<E: Env> DeadLetterWriter<E> {
         let node = &self.replicas.node;
         let batch = LetterBatch::new(
             Arc::clone(&shared.key.group_id),
-            shared.log.at.clone(),
+            shared.log.topic_partition.clone(),
             letters.to_vec(),
             node.env.wall_clock(),
             destination.batch_bytes_max,
@@ -151,7 +151,7 @@ impl<E: Env> DeadLetterWriter<E> {
         let needs_all = true;
         let written = partition.append_waiting(&node.env, &batch, needs_all).await.map_err(|error| {
             if let PartitionError::Append(error) = &error {
-                logs.failures.append_failed(&partition.at, error);
+                logs.failures.append_failed(&partition.topic_partition, error);
             }
             error.code()
         })?;

@@ -67,9 +67,9 @@ fn a_commit_that_times_out_on_a_follower_gets_coordinator_not_available() {
         let controller = client.describe_quorum().await.unwrap().leader.0;
         let coordinator = controller % 3 + 1;
         let follower = (controller + 1) % 3 + 1;
-        let at = TopicPartition::new("__consumer_offsets", model::group_partition("group", 50));
-        reassign(&world, &client, &at, &[coordinator]).await;
-        reassign(&world, &client, &at, &[coordinator, follower]).await;
+        let partition = TopicPartition::new("__consumer_offsets", model::group_partition("group", 50));
+        reassign(&world, &client, &partition, &[coordinator]).await;
+        reassign(&world, &client, &partition, &[coordinator, follower]).await;
         world.sleep(Duration::from_secs(3)).await;
         commit(&client, 2).await;
         // Both brokers still reach the controller, so the follower stays in the ISR until it has lagged for 30 seconds.

@@ -46,13 +46,13 @@ fn one_of_two_disks_is_replaced() {
             }
             let client = client_of_all(&world, &NODES).await;
             create(&client, TOPIC, 1).await;
-            let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+            let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
             let all = (0..PARTITION_COUNT).map(|index| TopicPartition::new(TOPIC, PartitionIndex(index)));
-            for at in all.clone() {
-                reassign(&world, &client, &at, &[1]).await;
+            for partition in all.clone() {
+                reassign(&world, &client, &partition, &[1]).await;
             }
             write(&client, TOPIC, 0..60).await;
-            let paths = all.clone().map(|at| (at, "/second".to_owned())).collect();
+            let paths = all.clone().map(|partition| (partition, "/second".to_owned())).collect();
             for (_, result) in client.alter_replica_log_dirs(NodeId(3), &paths).await.unwrap() {
                 assert_eq!(result.unwrap_err().code(), Some(ErrorCode::ReplicaNotAvailable));
             }
@@ -62,8 +62,8 @@ fn one_of_two_disks_is_replaced() {
             let rate = vec![client::AlterConfig { name, op: client::AlterConfigOp::Set, value }];
             let configs = [(client::ConfigResource::broker(None), rate)].into();
             client.incremental_alter_configs(&configs, false).await.remove(0).1.unwrap();
-            for at in all {
-                reassign(&world, &client, &at, &[1, 3]).await;
+            for partition in all {
+                reassign(&world, &client, &partition, &[1, 3]).await;
             }
             world.sleep(Duration::from_secs(5)).await;
             let dirs = client.describe_log_dirs(&[NodeId(3)]).await.remove(0).1.unwrap();
@@ -73,7 +73,7 @@ fn one_of_two_disks_is_replaced() {
             format_at(&["/third"], &hosts[2], 3, &[]).await;
             start_with(&hosts[2], with("/third"));
             world.sleep(Duration::from_secs(20)).await;
-            reassign(&world, &client, &at, &[3]).await;
+            reassign(&world, &client, &partition, &[3]).await;
             read(&client, TOPIC, 0..60).await;
         });
     }
@@ -151,18 +151,18 @@ fn logs_wait_until_new_metadata_has_caught_up() {
             }
             create(&client, TOPIC, 1).await;
             write(&client, TOPIC, 0..60).await;
-            let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+            let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
             client
-                .alter_replica_log_dirs(NodeId(4), &[(at.clone(), "/second".to_owned())].into())
+                .alter_replica_log_dirs(NodeId(4), &[(partition.clone(), "/second".to_owned())].into())
                 .await
                 .unwrap();
-            client.delete_records(&[(at.clone(), Some(Offset(1)))].into()).await.remove(0).1.unwrap();
+            client.delete_records(&[(partition.clone(), Some(Offset(1)))].into()).await.remove(0).1.unwrap();
             world.sleep(2 * with(DIR).log_start_checkpoint_interval).await;
             broker.kill();
             format_at(&["/new"], &broker, 4, &[]).await;
             start_with(&broker, with("/new"));
             world.sleep(Duration::from_secs(20)).await;
-            let expected = [(at, OffsetSpec::Earliest)].into();
+            let expected = [(partition, OffsetSpec::Earliest)].into();
             let start = client.list_offsets(&expected, IsolationLevel::ReadUncommitted).await.remove(0).1;
             assert_eq!(start.unwrap().offset, Some(Offset(1)), "seed {seed}");
         });

@@ -75,8 +75,8 @@ fn open_transactions_time_out_and_groups_keep_their_offsets() {
         world.block_on(async {
             let mut writer = Writer::start(&world, &hosts, &[]).await;
             let client = writer.client.clone();
-            let at = |index| TopicPartition::new(TOPIC, PartitionIndex(index));
-            let both = [0, 1].map(|index| (at(index), OffsetCommit::from(Offset(5)))).into();
+            let partition = |index| TopicPartition::new(TOPIC, PartitionIndex(index));
+            let both = [0, 1].map(|index| (partition(index), OffsetCommit::from(Offset(5)))).into();
             for group in ["group", "idle"] {
                 client.commit_offsets(group, &both).await.into_iter().for_each(|(_, done)| done.unwrap());
             }

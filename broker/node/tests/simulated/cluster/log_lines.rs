@@ -63,17 +63,17 @@ fn leader_changes_isr_changes_and_truncations_are_logged() {
         create(&client, TOPIC, 3).await;
         write(&client, TOPIC, 0..60).await;
         assert_eq!(log.take(), [""; 0], "a new topic is no change");
-        let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+        let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         let leader = partitions(&client).await[0].leader.0;
         let assert_logged = |messages: &[&str]| {
             let lines = log.take();
             for message in messages {
-                let prefix = format!("INFO message={message} partition={at} ");
+                let prefix = format!("INFO message={message} partition={partition} ");
                 assert!(lines.iter().any(|line| line.starts_with(&prefix)), "{prefix}: {lines:#?}");
             }
         };
 
-        write_to_isolated_leader(&world, &hosts, leader, &at).await;
+        write_to_isolated_leader(&world, &hosts, leader, &partition).await;
         world.sleep(Duration::from_secs(30)).await;
         assert_logged(&["partition leader changed", "ISR shrank"]);
 
@@ -81,10 +81,10 @@ fn leader_changes_isr_changes_and_truncations_are_logged() {
         world.sleep(Duration::from_secs(20)).await;
         assert_logged(&["truncating the log to match the leader's", "ISR expanded"]);
 
-        reassign(&world, &client, &at, &[1]).await;
+        reassign(&world, &client, &partition, &[1]).await;
         world.sleep(Duration::from_secs(1)).await;
         log.take();
-        reassign(&world, &client, &at, &[1, 2]).await;
+        reassign(&world, &client, &partition, &[1, 2]).await;
         world.sleep(Duration::from_secs(1)).await;
         assert_logged(&["partition reassignment started", "partition reassignment ended"]);
     });

@@ -37,7 +37,7 @@ fn a_slow_line_is_no_timeout() {
         let client = start_all(&world, &hosts).await;
         create(&client, TOPIC, 3).await;
         write(&client, TOPIC, 0..60).await;
-        let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+        let topic_partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         let leader = &hosts[partitions(&client).await[0].leader.0 as usize - 1];
 
         let distant = world.host("distant");
@@ -47,14 +47,14 @@ fn a_slow_line_is_no_timeout() {
         let producer = Producer::new(distant.clone(), config);
         let record = ProducerRecord {
             topic: TOPIC.to_owned(),
-            partition: Some(at.partition),
+            partition: Some(topic_partition.partition),
             value: Some(vec![0; 900_000].into()),
             ..ProducerRecord::default()
         };
         producer.send(record).await.unwrap().wait().await.unwrap();
 
         // Consumers get the record only once a follower has it.
-        let start = [(at, StartAt::Spec(OffsetSpec::Earliest))];
+        let start = [(topic_partition, StartAt::Spec(OffsetSpec::Earliest))];
         let mut consumer = Consumer::of_partitions(distant, ConsumerConfig::default(), start);
         let mut received_bytes = 0;
         while received_bytes < 900_000 {

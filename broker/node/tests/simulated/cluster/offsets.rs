@@ -13,8 +13,8 @@ const LIMIT: Duration = Duration::from_secs(10);
 async fn coordinator_of(client: &Client<SimEnv>, group: &str) -> usize {
     let metadata = client.all_topics().await.unwrap();
     let partitions = &metadata.topics["__consumer_offsets"].partitions;
-    let at = model::group_partition(group, partitions.len() as i32);
-    partitions[at.0 as usize].leader.0 as usize - 1
+    let index = model::group_partition(group, partitions.len() as i32);
+    partitions[index.0 as usize].leader.0 as usize - 1
 }
 
 /// Goal: a partitioned coordinator does not return unreplicated offsets, which its successor would not have.

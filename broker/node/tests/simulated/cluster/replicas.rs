@@ -72,15 +72,15 @@ fn truncation_lowers_the_recovery_point() {
             let client = client_of_all(&world, &NODES).await;
             create(&client, TOPIC, 3).await;
             write(&client, TOPIC, 0..60).await;
-            let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+            let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
             let leader = partitions(&client).await[0].leader.0;
-            let host = write_to_isolated_leader(&world, &hosts, leader, &at).await;
+            let host = write_to_isolated_leader(&world, &hosts, leader, &partition).await;
             // The recovery point is checkpointed once a minute.
             world.sleep(Duration::from_secs(70)).await;
             let flushed = async || {
                 let checkpoint =
                     OffsetCheckpoint::RecoveryPoint.read(&host.boot(), Path::new(DIR)).await.unwrap();
-                checkpoint[&at]
+                checkpoint[&partition]
             };
             let before = flushed().await;
             world.heal();
@@ -98,7 +98,7 @@ fn a_follower_truncated_inside_a_batch_of_the_leader_rejoins_the_isr() {
     world.block_on(async {
         let client = start_all(&world, &hosts).await;
         create(&client, TOPIC, 3).await;
-        let at = TopicPartition::new(TOPIC, PartitionIndex(0));
+        let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         let leader = partitions(&client).await[0].leader.0;
         let host = &hosts[leader as usize - 1];
         for other in hosts.iter().filter(|other| other.name() != host.name()) {
@@ -106,7 +106,7 @@ fn a_follower_truncated_inside_a_batch_of_the_leader_rejoins_the_isr() {
         }
         let record = |value: String| ProducerRecord {
             topic: TOPIC.to_owned(),
-            partition: Some(at.partition),
+            partition: Some(partition.partition),
             value: Some(value.into()),
             ..ProducerRecord::default()
         };
@@ -128,7 +128,7 @@ fn a_follower_truncated_inside_a_batch_of_the_leader_rejoins_the_isr() {
             producer.send(record(number.to_string())).await.unwrap();
         }
         producer.flush().await;
-        for (_, deleted) in others.delete_records(&[(at.clone(), Some(Offset(5)))].into()).await {
+        for (_, deleted) in others.delete_records(&[(partition.clone(), Some(Offset(5)))].into()).await {
             assert_eq!(deleted.unwrap(), Offset(5));
         }
         world.heal();

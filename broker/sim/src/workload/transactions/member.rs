@@ -158,7 +158,7 @@ impl ConsumerMember {
         }
         let response = self.coordinator.call_once(&request, HEARTBEAT_VERSION, |it| it.error_code).await;
         let now = self.shared.context.env.now();
-        self.unanswered.retain(|(at, _)| now < *at + DELAY_MAX);
+        self.unanswered.retain(|(time, _)| now < *time + DELAY_MAX);
         if std::mem::take(&mut self.coordinator.has_unanswered) {
             self.unanswered.push((now, self.owned.clone()));
         }

@@ -194,7 +194,7 @@ async fn stable_offsets(
         member_epoch: member.map_or(-1, |member| member.epoch),
         topics: Some(vec![OffsetFetchRequestTopics {
             name: topic.clone(),
-            partition_indexes: partitions.iter().map(|at| at.partition.0).collect(),
+            partition_indexes: partitions.iter().map(|topic_partition| topic_partition.partition.0).collect(),
             ..Default::default()
         }]),
     };
@@ -207,8 +207,10 @@ async fn stable_offsets(
     let response = coordinator.call_once(&request, OFFSET_FETCH_VERSION, error_code).await?;
     coordinator.check_is_current()?;
     let found = response.groups.into_iter().flat_map(|group| group.topics).flat_map(|topic| topic.partitions);
-    let at = |index| TopicPartition::new(topic, PartitionIndex(index));
-    Ok(found.map(|found| (at(found.partition_index), Offset(found.committed_offset.max(0)))).collect())
+    let topic_partition = |index| TopicPartition::new(topic, PartitionIndex(index));
+    Ok(found
+        .map(|found| (topic_partition(found.partition_index), Offset(found.committed_offset.max(0))))
+        .collect())
 }
 
 /// The group's offsets after all transactions have ended.

@@ -270,8 +270,8 @@ impl TransactionalProducer {
             };
             self.coordinator.call(&request, ADD_OFFSETS_VERSION, |it| it.error_code).await?;
         }
-        let partitions = offsets.iter().map(|(at, offset)| TxnOffsetCommitRequestPartition {
-            partition_index: at.partition.0,
+        let partitions = offsets.iter().map(|(partition, offset)| TxnOffsetCommitRequestPartition {
+            partition_index: partition.partition.0,
             committed_offset: offset.0,
             ..Default::default()
         });

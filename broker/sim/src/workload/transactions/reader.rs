@@ -46,7 +46,8 @@ pub(super) async fn tail_committed(shared: Transactions) {
     let context = &shared.context;
     let mut rng = context.rng();
     let client = context.client();
-    let mut positions: BTreeMap<_, _> = partitions(&shared).into_iter().map(|at| (at, Offset(0))).collect();
+    let mut positions: BTreeMap<_, _> =
+        partitions(&shared).into_iter().map(|topic_partition| (topic_partition, Offset(0))).collect();
     while context.is_running() {
         let mut fetcher = committed_fetcher(&client, &mut rng);
         for (partition, position) in &positions {

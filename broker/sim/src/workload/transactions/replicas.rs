@@ -80,14 +80,15 @@ async fn read_replicas(
 async fn fetch(
     client: &Client<SimEnv>,
     node: NodeId,
-    (at, topic_id): (&TopicPartition, Uuid),
+    (topic_partition, topic_id): (&TopicPartition, Uuid),
     offset: Offset,
 ) -> Option<PartitionData> {
-    let partition = at.partition.0;
+    let partition = topic_partition.partition.0;
     let fetch_offset = offset.0;
     let expected =
         FetchPartition { partition, fetch_offset, partition_max_bytes: 1 << 20, ..Default::default() };
-    let topics = vec![FetchTopic { topic: at.topic.clone(), topic_id, partitions: vec![expected] }];
+    let topics =
+        vec![FetchTopic { topic: topic_partition.topic.clone(), topic_id, partitions: vec![expected] }];
     let request = FetchRequest { topics, isolation_level: 1, ..FetchRequest::default() };
     let connection = client.broker(node, Lane::Produce).await.ok()?;
     let mut response = connection.request(&request, REQUEST_TIMEOUT).await.ok()?;

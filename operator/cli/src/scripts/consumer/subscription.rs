@@ -61,8 +61,8 @@ impl Subscription {
     /// The consumer, once there is a partition to read.
     pub async fn consumer(&mut self) -> Result<&mut Consumer<Machine>, Error> {
         let env = self.client.env().clone();
-        while self.consumer.is_none() || self.next_check.is_some_and(|at| at <= env.now()) {
-            env.sleep(self.next_check.map_or(Duration::ZERO, |at| at.saturating_since(env.now()))).await;
+        while self.consumer.is_none() || self.next_check.is_some_and(|time| time <= env.now()) {
+            env.sleep(self.next_check.map_or(Duration::ZERO, |time| time.saturating_since(env.now()))).await;
             let partitions = self.look_up().await?;
             if partitions.is_empty() && self.next_check.is_none() {
                 note("waiting for a matching topic or partition");

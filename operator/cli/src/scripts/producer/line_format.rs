@@ -85,14 +85,16 @@ impl LineFormat {
         property: &str,
     ) -> Result<Option<Bytes>, String> {
         let Some(separator) = separator else { return Ok(None) };
-        let Some(at) = (0..=rest.len()).find(|at| rest[*at..].starts_with(separator.as_bytes())) else {
+        let Some(position) =
+            (0..=rest.len()).find(|position| rest[*position..].starts_with(separator.as_bytes()))
+        else {
             let problem = format!(
                 "no {property} '{}' found; correct the line, or set ignore.error=true",
                 separator.replace('\t', "<tab>")
             );
             return if self.ignores_errors { Ok(None) } else { Err(problem) };
         };
-        Ok(Some(rest.split_to(at + separator.len()).slice(..at)))
+        Ok(Some(rest.split_to(position + separator.len()).slice(..position)))
     }
 
     fn non_null(&self, text: Bytes) -> Option<Bytes> {

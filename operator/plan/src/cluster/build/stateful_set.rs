@@ -91,7 +91,11 @@ pub(in crate::cluster) fn held_update(
     is.formed_nodes.extend(&desired.formed_nodes);
     exposure::placement::update_held(&mut is, &desired);
     let ports = |placement: &Placement| -> Vec<(String, u16)> {
-        placement.listeners.iter().map(|(name, at)| (name.clone(), at.port)).collect()
+        placement
+            .listeners
+            .iter()
+            .map(|(name, listener_placement)| (name.clone(), listener_placement.port))
+            .collect()
     };
 
     let grows = may_grow && live.replicas() < planned.replicas() && ports(&was) == ports(&desired);

@@ -49,7 +49,7 @@ fn failure_of<'a>(
     let volume = failed_volume(line)?;
     let is_running = container.state.as_ref().is_some_and(|state| state.running.is_some());
     let ended = last.finished_at.as_ref().zip(facts.now.parse::<Timestamp>().ok());
-    let is_recent = ended.is_none_or(|(at, now)| now.duration_since(at.0) < LISTED_FOR);
+    let is_recent = ended.is_none_or(|(time, now)| now.duration_since(time.0) < LISTED_FOR);
     (!is_running || is_recent).then_some((volume, line, !is_running || !pods::is_ready(pod)))
 }
 

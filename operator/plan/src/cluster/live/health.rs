@@ -89,7 +89,7 @@ impl Probe {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProbedPartition {
     /// The partition.
-    pub at: TopicPartition,
+    pub topic_partition: TopicPartition,
     /// Its leader, if it has one.
     pub leader: Option<i32>,
     /// Its replicas.
@@ -240,7 +240,7 @@ impl Topology {
                 .partitions
                 .iter()
                 .flatten()
-                .any(|partition| !partition.at.topic.starts_with('_')),
+                .any(|partition| !partition.topic_partition.topic.starts_with('_')),
             is_down: !self.has_running_broker(),
             is_confirmed: outage.is_some() && failing_for >= availability::FAILOVER_MAX,
             outage,

@@ -44,15 +44,15 @@ pub fn reassignment_batch(
     let in_progress = partitions.values().filter_map(|partition| partition.remaining_bytes);
     let (mut count, mut bytes) = in_progress.fold((0, 0), |(count, all), left| (count + 1, all + left));
     let mut batch = BTreeMap::new();
-    for (at, target) in targets {
-        let Some(partition) = partitions.get(&at) else { continue };
+    for (topic_partition, target) in targets {
+        let Some(partition) = partitions.get(&topic_partition) else { continue };
         if partition.remaining_bytes.is_some() {
             // A copy to a leaving broker, for another replication factor, or that would be undone, is wasted. It may
             // also never end, if the volume is full.
             let targets_leaving = partition.replicas.iter().any(|id| leaving.contains(&id.0));
             let is_undone = target.iter().all(|id| partition.origin.contains(id));
             if targets_leaving || is_undone || target.len() != partition.replicas.len() {
-                batch.insert(at, target);
+                batch.insert(topic_partition, target);
             }
             continue;
         }
@@ -60,7 +60,7 @@ pub fn reassignment_batch(
         bytes += added as u64 * partition.bytes;
         if count == 0 || (bytes <= bytes_max && count < BATCH_COUNT_MAX) {
             count += 1;
-            batch.insert(at, target);
+            batch.insert(topic_partition, target);
         }
     }
     batch
@@ -85,12 +85,12 @@ pub fn relocation_batch(
     bytes_max: u64,
 ) -> Destinations {
     relocations.retain(|broker, paths| {
-        paths.retain(|at, path| fits(at, *broker, path));
+        paths.retain(|partition, path| fits(partition, *broker, path));
         let mut count = 0;
         let mut bytes = 0;
-        paths.retain(|at, _| {
+        paths.retain(|partition, _| {
             count = count + 1;
-            bytes = bytes + partitions[at].bytes;
+            bytes = bytes + partitions[partition].bytes;
             count == 1 || (bytes <= bytes_max && count <= BATCH_COUNT_MAX)
         });
         !busy.contains(broker) && !paths.is_empty()
@@ -101,12 +101,12 @@ pub fn relocation_batch(
 /// Why no batch can begin, if only moves between log directories are left and no replica `fits` into its destination.
 pub fn no_disk_space(moves: &Moves, fits: impl Fn(&TopicPartition, NodeId, &str) -> bool) -> Option<Problem> {
     let all = moves.relocations.iter().flat_map(|(broker, paths)| paths.iter().map(move |to| (*broker, to)));
-    let (broker, (at, path)) = all.clone().next().filter(|_| moves.targets.is_empty())?;
+    let (broker, (partition, path)) = all.clone().next().filter(|_| moves.targets.is_empty())?;
     let message = format!(
-        "broker {broker} has too little free disk space for partition {at} in {path}; if that lasts, raise storage.size of its pool, or \
+        "broker {broker} has too little free disk space for partition {partition} in {path}; if that lasts, raise storage.size of its pool, or \
          set spec.rebalance.mode to \"Off\""
     );
-    let any_fits = all.into_iter().any(|(broker, (at, path))| fits(at, broker, path));
+    let any_fits = all.into_iter().any(|(broker, (partition, path))| fits(partition, broker, path));
     // Not a stall: replicas that have just moved away free their disk space a minute later.
     (!any_fits).then(|| Problem::transient(Reason::VolumeFull, message))
 }
@@ -131,10 +131,10 @@ mod tests {
     /// The partitions of the batch, when all should move to broker 1.
     fn reassigned(states: &[PartitionState<'_>], leaving: &[i32], bytes_max: u64) -> Vec<i32> {
         let ids = ids(states.len());
-        let targets = ids.iter().map(|at| (at.clone(), vec![NodeId(1)])).collect();
+        let targets = ids.iter().map(|partition| (partition.clone(), vec![NodeId(1)])).collect();
         let partitions = ids.iter().zip(states.iter().copied()).collect();
         let batch = reassignment_batch(targets, &partitions, &leaving.iter().copied().collect(), bytes_max);
-        batch.keys().map(|at| at.partition.0).collect()
+        batch.keys().map(|partition| partition.partition.0).collect()
     }
 
     #[test]
@@ -170,10 +170,12 @@ mod tests {
     #[test]
     fn relocations_skip_busy_brokers_and_replicas_that_do_not_fit() {
         let ids = ids(4);
-        let partitions = ids.iter().map(|at| (at, IDLE)).collect();
-        let paths = |ids: &[TopicPartition]| ids.iter().map(|at| (at.clone(), "/b".to_owned())).collect();
+        let partitions = ids.iter().map(|partition| (partition, IDLE)).collect();
+        let paths = |ids: &[TopicPartition]| {
+            ids.iter().map(|partition| (partition.clone(), "/b".to_owned())).collect()
+        };
         let relocations: Destinations = [(NodeId(0), paths(&ids)), (NodeId(1), paths(&ids))].into();
-        let fits = |at: &TopicPartition, _, _: &str| *at != ids[0];
+        let fits = |partition: &TopicPartition, _, _: &str| *partition != ids[0];
         let batch = |bytes_max| {
             relocation_batch(relocations.clone(), &partitions, &[NodeId(1)].into(), fits, bytes_max)
         };

@@ -42,13 +42,13 @@ impl Settings {
 
     /// A listener of this broker that the spec no longer has.
     fn removed(&self, name: &str) -> Option<Listener> {
-        let at = self.1.listeners.get(name)?;
-        let kind = match (at.node_ports.is_empty(), &at.source) {
+        let placement = self.1.listeners.get(name)?;
+        let kind = match (placement.node_ports.is_empty(), &placement.source) {
             (false, _) => ListenerType::NodePort,
             (true, Some(_)) => ListenerType::LoadBalancer,
             (true, None) => ListenerType::Internal,
         };
-        self.apply(&serde_json::from_value(json!({"name": name, "port": at.port, "type": kind})).ok()?)
+        self.apply(&serde_json::from_value(json!({"name": name, "port": placement.port, "type": kind})).ok()?)
     }
 }
 

@@ -28,7 +28,7 @@ fn space(used_percent: u64) -> Vec<Option<DiskSpace>> {
 /// All nodes respond, and broker 1 leads `orders-0`.
 fn healthy() -> Probe {
     let orders = ProbedPartition {
-        at: TopicPartition { topic: "orders".to_owned(), partition: PartitionIndex(0) },
+        topic_partition: TopicPartition { topic: "orders".to_owned(), partition: PartitionIndex(0) },
         leader: Some(1),
         replicas: vec![0, 1, 2],
         isr: vec![0, 1, 2],

@@ -28,13 +28,13 @@ fn wait_of_topics(world: &World) -> Option<Reason> {
 }
 
 fn report_foreign_bucket_and_topic(world: &mut World, topic: &str) {
-    let at = model::TopicPartition::new(topic, model::PartitionIndex(0));
+    let partition = model::TopicPartition::new(topic, model::PartitionIndex(0));
     let problem = FOREIGN.map(|(reason, message)| (reason.to_owned(), message.to_owned()));
     let probe = Probe {
         responding: [0].into(),
         voters: Some([0].into()),
         partitions: Some(vec![ProbedPartition {
-            at,
+            topic_partition: partition,
             leader: Some(0),
             replicas: vec![0],
             isr: vec![0],

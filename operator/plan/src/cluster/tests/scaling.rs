@@ -17,8 +17,8 @@ fn moves(facts: &Facts, brokers: &Brokers, partitions: &Partitions) -> Result<Mo
 fn partitions(replicas: &[&[i32]]) -> BTreeMap<TopicPartition, PlacedPartition> {
     let placed = replicas.iter().enumerate().map(|(index, ids)| {
         let replicas: Vec<NodeId> = ids.iter().copied().map(NodeId).collect();
-        let at = TopicPartition::new("orders", PartitionIndex(index as i32));
-        (at, PlacedPartition { replication_factor: replicas.len(), replicas, bytes: 1 << 20 })
+        let partition = TopicPartition::new("orders", PartitionIndex(index as i32));
+        (partition, PlacedPartition { replication_factor: replicas.len(), replicas, bytes: 1 << 20 })
     });
     placed.collect()
 }

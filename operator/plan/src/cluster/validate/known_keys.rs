@@ -34,8 +34,9 @@ pub(in crate::cluster) fn unreported(facts: &Facts, key: &str) -> Option<ConfigT
 /// The type of a key, which may have the prefixes of a listener and of a SASL mechanism; `None` for an unknown key.
 fn kind(key: &str) -> Option<ConfigType> {
     let prefixed = key.strip_prefix("listener.name.").into_iter();
-    let mut names =
-        prefixed.flat_map(|rest| rest.match_indices('.').take(2).map(|(at, _)| &rest[at + 1..])).chain([key]);
+    let mut names = prefixed
+        .flat_map(|rest| rest.match_indices('.').take(2).map(|(position, _)| &rest[position + 1..]))
+        .chain([key]);
     let kind =
         names.find_map(|name| KEYS.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')))?;
     (1..).map_while(ConfigType::from_id).find(|known| known.name() == kind)

@@ -47,7 +47,9 @@ pub(super) async fn move_partitions<E: Env>(
     let shortage = plan::cluster::shortage(facts, &observed, &moves);
     let no_space = match &shortage {
         Some(shortage) => Some(shortage.problem.clone()),
-        None => plan::cluster::no_disk_space(&moves, |at, broker, path| layout.has_space(at, broker, path)),
+        None => plan::cluster::no_disk_space(&moves, |partition, broker, path| {
+            layout.has_space(partition, broker, path)
+        }),
     };
     let mut backlog = Backlog {
         is_running: observed.is_moving,
@@ -141,7 +143,10 @@ fn has_seen_moves<E: Env>(worker: &Worker<E>, key: &Key) -> bool {
 /// The partitions that are being moved between brokers or log directories.
 fn in_progress(layout: &Layout) -> BTreeSet<&TopicPartition> {
     let running = layout.partitions.iter().filter(|(_, partition)| partition.remaining_bytes.is_some());
-    running.map(|(at, _)| at).chain(layout.relocations.keys().map(|(at, _)| at)).collect()
+    running
+        .map(|(topic_partition, _)| topic_partition)
+        .chain(layout.relocations.keys().map(|(topic_partition, _)| topic_partition))
+        .collect()
 }
 
 /// The throttle of the reassignments that this process knows of.
@@ -227,8 +232,8 @@ async fn advance<E: Env>(
 
 fn partition_states(layout: &Layout) -> BTreeMap<&TopicPartition, PartitionState<'_>> {
     let states = layout.partitions.iter().map(
-        |(at, gate::Partition { replicas, origin, bytes, remaining_bytes, .. })| {
-            (at, PartitionState { replicas, origin, bytes: *bytes, remaining_bytes: *remaining_bytes })
+        |(partition, gate::Partition { replicas, origin, bytes, remaining_bytes, .. })| {
+            (partition, PartitionState { replicas, origin, bytes: *bytes, remaining_bytes: *remaining_bytes })
         },
     );
     states.collect()
@@ -258,7 +263,7 @@ async fn reassign<E: Env>(
     let cluster = &facts.cluster.metadata.name;
     let partitions = batch.len();
     tracing::info!(cluster, partitions, bytes_per_second, "reassigning partitions");
-    arrivals.values_mut().for_each(|paths| paths.retain(|at, _| batch.contains_key(at)));
+    arrivals.values_mut().for_each(|paths| paths.retain(|partition, _| batch.contains_key(partition)));
     gate::assign_log_dirs(client, &arrivals).await?;
     gate::start_reassignments(client, layout, batch, bytes_per_second).await
 }
@@ -273,7 +278,7 @@ async fn relocate<E: Env>(
     client: &Client<E>,
 ) -> Result<(), ClientError> {
     let busy = layout.relocations.keys().map(|(_, broker)| *broker).collect();
-    let fits = |at: &TopicPartition, broker, path: &str| layout.has_space(at, broker, path);
+    let fits = |partition: &TopicPartition, broker, path: &str| layout.has_space(partition, broker, path);
     let batch = bytes_max.map_or_else(BTreeMap::new, |bytes_max| {
         plan::cluster::relocation_batch(relocations, &partition_states(layout), &busy, fits, bytes_max)
     });
@@ -291,8 +296,12 @@ async fn relocate<E: Env>(
 fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
     let of_broker = |broker: &NodeId| {
         let waiting = moves.relocations.get(broker).into_iter().flat_map(BTreeMap::keys);
-        let running = layout.relocations.iter().filter(|((_, at), _)| at == broker).map(|(_, left)| *left);
-        waiting.map(|at| layout.partitions[at].bytes).chain(running).sum()
+        let running = layout
+            .relocations
+            .iter()
+            .filter(|((_, partition), _)| partition == broker)
+            .map(|(_, left)| *left);
+        waiting.map(|partition| layout.partitions[partition].bytes).chain(running).sum()
     };
     layout.log_dirs.keys().map(of_broker).max().unwrap_or_default()
 }
@@ -301,18 +310,20 @@ fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
 fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool) {
     let mut transfers = Transfers::new();
     let mut is_strained = false;
-    for (at, gate::Partition { replicas, in_sync, leader, bytes, remaining_bytes, .. }) in &layout.partitions
+    for (partition, gate::Partition { replicas, in_sync, leader, bytes, remaining_bytes, .. }) in
+        &layout.partitions
     {
         let lacks = |id: &&NodeId| layout.brokers.contains_key(id) && !in_sync.contains(id);
-        let (target, remaining_bytes) = match (remaining_bytes, moves.targets.get(at)) {
+        let (target, remaining_bytes) = match (remaining_bytes, moves.targets.get(partition)) {
             (Some(_), _) => (Some(replicas), *remaining_bytes),
-            (None, None) if throttle.applies_to(at) => (Some(replicas), Some(0)),
+            (None, None) if throttle.applies_to(partition) => (Some(replicas), Some(0)),
             (None, target) => (target, None),
         };
         is_strained |= remaining_bytes.is_none() && replicas.iter().any(|id| lacks(&id));
         if let Some(target) = target {
             let to = target.iter().filter(lacks).copied().collect();
-            transfers.insert(at.clone(), Transfer { from: *leader, to, bytes: *bytes, remaining_bytes });
+            transfers
+                .insert(partition.clone(), Transfer { from: *leader, to, bytes: *bytes, remaining_bytes });
         }
     }
     (transfers, is_strained)

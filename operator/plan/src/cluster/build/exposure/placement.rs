@@ -38,32 +38,34 @@ pub(in crate::cluster) fn listeners(
 ) -> Option<BTreeMap<String, ListenerPlacement>> {
     let mut placed = BTreeMap::new();
     for listener in &facts.cluster.spec.listeners {
-        let mut at = ListenerPlacement { port: listener.port, ..ListenerPlacement::default() };
+        let mut placement = ListenerPlacement { port: listener.port, ..ListenerPlacement::default() };
         if pool.roles.contains(&Role::Broker) {
-            at.source = listeners::address_source(listener);
-            at.node_address_type = addresses::node_address_type(listener).map(spelling);
+            placement.source = listeners::address_source(listener);
+            placement.node_address_type = addresses::node_address_type(listener).map(spelling);
             for id in node_ids(pool) {
                 if listener.kind == ListenerType::NodePort {
-                    at.node_ports.insert(id, addresses::node_port_of_broker(facts, listener, id)?);
+                    placement.node_ports.insert(id, addresses::node_port_of_broker(facts, listener, id)?);
                 }
-                let address = addresses::of_broker(facts, listener, pool, id).filter(|_| at.source.is_some());
-                at.addresses.extend(address.map(|address| (id, address.to_string())));
+                let address =
+                    addresses::of_broker(facts, listener, pool, id).filter(|_| placement.source.is_some());
+                placement.addresses.extend(address.map(|address| (id, address.to_string())));
             }
         }
-        placed.insert(listener.name.clone(), at);
+        placed.insert(listener.name.clone(), placement);
     }
     Some(placed)
 }
 
 /// Gives a held placement the addresses that Kubernetes has changed, of the listeners whose spec is the same.
 pub(in crate::cluster) fn update_held(held: &mut Placement, desired: &Placement) {
-    for (name, at) in &mut held.listeners {
+    for (name, placement) in &mut held.listeners {
         let is_same = |desired: &&ListenerPlacement| {
-            at.source.is_some() && (at.port, &at.source) == (desired.port, &desired.source)
+            placement.source.is_some()
+                && (placement.port, &placement.source) == (desired.port, &desired.source)
         };
         if let Some(desired) = desired.listeners.get(name).filter(is_same) {
-            at.addresses.extend(desired.addresses.clone());
-            at.node_ports.extend(&desired.node_ports);
+            placement.addresses.extend(desired.addresses.clone());
+            placement.node_ports.extend(&desired.node_ports);
         }
     }
 }
@@ -73,7 +75,7 @@ pub(super) fn is_pending(facts: &Facts, listener: &Listener) -> bool {
     let desired = (listeners::address_source(listener), listener.kind == ListenerType::NodePort);
     let pools = broker_pools(&facts.cluster).filter(|pool| pool.replicas > 0);
     let mut applied = pools.filter_map(|pool| applied(facts, pool)?.listeners.remove(&listener.name));
-    applied.any(|at| (at.source, !at.node_ports.is_empty()) != desired)
+    applied.any(|placement| (placement.source, !placement.node_ports.is_empty()) != desired)
 }
 
 /// The changes of addresses that are not applied yet, for the plan in the status.
@@ -106,8 +108,9 @@ fn broker_pods(facts: &Facts) -> impl Iterator<Item = (&Pool, i32, String, &Pod)
 pub fn nodes_with_addresses(facts: &Facts) -> BTreeSet<String> {
     let is_desired =
         facts.cluster.spec.listeners.iter().any(|listener| addresses::node_address_type(listener).is_some());
-    let is_applied =
-        |pod: &Pod| of(pod).is_some_and(|it| it.listeners.values().any(|at| at.node_address_type.is_some()));
+    let is_applied = |pod: &Pod| {
+        of(pod).is_some_and(|it| it.listeners.values().any(|placement| placement.node_address_type.is_some()))
+    };
     let pods = broker_pods(facts).filter(|(.., pod)| is_desired || is_applied(pod));
     pods.filter_map(|(.., pod)| pod.node_name().map(str::to_owned)).collect()
 }
@@ -126,8 +129,8 @@ fn follows(facts: &Facts, pod: &Pod, placement: &Placement) -> Option<bool> {
 }
 
 /// What one node takes from a listener's placement. It does not use the other nodes' addresses.
-fn own(at: &ListenerPlacement, id: i32) -> (Option<&u16>, Option<&String>, Option<&String>) {
-    (at.node_ports.get(&id), at.addresses.get(&id), at.node_address_type.as_ref())
+fn own(placement: &ListenerPlacement, id: i32) -> (Option<&u16>, Option<&String>, Option<&String>) {
+    (placement.node_ports.get(&id), placement.addresses.get(&id), placement.node_address_type.as_ref())
 }
 
 /// Whether a pod with the placement `was` must restart to get the listeners of `is`.
@@ -139,7 +142,11 @@ pub(in crate::cluster) fn needs_restart(
     is: &Placement,
 ) -> bool {
     let ports = |placement: &Placement| -> Vec<(String, u16)> {
-        placement.listeners.iter().map(|(name, at)| (name.clone(), at.port)).collect()
+        placement
+            .listeners
+            .iter()
+            .map(|(name, listener_placement)| (name.clone(), listener_placement.port))
+            .collect()
     };
     let mut pairs = was.listeners.values().zip(is.listeners.values());
     ports(was) != ports(is)
@@ -152,13 +159,15 @@ pub(in crate::cluster) fn pod_changes(facts: &Facts) -> Vec<ObjectChange> {
         let was = of(pod).filter(|_| !pod.is_terminating())?;
         let template = applied(facts, pool)?;
         let mut is = was.clone();
-        for (name, at) in &mut is.listeners {
-            let desired = template.listeners.get(name).filter(|desired| desired.port == at.port);
+        for (name, placement) in &mut is.listeners {
+            let desired = template.listeners.get(name).filter(|desired| desired.port == placement.port);
             let Some(desired) = desired.and_then(|desired| for_pod(facts, pod, id, desired)) else {
                 continue;
             };
-            if own(at, id) != own(&desired, id) || at.source.is_some() != desired.source.is_some() {
-                *at = desired;
+            if own(placement, id) != own(&desired, id)
+                || placement.source.is_some() != desired.source.is_some()
+            {
+                *placement = desired;
             }
         }
         if is == was || follows(facts, pod, &was) != Some(true) {
@@ -175,12 +184,14 @@ pub(in crate::cluster) fn pod_changes(facts: &Facts) -> Vec<ObjectChange> {
 
 /// A template's listener with the address of the pod's Kubernetes node, if it needs that; `None` while it is not known.
 fn for_pod(facts: &Facts, pod: &Pod, id: i32, template: &ListenerPlacement) -> Option<ListenerPlacement> {
-    let mut at = template.clone();
-    if !at.node_ports.is_empty() {
-        let port = *at.node_ports.get(&id)?;
+    let mut placement = template.clone();
+    if !placement.node_ports.is_empty() {
+        let port = *placement.node_ports.get(&id)?;
         if let Some(kind) = template.node_address_type.as_ref().filter(|_| template.awaits_node_address(id)) {
-            at.addresses.insert(id, Address::new(addresses::node_host(facts, pod, kind)?, port).to_string());
+            placement
+                .addresses
+                .insert(id, Address::new(addresses::node_host(facts, pod, kind)?, port).to_string());
         }
     }
-    Some(at)
+    Some(placement)
 }

@@ -51,7 +51,8 @@ fn of_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
 
     let names = Names(&facts.cluster);
     let bootstrap = addresses::of_bootstrap(facts, listener).into_iter();
-    let bootstrap = bootstrap.map(|at| (names.external_bootstrap(listener), at, listener.bootstrap.as_ref()));
+    let bootstrap =
+        bootstrap.map(|address| (names.external_bootstrap(listener), address, listener.bootstrap.as_ref()));
     let of_brokers = brokers(&facts.cluster).filter_map(|(pool, id)| {
         Some((
             names.external(listener, id),
@@ -59,11 +60,11 @@ fn of_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
             listener.broker(id),
         ))
     });
-    let routes = bootstrap.chain(of_brokers).filter_map(|(name, at, endpoint)| {
+    let routes = bootstrap.chain(of_brokers).filter_map(|(name, address, endpoint)| {
         let metadata = route_metadata(facts, listener, &name, endpoint);
         match kind {
-            Kind::Ingress => Some(ingress(listener, metadata, name, &at.host).into()),
-            _ => Object::route(kind, metadata, route_spec(listener, name, at)),
+            Kind::Ingress => Some(ingress(listener, metadata, name, &address.host).into()),
+            _ => Object::route(kind, metadata, route_spec(listener, name, address)),
         }
     });
     routes.collect()
@@ -92,13 +93,13 @@ pub(super) fn route_metadata(
     ObjectMeta { annotations: Some(annotations).filter(|it| !it.is_empty()), ..metadata(name, all_labels) }
 }
 
-fn route_spec(listener: &Listener, service: String, at: Address) -> RouteSpec {
+fn route_spec(listener: &Listener, service: String, address: Address) -> RouteSpec {
     let parents = listener.gateway.iter().flat_map(|gateway| &gateway.parent_refs).cloned();
     let rules = vec![RouteRule { backend_refs: vec![BackendRef { name: service, port: listener.port }] }];
     if listener.is_routed_by_name() {
-        RouteSpec { parent_refs: parents.collect(), hostnames: vec![at.host], rules }
+        RouteSpec { parent_refs: parents.collect(), hostnames: vec![address.host], rules }
     } else {
-        let parent_refs = parents.map(|parent| ParentRef { port: Some(at.port), ..parent }).collect();
+        let parent_refs = parents.map(|parent| ParentRef { port: Some(address.port), ..parent }).collect();
         RouteSpec { parent_refs, hostnames: Vec::new(), rules }
     }
 }

@@ -70,8 +70,9 @@ fn shared(facts: &Facts, listener: &Listener) -> Service {
     let mut ports =
         vec![named(BOOTSTRAP_PORT.into(), listener.bootstrap_port(), bootstrap.and_then(|it| it.node_port))];
     for (pool, id) in brokers(&facts.cluster) {
-        let number =
-            addresses::of_broker(facts, listener, pool, id).map(|at| at.port).or(listener.given_port(id));
+        let number = addresses::of_broker(facts, listener, pool, id)
+            .map(|address| address.port)
+            .or(listener.given_port(id));
         ports.extend(
             number.map(|number| named(format!("{BROKER_PORT}{id}"), number, listener.given_node_port(id))),
         );

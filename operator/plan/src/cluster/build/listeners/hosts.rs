@@ -29,13 +29,13 @@ pub(super) fn advertised(facts: &Facts, listener: &Listener) -> Vec<String> {
 pub(super) fn assigned(facts: &Facts, listener: &Listener) -> BTreeSet<String> {
     let in_use = placement::in_use(facts, listener);
     let mut hosts = BTreeSet::new();
-    for (at, ids) in &in_use {
-        hosts.extend(ids.iter().filter_map(|id| at.address(*id)).map(|address| address.host));
+    for (placement, ids) in &in_use {
+        hosts.extend(ids.iter().filter_map(|id| placement.address(*id)).map(|address| address.host));
     }
     if listeners::address_source(listener).is_some() {
         hosts.extend(advertised(facts, listener));
     }
-    if in_use.iter().any(|(at, _)| at.source.is_some()) {
+    if in_use.iter().any(|(placement, _)| placement.source.is_some()) {
         let published = facts.status.listeners.iter().filter(|status| status.name == listener.name);
         let published = published.flat_map(|status| status.bootstrap.split(',')).filter_map(Address::parse);
         hosts.extend(published.filter_map(|address| api::canonical_host(&address.host)));
@@ -52,8 +52,11 @@ pub(super) fn desired(facts: &Facts, listener: &Listener, former: &[String]) -> 
     hosts.extend(alternative.map(|name| name.parse::<IpAddr>().map_or(name.clone(), |ip| ip.to_string())));
     // Brokers keep the addresses of the listener's previous type until the change is applied.
     let in_use = placement::in_use(facts, listener);
-    let had_node_ports = in_use.iter().any(|(at, _)| !at.node_ports.is_empty() && at.addresses.is_empty());
-    let had_pod_names = in_use.iter().any(|(at, _)| at.source.is_none() && at.node_ports.is_empty());
+    let had_node_ports = in_use
+        .iter()
+        .any(|(placement, _)| !placement.node_ports.is_empty() && placement.addresses.is_empty());
+    let had_pod_names =
+        in_use.iter().any(|(placement, _)| placement.source.is_none() && placement.node_ports.is_empty());
     let has_host = listener.advertised.as_ref().is_some_and(|advertised| advertised.host.is_some());
     if had_node_ports || (listener.kind == ListenerType::NodePort && !has_host) {
         hosts.extend(node_addresses(facts).iter().map(ToString::to_string));

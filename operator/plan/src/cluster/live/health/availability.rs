@@ -89,12 +89,12 @@ pub(super) fn assess(topology: &Topology, probe: &Probe) -> (Finding, Option<Out
     ];
     let described = causes.into_iter().filter_map(|(reason, what)| {
         let of_reason = failing.iter().filter(|(_, cause)| *cause == reason);
-        let names = summarize_partitions(of_reason.map(|(partition, _)| &partition.at));
+        let names = summarize_partitions(of_reason.map(|(partition, _)| &partition.topic_partition));
         (!names.is_empty()).then(|| (reason, format!("{what}: {}", names.join(", "))))
     });
     let (reasons, texts): (Vec<Reason>, Vec<String>) = described.unzip();
     if let Some(reason) = reasons.first() {
-        let topics = failing.iter().map(|(partition, _)| partition.at.topic.clone()).collect();
+        let topics = failing.iter().map(|(partition, _)| partition.topic_partition.topic.clone()).collect();
         return (failure(Some(false), *reason, &texts.join("; ")), Some(Outage::Topics(topics)));
     }
     let reason = if down.is_empty() { Reason::AllNodesReady } else { Reason::AllPartitionsLed };

@@ -27,7 +27,7 @@ pub(super) fn assess(topology: &Topology, probe: &Probe) -> Option<Finding> {
         for (machine, ids) in shared(topology, &partition.replicas) {
             let (brokers, affected) = machines.entry(machine).or_default();
             brokers.extend(ids);
-            affected.push(&partition.at);
+            affected.push(&partition.topic_partition);
         }
     }
     findings.extend(machines.into_iter().map(|(machine, (brokers, affected))| {
