@@ -1,6 +1,6 @@
 //! AlterMirrorTopics and DescribeMirrorTopics, and the rules for mirror marks.
 
-mod cuts;
+mod truncations;
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ use crate::{ApiError, Context, Decision, VersionedRecord};
 /// Brokers that enforce mirror marks list this feature in their registration. It is never finalized.
 pub const MIRROR_FEATURE: &str = "ottla.mirror.version";
 
-/// The highest level of [`MIRROR_FEATURE`]. From level 2, brokers truncate partitions at their cuts.
+/// The highest level of [`MIRROR_FEATURE`]. From level 2, brokers truncate partitions at their truncations.
 pub const MIRROR_FEATURE_LEVEL: i16 = 2;
 
 /// The size of the marks that one request changes, which bounds its batch in the metadata log.
@@ -64,8 +64,11 @@ pub fn decide_alter_mirror_topics(
         } else {
             alter(context, topic, random).and_then(|changed| {
                 mark_bytes += if changed.is_empty() { 0 } else { topic.link.len() + topic.info.len() };
-                mark_bytes +=
-                    topic.cuts.as_ref().filter(|cuts| !cuts.is_empty()).map_or(0, |_| cuts::BYTES_MAX);
+                mark_bytes += topic
+                    .cuts
+                    .as_ref()
+                    .filter(|truncations| !truncations.is_empty())
+                    .map_or(0, |_| truncations::BYTES_MAX);
                 is_full = records.len() + changed.len() > RECORDS_PER_REQUEST_MAX
                     || mark_bytes > MARK_BYTES_PER_REQUEST_MAX;
                 if is_full {
@@ -123,17 +126,17 @@ fn alter(
         (record.into(), 0)
     });
     let mut records: Vec<VersionedRecord> = changed.collect();
-    if let Some(cuts) = &request.cuts {
-        cuts::check_brokers(context)?;
-        if !cuts.is_empty() && (expected.link.is_empty() || new.link.is_empty() || expected == new) {
+    if let Some(truncations) = &request.cuts {
+        truncations::check_brokers(context)?;
+        if !truncations.is_empty() && (expected.link.is_empty() || new.link.is_empty() || expected == new) {
             let message = format!(
                 "topic '{name}' can be truncated only while it is read-only, with a change of its mark"
             );
             return Err(ApiError::new(ErrorCode::PolicyViolation, message));
         }
         // A repeated request must not remove what was appended since the first.
-        if !cuts.is_empty() && current != new {
-            records.extend(cuts::truncate(context, topic, cuts)?);
+        if !truncations.is_empty() && current != new {
+            records.extend(truncations::truncate(context, topic, truncations)?);
         }
     }
     if usize::try_from(request.partition_count).is_ok_and(|count| count > topic.partitions.len()) {

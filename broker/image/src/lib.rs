@@ -24,7 +24,7 @@ pub use cluster::{BrokerRegistration, ClusterImage, ControllerRegistration, Endp
 pub use configs::{ClientQuotaEntity, ConfigResource, ConfigResourceType};
 pub use delta::{MetadataDelta, TopicChange, TopicDelta};
 pub use image::{FeaturesImage, MetadataImage, Unapplied};
-pub use mirror::{MirrorCut, MirrorMark};
+pub use mirror::{MirrorMark, MirrorTruncation};
 pub use security::{AccessControlEntry, DelegationToken, ScramCredential};
 pub use snapshot::TransactionOpen;
 pub use topic_restore::TopicRestore;

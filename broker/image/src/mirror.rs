@@ -24,7 +24,7 @@ impl<'a> MirrorMark<'a> {
 
 /// Where a link has last truncated a partition: no record from `offset` on has a leader epoch before `epoch`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct MirrorCut {
+pub struct MirrorTruncation {
     /// The partition.
     pub partition: PartitionIndex,
     /// The leader epoch that began with the truncation.
@@ -33,11 +33,12 @@ pub struct MirrorCut {
     pub offset: Offset,
 }
 
-impl MirrorCut {
+impl MirrorTruncation {
     /// The value of [`MIRROR_CUTS_CONFIG`]: `PARTITION:EPOCH:OFFSET`, separated by commas.
-    pub fn to_config(cuts: impl IntoIterator<Item = Self>) -> String {
-        let entries =
-            cuts.into_iter().map(|cut| format!("{}:{}:{}", cut.partition.0, cut.epoch.0, cut.offset.0));
+    pub fn to_config(truncations: impl IntoIterator<Item = Self>) -> String {
+        let entries = truncations.into_iter().map(|truncation| {
+            format!("{}:{}:{}", truncation.partition.0, truncation.epoch.0, truncation.offset.0)
+        });
         Vec::from_iter(entries).join(",")
     }
 
@@ -53,13 +54,13 @@ impl MirrorCut {
 }
 
 impl MetadataImage {
-    /// The cuts of the topic's partitions that a link has ever truncated.
-    pub fn mirror_cuts(&self, topic: &str) -> impl Iterator<Item = MirrorCut> {
+    /// The truncations of the topic's partitions that a link has ever truncated.
+    pub fn mirror_truncations(&self, topic: &str) -> impl Iterator<Item = MirrorTruncation> {
         let value = self
             .configs
             .get(&ConfigResource::topic(topic))
             .and_then(|configs| configs.get(MIRROR_CUTS_CONFIG));
-        value.into_iter().flat_map(|value| value.split(',')).filter_map(MirrorCut::parse)
+        value.into_iter().flat_map(|value| value.split(',')).filter_map(MirrorTruncation::parse)
     }
 
     /// A topic's mirror mark; empty if it has none.

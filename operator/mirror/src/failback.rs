@@ -21,7 +21,7 @@ use crate::link::{Link, Session};
 use crate::mark::{DIVERGED_SUFFIX, Info};
 use crate::problem::{Side, is_unsupported};
 use crate::switch::{change, final_ends};
-use plan::Cut;
+use plan::Truncation;
 
 /// By topic.
 pub(crate) type Outcomes = Vec<(String, Result<(), ClientError>)>;
@@ -30,7 +30,7 @@ pub(crate) type Outcomes = Vec<(String, Result<(), ClientError>)>;
 pub(crate) struct Failback {
     topic: MirrorTopic,
     info: Info,
-    cuts: Vec<Cut>,
+    truncations: Vec<Truncation>,
     /// Whether no partition is longer than its cut.
     pub(crate) is_truncated: bool,
 }
@@ -65,9 +65,11 @@ pub(crate) async fn fence<E: Env>(
 /// Removes the records past the cuts. The caller has an approval.
 pub(crate) async fn truncate<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Result<Outcomes, Problem> {
     groups::lower(link, topics).boxed().await?;
-    let truncation = |Failback { topic, info, cuts, .. }: &&Failback| {
+    let truncation = |Failback { topic, info, truncations, .. }: &&Failback| {
         let info = Info { truncations: info.truncations.map(|count| count.wrapping_add(1)), ..info.clone() };
-        let offsets = cuts.iter().map(|cut| (PartitionIndex(cut.range.partition), Offset(cut.offset)));
+        let offsets = truncations
+            .iter()
+            .map(|truncation| (PartitionIndex(truncation.range.partition), Offset(truncation.offset)));
         (change(topic, info.mark(&topic.mark.link)), offsets.collect())
     };
     let changes: Vec<_> = topics.iter().map(truncation).collect();
@@ -99,13 +101,14 @@ impl Failback {
         let ends = final_ends(&link.target, &topic.mark.link, &topic.name).await;
         let ends = ends.map_err(|error| Side::Target.failed("find the log ends", &error))?;
         let key = format!("cuts/{}/{}", info.copy_id(topic.id), info.attempt);
-        let cuts: Vec<Cut> = match store.get(&key) {
-            Some(cuts) => cuts,
+        let truncations: Vec<Truncation> = match store.get(&key) {
+            Some(truncations) => truncations,
             None => {
-                let cuts = plan::cuts(link, &topic.name, &ends, &info.end_offsets).boxed().await?;
-                let stored = store.put(&[store.record(key, &cuts)]).await;
+                let truncations =
+                    plan::truncations(link, &topic.name, &ends, &info.end_offsets).boxed().await?;
+                let stored = store.put(&[store.record(key, &truncations)]).await;
                 stored.map_err(|error| Side::Target.failed("write to the state topic", &error))?;
-                cuts
+                truncations
             }
         };
 
@@ -113,28 +116,34 @@ impl Failback {
         if ends.iter().zip(&info.end_offsets).any(|(end, at_switch)| (1..*at_switch).contains(end)) {
             info.switched_at_ms = None;
         }
-        let is_made =
-            |cut: &Cut| ends.get(cut.range.partition as usize).is_some_and(|end| *end <= cut.offset);
-        Ok(Self { is_truncated: cuts.iter().all(is_made), topic, info, cuts })
+        let is_made = |truncation: &Truncation| {
+            ends.get(truncation.range.partition as usize).is_some_and(|end| *end <= truncation.offset)
+        };
+        Ok(Self { is_truncated: truncations.iter().all(is_made), topic, info, truncations: truncations })
     }
 
     pub(crate) fn ranges(&self) -> impl Iterator<Item = RemovedRange> {
-        self.cuts.iter().map(|cut| cut.range.clone())
+        self.truncations.iter().map(|truncation| truncation.range.clone())
     }
 
     /// For each partition, the offset before which the source has had the same records.
     pub(crate) fn common_ends(&self) -> Vec<i64> {
-        let differs =
-            |index| self.cuts.iter().any(|cut| cut.range.partition == index && cut.differs_before_switch());
+        let differs = |index| {
+            self.truncations
+                .iter()
+                .any(|truncation| truncation.range.partition == index && truncation.differs_before_switch())
+        };
         (0..).zip(&self.info.end_offsets).map(|(index, end)| if differs(index) { 0 } else { *end }).collect()
     }
 
     /// How many records are lost at most, and a text that changes with them.
     pub(crate) fn loss(&self) -> (u64, String) {
-        let offsets = Vec::from_iter(
-            self.cuts.iter().map(|cut| (cut.range.partition, cut.offset, cut.range.last_offset)),
-        );
-        let count = self.cuts.iter().fold(0, |sum, cut| cut.records_lost.saturating_add(sum));
+        let offsets =
+            Vec::from_iter(self.truncations.iter().map(|truncation| {
+                (truncation.range.partition, truncation.offset, truncation.range.last_offset)
+            }));
+        let count =
+            self.truncations.iter().fold(0, |sum, truncation| truncation.records_lost.saturating_add(sum));
         (count, format!("{}:{}:{offsets:?};", self.info.copy_id(self.topic.id), self.info.attempt))
     }
 }

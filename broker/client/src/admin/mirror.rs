@@ -49,7 +49,7 @@ pub struct MirrorChange {
 }
 
 impl MirrorChange {
-    fn to_wire(&self, cuts: Option<Vec<AlterMirrorTopicCut>>) -> AlterMirrorTopic {
+    fn to_wire(&self, truncations: Option<Vec<AlterMirrorTopicCut>>) -> AlterMirrorTopic {
         AlterMirrorTopic {
             name: self.name.clone(),
             topic_id: self.id,
@@ -58,7 +58,7 @@ impl MirrorChange {
             link: self.mark.link.clone(),
             info: self.mark.info.clone(),
             partition_count: self.partition_count.unwrap_or(-1),
-            cuts,
+            cuts: truncations,
         }
     }
 }
@@ -96,10 +96,11 @@ impl<E: Env> Client<E> {
         &self,
         changes: &[(MirrorChange, BTreeMap<PartitionIndex, Offset>)],
     ) -> Outcomes<String, ()> {
-        let topics = changes.iter().map(|(change, cuts)| {
-            let cuts =
-                cuts.iter().map(|(index, offset)| AlterMirrorTopicCut { index: index.0, offset: offset.0 });
-            change.to_wire(Some(cuts.collect()))
+        let topics = changes.iter().map(|(change, truncations)| {
+            let truncations = truncations
+                .iter()
+                .map(|(index, offset)| AlterMirrorTopicCut { index: index.0, offset: offset.0 });
+            change.to_wire(Some(truncations.collect()))
         });
         self.alter_marks(topics.collect(), 1).await
     }

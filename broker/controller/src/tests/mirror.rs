@@ -105,26 +105,28 @@ fn changes_beyond_one_metadata_batch_get_a_retriable_error() {
 fn only_a_read_only_topic_is_truncated_and_a_repeated_request_changes_nothing() {
     let mut world = World::with_broker();
     world.create(vec![marked("t", "a"), topic("plain", 1, 1)], false);
-    let cut = |cuts: &[(i32, i64)], change| AlterMirrorTopic {
-        cuts: Some(cuts.iter().map(|&(index, offset)| AlterMirrorTopicCut { index, offset }).collect()),
+    let truncation = |truncations: &[(i32, i64)], change| AlterMirrorTopic {
+        cuts: Some(
+            truncations.iter().map(|&(index, offset)| AlterMirrorTopicCut { index, offset }).collect(),
+        ),
         ..change
     };
     for (rejected, code) in [
-        (cut(&[(0, 5)], change("plain", "", "a")), ErrorCode::PolicyViolation),
-        (cut(&[(0, 5)], change("t", "a", "")), ErrorCode::PolicyViolation),
-        (cut(&[(0, 5)], change("t", "a", "a")), ErrorCode::PolicyViolation),
-        (cut(&[(1, 5)], change("t", "a", "b")), ErrorCode::InvalidRequest),
-        (cut(&[(0, -1)], change("t", "a", "b")), ErrorCode::InvalidRequest),
-        (cut(&[(0, 5), (0, 6)], change("t", "a", "b")), ErrorCode::InvalidRequest),
+        (truncation(&[(0, 5)], change("plain", "", "a")), ErrorCode::PolicyViolation),
+        (truncation(&[(0, 5)], change("t", "a", "")), ErrorCode::PolicyViolation),
+        (truncation(&[(0, 5)], change("t", "a", "a")), ErrorCode::PolicyViolation),
+        (truncation(&[(1, 5)], change("t", "a", "b")), ErrorCode::InvalidRequest),
+        (truncation(&[(0, -1)], change("t", "a", "b")), ErrorCode::InvalidRequest),
+        (truncation(&[(0, 5), (0, 6)], change("t", "a", "b")), ErrorCode::InvalidRequest),
     ] {
         assert_eq!(world.alter_marks(vec![rejected]), [code]);
         assert!(world.last.is_empty());
     }
     for records in [vec!["ConfigRecord", "ConfigRecord", "PartitionChangeRecord"], vec![]] {
-        assert_eq!(world.alter_marks(vec![cut(&[(0, 5)], change("t", "a", "b"))]), [ErrorCode::None]);
+        assert_eq!(world.alter_marks(vec![truncation(&[(0, 5)], change("t", "a", "b"))]), [ErrorCode::None]);
         assert_eq!(world.last, records);
     }
-    assert_eq!(image::MirrorCut::to_config(world.context().image.mirror_cuts("t")), "0:1:5");
+    assert_eq!(image::MirrorTruncation::to_config(world.context().image.mirror_truncations("t")), "0:1:5");
     let config =
         CreatableTopicConfig { name: wire::MIRROR_CUTS_CONFIG.to_owned(), value: Some("0:9:0".to_owned()) };
     let created = world.create(vec![CreatableTopic { configs: vec![config], ..topic("new", 1, 1) }], false);

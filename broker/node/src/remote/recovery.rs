@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use env::Env;
-use image::MirrorCut;
+use image::MirrorTruncation;
 use model::{LeaderEpoch, Offset};
 use remote::{EndState, Head, Serving, Writer};
 use storage::RemoteHistory;
@@ -73,14 +73,16 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         self: &Arc<Self>,
         partition: &P,
         epoch: LeaderEpoch,
-        cut: Option<MirrorCut>,
+        truncation: Option<MirrorTruncation>,
         extent: LogExtent,
     ) -> Result<Recovery, RemoteError> {
         let outcome = match self.role() {
             Role::Owner(generation) => {
-                self.claim_as(partition, Writer { generation, epoch }, cut, extent).await
+                self.claim_as(partition, Writer { generation, epoch }, truncation, extent).await
             }
-            Role::Reader(_) if cut.is_none() => self.read_only_recovery(partition, epoch, extent).await,
+            Role::Reader(_) if truncation.is_none() => {
+                self.read_only_recovery(partition, epoch, extent).await
+            }
             _ => Err(self.not_owned()),
         };
         let Err(error) = &outcome else { return outcome };
@@ -142,7 +144,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         self: &Arc<Self>,
         partition: &P,
         writer: Writer,
-        cut: Option<MirrorCut>,
+        truncation: Option<MirrorTruncation>,
         extent: LogExtent,
     ) -> Result<Recovery, RemoteError> {
         let is_in_bucket =
@@ -150,12 +152,12 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let mut head_writer =
             HeadWriter::open(self, partition, Leadership { writer, is_in_bucket }, None).await?;
 
-        if let Some(cut) = cut
-            && head_writer.head.writer.epoch < cut.epoch
-            && head_writer.head.end() > cut.offset
+        if let Some(truncation) = truncation
+            && head_writer.head.writer.epoch < truncation.epoch
+            && head_writer.head.end() > truncation.offset
         {
-            tracing::info!(partition = %partition.topic_partition(), to = cut.offset.0, "truncating a partition in the bucket for a mirror link");
-            head_writer.truncate(cut.offset).await?;
+            tracing::info!(partition = %partition.topic_partition(), to = truncation.offset.0, "truncating a partition in the bucket for a mirror link");
+            head_writer.truncate(truncation.offset).await?;
         }
 
         // The bucket has nothing to add, and the uploads report what it lacks.
@@ -167,7 +169,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let reconciled = head_writer.reconcile(&log, Serving::NotYet).await?;
         // After a crash, most backed-up partitions lack nothing, and need not wait for a write.
         let lacks_nothing = reconciled == Reconciled::HeadIsPrefix && extent == LogExtent::Whole;
-        if !lacks_nothing || cut.is_some() || self.is_tiered(partition) {
+        if !lacks_nothing || truncation.is_some() || self.is_tiered(partition) {
             head_writer.commit().await?;
         }
         self.recovery(partition, &head_writer.head, reconciled).await

@@ -4,8 +4,8 @@
 //! [other tasks](disk_work), and a partition whose lock is stalled is postponed. Either is compared with the newest
 //! metadata once it is ready. All these steps hold `logs.unopened`.
 
-mod cuts;
 mod disk_work;
+mod truncations;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -46,8 +46,8 @@ pub(crate) struct Assigner<E: Env> {
     /// The partitions whose role or configuration is behind the metadata.
     postponed: Mutex<BTreeSet<PartitionKey>>,
     has_postponed: Notify,
-    /// The partitions that are being truncated at their cuts.
-    cutting: Arc<Mutex<BTreeSet<PartitionKey>>>,
+    /// The partitions that are being truncated at their truncations.
+    truncating: Arc<Mutex<BTreeSet<PartitionKey>>>,
 }
 
 /// The changes for one image, and the disk work that they need.
@@ -81,7 +81,7 @@ impl<E: Env> Assigner<E> {
             listener,
             postponed: Mutex::default(),
             has_postponed: Notify::new(),
-            cutting: Arc::default(),
+            truncating: Arc::default(),
         }
     }
 
@@ -242,7 +242,7 @@ impl<E: Env> Assigner<E> {
         partition: &Arc<Partition<E>>,
         registration: &PartitionRegistration,
     ) -> bool {
-        if !self.apply_cut(image, partition, registration) {
+        if !self.apply_mirror_truncation(image, partition, registration) {
             return false;
         }
         let replicas = &self.replicas;

@@ -9,7 +9,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use env::{Disk, Env, OpenMode};
-use image::{LEADER_RECOVERING, MetadataImage, MirrorCut, PartitionRegistration};
+use image::{LEADER_RECOVERING, MetadataImage, MirrorTruncation, PartitionRegistration};
 use model::{Instant, LeaderEpoch, Offset};
 use storage::{Log, LogAccess, ProducedBatch, RemoteHistory};
 use tokio::sync::Semaphore;
@@ -34,7 +34,7 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 #[derive(Clone, Copy)]
 struct Election {
     epoch: LeaderEpoch,
-    cut: Option<MirrorCut>,
+    truncation: Option<MirrorTruncation>,
     restore: Option<Restoring>,
     /// When it serves even without the bucket's records.
     deadline: Option<Instant>,
@@ -135,7 +135,12 @@ impl<E: Env> RemoteRecovery<E> {
         let topic = &partition.topic_partition.topic;
         let epoch = registration.leader_epoch;
         if image.is_hidden(partition.topic_id) {
-            return Some(Election { epoch, cut: None, restore: Some(Restoring::Topic), deadline: None });
+            return Some(Election {
+                epoch,
+                truncation: None,
+                restore: Some(Restoring::Topic),
+                deadline: None,
+            });
         }
         let is_restore = image.is_restoring() && !model::is_internal_topic(topic);
 
@@ -146,18 +151,21 @@ impl<E: Env> RemoteRecovery<E> {
 
         let latest = log.leader_epochs().latest();
         let may_lack_markers = log.size_bytes() == 0 && has_transactions;
-        let cut = image.mirror_cuts(topic).find(|cut| cut.partition == partition.topic_partition.partition);
-        let cut = cut.filter(|cut| cut.epoch <= epoch && latest < Some(cut.epoch));
+        let truncation = image
+            .mirror_truncations(topic)
+            .find(|truncation| truncation.partition == partition.topic_partition.partition);
+        let truncation =
+            truncation.filter(|truncation| truncation.epoch <= epoch && latest < Some(truncation.epoch));
         let may_be_new = is_alone && (latest.is_none() || may_lack_markers);
         let may_differ =
-            may_be_new || cut.is_some() || registration.leader_recovery_state == LEADER_RECOVERING;
+            may_be_new || truncation.is_some() || registration.leader_recovery_state == LEADER_RECOVERING;
         if !(is_partial || may_differ && configs.is_in_bucket(topic)) {
             return None;
         }
 
-        let must_wait = is_partial || configs.is_tiered(topic) || latest.is_none() && cut.is_none();
+        let must_wait = is_partial || configs.is_tiered(topic) || latest.is_none() && truncation.is_none();
         let deadline = (!must_wait).then(|| self.node.env.now() + BACKUP_WAIT_MAX);
-        Some(Election { epoch, cut, restore: is_restore.then_some(Restoring::Cluster), deadline })
+        Some(Election { epoch, truncation, restore: is_restore.then_some(Restoring::Cluster), deadline })
     }
 
     /// Whether the replica still waits to lead in `epoch`.
@@ -219,7 +227,10 @@ impl<E: Env> RemoteRecovery<E> {
             }
             let is_partial = election.restore.is_some() || partition.with(|log| is_downloading(log));
             let extent = if is_partial { LogExtent::Partial } else { LogExtent::Whole };
-            Ok((turn, Box::pin(self.remote.claim(partition, election.epoch, election.cut, extent)).await?))
+            Ok((
+                turn,
+                Box::pin(self.remote.claim(partition, election.epoch, election.truncation, extent)).await?,
+            ))
         };
         let (_turn, recovery) = match election.deadline.map(|deadline| deadline.saturating_since(env.now())) {
             Some(left) => env::timeout(env, left, claiming).await.ok_or("the store does not respond")??,

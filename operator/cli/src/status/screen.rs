@@ -299,9 +299,9 @@ impl Screen {
                 if end < rest.len() && number < lines { rest[..end].rfind(' ').unwrap_or(end) } else { end };
             let line = &rest[..end];
             rest = rest[end..].trim_start();
-            let is_cut = number == lines && !rest.is_empty();
-            self.is_shortened |= is_cut;
-            self.text += &format!("{label:INDENT$}{line}{}\n", if is_cut { "…" } else { "" });
+            let is_truncated = number == lines && !rest.is_empty();
+            self.is_shortened |= is_truncated;
+            self.text += &format!("{label:INDENT$}{line}{}\n", if is_truncated { "…" } else { "" });
             label = "";
             if rest.is_empty() {
                 break;

@@ -58,7 +58,7 @@ impl Decoded {
         };
         let texts: Vec<String> = self.values(field).iter().map(plain).collect();
         let excerpt = escaped(texts.join(", ").as_bytes(), bytes_max);
-        json!((!texts.is_empty()).then(|| excerpt.text + if excerpt.is_cut { "…" } else { "" }))
+        json!((!texts.is_empty()).then(|| excerpt.text + if excerpt.is_truncated { "…" } else { "" }))
     }
 
     /// With at most `bytes_max` of its key and of its value, and about as much of its headers.

@@ -131,7 +131,7 @@ impl Part {
             if is_binary { (hexadecimal(&self.bytes, bytes_max), Some(text.text)) } else { (text, None) };
         json!({
             "text": main.text,
-            "isCut": main.is_cut,
+            "isCut": main.is_truncated,
             "isEscaped": main.is_escaped,
             "isBinary": is_binary,
             "isJson": json.is_some() && !is_binary,

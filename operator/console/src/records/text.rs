@@ -25,7 +25,7 @@ pub fn is_text(bytes: &[u8]) -> bool {
 pub struct Excerpt {
     pub text: String,
     pub is_escaped: bool,
-    pub is_cut: bool,
+    pub is_truncated: bool,
 }
 
 /// About `bytes_max` of text, in which an odd byte is written as `\x1b` and an odd character as `\u202e`.
@@ -35,7 +35,7 @@ pub fn escaped(bytes: &[u8], bytes_max: usize) -> Excerpt {
     for chunk in bytes[..bytes.len().min(bytes_max.saturating_add(4))].utf8_chunks() {
         for item in chunk.valid().chars().map(Ok).chain(chunk.invalid().iter().copied().map(Err)) {
             if out.text.len() + item.map_or(1, char::len_utf8) > bytes_max {
-                return Excerpt { is_cut: true, ..out };
+                return Excerpt { is_truncated: true, ..out };
             }
             out.is_escaped |= item.map_or(true, is_unprintable);
             _ = match item {
@@ -54,7 +54,7 @@ pub fn hexadecimal(bytes: &[u8], bytes_max: usize) -> Excerpt {
     let start = &bytes[..bytes.len().min(bytes_max / 3)];
     let digit = |nibble: u8| char::from(b"0123456789abcdef"[usize::from(nibble)]);
     let text = start.iter().flat_map(|byte| [' ', digit(byte >> 4), digit(byte & 15)]).skip(1).collect();
-    Excerpt { text, is_escaped: false, is_cut: start.len() < bytes.len() }
+    Excerpt { text, is_escaped: false, is_truncated: start.len() < bytes.len() }
 }
 
 #[cfg(test)]
@@ -70,16 +70,19 @@ mod tests {
             ("a\u{202e}b".as_bytes(), r"a\u202eb"),
         ] {
             assert!(is_text(bytes));
-            assert_eq!(escaped(bytes, 100), Excerpt { text: text.into(), is_escaped: true, is_cut: false });
+            assert_eq!(
+                escaped(bytes, 100),
+                Excerpt { text: text.into(), is_escaped: true, is_truncated: false }
+            );
         }
         assert!(is_text(b"") && !is_text(&25_264_387_i64.to_be_bytes()));
     }
 
     #[test]
-    fn text_is_cut_between_characters() {
-        let cut = |text: &str| Excerpt { text: text.into(), is_escaped: false, is_cut: true };
-        assert_eq!(escaped("a😀😀".as_bytes(), 2), cut("a"));
-        assert_eq!(escaped(b"a\n", 2), Excerpt { is_cut: false, ..cut("a\n") });
-        assert_eq!(hexadecimal(&[0, 255, 0, 7], 6), cut("00 ff"));
+    fn text_is_truncated_between_characters() {
+        let truncated = |text: &str| Excerpt { text: text.into(), is_escaped: false, is_truncated: true };
+        assert_eq!(escaped("a😀😀".as_bytes(), 2), truncated("a"));
+        assert_eq!(escaped(b"a\n", 2), Excerpt { is_truncated: false, ..truncated("a\n") });
+        assert_eq!(hexadecimal(&[0, 255, 0, 7], 6), truncated("00 ff"));
     }
 }

@@ -13,7 +13,7 @@ const WINDOW: (i64, i64) = (1 << 10, 1 << 16);
 
 /// A walk from the end of a log towards its start.
 struct Walk {
-    cut: i64,
+    truncation: i64,
     /// The marker of each producer's transaction that may have earlier batches.
     markers: BTreeMap<i64, i64>,
 }
@@ -32,34 +32,35 @@ impl Walk {
                 self.markers.remove(&producer);
             }
         }
-        if last >= self.cut {
-            self.cut = self.cut.min(first);
+        if last >= self.truncation {
+            self.truncation = self.truncation.min(first);
         }
     }
 
     fn may_be_spanned(&self) -> bool {
-        self.markers.values().any(|marker| *marker >= self.cut)
+        self.markers.values().any(|marker| *marker >= self.truncation)
     }
 }
 
-/// The highest such offset up to `cut` in a log without open transactions; `None` if it may lie before the log's start.
+/// The highest such offset up to `truncation` in a log without open transactions; `None` if it may lie before the log's start.
 pub(super) async fn at_or_before<E: Env>(
     client: &Client<E>,
     partition: &TopicPartition,
     log: Range<i64>,
-    cut: i64,
+    truncation: i64,
 ) -> Result<Option<i64>, ClientError> {
-    let mut walk = Walk { cut, markers: BTreeMap::new() };
+    let mut walk = Walk { truncation, markers: BTreeMap::new() };
     let mut end = log.end;
     let mut size = WINDOW.0;
-    while end > log.start && (end > walk.cut || walk.may_be_spanned()) {
-        let start = (end - size).max(if end > walk.cut { walk.cut } else { 0 }).max(log.start);
+    while end > log.start && (end > walk.truncation || walk.may_be_spanned()) {
+        let start = (end - size).max(if end > walk.truncation { walk.truncation } else { 0 }).max(log.start);
         let headers = headers(client, partition, start..end).await?;
         headers.iter().rev().for_each(|header| walk.pass(header));
         end = headers.first().map_or(start, |first| first.base_offset.0.min(start));
         size = (size * 2).min(WINDOW.1);
     }
-    Ok((walk.cut >= log.start && (log.start == 0 || !walk.may_be_spanned())).then_some(walk.cut))
+    Ok((walk.truncation >= log.start && (log.start == 0 || !walk.may_be_spanned()))
+        .then_some(walk.truncation))
 }
 
 async fn headers<E: Env>(

@@ -9,7 +9,7 @@ use futures::{FutureExt, StreamExt, stream};
 use model::{LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 
 use super::Failback;
-use super::plan::Cut;
+use super::plan::Truncation;
 use crate::link::{Link, has_members, positions_of};
 use crate::problem::{Side, is_unsupported, of_link, some_of};
 
@@ -17,11 +17,11 @@ const CONCURRENT_GROUPS: usize = 8;
 
 /// Fails while such a group has members. It covers the groups that the link does not copy, as far as it may describe them.
 pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Result<(), Problem> {
-    let limit = |Cut { range, next, .. }: &Cut| {
+    let limit = |Truncation { range, next, .. }: &Truncation| {
         (TopicPartition::new(&range.topic, PartitionIndex(range.partition)), Offset(*next))
     };
-    let cuts = &BTreeMap::from_iter(topics.iter().flat_map(|topic| &topic.cuts).map(limit));
-    if cuts.is_empty() {
+    let truncations = &BTreeMap::from_iter(topics.iter().flat_map(|topic| &topic.truncations).map(limit));
+    if truncations.is_empty() {
         return Ok(());
     }
     let failed = |error| Side::Target.failed("lower the offsets of groups", &error);
@@ -29,7 +29,7 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
     let mut commits = Vec::new();
     let mut active = Vec::new();
     for group in groups.iter().filter(|group| link.config.target.allows(&group.id)) {
-        commits.push(async move { (&group.id, lower_one(link, group, cuts).await) }.boxed());
+        commits.push(async move { (&group.id, lower_one(link, group, truncations).await) }.boxed());
     }
     for (group, outcome) in
         stream::iter(commits).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
@@ -53,21 +53,24 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
 async fn lower_one<E: Env>(
     link: &Link<E>,
     group: &ListedGroup,
-    cuts: &BTreeMap<TopicPartition, Offset>,
+    truncations: &BTreeMap<TopicPartition, Offset>,
 ) -> Result<(), ClientError> {
     let kind = OffsetKind::of(&group.kind);
     let mut commits = BTreeMap::new();
     let current =
-        match positions_of(&link.target, kind, &group.id, &|partition| cuts.contains_key(partition)).await {
+        match positions_of(&link.target, kind, &group.id, &|partition| truncations.contains_key(partition))
+            .await
+        {
             Err(error) if kind == OffsetKind::Share && is_unsupported(&error) => return Ok(()),
             current => current?,
         };
     for (partition, commit) in current {
         // A share group may have finished records beyond the cut, wherever it starts. Setting its offset forgets them.
-        if let Some(&cut) =
-            cuts.get(&partition).filter(|cut| commit.offset > **cut || kind == OffsetKind::Share)
+        if let Some(&truncation) = truncations
+            .get(&partition)
+            .filter(|truncation| commit.offset > **truncation || kind == OffsetKind::Share)
         {
-            let offset = commit.offset.min(cut);
+            let offset = commit.offset.min(truncation);
             commits.insert(partition, OffsetCommit { offset, leader_epoch: LeaderEpoch::NONE, ..commit });
         }
     }

@@ -24,7 +24,7 @@ const RECORD_DIFFERS: &str = "its last copied record differs from the source's";
 /// A partition that loses records.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Cut {
+pub(super) struct Truncation {
     pub(super) range: RemovedRange,
     /// The log end after the truncation; 0 if the partition is copied afresh.
     pub(super) offset: i64,
@@ -34,7 +34,7 @@ pub(super) struct Cut {
     pub(super) records_lost: u64,
 }
 
-impl Cut {
+impl Truncation {
     pub(super) fn differs_before_switch(&self) -> bool {
         self.range.cause.as_deref() == Some(RECORD_DIFFERS)
     }
@@ -81,12 +81,12 @@ async fn check_final<E: Env>(
 }
 
 /// The cuts of a read-only topic with the log ends `ends`, whose standby had `at_switch` when it became writable.
-pub(super) async fn cuts<E: Env>(
+pub(super) async fn truncations<E: Env>(
     link: &Link<E>,
     topic: &str,
     ends: &[i64],
     at_switch: &[i64],
-) -> Result<Vec<Cut>, Problem> {
+) -> Result<Vec<Truncation>, Problem> {
     let all = partitions(topic, ends.len());
     check_final(link, topic, &all, ends).await?;
     let starts = in_order(Side::Target, offsets(&link.target, &all, OffsetSpec::Earliest).await)?;
@@ -101,7 +101,7 @@ pub(super) async fn cuts<E: Env>(
         comparable.map(|index| (all[index].clone(), common_end(index))).collect();
     let differing = differing(&link.source, &link.target, &comparable, is_compacted).await?;
 
-    let mut cuts = Vec::new();
+    let mut truncations = Vec::new();
     for (index, partition) in all.iter().enumerate() {
         let log = starts[index]..ends[index];
         let source_start = source_starts[index];
@@ -123,16 +123,21 @@ pub(super) async fn cuts<E: Env>(
                 _ => Err("the first records of a transaction that may span the switch were deleted"),
             }
         };
-        cuts.push(cut(partition, &log, offset, source_start..common_end));
+        truncations.push(truncation(partition, &log, offset, source_start..common_end));
     }
-    Ok(cuts)
+    Ok(truncations)
 }
 
 /// `offset` is the cut, or why the partition is copied afresh. The source has the same records at the offsets `common`.
-fn cut(partition: &TopicPartition, log: &Range<i64>, offset: Result<i64, &str>, common: Range<i64>) -> Cut {
+fn truncation(
+    partition: &TopicPartition,
+    log: &Range<i64>,
+    offset: Result<i64, &str>,
+    common: Range<i64>,
+) -> Truncation {
     let first = offset.unwrap_or(log.start);
     let returning = (common.end - common.start.max(first)).max(0);
-    Cut {
+    Truncation {
         range: RemovedRange {
             topic: partition.topic.clone(),
             partition: partition.partition.0,

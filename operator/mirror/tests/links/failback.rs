@@ -52,7 +52,7 @@ fn the_topic_keeps_its_id_and_configs_and_its_groups_are_lowered_once_they_have_
 }
 
 #[test]
-fn the_cut_waits_for_open_transactions_and_lies_before_those_that_span_it() {
+fn the_truncation_waits_for_open_transactions_and_lies_before_those_that_span_it() {
     for has_expired in [false, true] {
         with_clusters(1, 1, async |a, b| {
             let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;

@@ -75,16 +75,16 @@ fn each_mirror_api_needs_its_right_and_appends_count_as_produce() {
             let expected = change[0].mark.clone();
             let mut mark = change[0].mark.clone();
             mark.info.push_str("truncated");
-            let cuts = [(
+            let truncations = [(
                 MirrorChange { expected, mark, ..change[0].clone() },
                 [(PartitionIndex(0), model::Offset(0))].into(),
             )];
             assert_eq!(
-                shop.truncate_mirror_topics(&cuts).await.remove(0).1.unwrap_err().code(),
+                shop.truncate_mirror_topics(&truncations).await.remove(0).1.unwrap_err().code(),
                 Some(denied)
             );
             grant(Operation::Delete).await;
-            shop.truncate_mirror_topics(&cuts).await.remove(0).1.unwrap();
+            shop.truncate_mirror_topics(&truncations).await.remove(0).1.unwrap();
         },
     );
 }

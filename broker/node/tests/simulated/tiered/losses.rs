@@ -26,8 +26,9 @@ impl Cluster {
     /// Truncates the topic as the link `back` would, and waits until the bucket has followed.
     pub(super) async fn truncate_for_link(&self, offset: i64) {
         self.change_link("", "held").await;
-        let cuts = [(self.mark_change("held", "back").await, [(PartitionIndex(0), Offset(offset))].into())];
-        self.client.truncate_mirror_topics(&cuts).await.into_iter().for_each(|(_, it)| it.unwrap());
+        let truncations =
+            [(self.mark_change("held", "back").await, [(PartitionIndex(0), Offset(offset))].into())];
+        self.client.truncate_mirror_topics(&truncations).await.into_iter().for_each(|(_, it)| it.unwrap());
         self.until(async || self.head().unwrap().end() == Offset(offset)).await;
     }
 }
@@ -101,20 +102,20 @@ fn an_unclean_election_keeps_what_was_uploaded() {
 
 #[test]
 fn a_failback_truncates_the_bucket_and_no_leader_brings_the_records_back() {
-    for (cut, local_bytes) in [(0, "0"), (5, "0"), (47, "0"), (99, "0"), (47, "-2")] {
+    for (truncation, local_bytes) in [(0, "0"), (5, "0"), (47, "0"), (99, "0"), (47, "-2")] {
         with_cluster(async |cluster| {
             cluster.reassign(&[1, 2]).await;
             cluster.configure(&[("local.retention.bytes", local_bytes)]).await;
             cluster.write(0..100).await;
             cluster.world.sleep(5 * SECOND).await;
-            cluster.truncate_for_link(cut).await;
+            cluster.truncate_for_link(truncation).await;
             cluster.host(1).kill();
             cluster.world.sleep(15 * SECOND).await;
-            assert_eq!(cluster.read().await, Vec::from_iter(0..cut));
+            assert_eq!(cluster.read().await, Vec::from_iter(0..truncation));
             cluster.change_link("back", "").await;
             cluster.configure(&[("local.retention.bytes", "0")]).await;
-            cluster.write_remote(cut..cut + 10).await;
-            assert_eq!(cluster.read().await, Vec::from_iter(0..cut + 10));
+            cluster.write_remote(truncation..truncation + 10).await;
+            assert_eq!(cluster.read().await, Vec::from_iter(0..truncation + 10));
         });
     }
 }

@@ -1,6 +1,6 @@
-//! Truncates a replica where a mirror link has cut its partition, before it leads or follows in the new leader epoch.
+//! Truncates a replica where a mirror link has truncated its partition, before it leads or follows in the new leader epoch.
 //!
-//! A log that has that epoch or a later one has been truncated already, so the cut stays in the metadata without effect.
+//! A log that has that epoch or a later one has been truncated already, so the truncation stays in the metadata without effect.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,37 +19,40 @@ const RETRY_BACKOFF: Duration = Duration::from_secs(1);
 
 impl<E: Env> Assigner<E> {
     /// Returns whether the replica may take its role. Otherwise it has none, and its truncation begins if it can.
-    pub(super) fn apply_cut(
+    pub(super) fn apply_mirror_truncation(
         &self,
         image: &MetadataImage,
         partition: &Arc<Partition<E>>,
         registration: &PartitionRegistration,
     ) -> bool {
-        let cut = image
-            .mirror_cuts(&partition.topic_partition.topic)
-            .find(|cut| cut.partition == partition.topic_partition.partition);
-        let Some(cut) = cut.filter(|cut| cut.epoch <= registration.leader_epoch) else { return true };
-        if partition.check_replica(-1).is_ok_and(|epoch| epoch >= cut.epoch) {
+        let truncation = image
+            .mirror_truncations(&partition.topic_partition.topic)
+            .find(|truncation| truncation.partition == partition.topic_partition.partition);
+        let Some(truncation) = truncation.filter(|truncation| truncation.epoch <= registration.leader_epoch)
+        else {
+            return true;
+        };
+        if partition.check_replica(-1).is_ok_and(|epoch| epoch >= truncation.epoch) {
             return true;
         }
         // Without a role, nothing is appended after the log was found to be short enough.
-        if self.cutting.lock().contains(&partition.key())
+        if self.truncating.lock().contains(&partition.key())
             || !self.stop_leading(partition, || partition.resign())
         {
             return false;
         }
         let is_due = partition.try_with(|log| {
-            log.log_end_offset() > cut.offset
-                && log.leader_epochs().latest().is_some_and(|epoch| epoch < cut.epoch)
+            log.log_end_offset() > truncation.offset
+                && log.leader_epochs().latest().is_some_and(|epoch| epoch < truncation.epoch)
         });
         if is_due == Some(true) {
-            self.cutting.lock().insert(partition.key());
+            self.truncating.lock().insert(partition.key());
             let replicas = Arc::clone(&self.replicas);
             let partition = Arc::clone(partition);
-            let cutting = Arc::clone(&self.cutting);
+            let truncating = Arc::clone(&self.truncating);
             self.replicas.node.env.spawn("cut-log", async move {
-                truncate(&replicas, &partition, cut.offset).await;
-                cutting.lock().remove(&partition.key());
+                truncate(&replicas, &partition, truncation.offset).await;
+                truncating.lock().remove(&partition.key());
             });
         }
         is_due == Some(false)

@@ -1,8 +1,8 @@
-//! Truncates the partitions of a read-only topic. The metadata keeps each cut, so a replica that is down finds it later.
+//! Truncates the partitions of a read-only topic. The metadata keeps each truncation, so a replica that is down finds it later.
 
 use std::collections::BTreeMap;
 
-use image::{ConfigResourceType, MirrorCut, TopicImage};
+use image::{ConfigResourceType, MirrorTruncation, TopicImage};
 use model::{ErrorCode, LeaderEpoch, Offset, PartitionIndex};
 use wire::alter_mirror_topics_request::AlterMirrorTopicCut;
 use wire::{ConfigRecord, MIRROR_CUTS_CONFIG, PartitionChangeRecord};
@@ -25,14 +25,15 @@ pub(super) fn check_brokers(context: &Context<'_>) -> Result<(), ApiError> {
     Err(ApiError::new(ErrorCode::UnsupportedVersion, message))
 }
 
-/// The records that store the cuts, and begin a leader epoch in their partitions.
+/// The records that store the truncations, and begin a leader epoch in their partitions.
 pub(super) fn truncate(
     context: &Context<'_>,
     topic: &TopicImage,
     requested: &[AlterMirrorTopicCut],
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     let name = &*topic.name;
-    let mut cuts: BTreeMap<_, _> = context.image.mirror_cuts(name).map(|cut| (cut.partition, cut)).collect();
+    let mut truncations: BTreeMap<_, _> =
+        context.image.mirror_truncations(name).map(|truncation| (truncation.partition, truncation)).collect();
     let mut changes: BTreeMap<i32, VersionedRecord> = BTreeMap::new();
     for &AlterMirrorTopicCut { index, offset } in requested {
         let partition = PartitionIndex(index);
@@ -45,7 +46,7 @@ pub(super) fn truncate(
             return Err(ApiError::new(ErrorCode::InvalidRequest, message));
         };
         let epoch = LeaderEpoch(registration.leader_epoch.0.saturating_add(1));
-        cuts.insert(partition, MirrorCut { partition, epoch, offset: Offset(offset) });
+        truncations.insert(partition, MirrorTruncation { partition, epoch, offset: Offset(offset) });
         // Naming the same leader again bumps the leader epoch.
         let change = PartitionChangeRecord {
             topic_id: topic.id,
@@ -55,7 +56,7 @@ pub(super) fn truncate(
         };
         changes.insert(index, (change.into(), context.versions().partition_change));
     }
-    let value = MirrorCut::to_config(cuts.into_values());
+    let value = MirrorTruncation::to_config(truncations.into_values());
     if value.len() > BYTES_MAX {
         let message =
             format!("the cuts of topic '{name}' need more than {BYTES_MAX} bytes; delete the topic instead");
