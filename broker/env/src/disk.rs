@@ -137,6 +137,6 @@ pub trait File: Send + Sync + 'static {
     fn read_at(&self, position: u64, size_bytes: usize) -> impl Future<Output = io::Result<Bytes>> + Send;
 
     /// Makes all written data durable. After an error the unsynced bytes may be permanently lost: the caller must treat
-    /// the file as damaged, because a retry can succeed without writing them.
+    /// the file as corrupt, because a retry can succeed without writing them.
     fn sync(&self) -> impl Future<Output = io::Result<()>> + Send;
 }

@@ -63,7 +63,7 @@ pub(crate) struct Backup<E: Env> {
     /// Notified when an administrator deletes points.
     has_deletions: Notify,
     /// Where the last verification has failed.
-    damaged: Mutex<BTreeMap<PartitionId, Offset>>,
+    corrupt: Mutex<BTreeMap<PartitionId, Offset>>,
     topic_restores: TopicRestores,
 }
 
@@ -93,7 +93,7 @@ impl<E: Env> Backup<E> {
             report: Mutex::default(),
             catalog: Default::default(),
             has_deletions: Notify::new(),
-            damaged: Mutex::default(),
+            corrupt: Mutex::default(),
             topic_restores: TopicRestores::default(),
         }))
     }
@@ -142,7 +142,7 @@ impl<E: Env> Backup<E> {
                 tracing::info!("the restore is complete; serving clients");
             }
             *self.report.lock() = Report::default();
-            self.damaged.lock().clear();
+            self.corrupt.lock().clear();
             self.topic_restores.clear();
         }
     }

@@ -16,7 +16,7 @@ mod agreement;
 mod blocks;
 mod cache;
 mod claim;
-mod damage;
+mod corruption;
 mod deleted_topics;
 mod deletion;
 mod downloads;

@@ -145,9 +145,9 @@ proptest! {
             prop_assert!(verify_crc(&batch).is_err());
         }
         let _ = check_produced(&batch, 12);
-        let damaged = Bytes::from(batch);
-        let _ = records_of(&damaged);
-        let _ = records_of(&damaged.slice(..length.index(damaged.len())));
+        let corrupt = Bytes::from(batch);
+        let _ = records_of(&corrupt);
+        let _ = records_of(&corrupt.slice(..length.index(corrupt.len())));
     }
 
     #[test]

@@ -97,7 +97,7 @@ impl RemoteError {
     }
 
     /// Whether a read has failed because of its object, so that repeating it does not help.
-    pub fn is_damage(&self) -> bool {
+    pub fn is_corruption(&self) -> bool {
         matches!(self.kind, RemoteErrorKind::Missing | RemoteErrorKind::Denied)
     }
 

@@ -10,7 +10,7 @@
 //! The reasons are in `docs/decisions/0028-a-topic-is-restored-while-it-is-hidden.md`.
 
 mod cluster_selection;
-mod damage;
+mod corruption;
 mod ending;
 mod plan;
 mod points;
@@ -24,7 +24,7 @@ mod timeline;
 mod topic_selection;
 
 pub use cluster_selection::ClusterSelection;
-pub use damage::{Damage, Reading};
+pub use corruption::{Corruption, Reading};
 pub use ending::Ending;
 pub use plan::{Check, PartitionPlan, Planner, RestorePlan, Scope, TopicPlan};
 pub use problem::{Problem, reasons};

@@ -12,7 +12,7 @@ use remote::{
 };
 
 use crate::restored_log::LOG_HAS_CHANGED;
-use crate::{Damage, Problem, Reader, Reading, RestoreEnd, RestoredLog, Timeline};
+use crate::{Corruption, Problem, Reader, Reading, RestoreEnd, RestoredLog, Timeline};
 
 const CONCURRENT_PARTITIONS: usize = 32;
 /// How far a restored leader epoch is ahead, since the original and its clients may still be running.
@@ -83,14 +83,14 @@ pub struct PartitionPlan {
     pub size_bytes: u64,
     /// Its first object, if that has records before the required end.
     pub oldest: Option<Entry>,
-    /// Where a damaged later object ends it.
+    /// Where a corrupt later object ends it.
     pub limit: Option<Offset>,
     /// Why it lacks records from after the base point.
     pub later_lack: Option<String>,
     /// The transactions that the restore aborts, with their first offsets.
     pub aborted: Vec<(ProducerId, Offset)>,
     /// In a dry run: why it cannot be restored.
-    pub damage: Option<RemoteError>,
+    pub corruption: Option<RemoteError>,
     /// In a dry run: its objects.
     pub(crate) head: Option<Head>,
     /// That of its live head.
@@ -170,7 +170,7 @@ impl Planner<'_> {
 
             // Only their records show that partitions of a later point existed at the restore's time.
             let base_count = timeline.base.topics.get(&saved.id).map_or(0, |topic| topic.partitions.len());
-            if partitions[base_count..].iter().all(|it| it.offsets.end.0 == 0 && it.damage.is_none()) {
+            if partitions[base_count..].iter().all(|it| it.offsets.end.0 == 0 && it.corruption.is_none()) {
                 partitions.truncate(base_count);
             }
             if !partitions.is_empty() {
@@ -204,13 +204,13 @@ impl Planner<'_> {
             Err(error) => error,
         };
 
-        if self.check == Check::DryRun && error.is_damage() {
+        if self.check == Check::DryRun && error.is_corruption() {
             let saved = &subject.topic.partitions[subject.index as usize];
             let offsets = saved.saved().map_or(Offset(0), |log| log.start)..saved.end;
             return Ok(PartitionPlan {
                 offsets,
                 required_end: saved.end,
-                damage: Some(error),
+                corruption: Some(error),
                 ..Default::default()
             });
         }
@@ -245,10 +245,10 @@ impl Planner<'_> {
             ..Default::default()
         };
 
-        if let Some(damage) = self.later_damage(subject, point_end, end).await? {
-            end = RestoreEnd::UpTo(damage.start);
-            plan.limit = Some(damage.start);
-            plan.later_lack = Some(damage.error.message);
+        if let Some(corruption) = self.later_corruption(subject, point_end, end).await? {
+            end = RestoreEnd::UpTo(corruption.start);
+            plan.limit = Some(corruption.start);
+            plan.later_lack = Some(corruption.error.message);
         }
 
         let Some(log) = self.log(subject, end).await? else { return Ok(plan) };
@@ -305,12 +305,12 @@ impl Planner<'_> {
 
     /// Checks the objects of a partition's restore. Returns the first damage if the restore can end before it and still has
     /// the records up to `point_end`. Any other damage is an error.
-    async fn later_damage(
+    async fn later_corruption(
         &self,
         subject: Subject<'_>,
         point_end: Offset,
         end: RestoreEnd,
-    ) -> Result<Option<Damage>, RemoteError> {
+    ) -> Result<Option<Corruption>, RemoteError> {
         if self.check == Check::Nothing {
             return Ok(None);
         }
@@ -325,28 +325,31 @@ impl Planner<'_> {
         } else {
             Reading::After(point_end)
         };
-        let Some(damage) = self.reader.find_damage(&folder, &head, reading).await? else { return Ok(None) };
+        let Some(corruption) = self.reader.find_corruption(&folder, &head, reading).await? else {
+            return Ok(None);
+        };
 
-        let shorter = self.log(subject, RestoreEnd::UpTo(damage.start)).await?.map(|log| log.head);
+        let shorter = self.log(subject, RestoreEnd::UpTo(corruption.start)).await?.map(|log| log.head);
         let Some(shorter) = shorter.filter(|shorter| (point_end..head.end()).contains(&shorter.end())) else {
-            return Err(damage.error);
+            return Err(corruption.error);
         };
         // Without a manifest, a compacted copy has the point's values only as a whole.
         let is_lower_bound =
             subject.topic.partitions[subject.index as usize].content == PointContent::LowerBound;
         if is_lower_bound && shorter.objects.iter().any(|object| object.last_crc == 0) {
-            return Err(damage.error);
+            return Err(corruption.error);
         }
-        if let Some(own_damage) = self.reader.find_damage(&folder, &shorter, Reading::NOTHING).await? {
-            return Err(own_damage.error);
+        if let Some(own_corruption) = self.reader.find_corruption(&folder, &shorter, Reading::NOTHING).await?
+        {
+            return Err(own_corruption.error);
         }
 
         if let Some(live) = subject.live
-            && self.has_replaced(&folder, live, damage.offset).await?
+            && self.has_replaced(&folder, live, corruption.offset).await?
         {
             return Err(RemoteError::retry("the original cluster has replaced an object"));
         }
-        Ok(Some(damage))
+        Ok(Some(corruption))
     }
 
     /// Whether the live head no longer has the entry that it had at `offset` when it was `before`.

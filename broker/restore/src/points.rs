@@ -117,7 +117,7 @@ impl Reader<'_> {
         let names = self.point_names().await?;
         match self.newest_complete(&names, &PointChoice::Latest).await {
             Ok(newest) => Ok(newest.map_or(0, |newest| newest.generation)),
-            Err(error) if error.is_damage() => self.owner_generation().await,
+            Err(error) if error.is_corruption() => self.owner_generation().await,
             Err(error) => Err(error),
         }
     }

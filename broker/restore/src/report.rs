@@ -51,9 +51,9 @@ impl RestorePlan {
     }
 }
 
-/// The sizes of a damaged partition are unknown, and so are -1.
+/// The sizes of a corrupt partition are unknown, and so are -1.
 fn planned_partition(plan: &PartitionPlan) -> PlannedPartition {
-    let known = |number: i64| if plan.damage.is_some() { -1 } else { number };
+    let known = |number: i64| if plan.corruption.is_some() { -1 } else { number };
     let aborts =
         plan.aborted.iter().map(|(id, first)| PlannedAbort { producer_id: id.0, first_offset: first.0 });
 
@@ -63,7 +63,7 @@ fn planned_partition(plan: &PartitionPlan) -> PlannedPartition {
         size_bytes: known(plan.size_bytes as i64),
         retained_start_offset: known(plan.offsets.start.0),
         expiring_bytes: known(0),
-        damage: plan.damage.as_ref().map(ToString::to_string).unwrap_or_default(),
+        damage: plan.corruption.as_ref().map(ToString::to_string).unwrap_or_default(),
         shortfall: plan.later_lack.clone().unwrap_or_default(),
         aborted_transactions: aborts.collect(),
     }

@@ -55,7 +55,7 @@ impl Timeline {
         let folder = keys::partition(topic.id, index);
         let partition = &topic.partitions[index as usize];
 
-        // The point names no objects, so the live head is all there is, unless a damaged object limits it.
+        // The point names no objects, so the live head is all there is, unless a corrupt object limits it.
         let is_limited = live.is_some() && end != RestoreEnd::AtPoint && end != RestoreEnd::UNLIMITED;
         if partition.saved().is_none() && self.until.is_none() && !is_limited {
             return Ok(live.map(|live| RestoredLog::whole(folder, live.clone())));

@@ -186,7 +186,7 @@ async fn sample(reader: Reader<'_>, points: Vec<String>, name: &str) -> Result<V
     let mut found = Vec::new();
     while let Some(read) = search.next().await {
         match read {
-            Err(error) if error.is_damage() => {}
+            Err(error) if error.is_corruption() => {}
             read => found.push(read?),
         }
     }

@@ -191,12 +191,12 @@ impl DiskState {
         self.files.flip_random_bit(is_chosen, rng)
     }
 
-    pub(crate) fn damage(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
-        self.files.damage(is_chosen, rng)
+    pub(crate) fn corruption(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
+        self.files.corruption(is_chosen, rng)
     }
 
-    pub(crate) fn is_damaged(&self, is_chosen: impl Fn(&str, &str) -> bool) -> bool {
-        self.files.is_damaged(is_chosen)
+    pub(crate) fn is_corrupt(&self, is_chosen: impl Fn(&str, &str) -> bool) -> bool {
+        self.files.is_corrupt(is_chosen)
     }
 
     fn check_readable(&self, id: FileId, position: u64, size_bytes: usize) -> io::Result<()> {

@@ -161,7 +161,7 @@ const GAP_AFTER_FULL_OUTAGE: Duration = Duration::from_secs(5);
 /// When a fault ends, and the action that ends it.
 type End = (Instant, Box<dyn FnOnce() + Send>);
 
-/// Injects faults for `duration`. On return no fault is active, though permanent damage remains. `read_damaged` starts a
+/// Injects faults for `duration`. On return no fault is active, though permanent damage remains. `read_corrupt` starts a
 /// reader on a node with corrupt records.
 pub(crate) async fn inject_faults(
     world: &World,
@@ -169,7 +169,7 @@ pub(crate) async fn inject_faults(
     clients: &Host,
     plan: &Plan,
     duration: Duration,
-    read_damaged: impl Fn(NodeId),
+    read_corrupt: impl Fn(NodeId),
 ) {
     let end = world.now() + duration;
     let mut rng = Rng::new(world.random(Rng::next_u64));
@@ -199,7 +199,7 @@ pub(crate) async fn inject_faults(
         };
         if loses_records && plan.brokers_count > 1 {
             ends.drain(..).for_each(|(_, undo)| undo());
-            lose_data_on_one_node(world, cluster, plan, fault, &mut rng, &read_damaged).await;
+            lose_data_on_one_node(world, cluster, plan, fault, &mut rng, &read_corrupt).await;
         } else if fault == Fault::PauseUntilFailover {
             ends.drain(..).for_each(|(_, undo)| undo());
             pause_until_failover(world, cluster, &mut rng).await;
@@ -230,7 +230,7 @@ async fn lose_data_on_one_node(
     plan: &Plan,
     fault: Fault,
     rng: &mut Rng,
-    read_damaged: impl Fn(NodeId),
+    read_corrupt: impl Fn(NodeId),
 ) {
     if cluster.in_sync(RECOVERY_LIMIT).await.is_err() {
         return;
@@ -256,10 +256,10 @@ async fn lose_data_on_one_node(
             member.host.lose_dirs(Path::new(rng.choose(plan.log_dirs)), |name| !metadata.ends_with(name));
         }
         if fault == Fault::CorruptRecords {
-            member.host.damage(is_partition_segment);
+            member.host.corruption(is_partition_segment);
         }
         let began = world.now();
-        while member.host.is_damaged(is_partition_segment) {
+        while member.host.is_corrupt(is_partition_segment) {
             let waited = world.now().saturating_since(began);
             assert!(
                 waited < RECOVERY_LIMIT,
@@ -267,7 +267,7 @@ async fn lose_data_on_one_node(
                 member.id
             );
             if rng.one_in(3) {
-                read_damaged(member.id);
+                read_corrupt(member.id);
             }
             world.sleep(POLL_INTERVAL).await;
         }

@@ -51,12 +51,12 @@ pub(crate) struct FileSystem {
     /// Whether a write beyond the allocated space of a file doubles that, as on XFS.
     pub(crate) speculates: bool,
     unlinked_count: usize,
-    damage: Option<Damage>,
+    corruption: Option<Corruption>,
 }
 
 /// A corrupted range of a file.
 #[derive(Debug)]
-struct Damage {
+struct Corruption {
     file: FileId,
     position: usize,
     bytes: Vec<u8>,
@@ -134,7 +134,7 @@ impl FileSystem {
             used_bytes: 0,
             speculates: false,
             unlinked_count: 0,
-            damage: None,
+            corruption: None,
         }
     }
 
@@ -600,7 +600,7 @@ impl FileSystem {
     /// Overwrites one sector of a chosen file, in the cache and on disk, with random bytes or with another sector, as a
     /// misdirected write does. It never copies the first sector of a file, because that would be undetectable. Returns
     /// whether there was a file to corrupt.
-    pub(crate) fn damage(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
+    pub(crate) fn corruption(&mut self, is_chosen: impl Fn(&str, &str) -> bool, rng: &mut Rng) -> bool {
         let files = self.chosen(is_chosen);
         if files.is_empty() {
             return false;
@@ -626,13 +626,13 @@ impl FileSystem {
         if let Some(durable) = file.durable.get_mut(position..durable_end) {
             durable.copy_from_slice(&bytes[..durable_end - position]);
         }
-        self.damage = Some(Damage { file: id, position, bytes });
+        self.corruption = Some(Corruption { file: id, position, bytes });
         true
     }
 
     /// Whether the last corruption is still present, in a file that `is_chosen` still selects.
-    pub(crate) fn is_damaged(&self, is_chosen: impl Fn(&str, &str) -> bool) -> bool {
-        self.damage.as_ref().is_some_and(|Damage { file: id, position, bytes }| {
+    pub(crate) fn is_corrupt(&self, is_chosen: impl Fn(&str, &str) -> bool) -> bool {
+        self.corruption.as_ref().is_some_and(|Corruption { file: id, position, bytes }| {
             let is_same = |file: &FileBytes| {
                 let now = file.bytes.get(*position..position + bytes.len());
                 now == Some(bytes)

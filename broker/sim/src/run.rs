@@ -203,7 +203,7 @@ pub fn run_in(
 
         let began = world.now();
         let length = world.random(|rng| rng.duration(FAULT_PHASE));
-        let read_damaged = |node| {
+        let read_corrupt = |node| {
             if !checks_reads {
                 return;
             }
@@ -212,7 +212,7 @@ pub fn run_in(
         };
         cluster.bucket.iter().for_each(|bucket| tiered::start_faults(world, bucket, length));
         let disaster = plan.has_backup.then(|| Disaster::schedule(world, &cluster, &history, length));
-        inject_faults(world, &cluster, &clients, &plan, length, read_damaged).await;
+        inject_faults(world, &cluster, &clients, &plan, length, read_corrupt).await;
         let healed = world.now();
         tracing::info!(at = ?healed.since_origin(), "all faults have ended");
         if let Err(reason) = cluster.in_sync(SYNC_LIMIT).await {

@@ -447,17 +447,17 @@ impl Host {
 
     /// Overwrites a sector of a random file that `is_chosen` selects by directory name and file name. Only for a host
     /// without processes, because a process may rely on the page cache holding what it wrote.
-    pub fn damage(&self, is_chosen: impl Fn(&str, &str) -> bool) {
+    pub fn corruption(&self, is_chosen: impl Fn(&str, &str) -> bool) {
         let mut state = self.shared.lock();
         let state = &mut *state;
-        if state.hosts[self.id].disk.damage(is_chosen, &mut state.rng) {
+        if state.hosts[self.id].disk.corruption(is_chosen, &mut state.rng) {
             state.fault("damaged-sector", &[self.id as u64]);
         }
     }
 
-    /// Whether the last corruption by [`Host::damage`] is still present.
-    pub fn is_damaged(&self, is_chosen: impl Fn(&str, &str) -> bool) -> bool {
-        self.shared.lock().hosts[self.id].disk.is_damaged(is_chosen)
+    /// Whether the last corruption by [`Host::corruption`] is still present.
+    pub fn is_corrupt(&self, is_chosen: impl Fn(&str, &str) -> bool) -> bool {
+        self.shared.lock().hosts[self.id].disk.is_corrupt(is_chosen)
     }
 
     /// Flips `count` bits, each in a random file that `is_chosen` selects by directory name and file name.

@@ -49,7 +49,7 @@ fn check_batch(batch: &Batch<'_>) {
         let visited = stream.visit(|view| if expected.next() == Some(&view) { Ok(()) } else { Err(()) });
         assert_ne!(visited, Ok(Err(())), "a streamed record differs");
     }
-    // As if the producer had computed the CRC over the damage.
+    // As if the producer had computed the CRC over the corruption.
     let mut sealed = batch.bytes.to_vec();
     let header = &batch.header;
     set_producer(&mut sealed, header.producer_id, header.producer_epoch, header.base_sequence);

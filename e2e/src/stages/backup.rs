@@ -41,7 +41,7 @@ const ON_EACH_STORE: &[Scenario] = &[
 const ON_A_DIRECTORY: &[Scenario] = &[
     ("the same manifest gets its users and schemas back", restores::accounts),
     ("the original's retention applies until the manifest sets one", restores::retention),
-    ("each missing or corrupt object is named", faults::damage),
+    ("each missing or corrupt object is named", faults::corruption),
     ("ottla start restores, and says why producers must wait", faults::variables),
 ];
 

@@ -12,7 +12,7 @@ use crate::harness::process;
 use crate::harness::simulator::{Simulator, verdicts};
 use crate::harness::tally::{Checks, Tally};
 
-/// The number of seeds for each planted bug. They run with one node, so that no replica can repair the damage.
+/// The number of seeds for each planted bug. They run with one node, so that no replica can repair the corruption.
 const SEEDS_PLANTED: u64 = 48;
 /// The bugs of `ottla-sim --plant`, and the prefixes of the failures that each may cause.
 const PLANTED: &[(&str, &[&str])] = &[

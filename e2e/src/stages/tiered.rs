@@ -61,7 +61,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     if context.full() {
         let rotation: Scenario =
             ("wrong credentials are named, and new ones are loaded", access::credentials);
-        let damage: Scenario = ("verify names each missing or corrupt object", tools::damage);
+        let corruption: Scenario = ("verify names each missing or corrupt object", tools::corruption);
         let live: Scenario = ("verify accepts a bucket that is being written", tools::live);
         run_on("MinIO", minio, &[STANDARD, FULL, &[CORRUPT_UPLOAD, rotation, live]]);
         run_on(
@@ -72,7 +72,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         run_on(
             "a directory",
             Store::Directory(context.scratch("bucket")?),
-            &[STANDARD, FULL, &[damage, live]],
+            &[STANDARD, FULL, &[corruption, live]],
         );
         run_on(
             "Azurite",

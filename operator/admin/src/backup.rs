@@ -18,7 +18,7 @@ pub enum State {
     Pending,
     /// The newest point is recent.
     Ready,
-    /// It is too old, damaged or incomplete, none was verified for too long, or the next one has failed.
+    /// It is too old, corrupt or incomplete, none was verified for too long, or the next one has failed.
     Failing,
 }
 

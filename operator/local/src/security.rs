@@ -268,7 +268,7 @@ fn node_certificate(
 /// Reads or creates a CA, and takes the step of its replacement that is due.
 fn ca(dir: &Path, role: CaRole, cluster: &KafkaCluster, now: Timestamp) -> Result<Ca, UpError> {
     let path = dir.join(format!("{}-ca.json", role.name()));
-    let damaged = |reason: &dyn std::fmt::Display| {
+    let corrupt = |reason: &dyn std::fmt::Display| {
         let message = format!(
             "{} holds no usable CA: {reason}: restore the file, or remove it to create a new CA",
             path.display()
@@ -279,8 +279,8 @@ fn ca(dir: &Path, role: CaRole, cluster: &KafkaCluster, now: Timestamp) -> Resul
         Ok(bytes) => {
             // The parser's message could quote the key.
             let entries =
-                serde_json::from_slice(&bytes).map_err(|_| damaged(&"it is not a JSON object of strings"))?;
-            Some(Ca::from_entries(role, &entries).map_err(|error| damaged(&error))?)
+                serde_json::from_slice(&bytes).map_err(|_| corrupt(&"it is not a JSON object of strings"))?;
+            Some(Ca::from_entries(role, &entries).map_err(|error| corrupt(&error))?)
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
         Err(error) => return Err(failed("read", &path, &error)),

@@ -431,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_byte_or_a_truncation_anywhere_is_survived() {
+    fn a_corrupt_byte_or_a_truncation_anywhere_is_survived() {
         let ca = CertifiedKey::new_ca("ca", now(), 1).unwrap();
         let names = ["localhost", "10.0.0.1"].map(str::to_owned);
         let issued = ca.issue("demo", Usage::Server(&names), now(), 1).unwrap();
@@ -439,9 +439,9 @@ mod tests {
         for index in 0..der.len() {
             assert!(certificates(&pem(CERTIFICATE, &der[..index])).is_err(), "{index}");
             for byte in [0, 0x7f, 0xff] {
-                let mut damaged = der.clone();
-                damaged[index] = byte;
-                let _ = CertificateInfo::from_der(&damaged).map(|info| info.covers("localhost"));
+                let mut corrupt = der.clone();
+                corrupt[index] = byte;
+                let _ = CertificateInfo::from_der(&corrupt).map(|info| info.covers("localhost"));
             }
         }
         let huge = BTreeMap::from([("ca.crt".to_owned(), ca.certificate.repeat(1000))]);

@@ -130,7 +130,7 @@ impl<E: Env> Backup<E> {
     fn point_retention(&self, points: &[ListedPoint], pins: Pins, catalog: &Catalog) -> PointRetention {
         let has_backup = self.node.configs(&self.metadata.image()).has_backup();
 
-        // If the newer points are damaged, the verified one is what a restore needs.
+        // If the newer points are corrupt, the verified one is what a restore needs.
         let mut protected = BTreeSet::new();
         if has_backup {
             protected.extend(self.value(BackupKey::VerifiedPoint));
@@ -201,7 +201,7 @@ impl<E: Env> Backup<E> {
                     read_at >= given_up_at + self.remote.config().request_timeout * ABANDONED_TIMEOUTS;
                 Ok(if is_over { PointState::Abandoned } else { PointState::Unfinished })
             }
-            Err(error) if error.is_damage() => Ok(PointState::Unreadable),
+            Err(error) if error.is_corruption() => Ok(PointState::Unreadable),
             Err(error) => Err(error),
         }
     }

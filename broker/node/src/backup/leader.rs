@@ -145,7 +145,7 @@ impl<E: Env> Backup<E> {
                 point,
                 end,
                 known_fingerprint: requested.known_fingerprint as u64,
-                damaged_offset: (requested.damaged_offset >= 0).then_some(Offset(requested.damaged_offset)),
+                corrupt_offset: (requested.damaged_offset >= 0).then_some(Offset(requested.damaged_offset)),
             };
             self.remote.save_head(partition, log, &request).map(saved_result)
         };

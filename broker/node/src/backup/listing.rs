@@ -21,7 +21,7 @@ impl<E: Env> Backup<E> {
         let mut names = self.remote.point_names().await?;
         names.retain(|name| request.before.is_empty() || *name < request.before);
         let pins = match self.remote.read_pins().await {
-            Err(error) if error.is_damage() => self.copied_pins(),
+            Err(error) if error.is_corruption() => self.copied_pins(),
             read => read?.0,
         };
 
@@ -47,7 +47,7 @@ impl<E: Env> Backup<E> {
     async fn describe_point(&self, name: String, pins: &Pins) -> Result<Option<DescribedPoint>, RemoteError> {
         let pins = pins.for_point(&name).map(str::to_owned).collect();
         let point = match self.remote.read_point(&name).await {
-            Err(error) if error.is_damage() => {
+            Err(error) if error.is_corruption() => {
                 return Ok(Some(DescribedPoint {
                     name,
                     pins,

@@ -187,7 +187,7 @@ impl<E: Env> Backup<E> {
         };
 
         match reading.await {
-            Err(error) if error.is_damage() => {
+            Err(error) if error.is_corruption() => {
                 tracing::warn!(%error, "failed to read the newest recovery point; writing the next one without it");
                 Ok(None)
             }

@@ -127,7 +127,7 @@ impl<E: Env> Backup<E> {
         status.verify_interval_ms = self.verification_interval().as_millis() as i64;
         status.verified_age_ms = self.age_ms(time);
 
-        if let Some((point, finding)) = self.damaged_pin() {
+        if let Some((point, finding)) = self.corrupt_pin() {
             let pins = Vec::from_iter(self.copied_pins().for_point(&point).map(str::to_owned));
             status.warning = format!(
                 "recovery point {point} of the pin {} is damaged: {}",
@@ -151,14 +151,14 @@ impl<E: Env> Backup<E> {
             return of_next;
         }
 
-        let damage = image.backup_value::<Finding>(BackupKey::Damage).map(|finding| finding.problem);
+        let corruption = image.backup_value::<Finding>(BackupKey::Damage).map(|finding| finding.problem);
         let incomplete = lack(image).map(|(count, example)| {
             let detail =
                 format!("the newest point lacks the last records of {count} partition(s), such as {example}");
             Problem::new("RecoveryPointIncomplete", detail)
         });
         let of_expiry = self.report.lock().expiry_problem.clone();
-        damage.or(incomplete).or(of_expiry).or(of_next)
+        corruption.or(incomplete).or(of_expiry).or(of_next)
     }
 
     /// `None` unless the cluster was created by a restore.

@@ -128,7 +128,7 @@ impl<E: Env> Backup<E> {
     }
 
     fn awaited_partitions(&self, draft: &Draft, topics: &[PointTopic]) -> Vec<Awaited> {
-        let damaged = self.damaged_partitions();
+        let corrupt = self.corrupt_partitions();
         let awaited_since = self.node.env.now();
 
         let mut awaited = Vec::new();
@@ -137,8 +137,8 @@ impl<E: Env> Backup<E> {
                 let mut request =
                     BackupPartition { topic_id: topic.id, partition: index, ..Default::default() };
 
-                // A damaged partition gets a new manifest, after its leader has repaired it.
-                if let Some(offset) = damaged.get(&(topic.id, index)) {
+                // A corrupt partition gets a new manifest, after its leader has repaired it.
+                if let Some(offset) = corrupt.get(&(topic.id, index)) {
                     request.damaged_offset = offset.0;
                 } else if let Some(log) = draft.previous((topic.id, index)).and_then(PointPartition::saved) {
                     request.known_fingerprint = log.fingerprint as i64;

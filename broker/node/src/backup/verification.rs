@@ -59,7 +59,7 @@ struct Scope {
     /// A partition has its turn if its position, modulo `turn_count`, is `turn`.
     turn: usize,
     turn_count: usize,
-    damaged: BTreeMap<PartitionId, Offset>,
+    corrupt: BTreeMap<PartitionId, Offset>,
 }
 
 impl<E: Env> Backup<E> {
@@ -73,10 +73,10 @@ impl<E: Env> Backup<E> {
     }
 
     /// Where the last verification has failed. After a change of the coordinator, only the first place is known.
-    pub(super) fn damaged_partitions(&self) -> BTreeMap<PartitionId, Offset> {
-        let mut damaged = self.damaged.lock().clone();
-        damaged.extend(self.value::<Finding>(BackupKey::Damage).and_then(|finding| finding.location));
-        damaged
+    pub(super) fn corrupt_partitions(&self) -> BTreeMap<PartitionId, Offset> {
+        let mut corrupt = self.corrupt.lock().clone();
+        corrupt.extend(self.value::<Finding>(BackupKey::Damage).and_then(|finding| finding.location));
+        corrupt
     }
 
     pub(super) async fn verification_loop(&self) {
@@ -120,7 +120,7 @@ impl<E: Env> Backup<E> {
 
         let mut values = match self.verify(&cursor).await? {
             Verdict::Passed(point) => self.passed(*point),
-            Verdict::Damaged(findings) => self.failed(&cursor.point, findings),
+            Verdict::Corrupt(findings) => self.failed(&cursor.point, findings),
             Verdict::NotApplicable => Vec::new(),
         };
         values.push((BackupKey::DamagedPin, self.verify_pinned().await?));
@@ -139,7 +139,7 @@ impl<E: Env> Backup<E> {
 
         match self.attempt(|| self.remote.read_point(&name)).await {
             Ok(Some(_)) => Ok(()),
-            Err(error) if !error.is_damage() => Err(error.into()),
+            Err(error) if !error.is_corruption() => Err(error.into()),
             Ok(None) | Err(_) => {
                 tracing::warn!(
                     point = name,
@@ -156,7 +156,7 @@ impl<E: Env> Backup<E> {
 
         if self.value::<Finding>(BackupKey::Damage).is_some() {
             let has_run_lately = last_run_at.is_some_and(|time| self.node.env.now() < time + interval);
-            return Ok(!has_run_lately || self.is_first_damage_gone(newest).await?);
+            return Ok(!has_run_lately || self.is_first_corruption_gone(newest).await?);
         }
         if self.value::<String>(BackupKey::VerifiedPoint).is_none() {
             return Ok(true);
@@ -169,7 +169,7 @@ impl<E: Env> Backup<E> {
     }
 
     /// Lasting damage costs only this check for each point, and not a whole verification.
-    async fn is_first_damage_gone(&self, name: &str) -> Result<bool, RemoteError> {
+    async fn is_first_corruption_gone(&self, name: &str) -> Result<bool, RemoteError> {
         let location = self.value::<Finding>(BackupKey::Damage).and_then(|finding| finding.location);
         let Some(((topic_id, index), offset)) = location else { return Ok(true) };
         let Some(point) = self.remote.read_point(name).await? else { return Ok(false) };
@@ -186,7 +186,7 @@ impl<E: Env> Backup<E> {
         let point = match read_point().await {
             Ok(Some(point)) if point.is_immutable() => point,
             Ok(_) => return Ok(Verdict::NotApplicable),
-            Err(error) => return Ok(Verdict::Damaged(vec![Finding::in_part(error)?])),
+            Err(error) => return Ok(Verdict::Corrupt(vec![Finding::in_part(error)?])),
         };
 
         let parts = async {
@@ -203,7 +203,7 @@ impl<E: Env> Backup<E> {
         } else if findings.is_empty() {
             Ok(Verdict::Passed(Box::new(point)))
         } else {
-            Ok(Verdict::Damaged(findings))
+            Ok(Verdict::Corrupt(findings))
         }
     }
 
@@ -243,12 +243,12 @@ impl<E: Env> Backup<E> {
         let turn_count = self.turn_count(point.partition_count as usize);
 
         // Damage seldom comes alone, so after it all partitions are checked.
-        let has_damage = self.value::<Finding>(BackupKey::Damage).is_some();
+        let has_corruption = self.value::<Finding>(BackupKey::Damage).is_some();
         Scope {
-            verified: if has_damage { None } else { self.value(BackupKey::VerifiedPoint) },
+            verified: if has_corruption { None } else { self.value(BackupKey::VerifiedPoint) },
             turn: self.value::<usize>(BackupKey::VerificationCount).unwrap_or(0) % turn_count,
             turn_count,
-            damaged: self.damaged_partitions(),
+            corrupt: self.corrupt_partitions(),
         }
     }
 
@@ -268,13 +268,14 @@ impl<E: Env> Backup<E> {
         let manifest = match self.reader().manifest(&folder, partition).await {
             Ok(Some(manifest)) => manifest,
             Ok(None) => return Ok(None),
-            Err(error) if error.is_damage() => return Ok(Some(finding(partition.end.plus(-1), error))),
+            Err(error) if error.is_corruption() => return Ok(Some(finding(partition.end.plus(-1), error))),
             Err(error) => return Err(error),
         };
 
-        let damage =
-            self.attempt(|| self.reader().find_damage(&folder, &manifest, Reading::Samples(samples))).await?;
-        Ok(damage.map(|damage| finding(damage.offset, damage.error)))
+        let corruption = self
+            .attempt(|| self.reader().find_corruption(&folder, &manifest, Reading::Samples(samples)))
+            .await?;
+        Ok(corruption.map(|corruption| finding(corruption.offset, corruption.error)))
     }
 
     /// The values to store for a point that has passed.
@@ -282,7 +283,7 @@ impl<E: Env> Backup<E> {
         if self.value::<Finding>(BackupKey::Damage).is_some() {
             tracing::info!(point = point.name, "a recovery point has passed the verification again");
         }
-        self.damaged.lock().clear();
+        self.corrupt.lock().clear();
 
         vec![
             (BackupKey::VerifiedPoint, point.name),
@@ -293,7 +294,7 @@ impl<E: Env> Backup<E> {
 
     /// The values to store for a point that has failed.
     fn failed(&self, point: &str, findings: Vec<Finding>) -> Vec<(BackupKey, String)> {
-        *self.damaged.lock() = findings.iter().filter_map(|finding| finding.location).collect();
+        *self.corrupt.lock() = findings.iter().filter_map(|finding| finding.location).collect();
 
         let mut first = findings[0].clone();
         tracing::error!(
@@ -319,7 +320,7 @@ fn partitions_in(topics: &[PointTopic]) -> Vec<(&PointTopic, i32)> {
 enum Verdict {
     Passed(Box<RecoveryPoint>),
     /// With at least one finding.
-    Damaged(Vec<Finding>),
+    Corrupt(Vec<Finding>),
     /// The point was deleted meanwhile, or is not immutable.
     NotApplicable,
 }
@@ -337,7 +338,7 @@ impl Scope {
         let has_changed = Some(&partition.manifest()?.point) > self.verified.as_ref();
         let start = partition.saved()?.start;
 
-        let mut samples = Vec::from_iter(self.damaged.get(&(topic.id, index)).copied());
+        let mut samples = Vec::from_iter(self.corrupt.get(&(topic.id, index)).copied());
         if position % self.turn_count == self.turn {
             let offset_count = partition.end.0.abs_diff(start.0);
             samples.extend([start, partition.end.plus(-1)]);
@@ -350,7 +351,7 @@ impl Scope {
 impl Finding {
     /// The error remains one if the store has failed, and not the part.
     fn in_part(error: RemoteError) -> Result<Self, RemoteError> {
-        if error.is_damage() { Ok(Self { location: None, problem: error.into() }) } else { Err(error) }
+        if error.is_corruption() { Ok(Self { location: None, problem: error.into() }) } else { Err(error) }
     }
 }
 

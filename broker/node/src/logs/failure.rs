@@ -26,7 +26,7 @@ pub(crate) struct DiskFailures<E: Env> {
     pub(crate) retries_repairs: AtomicBool,
 }
 
-/// A damaged segment of a partition.
+/// A corrupt segment of a partition.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct CorruptSegment {
     pub(crate) topic_partition: TopicPartition,

@@ -110,7 +110,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         let suspect = self.partition.remote().progress.lock().suspect;
         if let Some(offset) = suspect {
             Box::pin(self.repair(offset)).await?;
-            // The summary is that of the damaged head.
+            // The summary is that of the corrupt head.
             let mut progress = self.partition.remote().progress.lock();
             progress.head = None;
             progress.suspect = None;
@@ -197,7 +197,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         self.remote.set_uploaded(self.partition, &self.head, self.head.end(), log.generation).await
     }
 
-    /// A pass reads the first page and the last object. If one is damaged, the next pass of a backup repairs it.
+    /// A pass reads the first page and the last object. If one is corrupt, the next pass of a backup repairs it.
     fn suspect_after(&self, error: &RemoteError) {
         let is_repairable = self.partition.try_with(|log| log.config().tiering.is_none()) == Some(true);
         if error.kind == RemoteErrorKind::Missing && is_repairable {

@@ -22,7 +22,7 @@ pub(crate) struct SaveRequest<'a> {
     /// That of the previous point's manifest, or 0.
     pub(crate) known_fingerprint: u64,
     /// Where the verification of an earlier point has failed.
-    pub(crate) damaged_offset: Option<Offset>,
+    pub(crate) corrupt_offset: Option<Offset>,
 }
 
 /// A head as a point has it.
@@ -93,7 +93,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
         progress.save.take_if(|save| save.point != request.point);
         if progress.save.is_none() {
-            progress.suspect = request.damaged_offset.or(progress.suspect);
+            progress.suspect = request.corrupt_offset.or(progress.suspect);
         }
         let save = progress.save.get_or_insert_with(|| {
             Box::new(PendingSave {

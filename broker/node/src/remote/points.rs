@@ -33,7 +33,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 // Only a complete point is pinned, so its `complete` is lost, and may be put back.
                 Ok(None) if pins.keeps(name) => points.add_unreadable(name),
                 Ok(None) => points.add_unfinished(name),
-                Err(error) if error.is_damage() => points.add_unreadable(name),
+                Err(error) if error.is_corruption() => points.add_unreadable(name),
                 Err(error) => return Err(error),
             }
         }

@@ -27,7 +27,7 @@ impl<E: Env, P: RemoteOwner<E>> restore::Store for RemoteStorage<E, P> {
         key: &'a str,
         range: Option<Range<u64>>,
     ) -> BoxFuture<'a, Result<Bytes, RemoteError>> {
-        // A cached page or footer would hide the damage that this read may find.
+        // A cached page or footer would hide the corruption that this read may find.
         if !key.ends_with(keys::HEAD) {
             self.store.cache.remove(key);
         }

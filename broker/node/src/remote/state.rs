@@ -79,7 +79,7 @@ pub(super) struct Progress {
     pub(super) sweep: SweepSchedule,
     /// What the newest recovery point has asked for.
     pub(super) save: Option<Box<PendingSave>>,
-    /// An offset whose object may be damaged. The next pass checks it.
+    /// An offset whose object may be corrupt. The next pass checks it.
     pub(super) suspect: Option<Offset>,
     /// Whether a tiered topic's head was found to have records that compaction has erased from the log.
     pub(super) has_erased_records: bool,

@@ -185,7 +185,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         while let Some(read) = manifests.next().await {
             match read {
                 Ok(Some((manifest, ..))) => sweep.keep_manifest(&manifest),
-                Err(error) if !error.is_damage() => return Err(error),
+                Err(error) if !error.is_corruption() => return Err(error),
                 Ok(None) | Err(_) => {}
             }
         }
@@ -193,7 +193,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         for entry in sweep.needed_pages() {
             match self.store.page(folder, &entry).await {
                 Ok(page) => sweep.keep_page(&entry, &page),
-                Err(error) if !error.is_damage() => return Err(error),
+                Err(error) if !error.is_corruption() => return Err(error),
                 Err(_) => {}
             }
         }
@@ -279,10 +279,10 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         if !listing.has_head {
             return Err(RemoteError::retry("the head has disappeared"));
         }
-        if let Some(damage) =
-            remote.reader().find_damage_in(&self.folder, &listing, &self.head, Reading::NOTHING).await?
+        if let Some(corruption) =
+            remote.reader().find_corruption_in(&self.folder, &listing, &self.head, Reading::NOTHING).await?
         {
-            self.partition.remote().progress.lock().suspect = Some(damage.offset);
+            self.partition.remote().progress.lock().suspect = Some(corruption.offset);
         }
         if remote.node.expiry_time(remote.delete_delay()) < self.head.protected_until {
             return Ok(Leftover::KeptObjects);

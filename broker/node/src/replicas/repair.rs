@@ -36,7 +36,7 @@ const COPY_BYTES_MAX: i32 = 1 << 20;
 const COPY_WAIT_MAX: Duration = Duration::from_millis(500);
 const COPY_COUNT_MAX: usize = 10;
 
-/// Repairs the segments that were reported as damaged.
+/// Repairs the segments that were reported as corrupt.
 pub(super) struct Repairer<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,

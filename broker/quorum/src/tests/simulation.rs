@@ -625,8 +625,8 @@ impl World {
                 let node = &mut self.nodes[index];
                 let records = node.process.as_mut().unwrap().fetched.remove(&id).unwrap();
                 assert!(!records.is_empty());
-                let is_damaged = self.is_failing && self.rng.one_in(50);
-                let records = if is_damaged { Vec::new() } else { records };
+                let is_corrupt = self.is_failing && self.rng.one_in(50);
+                let records = if is_corrupt { Vec::new() } else { records };
                 let disk = &mut self.nodes[index].disk;
                 let base = disk.records.len() as i64;
                 let batches =

@@ -58,7 +58,7 @@ proptest! {
     #[test]
     fn a_walk_agrees_with_the_views(
         generated in vec((option::of(vec(any::<u8>(), 0..300)), option::of(vec(any::<u8>(), 0..20_000)), 0usize..3, any::<i32>()), 1..8),
-        damage in option::of((any::<u16>(), any::<u8>())), dropped_bytes in 0usize..3, count_off in -1i32..2,
+        corruption in option::of((any::<u16>(), any::<u8>())), dropped_bytes in 0usize..3, count_off in -1i32..2,
     ) {
         let mut builder = BatchBuilder::new();
         for (key, value, headers, timestamp) in &generated {
@@ -68,11 +68,11 @@ proptest! {
         }
         let built = builder.build();
         let mut body = built[BATCH_HEADER_SIZE_BYTES..].to_vec();
-        if let Some((position, bits)) = damage {
+        if let Some((position, bits)) = corruption {
             let position = usize::from(position) % body.len();
             body[position] ^= bits;
         }
-        body.truncate(body.len() - if damage.is_some() { dropped_bytes } else { 0 });
+        body.truncate(body.len() - if corruption.is_some() { dropped_bytes } else { 0 });
         for codec in Compression::ALL {
             let count = generated.len() as i32 + if dropped_bytes == 1 { count_off } else { 0 };
             let bytes = batch_of(&body, codec, count);

@@ -196,7 +196,10 @@ fn corruption_persists_until_overwritten() {
     let mut rng = Rng::new(1);
     let mut files = FileSystem::new();
     let is_log = |dir: &str, name: &str| dir == "a" && name == "log";
-    assert!(!files.damage(is_log, &mut rng) && !files.flip_random_bit(is_log, &mut rng), "there is no file");
+    assert!(
+        !files.corruption(is_log, &mut rng) && !files.flip_random_bit(is_log, &mut rng),
+        "there is no file"
+    );
     for dir in ["/a", "/b"] {
         files.create_dir_all(Path::new(dir)).unwrap();
         let id = files.open(Path::new(&format!("{dir}/log")), OpenMode::Create).unwrap();
@@ -212,13 +215,13 @@ fn corruption_persists_until_overwritten() {
     };
     assert!(files.flip_random_bit(is_log, &mut rng));
     assert_eq!((changed(&files, "/a/log"), changed(&files, "/b/log")), (1, 0));
-    assert!(!files.is_damaged(is_log));
-    assert!(files.damage(is_log, &mut rng) && files.is_damaged(is_log));
+    assert!(!files.is_corrupt(is_log));
+    assert!(files.corruption(is_log, &mut rng) && files.is_corrupt(is_log));
     let count = changed(&files, "/a/log");
     assert!((2..=SECTOR_BYTES + 1).contains(&count), "{count}");
     let id = files.open(Path::new("/a/log"), OpenMode::Create).unwrap();
     write(&mut files, id, 0, 3000, 7);
-    assert!(!files.is_damaged(is_log));
+    assert!(!files.is_corrupt(is_log));
 }
 
 /// The directories of a replaced disk stay lost across further power losses.

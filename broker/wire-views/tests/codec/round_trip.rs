@@ -68,9 +68,9 @@ fn no_truncation_is_accepted_or_harmful() {
 fn no_bit_flip_is_harmful() {
     for_samples(1, |message, version, bytes, _| {
         for bit in spread(8 * bytes.len()) {
-            let mut damaged = bytes.to_vec();
-            damaged[bit / 8] ^= 1 << (bit % 8);
-            decode_within_bound(message, version, damaged.into());
+            let mut corrupt = bytes.to_vec();
+            corrupt[bit / 8] ^= 1 << (bit % 8);
+            decode_within_bound(message, version, corrupt.into());
         }
     });
 }

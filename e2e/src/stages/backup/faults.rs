@@ -122,7 +122,7 @@ fn manifest_key(lab: &Lab<'_>, folder: &str) -> Result<String> {
     Ok(newest.context("no manifest")?.strip_prefix(&lab.objects)?.display().to_string())
 }
 
-pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
+pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
     const RESTORE: &str = "up --free-ports --restore BUCKET --ready-timeout 3s --data-dir";
     let folder = lose_cluster(lab)?;
     let points = lab.ottla("backups list --url BUCKET -o name")?;

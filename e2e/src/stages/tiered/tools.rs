@@ -59,7 +59,7 @@ pub(super) fn export(lab: &mut Lab<'_>) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
+pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
     let broker = lab.start_with_topic(&[("ottla.remote.memory.bytes", "2097152")])?;
     // Enough objects for a page.
     lab.produce(&broker, 530, 400_000)?;
@@ -82,12 +82,12 @@ pub(super) fn damage(lab: &mut Lab<'_>) -> Result<()> {
         bytes[index] ^= 1;
         fs::write(folder.join(name), bytes)
     };
-    let expect = |damaged: &[&str], orphans: Option<u64>| {
+    let expect = |corrupt: &[&str], orphans: Option<u64>| {
         let output = lab.run(&volume, "remote verify -c server.properties -o json")?;
         let found = first_item(&output)?;
         ensure!(output.status.code() == Some(3) && found["orphans"].as_u64() == orphans, "{found}");
         let problems = found["problems"].as_array().into_iter().flatten();
-        same(damaged, &problems.filter_map(|it| it["key"].as_str()?.rsplit('/').next()).collect::<Vec<_>>())
+        same(corrupt, &problems.filter_map(|it| it["key"].as_str()?.rsplit('/').next()).collect::<Vec<_>>())
     };
     fs::rename(folder.join(data[1]), folder.join("orphan"))?;
     // A batch, the footer before the snapshot of two producers, and that snapshot.

@@ -10,7 +10,7 @@ use remote::{EndState, keys};
 use serde_json::json;
 
 use super::segments::{Segments, Written};
-use super::source::{Damage, Source, SourceArgs, StoredTopic};
+use super::source::{Corruption, Source, SourceArgs, StoredTopic};
 use super::walk::Walk;
 use crate::failure::{Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
@@ -200,10 +200,13 @@ impl Export {
         folder: &str,
         dir: &Path,
     ) -> Result<Option<Written>, Failure> {
-        let damaged = |damage: Damage| {
-            Failure::new(format!("{damage}; restore it, or export the other partitions with --partition"), "")
+        let corrupt = |corruption: Corruption| {
+            Failure::new(
+                format!("{corruption}; restore it, or export the other partitions with --partition"),
+                "",
+            )
         };
-        let mut walk = Walk::new(source, folder, source.head(folder).await?.map_err(damaged)?);
+        let mut walk = Walk::new(source, folder, source.head(folder).await?.map_err(corrupt)?);
         walk.next = walk.next.max(Offset(self.from_offset.unwrap_or(0))).min(walk.until);
         walk.until = walk.until.min(Offset(self.to_offset.unwrap_or(i64::MAX)));
         let until = walk.until;
@@ -215,10 +218,10 @@ impl Export {
         while let Some(object) = walk.next().await? {
             let before = end.offset.0;
             let after = walk.next.0;
-            let object = object.map_err(|damage| {
+            let object = object.map_err(|corruption| {
                 let around = format!("--to-offset {before}, and those after it with --from-offset {after}");
                 Failure::new(
-                    format!("{damage}; restore it, or export the records before it with {around}"),
+                    format!("{corruption}; restore it, or export the records before it with {around}"),
                     "",
                 )
             })?;

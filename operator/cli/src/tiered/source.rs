@@ -71,22 +71,22 @@ pub(super) struct StoredTopic {
 
 /// An object that is missing or corrupt.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Damage {
+pub(super) struct Corruption {
     pub(super) key: String,
     /// `None` if it is missing.
     pub(super) corruption: Option<FormatError>,
 }
 
 /// The outer error is a failed request, which says nothing about the object.
-pub(super) type Checked<T> = Result<Result<T, Damage>, Failure>;
+pub(super) type Checked<T> = Result<Result<T, Corruption>, Failure>;
 
-impl Damage {
+impl Corruption {
     pub(super) fn to_json(&self) -> serde_json::Value {
         serde_json::json!({"key": self.key, "missing": self.corruption.is_none(), "message": self.to_string()})
     }
 }
 
-impl fmt::Display for Damage {
+impl fmt::Display for Corruption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.corruption {
             None => write!(f, "the object {} is missing", self.key),
@@ -96,10 +96,10 @@ impl fmt::Display for Damage {
 }
 
 /// The outcome of decoding the object `key`, if it exists.
-pub(super) fn checked<T>(key: &str, decoded: Option<Result<T, FormatError>>) -> Result<T, Damage> {
+pub(super) fn checked<T>(key: &str, decoded: Option<Result<T, FormatError>>) -> Result<T, Corruption> {
     decoded
         .map_or(Err(None), |it| it.map_err(Some))
-        .map_err(|corruption| Damage { key: key.to_owned(), corruption })
+        .map_err(|corruption| Corruption { key: key.to_owned(), corruption })
 }
 
 impl SourceArgs {
@@ -236,9 +236,10 @@ impl Source {
                 .iter()
                 .filter(|it| it.name.is_none())
                 .find_map(|it| Some((it.id, *it.partitions.first()?)))
-                && let Err(damage) = self.head(&keys::partition(id, index)).await?
+                && let Err(corruption) = self.head(&keys::partition(id, index)).await?
             {
-                let message = format!("no readable head names the topic {name}, but {damage}; restore it");
+                let message =
+                    format!("no readable head names the topic {name}, but {corruption}; restore it");
                 return Err(Failure::new(message, ""));
             }
             return Err(Failure::new(

@@ -8,7 +8,7 @@ use futures::{StreamExt, TryStreamExt};
 use remote::{Head, ManifestName, Owner, Page, keys};
 use serde_json::json;
 
-use super::source::{Damage, Source, SourceArgs, StoredTopic};
+use super::source::{Corruption, Source, SourceArgs, StoredTopic};
 use super::walk::Walk;
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
@@ -46,7 +46,7 @@ struct Findings {
     size_bytes: u64,
     /// Unknown if the head or a page is damaged.
     orphan_count: Option<usize>,
-    damage: Vec<Damage>,
+    corruption: Vec<Corruption>,
 }
 
 pub(super) async fn run(args: Verify) -> Outcome {
@@ -60,13 +60,13 @@ pub(super) async fn run(args: Verify) -> Outcome {
             owner.cluster_id.escape_debug(),
             owner.generation
         )),
-        Err(Damage { corruption: None, .. }) if topics.is_empty() => {
+        Err(Corruption { corruption: None, .. }) if topics.is_empty() => {
             return Err(Failure::new(
                 format!("no cluster has written to {}; check the URL and its prefix", source.0),
                 "ottla remote status",
             ));
         }
-        Err(damage) => note(&damage.to_string()),
+        Err(corruption) => note(&corruption.to_string()),
     }
     let partitions: Vec<_> =
         topics.iter().flat_map(|topic| topic.partitions.iter().map(move |index| (topic, *index))).collect();
@@ -86,10 +86,10 @@ pub(super) async fn run(args: Verify) -> Outcome {
         .filter(|((topic, _), _)| !topic.is_deleted || !args.topics.is_empty())
     {
         found
-            .damage
+            .corruption
             .iter()
-            .for_each(|damage| note(&format!("partition {}-{index}: {damage}", topic.label())));
-        is_intact &= found.damage.is_empty();
+            .for_each(|corruption| note(&format!("partition {}-{index}: {corruption}", topic.label())));
+        is_intact &= found.corruption.is_empty();
     }
     Ok(if is_intact { 0 } else { DIFFERENT })
 }
@@ -105,7 +105,7 @@ async fn check(source: &Source, folder: String) -> Result<Findings, Failure> {
     let mut walk = match head {
         Ok(head) => Walk::new(source, &folder, head),
         Err(_) if listed.is_empty() => return Ok(Findings::default()),
-        Err(damage) => return Ok(Findings { damage: vec![damage], ..Findings::default() }),
+        Err(corruption) => return Ok(Findings { corruption: vec![corruption], ..Findings::default() }),
     };
     let mut found = Findings {
         offsets: Some((walk.head.log_start.0, walk.head.end().0)),
@@ -114,13 +114,14 @@ async fn check(source: &Source, folder: String) -> Result<Findings, Failure> {
     };
     while let Some(outcome) = walk.next().await? {
         found.object_count += 1;
-        found.damage.extend(outcome.err());
+        found.corruption.extend(outcome.err());
     }
 
     let saved = saved_keys(source, &folder, &listed).await?;
     let listed_keys = listed.iter().filter(|name| *name != keys::HEAD).map(|name| format!("{folder}{name}"));
     let orphans = listed_keys.filter(|key| !walk.named.contains(key) && !saved.contains(key));
-    found.orphan_count = found.damage.iter().all(|it| walk.named.contains(&it.key)).then(|| orphans.count());
+    found.orphan_count =
+        found.corruption.iter().all(|it| walk.named.contains(&it.key)).then(|| orphans.count());
     Ok(found)
 }
 
@@ -145,7 +146,7 @@ async fn saved_keys(source: &Source, folder: &str, listed: &[String]) -> Result<
 }
 
 fn row(topic: &StoredTopic, index: i32, found: &Findings) -> Row {
-    let state = match (topic.is_deleted, found.damage.is_empty()) {
+    let state = match (topic.is_deleted, found.corruption.is_empty()) {
         (true, _) => "Deleted",
         (false, true) => "Intact",
         (false, false) => "Corrupt",
@@ -175,7 +176,7 @@ fn row(topic: &StoredTopic, index: i32, found: &Findings) -> Row {
             "objects": objects,
             "sizeBytes": size_bytes,
             "orphans": found.orphan_count,
-            "problems": found.damage.iter().map(Damage::to_json).collect::<Vec<_>>(),
+            "problems": found.corruption.iter().map(Corruption::to_json).collect::<Vec<_>>(),
         }),
         name,
     }

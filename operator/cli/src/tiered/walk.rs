@@ -8,7 +8,7 @@ use records::Batches;
 use remote::{EndState, Entry, Footer, FormatError, Head, Page, containing};
 use storage::ProducerState;
 
-use super::source::{Checked, Damage, Source, checked};
+use super::source::{Checked, Corruption, Source, checked};
 use crate::failure::Failure;
 
 /// A verified data object.
@@ -55,7 +55,7 @@ impl<'a> Walk<'a> {
 
     /// The next object. It may overlap the one before, or skip what retention has deleted meanwhile. Damage counts once it
     /// is found again after the head was read anew.
-    pub(super) async fn next(&mut self) -> Result<Option<Result<Object, Damage>>, Failure> {
+    pub(super) async fn next(&mut self) -> Result<Option<Result<Object, Corruption>>, Failure> {
         let mut suspect = None;
         loop {
             self.next = self.next.max(self.head.log_start);
@@ -64,12 +64,15 @@ impl<'a> Walk<'a> {
             }
             let (end, outcome) = match self.entry().await? {
                 Ok(entry) => (entry.end, self.download(entry).await?),
-                Err(damage) => {
-                    (containing(&self.head.pages, self.next).map_or(self.until, |page| page.end), Err(damage))
-                }
+                Err(corruption) => (
+                    containing(&self.head.pages, self.next).map_or(self.until, |page| page.end),
+                    Err(corruption),
+                ),
             };
             match outcome {
-                Err(damage) if suspect.as_ref() != Some(&damage.key) => suspect = Some(damage.key),
+                Err(corruption) if suspect.as_ref() != Some(&corruption.key) => {
+                    suspect = Some(corruption.key)
+                }
                 outcome => {
                     self.next = end;
                     return Ok(Some(outcome));
@@ -91,7 +94,7 @@ impl<'a> Walk<'a> {
                 let key = entry.page_key(self.folder);
                 match self.source.get(&key, |bytes| Page::decode(bytes, entry)).await? {
                     Ok(page) => self.page = Some((*entry, page)),
-                    Err(damage) => return Ok(Err(damage)),
+                    Err(corruption) => return Ok(Err(corruption)),
                 }
                 self.named.insert(key);
             }

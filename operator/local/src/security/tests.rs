@@ -49,11 +49,11 @@ fn the_cas_outlive_a_start_and_every_file_is_private() {
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o077, 0, "{}", path.display());
     }
 
-    let damaged = dir.path().join("tls/clients-ca.json");
-    fs::write(&damaged, "{}").unwrap();
+    let corrupt = dir.path().join("tls/clients-ca.json");
+    fs::write(&corrupt, "{}").unwrap();
     let error = prepare(dir.path(), &resources, now).err().unwrap().to_string();
     assert!(error.contains("clients-ca.json holds no usable CA"), "{error}");
-    assert_eq!(fs::read_to_string(damaged).unwrap(), "{}");
+    assert_eq!(fs::read_to_string(corrupt).unwrap(), "{}");
 }
 
 #[test]

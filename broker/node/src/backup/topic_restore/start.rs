@@ -291,9 +291,9 @@ impl<E: Env> Backup<E> {
         self.require_free_name(&request.topic)?;
 
         for (topic, index, partition) in plan.partitions() {
-            if let Some(damage) = &partition.damage {
-                let mut problem = Problem::from(damage.clone()).for_partition(&topic.name, index);
-                if damage.kind == RemoteErrorKind::Missing {
+            if let Some(corruption) = &partition.corruption {
+                let mut problem = Problem::from(corruption.clone()).for_partition(&topic.name, index);
+                if corruption.kind == RemoteErrorKind::Missing {
                     problem.detail += "; or choose another point";
                 }
                 return Err(problem);

@@ -12,7 +12,7 @@ use crate::remote::RemoteError;
 
 impl<E: Env> Backup<E> {
     /// A point that is still pinned, and has failed its verification.
-    pub(in crate::backup) fn damaged_pin(&self) -> Option<(String, Finding)> {
+    pub(in crate::backup) fn corrupt_pin(&self) -> Option<(String, Finding)> {
         let stored: String = self.value(BackupKey::DamagedPin)?;
         let (point, finding) = stored.split_once(' ')?;
         if !self.copied_pins().keeps(point) {
@@ -21,9 +21,9 @@ impl<E: Env> Backup<E> {
         Some((point.to_owned(), finding.parse().ok()?))
     }
 
-    /// Checks the damaged point again, or else the one whose turn it is. Returns the new [`BackupKey::DamagedPin`].
+    /// Checks the corrupt point again, or else the one whose turn it is. Returns the new [`BackupKey::DamagedPin`].
     pub(super) async fn verify_pinned(&self) -> Result<String, RemoteError> {
-        let (point, known) = match (self.damaged_pin(), self.next_pinned_point()) {
+        let (point, known) = match (self.corrupt_pin(), self.next_pinned_point()) {
             (Some((point, finding)), _) => (point, Some(finding)),
             (None, Some(point)) => (point, None),
             (None, None) => return Ok(String::new()),
@@ -72,7 +72,7 @@ impl<E: Env> Backup<E> {
 
         let scope = Scope {
             verified: Some(point.name.clone()),
-            damaged: BTreeMap::from_iter(known.and_then(|finding| finding.location)),
+            corrupt: BTreeMap::from_iter(known.and_then(|finding| finding.location)),
             ..self.scope(&point)
         };
         let topics = self.reader().topics(&point).await?;

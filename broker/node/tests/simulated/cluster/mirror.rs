@@ -121,7 +121,7 @@ async fn wait_until_in_sync(world: &World, client: &Client<SimEnv>) {
 }
 
 #[test]
-fn gaps_of_any_size_survive_crashes_and_are_not_taken_for_damage() {
+fn gaps_of_any_size_survive_crashes_and_are_not_taken_for_corruption() {
     const MAX: i64 = i32::MAX as i64;
     // The largest gap that a batch spans, the smallest that none does, and larger ones.
     let a = FAR + 21 + MAX;

@@ -1,4 +1,4 @@
-//! Restores beside a running original, and from damaged buckets.
+//! Restores beside a running original, and from corrupt buckets.
 
 use client::OffsetCommit;
 use remote::PointChoice;

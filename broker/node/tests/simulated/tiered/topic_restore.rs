@@ -375,12 +375,12 @@ fn a_deleted_topic_has_its_later_uploads_up_to_a_corrupt_one() {
         cluster.write_points_only_on_request().await;
         cluster.write(10..80).await;
         cluster.until(async || cluster.head().unwrap().end().0 > 60).await;
-        let damaged = cluster.live_object(4);
+        let corrupt = cluster.live_object(4);
         cluster.delete_topic().await;
-        cluster.corrupt(&damaged);
+        cluster.corrupt(&corrupt);
 
         let state = cluster.restore_topic(&newest()).await;
-        let (end, _) = remote::keys::parse_name(damaged.rsplit('/').next().unwrap()).unwrap();
+        let (end, _) = remote::keys::parse_name(corrupt.rsplit('/').next().unwrap()).unwrap();
         assert!(end.0 > 10 && state.warning.contains("perhaps not all"), "{state:?}");
         assert_eq!(cluster.read().await, Vec::from_iter(0..end.0));
     });

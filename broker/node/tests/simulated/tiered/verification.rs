@@ -1,4 +1,4 @@
-//! The status tells the truth about a damaged bucket, and the brokers repair what they can.
+//! The status tells the truth about a corrupt bucket, and the brokers repair what they can.
 
 use super::backup::with_backup;
 use super::*;
@@ -51,7 +51,7 @@ fn a_corrupt_object_is_reported_and_uploaded_again() {
 }
 
 #[test]
-fn damage_to_a_tiered_topic_stays_in_the_status_across_restarts_until_it_is_repaired() {
+fn corruption_to_a_tiered_topic_stays_in_the_status_across_restarts_until_it_is_repaired() {
     with_cluster(async |cluster| {
         cluster.back_up("true").await;
         cluster.write_remote(0..80).await;
@@ -105,7 +105,7 @@ fn refused_reads_are_reported_until_they_work_again() {
 }
 
 #[test]
-fn a_pinned_point_that_stays_damaged_after_a_repair_is_named_until_it_is_unpinned() {
+fn a_pinned_point_that_stays_corrupt_after_a_repair_is_named_until_it_is_unpinned() {
     with_backup(async |cluster| {
         cluster.write(0..80).await;
         cluster.pinned_point("good").await;

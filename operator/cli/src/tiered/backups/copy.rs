@@ -126,8 +126,8 @@ async fn copy(
     run_id: u64,
 ) -> Result<CopyReport, Failure> {
     let mut report = CopyReport::default();
-    let source_pins = points::pins(source).await?.unwrap_or_else(|damage| {
-        report.problems.push(format!("the pinned points are unknown, because in {} {damage}", source.0));
+    let source_pins = points::pins(source).await?.unwrap_or_else(|corruption| {
+        report.problems.push(format!("the pinned points are unknown, because in {} {corruption}", source.0));
         Pins::default()
     });
     let selected = select(source, options).await?;

@@ -19,7 +19,7 @@ const POLL_TIME_MAX: Duration = Duration::from_secs(5);
 /// How long known damage may stay in the status after a point, which may have repaired it.
 const VERIFICATION_WAIT_MAX: Duration = Duration::from_secs(10);
 /// The reasons of a failed verification.
-const DAMAGE_REASONS: [&str; 2] = ["RemoteRecordsMissing", "BucketAccessDenied"];
+const CORRUPTION_REASONS: [&str; 2] = ["RemoteRecordsMissing", "BucketAccessDenied"];
 
 /// Write a recovery point now, with everything that is committed so far. Exits with 3 if it lacks partitions, or the backup is damaged.
 #[derive(Debug, Args)]
@@ -54,7 +54,7 @@ pub(super) async fn run(env: Machine, args: Create) -> Outcome {
 
     let state = if backup.lacking_partition_count > 0 {
         "Incomplete"
-    } else if is_damaged(&backup) && stays_damaged(&client).await? {
+    } else if is_corrupt(&backup) && stays_corrupt(&client).await? {
         "Unverified"
     } else {
         "Complete"
@@ -80,15 +80,15 @@ pub(super) async fn run(env: Machine, args: Create) -> Outcome {
     Ok(if state == "Complete" { 0 } else { DIFFERENT })
 }
 
-fn is_damaged(backup: &BackupState) -> bool {
-    backup.problem.as_ref().is_some_and(|problem| DAMAGE_REASONS.contains(&problem.reason.as_str()))
+fn is_corrupt(backup: &BackupState) -> bool {
+    backup.problem.as_ref().is_some_and(|problem| CORRUPTION_REASONS.contains(&problem.reason.as_str()))
 }
 
-async fn stays_damaged(client: &Client<Machine>) -> Result<bool, Failure> {
+async fn stays_corrupt(client: &Client<Machine>) -> Result<bool, Failure> {
     let deadline = client.env().now() + VERIFICATION_WAIT_MAX;
     while client.env().now() < deadline {
         client.env().sleep(POLL_INTERVAL).await;
-        if !is_damaged(&backup_state(client).await?) {
+        if !is_corrupt(&backup_state(client).await?) {
             return Ok(false);
         }
     }

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::points::{self, PointArgs};
 use crate::failure::{DIFFERENT, Outcome, note};
 use crate::output::{self, Row, View, join};
-use crate::tiered::source::Damage;
+use crate::tiered::source::Corruption;
 use crate::time::format_time;
 
 /// Show the topics of a recovery point, without a broker.
@@ -22,13 +22,13 @@ pub struct Describe {
 
 pub(super) async fn run(Describe { args }: Describe) -> Outcome {
     let source = &args.source.open()?;
-    let mut damage = Vec::new();
+    let mut corruption = Vec::new();
     let point = match points::choose(source, &args.point).await?.1 {
         Ok(point) => point,
-        Err(damage) => return Ok(report(&[damage])),
+        Err(corruption) => return Ok(report(&[corruption])),
     };
-    let mut topics = points::items::<PointTopic>(source, &point, &mut damage).await?;
-    if !damage.is_empty() {
+    let mut topics = points::items::<PointTopic>(source, &point, &mut corruption).await?;
+    if !corruption.is_empty() {
         points::require_kept(source, &point.name).await?;
     }
     topics.sort_by(|one, other| one.name.cmp(&other.name));
@@ -77,10 +77,10 @@ pub(super) async fn run(Describe { args }: Describe) -> Outcome {
         &View { kind: "RecoveryPointTopic", columns, wide_columns: &["END-OFFSETS", "START-OFFSETS"], rows },
         args.output,
     )?;
-    Ok(report(&damage))
+    Ok(report(&corruption))
 }
 
-fn report(damage: &[Damage]) -> u8 {
-    damage.iter().for_each(|it| note(&it.to_string()));
-    if damage.is_empty() { 0 } else { DIFFERENT }
+fn report(corruption: &[Corruption]) -> u8 {
+    corruption.iter().for_each(|it| note(&it.to_string()));
+    if corruption.is_empty() { 0 } else { DIFFERENT }
 }

@@ -16,7 +16,7 @@ use super::points;
 use crate::connect::Connect;
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, OutputArgs, Row, View, join};
-use crate::tiered::source::{Damage, Source, SourceArgs};
+use crate::tiered::source::{Corruption, Source, SourceArgs};
 use crate::time::format_time;
 
 const CONCURRENT_POINT_COUNT: usize = 16;
@@ -53,7 +53,7 @@ pub struct List {
 /// The points, the oldest first, and the damage that was found.
 struct Listing {
     points: Vec<ShownPoint>,
-    damage: Vec<String>,
+    corruption: Vec<String>,
 }
 
 /// What is known of one point.
@@ -97,8 +97,8 @@ pub(super) async fn run(env: Machine, args: List) -> Outcome {
     if let Some(topic) = topic {
         note_recreations(topic, &listing.points);
     }
-    listing.damage.iter().for_each(|damage| note(damage));
-    Ok(if listing.damage.is_empty() { 0 } else { DIFFERENT })
+    listing.corruption.iter().for_each(|corruption| note(corruption));
+    Ok(if listing.corruption.is_empty() { 0 } else { DIFFERENT })
 }
 
 /// All points that a cluster lists, the newest first.
@@ -131,14 +131,14 @@ async fn list_cluster(client: &Client<Machine>) -> Result<Listing, Failure> {
         return Err(Failure::new("the cluster has no complete recovery point", "ottla backups status"));
     }
 
-    let damage = listed.iter().filter_map(|point| point.summary.clone().err()).collect();
+    let corruption = listed.iter().filter_map(|point| point.summary.clone().err()).collect();
     let points = listed.into_iter().rev().map(|ListedPoint { name, pins, summary }| {
         let problem =
             |message| json!({"key": keys::point_complete(&name), "missing": false, "message": message});
         let problem = summary.as_ref().err().map(problem);
         ShownPoint { name, pins: Some(pins), summary: summary.ok(), problem, ..Default::default() }
     });
-    Ok(Listing { points: points.collect(), damage })
+    Ok(Listing { points: points.collect(), corruption })
 }
 
 async fn list_bucket(source: &Source, topic: Option<&str>) -> Result<Listing, Failure> {
@@ -147,17 +147,17 @@ async fn list_bucket(source: &Source, topic: Option<&str>) -> Result<Listing, Fa
     let found: Vec<_> = futures::stream::iter(reads).buffered(CONCURRENT_POINT_COUNT).try_collect().await?;
     let pins = points::pins(source).await?;
 
-    let mut listing = Listing { points: Vec::new(), damage: Vec::new() };
+    let mut listing = Listing { points: Vec::new(), corruption: Vec::new() };
     for (name, read) in names.iter().zip(found) {
         let Some(read) = read else { continue };
-        let point = read.unwrap_or_else(|damage| {
-            listing.damage.push(damage.to_string());
-            ShownPoint { name: name.clone(), problem: Some(damage.to_json()), ..Default::default() }
+        let point = read.unwrap_or_else(|corruption| {
+            listing.corruption.push(corruption.to_string());
+            ShownPoint { name: name.clone(), problem: Some(corruption.to_json()), ..Default::default() }
         });
         let pins = pins.as_ref().ok().map(|pins| pins.for_point(name).map(str::to_owned).collect());
         listing.points.push(ShownPoint { pins, ..point });
     }
-    listing.damage.extend(pins.err().map(|damage| damage.to_string()));
+    listing.corruption.extend(pins.err().map(|corruption| corruption.to_string()));
 
     if !listing.points.is_empty() {
         return Ok(listing);
@@ -175,17 +175,17 @@ async fn read_point(
     source: &Source,
     name: &str,
     topic: Option<&str>,
-) -> Result<Option<Result<ShownPoint, Damage>>, Failure> {
+) -> Result<Option<Result<ShownPoint, Corruption>>, Failure> {
     let Some((_, stored)) = points::read(source, name).await? else { return Ok(None) };
     let (Ok(point), Some(topic)) = (&stored, topic) else {
         return Ok(Some(stored.map(ShownPoint::from_stored)));
     };
 
-    let mut damage = Vec::new();
-    let topics = points::items::<PointTopic>(source, point, &mut damage).await?;
-    if let Some(damage) = damage.pop() {
+    let mut corruption = Vec::new();
+    let topics = points::items::<PointTopic>(source, point, &mut corruption).await?;
+    if let Some(corruption) = corruption.pop() {
         let is_kept = points::read(source, name).await?.is_some();
-        return Ok(is_kept.then_some(Err(damage)));
+        return Ok(is_kept.then_some(Err(corruption)));
     }
 
     let Some(topic) = topics.iter().find(|it| it.name == topic || it.id.to_string() == topic) else {

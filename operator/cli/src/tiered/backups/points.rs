@@ -6,7 +6,7 @@ use remote::{Pins, PointChoice, PointContent, PointItem, PointTopic, RecoveryPoi
 use super::naming::parse_choice;
 use crate::failure::Failure;
 use crate::output::OutputArgs;
-use crate::tiered::source::{Checked, Damage, Source, SourceArgs};
+use crate::tiered::source::{Checked, Corruption, Source, SourceArgs};
 use crate::time::format_time;
 
 /// The options of a command about one point.
@@ -22,7 +22,7 @@ pub(super) struct PointArgs {
 }
 
 /// A complete point's name and description.
-pub(super) type Stored = (String, Result<RecoveryPoint, Damage>);
+pub(super) type Stored = (String, Result<RecoveryPoint, Corruption>);
 
 /// The oldest first, including unfinished ones.
 pub(super) async fn names(source: &Source) -> Result<Vec<String>, Failure> {
@@ -35,7 +35,7 @@ pub(super) async fn names(source: &Source) -> Result<Vec<String>, Failure> {
 /// `None` if the point is unfinished or being deleted.
 pub(super) async fn read(source: &Source, name: &str) -> Result<Option<Stored>, Failure> {
     Ok(match source.get(&keys::point_complete(name), |bytes| RecoveryPoint::decode(name, bytes)).await? {
-        Err(Damage { corruption: None, .. }) => None,
+        Err(Corruption { corruption: None, .. }) => None,
         found => Some((name.to_owned(), found)),
     })
 }
@@ -53,9 +53,10 @@ pub(super) async fn newest_name(source: &Source) -> Result<Option<String>, Failu
 /// The point that a restore would choose.
 pub(super) async fn choose(source: &Source, choice: &PointChoice) -> Result<Stored, Failure> {
     let choice = &match choice {
-        PointChoice::Pinned(_) => {
-            pins(source).await?.map_err(|damage| Failure::new(damage.to_string(), ""))?.resolve(choice)
-        }
+        PointChoice::Pinned(_) => pins(source)
+            .await?
+            .map_err(|corruption| Failure::new(corruption.to_string(), ""))?
+            .resolve(choice),
         _ => choice.clone(),
     };
 
@@ -80,18 +81,18 @@ pub(super) fn not_found(source: &Source, choice: &PointChoice) -> Failure {
     Failure::new(format!("{} has no {choice}; {advice}", source.0), "")
 }
 
-/// The items in the intact parts of a section. The other parts are added to `damage`.
+/// The items in the intact parts of a section. The other parts are added to `corruption`.
 pub(super) async fn items<T: PointItem>(
     source: &Source,
     point: &RecoveryPoint,
-    damage: &mut Vec<Damage>,
+    corruption: &mut Vec<Corruption>,
 ) -> Result<Vec<T>, Failure> {
     let mut items = Vec::new();
     for index in 0..point.part_count(T::SECTION) {
         let key = keys::point_part(&point.name, T::SECTION, index);
         match source.get(&key, |bytes| point.decode_part::<T>(index, bytes)).await? {
             Ok(more) => items.extend(more),
-            Err(found) => damage.push(found),
+            Err(found) => corruption.push(found),
         }
     }
     Ok(items)
@@ -107,7 +108,7 @@ pub(super) async fn require_kept(source: &Source, name: &str) -> Result<(), Fail
 /// A bucket without the object has no pins.
 pub(super) async fn pins(source: &Source) -> Checked<Pins> {
     Ok(match source.get(keys::PINS, Pins::decode).await? {
-        Err(Damage { corruption: None, .. }) => Ok(Pins::default()),
+        Err(Corruption { corruption: None, .. }) => Ok(Pins::default()),
         read => read,
     })
 }

@@ -10,7 +10,7 @@ use super::points::{self, PointArgs};
 use crate::failure::{DIFFERENT, Failure, Outcome, note};
 use crate::output::{self, Row, View, join};
 use crate::size::format_bytes;
-use crate::tiered::source::{Damage, Source};
+use crate::tiered::source::{Corruption, Source};
 use crate::tiered::verify::CONCURRENT_PARTITION_COUNT;
 use crate::tiered::walk::Walk;
 
@@ -34,23 +34,23 @@ struct Findings {
     size_bytes: u64,
     /// Where a later leader has truncated records of the point.
     truncated_at: Option<Offset>,
-    damage: Vec<Damage>,
+    corruption: Vec<Corruption>,
     /// That of objects after the point, which a restore leaves out.
-    later_damage: Vec<Damage>,
+    later_corruption: Vec<Corruption>,
 }
 
 pub(super) async fn run(Verify { args }: Verify) -> Outcome {
     let source = &args.source.open()?;
     let (name, point) = points::choose(source, &args.point).await?;
-    let mut damage = Vec::from_iter(source.get(keys::OWNER, Owner::decode).await?.err());
-    let point = point.map_err(|it| damage.push(it)).ok();
+    let mut corruption = Vec::from_iter(source.get(keys::OWNER, Owner::decode).await?.err());
+    let point = point.map_err(|it| corruption.push(it)).ok();
 
     let mut findings = Vec::new();
     let mut lacks = Vec::new();
     if let Some(point) = &point {
-        points::items::<SavedRecord>(source, point, &mut damage).await?;
-        points::items::<GroupOffset>(source, point, &mut damage).await?;
-        let topics = points::items::<PointTopic>(source, point, &mut damage).await?;
+        points::items::<SavedRecord>(source, point, &mut corruption).await?;
+        points::items::<GroupOffset>(source, point, &mut corruption).await?;
+        let topics = points::items::<PointTopic>(source, point, &mut corruption).await?;
         findings = check_topics(source, point, &topics).await?;
         lacks = points::lacks(point, &topics);
     }
@@ -58,11 +58,11 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
     let later_problems = Vec::from_iter(
         findings
             .iter()
-            .flat_map(|found| found.later_damage.iter().map(move |it| (Some(&found.partition), it))),
+            .flat_map(|found| found.later_corruption.iter().map(move |it| (Some(&found.partition), it))),
     );
     let of_partitions =
-        findings.iter().flat_map(|found| found.damage.iter().map(move |it| (Some(&found.partition), it)));
-    let problems: Vec<_> = damage.iter().map(|it| (None, it)).chain(of_partitions).collect();
+        findings.iter().flat_map(|found| found.corruption.iter().map(move |it| (Some(&found.partition), it)));
+    let problems: Vec<_> = corruption.iter().map(|it| (None, it)).chain(of_partitions).collect();
     if !problems.is_empty() {
         points::require_kept(source, &name).await?;
     }
@@ -79,8 +79,8 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
     let is_immutable = point.as_ref().map(RecoveryPoint::is_immutable);
     let (topics, partitions) = point.map(|it| (it.topic_count, it.partition_count)).unzip();
     let size_bytes: u64 = findings.iter().map(|it| it.size_bytes).sum();
-    let problem = |(partition, damage): &(Option<&String>, &Damage)| {
-        let mut json = damage.to_json();
+    let problem = |(partition, corruption): &(Option<&String>, &Corruption)| {
+        let mut json = corruption.to_json();
         json["partition"] = json!(partition);
         json
     };
@@ -118,8 +118,8 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
             "warning: this point is not immutable, so it lacks what retention or compaction has deleted since",
         );
     }
-    for (_, damage) in &later_problems {
-        note(&format!("warning: {damage}; it was written after the point, so a restore ends before it"));
+    for (_, corruption) in &later_problems {
+        note(&format!("warning: {corruption}; it was written after the point, so a restore ends before it"));
     }
     for (partition, lack) in &lacks {
         note(&format!("partition {partition}: {lack}"));
@@ -129,8 +129,11 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
             "warning: partition {partition}: a later leader truncated the point's records from offset {offset} on"
         ));
     }
-    for (partition, damage) in &problems {
-        note(&partition.map_or(damage.to_string(), |partition| format!("partition {partition}: {damage}")));
+    for (partition, corruption) in &problems {
+        note(
+            &partition
+                .map_or(corruption.to_string(), |partition| format!("partition {partition}: {corruption}")),
+        );
     }
     Ok(if problems.is_empty() && lacks.is_empty() { 0 } else { DIFFERENT })
 }
@@ -161,20 +164,20 @@ async fn check(
         match source.get(&name.key(&folder), |bytes| partition.decode_manifest(bytes)).await? {
             Ok(manifest) => {
                 let walk = Walk::for_manifest(source, &folder, manifest);
-                found.size_bytes = download(walk, &mut found.damage).await?;
+                found.size_bytes = download(walk, &mut found.corruption).await?;
             }
-            Err(damage) => found.damage.push(damage),
+            Err(corruption) => found.corruption.push(corruption),
         }
     }
 
     // A point of level 1 has only the head. For any other, the head only adds later records.
     let needs_head = partition.content == PointContent::LowerBound;
-    let damage = if needs_head { &mut found.damage } else { &mut found.later_damage };
+    let corruption = if needs_head { &mut found.corruption } else { &mut found.later_corruption };
     let head = match source.head(&folder).await? {
         Ok(head) => head,
-        Err(Damage { corruption: None, .. }) if partition.end.0 == 0 => return Ok(found),
+        Err(Corruption { corruption: None, .. }) if partition.end.0 == 0 => return Ok(found),
         Err(of_head) => {
-            damage.push(of_head);
+            corruption.push(of_head);
             return Ok(found);
         }
     };
@@ -182,25 +185,25 @@ async fn check(
     let mut walk = Walk::new(source, &folder, head);
     if !needs_head {
         walk.next = partition.end;
-        download(walk, damage).await?;
+        download(walk, corruption).await?;
         return Ok(found);
     }
 
     match partition.within(generation, Some(&walk.head)) {
         Ok(offset) => found.truncated_at = Some(offset).filter(|offset| *offset < partition.end),
-        Err(error) => damage.push(Damage { key: keys::head(&folder), corruption: Some(error) }),
+        Err(error) => corruption.push(Corruption { key: keys::head(&folder), corruption: Some(error) }),
     }
-    found.size_bytes = download(walk, damage).await?;
+    found.size_bytes = download(walk, corruption).await?;
     Ok(found)
 }
 
 /// Returns the size of the intact objects' batches.
-async fn download(mut walk: Walk<'_>, damage: &mut Vec<Damage>) -> Result<u64, Failure> {
+async fn download(mut walk: Walk<'_>, corruption: &mut Vec<Corruption>) -> Result<u64, Failure> {
     let mut size_bytes = 0;
     while let Some(outcome) = walk.next().await? {
         match outcome {
             Ok(object) => size_bytes += object.entry.data_bytes,
-            Err(found) => damage.push(found),
+            Err(found) => corruption.push(found),
         }
     }
     Ok(size_bytes)

@@ -126,7 +126,7 @@ fn a_ca_is_replaced_before_it_expires_and_at_once_if_it_has() {
 }
 
 #[test]
-fn a_damaged_ca_is_reported_and_not_replaced() {
+fn a_corrupt_ca_is_reported_and_not_replaced() {
     let mut world = World::serving(cluster(SCRAM, ""));
     let published = world.published();
     let presented = world.presented();

@@ -258,7 +258,7 @@ fn the_settings_of_immutable_points_wait_for_an_image_that_has_them() {
 }
 
 #[test]
-fn a_recent_point_is_not_ready_if_it_is_incomplete_damaged_or_unverified() {
+fn a_recent_point_is_not_ready_if_it_is_incomplete_corrupt_or_unverified() {
     let mut world = running(&format!("{BUCKET}, backup: true"), 1);
     let point = BackupStatus { warning: Some("raise the level".to_owned()), ..BackupStatus::default() };
     let recent = ProbedRecovery { point: Some(point), is_overdue: Some(false), ..ProbedRecovery::default() };

@@ -11,21 +11,24 @@ use remote::{Owner, keys};
 use super::target::{Target, read_for_update};
 use crate::failure::Failure;
 use crate::tiered::backups::points;
-use crate::tiered::source::{Damage, Source};
+use crate::tiered::source::{Corruption, Source};
 
 /// The id of the run follows.
 const NAME_PREFIX: &str = "ottla backups copy, run ";
 
 pub(super) async fn claim(source: &Source, bucket: Source, run_id: u64) -> Result<Target, Failure> {
-    let source_owner = source.get(keys::OWNER, Owner::decode).await?.map_err(|damage| {
-        Failure::new(format!("cannot copy {}: {damage}; put it back from the store's versions", source.0), "")
+    let source_owner = source.get(keys::OWNER, Owner::decode).await?.map_err(|corruption| {
+        Failure::new(
+            format!("cannot copy {}: {corruption}; put it back from the store's versions", source.0),
+            "",
+        )
     })?;
 
     let (stored, condition) = read_for_update(&bucket, keys::OWNER, Owner::decode).await?;
     let refusal = match stored {
         Ok(stored) => refusal_for_owner(source, &source_owner, &bucket, &stored).await?,
-        Err(Damage { corruption: None, .. }) if content(&bucket).await?.is_empty() => None,
-        Err(damage) => Some(format!("it is not empty, and {damage}")),
+        Err(Corruption { corruption: None, .. }) if content(&bucket).await?.is_empty() => None,
+        Err(corruption) => Some(format!("it is not empty, and {corruption}")),
     };
     if let Some(reason) = refusal {
         let message =

@@ -4,7 +4,7 @@
 use remote::{Pins, keys};
 
 use super::target::{Target, read_for_update};
-use super::transfer::{Existing, damage_in_copy};
+use super::transfer::{Existing, corruption_in_copy};
 use crate::failure::{Failure, note};
 use crate::tiered::backups::points;
 
@@ -19,8 +19,8 @@ pub(super) async fn update(
     let (stored, condition) = read_for_update(&target.bucket, keys::PINS, Pins::decode).await?;
     let mut pins = match &stored {
         Ok(pins) => pins.clone(),
-        Err(damage) if damage.corruption.is_none() || existing == Existing::Repair => Pins::default(),
-        Err(damage) => return Ok(Some(damage_in_copy(target, damage))),
+        Err(corruption) if corruption.corruption.is_none() || existing == Existing::Repair => Pins::default(),
+        Err(corruption) => return Ok(Some(corruption_in_copy(target, corruption))),
     };
 
     for pin in unpinned {

@@ -13,10 +13,10 @@ use remote::{
 };
 
 use super::target::Target;
-use super::transfer::damage_in_copy;
+use super::transfer::corruption_in_copy;
 use crate::failure::Failure;
 use crate::tiered::backups::points;
-use crate::tiered::source::Damage;
+use crate::tiered::source::Corruption;
 
 /// For how many partitions the manifests of all points are in memory at once.
 const PARTITION_COUNT_MAX: usize = 1000;
@@ -64,31 +64,35 @@ pub(super) async fn sweep(target: &Target, problems: &mut Vec<String>) -> Result
     }
 
     let mut deleted_count = 0;
-    let mut damage = Vec::new();
+    let mut corruption = Vec::new();
     for partitions in partitions.chunks(PARTITION_COUNT_MAX) {
-        let remaining = read_remaining(target, partitions, &mut damage).await?;
+        let remaining = read_remaining(target, partitions, &mut corruption).await?;
         let mut sweeps = futures::stream::iter(partitions.to_vec())
             .map(|partition| sweep_folder(target, partition, &remaining))
             .buffer_unordered(CONCURRENT_FOLDER_COUNT);
 
         while let Some((count, found)) = sweeps.try_next().await? {
             deleted_count += count;
-            damage.extend(found);
+            corruption.extend(found);
         }
     }
 
-    problems.extend(BTreeSet::from_iter(damage.iter().map(|damage| damage_in_copy(target, damage))));
+    problems.extend(BTreeSet::from_iter(
+        corruption.iter().map(|corruption| corruption_in_copy(target, corruption)),
+    ));
     Ok(deleted_count)
 }
 
 async fn read_pins(target: &Target) -> Result<Pins, Failure> {
-    points::pins(&target.bucket).await?.map_err(|damage| Failure::new(damage_in_copy(target, &damage), ""))
+    points::pins(&target.bucket)
+        .await?
+        .map_err(|corruption| Failure::new(corruption_in_copy(target, &corruption), ""))
 }
 
 async fn read_remaining(
     target: &Target,
     partitions: &[PartitionId],
-    damage: &mut Vec<Damage>,
+    corruption: &mut Vec<Corruption>,
 ) -> Result<Remaining, Failure> {
     let pins = read_pins(target).await?;
     let mut remaining = Remaining { points: KeptPoints::new(partitions.to_vec()), topics: BTreeSet::new() };
@@ -101,7 +105,7 @@ async fn read_remaining(
             Some((_, Ok(point))) => topics = points::items(&target.bucket, &point, &mut found).await?,
             Some((_, Err(corrupt))) => found.push(corrupt),
             // Only a complete point is pinned, so its `complete` is lost, and may be put back.
-            None if pins.keeps(&name) => found.push(Damage { key, corruption: None }),
+            None if pins.keeps(&name) => found.push(Corruption { key, corruption: None }),
             // No other run is copying it, and a later one would copy again what it lacks.
             None => continue,
         }
@@ -111,7 +115,7 @@ async fn read_remaining(
             remaining.topics.extend(topics.iter().map(|topic| topic.id));
         } else {
             remaining.points.add_unreadable(&name);
-            damage.extend(found);
+            corruption.extend(found);
         }
     }
     Ok(remaining)
@@ -122,7 +126,7 @@ async fn sweep_folder(
     target: &Target,
     partition: PartitionId,
     remaining: &Remaining,
-) -> Result<(usize, Vec<Damage>), Failure> {
+) -> Result<(usize, Vec<Corruption>), Failure> {
     let bucket = &target.bucket;
     let (topic, index) = partition;
     let folder = keys::partition(topic, index);
@@ -134,7 +138,7 @@ async fn sweep_folder(
     let mut listing = FolderListing::default();
     bucket.list(&folder).await?.objects.iter().for_each(|name| listing.add(name));
     let head = match bucket.head(&folder).await? {
-        Err(damage) if listing.has_head => return Ok((0, vec![damage])),
+        Err(corruption) if listing.has_head => return Ok((0, vec![corruption])),
         head => head.ok(),
     };
 
@@ -148,21 +152,21 @@ async fn sweep_folder(
         LaterPoints::None,
     );
 
-    let mut damage = Vec::new();
+    let mut corruption = Vec::new();
     for name in sweep.needed_manifests() {
         match bucket.get(&name.key(&folder), Head::decode).await? {
             Ok(manifest) => sweep.keep_manifest(&manifest),
-            Err(found) => damage.push(found),
+            Err(found) => corruption.push(found),
         }
     }
     for entry in sweep.needed_pages() {
         match bucket.get(&entry.page_key(&folder), |bytes| Page::decode(bytes, &entry)).await? {
             Ok(page) => sweep.keep_page(&entry, &page),
-            Err(found) => damage.push(found),
+            Err(found) => corruption.push(found),
         }
     }
 
     let garbage = sweep.finish().garbage;
     target.delete_all(&garbage).await?;
-    Ok((garbage.len(), damage))
+    Ok((garbage.len(), corruption))
 }

@@ -9,7 +9,7 @@ use futures::future::try_join_all;
 use remote::{FormatError, Garbage, Owner, keys};
 
 use crate::failure::Failure;
-use crate::tiered::source::{Damage, Source, checked, retrying};
+use crate::tiered::source::{Corruption, Source, checked, retrying};
 
 const HELP: &str = "ottla backups copy --help";
 const CONCURRENT_DELETION_COUNT: usize = 16;
@@ -83,7 +83,7 @@ pub(super) async fn read_for_update<T>(
     bucket: &Source,
     key: &str,
     decode: fn(&[u8]) -> Result<T, FormatError>,
-) -> Result<(Result<T, Damage>, PutCondition), Failure> {
+) -> Result<(Result<T, Corruption>, PutCondition), Failure> {
     let (bytes, version) = bucket.request(key, || bucket.0.get(key)).await?.unzip();
     let condition = version.map_or(PutCondition::IfAbsent, PutCondition::IfMatch);
     Ok((checked(key, bytes.map(|bytes| decode(&bytes))), condition))

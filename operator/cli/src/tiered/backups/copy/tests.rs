@@ -100,7 +100,7 @@ async fn a_corrupt_object_is_named_and_never_copied() {
 }
 
 #[tokio::test]
-async fn later_damage_of_the_source_neither_spreads_nor_lets_the_copy_be_pruned() {
+async fn later_corruption_of_the_source_neither_spreads_nor_lets_the_copy_be_pruned() {
     let source = TestBucket::with_points(&[(1, 0..2)]);
     let target = TestBucket::empty();
     run(&source, &target, newest()).await.unwrap();

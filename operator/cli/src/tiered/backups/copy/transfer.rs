@@ -21,7 +21,7 @@ use super::target::{Target, read_for_update};
 use crate::failure::{Failure, note};
 use crate::output::counted;
 use crate::tiered::backups::points;
-use crate::tiered::source::{Checked, Damage, Source, checked};
+use crate::tiered::source::{Checked, Corruption, Source, checked};
 use crate::tiered::verify::CONCURRENT_PARTITION_COUNT;
 use crate::tiered::walk;
 
@@ -89,12 +89,12 @@ pub(super) fn not_immutable() -> String {
     )
 }
 
-pub(super) fn damage_in_copy(target: &Target, damage: &Damage) -> String {
-    format!("in the copy {target}, {damage}; --repair replaces it while the source has it")
+pub(super) fn corruption_in_copy(target: &Target, corruption: &Corruption) -> String {
+    format!("in the copy {target}, {corruption}; --repair replaces it while the source has it")
 }
 
-fn damage_in_source(source: &Source, damage: &Damage) -> String {
-    format!("in {}, {damage}; put it back from the store's versions, or copy another point", source.0)
+fn corruption_in_source(source: &Source, corruption: &Corruption) -> String {
+    format!("in {}, {corruption}; put it back from the store's versions, or copy another point", source.0)
 }
 
 impl<'a> Transfer<'a> {
@@ -114,10 +114,10 @@ impl<'a> Transfer<'a> {
         let point = match (self.target.bucket.get(&key, decode).await?, self.existing) {
             (Ok(point), Existing::Keep) => return Ok(CopiedPoint::new(CopyState::Present).with_lacks(&point)),
             (Ok(point), Existing::Repair) => Ok(point),
-            (Err(damage), Existing::Keep) if damage.corruption.is_some() => {
+            (Err(corruption), Existing::Keep) if corruption.corruption.is_some() => {
                 return Ok(CopiedPoint::with_problem(
                     CopyState::Corrupt,
-                    damage_in_copy(self.target, &damage),
+                    corruption_in_copy(self.target, &corruption),
                 ));
             }
             (Err(_), _) => self.source.get(&key, decode).await?,
@@ -126,8 +126,8 @@ impl<'a> Transfer<'a> {
         let copied = match point {
             Ok(point) if point.is_immutable() => self.copy_objects(&point).await?,
             Ok(_) => CopiedPoint::with_problem(CopyState::Skipped, not_immutable()),
-            Err(damage) => {
-                CopiedPoint::with_problem(CopyState::Corrupt, damage_in_source(self.source, &damage))
+            Err(corruption) => {
+                CopiedPoint::with_problem(CopyState::Corrupt, corruption_in_source(self.source, &corruption))
             }
         };
         if copied.state == CopyState::Corrupt && self.has_expired(name).await? {
@@ -313,11 +313,11 @@ impl FolderTransfer<'_> {
         if self.listed.contains(key) {
             match read(&target.bucket, key, data_entry, &decode).await? {
                 Ok((content, _)) => return Ok(Some(content)),
-                Err(damage) if existing == Existing::Keep => {
-                    self.copied.problems.push(damage_in_copy(target, &damage));
+                Err(corruption) if existing == Existing::Keep => {
+                    self.copied.problems.push(corruption_in_copy(target, &corruption));
                     return Ok(None);
                 }
-                Err(damage) => note(&format!("in the copy {target}, {damage}; replacing it")),
+                Err(corruption) => note(&format!("in the copy {target}, {corruption}; replacing it")),
             }
         }
 
@@ -328,8 +328,8 @@ impl FolderTransfer<'_> {
                 target.put(key, bytes, PutCondition::Always).await?;
                 Ok(Some(content))
             }
-            Err(damage) => {
-                self.copied.problems.push(damage_in_source(source, &damage));
+            Err(corruption) => {
+                self.copied.problems.push(corruption_in_source(source, &corruption));
                 Ok(None)
             }
         }

@@ -12,7 +12,7 @@ const CONCURRENT_BLOCKS: usize = 8;
 
 /// An object that cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Damage {
+pub struct Corruption {
     /// The object's first offset.
     pub start: Offset,
     /// An offset whose reading fails.
@@ -21,7 +21,7 @@ pub struct Damage {
     pub error: RemoteError,
 }
 
-/// Which records a search for damage downloads. Of the others it only checks that their objects exist.
+/// Which records a search for corruption downloads. Of the others it only checks that their objects exist.
 #[derive(Clone, Copy)]
 pub enum Reading<'a> {
     /// The blocks with these offsets.
@@ -37,14 +37,14 @@ impl Reading<'_> {
 
 /// Ends a search at damage, or at a failure of the store.
 enum Stop {
-    Damage(Damage),
+    Corruption(Corruption),
     Failure(RemoteError),
 }
 
 impl Stop {
     fn at(entry: &Entry, offset: Offset, error: RemoteError) -> Self {
-        if error.is_damage() {
-            Self::Damage(Damage { start: entry.start, offset, error })
+        if error.is_corruption() {
+            Self::Corruption(Corruption { start: entry.start, offset, error })
         } else {
             Self::Failure(error)
         }
@@ -53,30 +53,30 @@ impl Stop {
 
 impl Reader<'_> {
     /// The first damage among the objects of `head`. With samples, it sends one request at a time.
-    pub async fn find_damage(
+    pub async fn find_corruption(
         self,
         folder: &str,
         head: &Head,
         reading: Reading<'_>,
-    ) -> Result<Option<Damage>, RemoteError> {
+    ) -> Result<Option<Corruption>, RemoteError> {
         if head.objects.is_empty() {
             return Ok(None);
         }
         let listing = self.list_partition(folder).await?;
-        self.find_damage_in(folder, &listing, head, reading).await
+        self.find_corruption_in(folder, &listing, head, reading).await
     }
 
-    /// Like [`Reader::find_damage`], with a listing that was begun after `head` was written.
-    pub async fn find_damage_in(
+    /// Like [`Reader::find_corruption`], with a listing that was begun after `head` was written.
+    pub async fn find_corruption_in(
         self,
         folder: &str,
         listing: &FolderListing,
         head: &Head,
         reading: Reading<'_>,
-    ) -> Result<Option<Damage>, RemoteError> {
+    ) -> Result<Option<Corruption>, RemoteError> {
         match self.check_head(folder, listing, head, reading).boxed().await {
             Ok(()) => Ok(None),
-            Err(Stop::Damage(damage)) => Ok(Some(damage)),
+            Err(Stop::Corruption(corruption)) => Ok(Some(corruption)),
             Err(Stop::Failure(error)) => Err(error),
         }
     }

@@ -9,20 +9,23 @@ use super::{RemoteError, RemoteErrorKind, RemoteOwner, with_log};
 
 impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
     /// Checks the head's objects, and above all the one with the `suspect` offset. A backup is truncated before the first
-    /// damaged one, so that its records are uploaded again. The replicas of a tiered log may delete them at any time, so
-    /// there the damage is only reported.
+    /// corrupt one, so that its records are uploaded again. The replicas of a tiered log may delete them at any time, so
+    /// there the corruption is only reported.
     pub(super) async fn repair(&mut self, suspect: Offset) -> Result<(), RemoteError> {
         let samples = [suspect];
-        let found =
-            self.remote.reader().find_damage(&self.folder, &self.head, Reading::Samples(&samples)).await?;
-        let Some(damage) = found else { return Ok(()) };
+        let found = self
+            .remote
+            .reader()
+            .find_corruption(&self.folder, &self.head, Reading::Samples(&samples))
+            .await?;
+        let Some(corruption) = found else { return Ok(()) };
 
         if with_log(self.partition, |log| log.config().tiering.is_some())? {
-            self.remote.report_unreadable(self.partition, damage.offset, damage.error);
+            self.remote.report_unreadable(self.partition, corruption.offset, corruption.error);
             return Ok(());
         }
         // The store might refuse to read a new object too.
-        if damage.error.kind == RemoteErrorKind::Denied {
+        if corruption.error.kind == RemoteErrorKind::Denied {
             return Ok(());
         }
         // The log's own repair may need the objects that a truncation would drop. The verification asks again.
@@ -32,11 +35,11 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             return Ok(());
         }
 
-        tracing::warn!(partition = %self.partition.topic_partition(), error = %damage.error,
+        tracing::warn!(partition = %self.partition.topic_partition(), error = %corruption.error,
             "an object of the backup is missing or corrupt; uploading its records again. Earlier recovery points that \
              name it stay damaged. Check the bucket's lifecycle rules");
         with_log(self.partition, |log| log.set_uploaded(None))?;
-        self.truncate(damage.start.max(self.head.log_start)).await?;
+        self.truncate(corruption.start.max(self.head.log_start)).await?;
         self.commit().await
     }
 }

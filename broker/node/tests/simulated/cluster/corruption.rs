@@ -12,14 +12,14 @@ fn is_segment(dir: &str, file: &str) -> bool {
 }
 
 /// Shuts all nodes down cleanly, corrupts records on the first one's disk, and restarts them.
-async fn damage(world: &World, hosts: &[Host; 3], nodes: &Nodes) {
+async fn corruption(world: &World, hosts: &[Host; 3], nodes: &Nodes) {
     let running = std::mem::take(&mut *nodes.lock().unwrap());
     for node in running {
         assert!(node.stop().await);
     }
     hosts.iter().for_each(Host::kill);
-    hosts[0].damage(is_segment);
-    assert!(hosts[0].is_damaged(is_segment));
+    hosts[0].corruption(is_segment);
+    assert!(hosts[0].is_corrupt(is_segment));
     for (host, node) in hosts.iter().zip(NODES) {
         start_into(host, node, nodes);
     }
@@ -35,11 +35,11 @@ fn corrupt_records_are_repaired_from_another_replica() {
             let (nodes, client) = start_all_into(&world, &hosts).await;
             create(&client, TOPIC, 3).await;
             write(&client, TOPIC, 0..300).await;
-            damage(&world, &hosts, &nodes).await;
+            corruption(&world, &hosts, &nodes).await;
             read(&client, TOPIC, 0..300).await;
             write(&client, TOPIC, 300..360).await;
             // The scrub finds the corruption that no client has read.
-            while hosts[0].is_damaged(is_segment) || !is_in_sync(&client).await {
+            while hosts[0].is_corrupt(is_segment) || !is_in_sync(&client).await {
                 world.sleep(Duration::from_secs(1)).await;
             }
             read(&client, TOPIC, 0..360).await;
@@ -101,7 +101,7 @@ fn corrupt_records_without_another_replica_are_withheld_until_deleted() {
         let (nodes, client) = start_all_into(&world, &hosts).await;
         create(&client, TOPIC, 1).await;
         write(&client, TOPIC, 0..60).await;
-        damage(&world, &hosts, &nodes).await;
+        corruption(&world, &hosts, &nodes).await;
         let all = env::timeout(client.env(), Duration::from_secs(30), read(&client, TOPIC, 0..60)).await;
         assert!(all.is_none(), "the consumer received corrupt records");
 
