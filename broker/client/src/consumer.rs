@@ -60,7 +60,7 @@ pub struct Consumer<E: Env> {
 
 impl<E: Env> Consumer<E> {
     /// A consumer of manually assigned partitions.
-    pub fn of_partitions(
+    pub fn for_partitions(
         client: Client<E>,
         config: ConsumerConfig,
         partitions: impl IntoIterator<Item = (TopicPartition, StartAt)>,
@@ -83,12 +83,28 @@ impl<E: Env> Consumer<E> {
         }
     }
 
+    /// The former name of [`Self::for_partitions`].
+    #[deprecated(since = "0.4.0", note = "renamed to `for_partitions`")]
+    pub fn of_partitions(
+        client: Client<E>,
+        config: ConsumerConfig,
+        partitions: impl IntoIterator<Item = (TopicPartition, StartAt)>,
+    ) -> Self {
+        Self::for_partitions(client, config, partitions)
+    }
+
     /// A consumer that is a member of a group. It joins when first polled.
-    pub fn of_group(client: Client<E>, config: ConsumerConfig, group: GroupConfig) -> Self {
-        let mut consumer = Self::of_partitions(client.clone(), config, []);
+    pub fn for_group(client: Client<E>, config: ConsumerConfig, group: GroupConfig) -> Self {
+        let mut consumer = Self::for_partitions(client.clone(), config, []);
         consumer.group_id = group.group_id.clone();
         consumer.member = Some(GroupMember::new(client, group));
         consumer
+    }
+
+    /// The former name of [`Self::for_group`].
+    #[deprecated(since = "0.4.0", note = "renamed to `for_group`")]
+    pub fn of_group(client: Client<E>, config: ConsumerConfig, group: GroupConfig) -> Self {
+        Self::for_group(client, config, group)
     }
 
     /// The assigned partitions.

@@ -119,7 +119,7 @@ fn alter(
     let hands_over = partition.is_comparing_logs()
         && requested.leader_recovery_state == LEADER_RECOVERING
         && isr.iter().all(|id| partition.last_known_elr.contains(id));
-    let rules = TopicRules::of(context, &topic.name);
+    let rules = TopicRules::for_topic(context, &topic.name);
     // A leader whose disk is full leaves the ISR to members that can commit records without it.
     let steps_down = partition.leader_recovery_state == LEADER_RECOVERED
         && isr.len() >= rules.isr_min.max(1)
@@ -154,7 +154,8 @@ fn alter(
         }
     });
     let moved = moved.collect();
-    let target = PartitionTarget { isr, recovery_state, moved, ..PartitionTarget::of(partition) };
+    let target =
+        PartitionTarget { isr, recovery_state, moved, ..PartitionTarget::from_registration(partition) };
     let can_lead = |id| can_lead(context, partition, id);
     let record =
         change_partition(context, (topic, index), partition, target, (rules, rules.election), can_lead);

@@ -71,13 +71,13 @@ fn assign(
         // either requests an unclean election of one of the others, or unregisters their brokers.
         return Err(ErrorCode::EligibleLeadersNotAvailable);
     }
-    let mut target = PartitionTarget::of(partition);
+    let mut target = PartitionTarget::from_registration(partition);
     target.moved.push((broker.id, directory));
     target.isr.retain(|id| *id != broker.id || !is_lost || is_online && is_last_complete);
     target.lost = Some(broker.id).filter(|_| is_lost);
     target.abandoned = target.lost;
     let can_lead =
         |id| if id == broker.id { is_online && broker.is_active() } else { can_lead(context, partition, id) };
-    let rules = TopicRules::of(context, &topic.name);
+    let rules = TopicRules::for_topic(context, &topic.name);
     Ok(change_partition(context, (topic, index), partition, target, (rules, rules.election), can_lead))
 }

@@ -66,7 +66,7 @@ pub(crate) fn partition_changes(context: &Context<'_>, change: Change<'_>) -> Ve
         if affected.peek().is_none() {
             continue;
         }
-        let rules = TopicRules::of(context, &topic.name);
+        let rules = TopicRules::for_topic(context, &topic.name);
         records.extend(affected.filter_map(|(index, partition)| {
             partition_change(context, (topic, *index), partition, rules, change)
         }));
@@ -82,7 +82,7 @@ fn partition_change(
     rules: TopicRules,
     change: Change<'_>,
 ) -> Option<VersionedRecord> {
-    let mut target = PartitionTarget::of(partition);
+    let mut target = PartitionTarget::from_registration(partition);
     let mut leaving = None;
     let mut unfenced = None;
     match change {
@@ -139,9 +139,9 @@ fn elect_periodically(
     for topic in context.image.topics.by_id.values() {
         let mut rules = None;
         for (index, partition) in topic.partitions.iter().filter(|(_, partition)| needs_leader(partition)) {
-            let rules = *rules.get_or_insert_with(|| TopicRules::of(context, &topic.name));
+            let rules = *rules.get_or_insert_with(|| TopicRules::for_topic(context, &topic.name));
             let Some(election) = election(&rules) else { break };
-            let target = PartitionTarget::of(partition);
+            let target = PartitionTarget::from_registration(partition);
             let can_lead = |id| can_lead(context, partition, id);
             let topic_partition = (&**topic, *index);
             records.extend(change_partition(
@@ -265,8 +265,8 @@ fn elect(
             "the partition already has a leader that satisfies this election type".into(),
         );
     }
-    let rules = TopicRules::of(context, &topic.name);
-    let mut target = PartitionTarget::of(partition);
+    let rules = TopicRules::for_topic(context, &topic.name);
+    let mut target = PartitionTarget::from_registration(partition);
     if election == Election::Unclean && partition.is_comparing_logs() {
         // The leader stops comparing logs and keeps the records that it has.
         target.recovery_state = LEADER_RECOVERED;

@@ -77,7 +77,7 @@ fn is_lowered(context: &Context<'_>, resource: &ConfigResource, new: &BTreeMap<S
     mistakes::inject!(EligibilityOutlivesItsMinIsr => return false);
     let count = |value: Option<&String>| value?.trim().parse::<usize>().ok();
     let before = match resource.kind {
-        ConfigResourceType::Topic => Some(TopicRules::of(context, &resource.name).isr_min),
+        ConfigResourceType::Topic => Some(TopicRules::for_topic(context, &resource.name).isr_min),
         _ => count(context.image.config(resource).get(ISR_MIN)),
     };
     count(new.get(ISR_MIN)).zip(before).is_none_or(|(new, before)| new < before)

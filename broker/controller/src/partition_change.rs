@@ -49,7 +49,7 @@ pub(crate) struct TopicRules {
 }
 
 impl TopicRules {
-    pub(crate) fn of(context: &Context<'_>, topic: &str) -> TopicRules {
+    pub(crate) fn for_topic(context: &Context<'_>, topic: &str) -> TopicRules {
         let configs = context.configs();
         // Any leader of a topic that is being restored gets all its records from the bucket.
         let is_unclean = configs.topic_value(topic, "unclean.leader.election.enable")
@@ -87,7 +87,7 @@ pub(crate) struct PartitionTarget {
 
 impl PartitionTarget {
     /// The partition's current state.
-    pub(crate) fn of(partition: &PartitionRegistration) -> PartitionTarget {
+    pub(crate) fn from_registration(partition: &PartitionRegistration) -> PartitionTarget {
         PartitionTarget {
             replicas: partition.replicas.clone(),
             isr: partition.isr.clone(),

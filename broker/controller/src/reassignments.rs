@@ -90,7 +90,7 @@ fn reassign(
     let Some(partition) = topic.partitions.get(&index) else {
         return reject(unknown, format!("topic '{}' has no partition {index}", topic.name));
     };
-    let rules = TopicRules::of(context, &topic.name);
+    let rules = TopicRules::for_topic(context, &topic.name);
     let (target, election) = match &requested.replicas {
         None => (cancelled(partition, rules)?, rules.election),
         Some(ids) => {
@@ -123,7 +123,7 @@ fn reassigned(partition: &PartitionRegistration, requested: Vec<NodeId>) -> Part
     let removing = without(&partition.replicas, &requested);
     let adding = without(&requested, &present);
     let replicas = requested.into_iter().chain(removing.iter().copied()).collect();
-    PartitionTarget { replicas, adding, removing, ..PartitionTarget::of(partition) }
+    PartitionTarget { replicas, adding, removing, ..PartitionTarget::from_registration(partition) }
 }
 
 /// The replicas as they were before the reassignment.
@@ -158,7 +158,7 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
     }
     let adding = Vec::new();
     let removing = Vec::new();
-    Ok(PartitionTarget { replicas, isr, adding, removing, ..PartitionTarget::of(partition) })
+    Ok(PartitionTarget { replicas, isr, adding, removing, ..PartitionTarget::from_registration(partition) })
 }
 
 /// The ongoing reassignments of the listed partitions, or of all.

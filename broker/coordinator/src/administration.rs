@@ -134,7 +134,7 @@ impl GroupCoordinator {
 
     /// The tombstones that delete a group's offsets, and then the group.
     fn group_tombstones(&self, group_id: &str) -> Vec<GroupRecord> {
-        let committed = self.offsets().of_group(group_id).into_iter().flatten();
+        let committed = self.offsets().for_group(group_id).into_iter().flatten();
         let partitions: BTreeSet<(&str, i32)> = committed
             .flat_map(|(topic, partitions)| partitions.keys().map(move |index| (&**topic, *index)))
             .chain(self.offsets().pending_of_group(group_id).map(|(topic, index)| (&**topic, index)))

@@ -36,7 +36,7 @@ pub use record::ConsumerRecord;
 pub(crate) use group::{ConsumerGroup, INITIAL_EPOCH};
 pub(crate) use heartbeat::{ID_BYTES_MAX, heartbeat_failure};
 pub(crate) use member::{
-    JOIN_EPOCH, LEAVE_EPOCH, Partition, Partitions, STATIC_LEAVE_EPOCH, by_topic, of_topic,
+    JOIN_EPOCH, LEAVE_EPOCH, Partition, Partitions, STATIC_LEAVE_EPOCH, by_topic, for_topic,
 };
 pub(crate) use offset_validation::{CommitKind, OFFSET_COMMIT_MEMBER_EPOCH};
 pub(crate) use transition::{MemberTimer, fnv};

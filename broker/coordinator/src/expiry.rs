@@ -71,7 +71,7 @@ impl GroupCoordinator {
             }
             scanned += 1;
             let mut has_offsets = false;
-            for (topic, partitions) in self.offsets().of_group(group_id).into_iter().flatten() {
+            for (topic, partitions) in self.offsets().for_group(group_id).into_iter().flatten() {
                 for (index, committed) in partitions {
                     if tombstones.is_full() {
                         // The next step resumes with the rest of this group.
@@ -129,7 +129,7 @@ impl GroupCoordinator {
             let deleted =
                 offsets.iter().filter_map(|(topic, offsets)| Some((topic, offsets, *topics.get(&**topic)?)));
             deleted.flat_map(move |(topic, partitions, topic_id)| {
-                let deleted = partitions.iter().filter(move |(_, committed)| committed.is_of(topic_id));
+                let deleted = partitions.iter().filter(move |(_, committed)| committed.belongs_to(topic_id));
                 deleted.map(move |(index, _)| (group_id, topic, *index))
             })
         });

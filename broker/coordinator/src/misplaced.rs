@@ -48,7 +48,7 @@ impl GroupCoordinator {
         }
         let mut offsets = Vec::new();
         let mut size_bytes = 0;
-        for (topic, partitions) in self.offsets().of_group(group_id).into_iter().flatten() {
+        for (topic, partitions) in self.offsets().for_group(group_id).into_iter().flatten() {
             let topic_id = topics.by_name(topic).ok().map(|info| info.id);
             for (partition, committed) in partitions {
                 if size_bytes >= STEP_BYTES {
@@ -59,7 +59,7 @@ impl GroupCoordinator {
                     topic: Arc::clone(topic),
                     partition: *partition,
                     committed: committed.clone(),
-                    is_obsolete: topic_id.is_none_or(|id| !committed.is_of(id)),
+                    is_obsolete: topic_id.is_none_or(|id| !committed.belongs_to(id)),
                 });
             }
         }

@@ -126,7 +126,7 @@ impl GroupCoordinator {
     ) -> impl Iterator<Item = ((&'a str, &'a str, i32), &'a crate::offsets::CommittedOffset)> {
         self.offsets()
             .after(last)
-            .filter(|((_, topic, _), offset)| topics.by_name(topic).is_ok_and(|it| offset.is_of(it.id)))
+            .filter(|((_, topic, _), offset)| topics.by_name(topic).is_ok_and(|it| offset.belongs_to(it.id)))
     }
 
     /// The offsets of one group. An unknown group or a partition without an offset is not an error: the offset is -1.
@@ -195,7 +195,7 @@ impl GroupCoordinator {
                 return partition_error(*index, ErrorCode::UnstableOffsetCommit);
             }
             match self.offsets().get(group_id, &name, *index) {
-                Some(committed) if committed.is_of(topic_id) => partition_offset(*index, committed),
+                Some(committed) if committed.belongs_to(topic_id) => partition_offset(*index, committed),
                 _ => partition_error(*index, ErrorCode::None),
             }
         };
@@ -212,7 +212,7 @@ impl GroupCoordinator {
         topics: &dyn TopicLookup,
     ) -> Vec<OffsetFetchResponseTopics> {
         let mut results = Vec::new();
-        for (name, partitions) in self.offsets().of_group(group_id).into_iter().flatten() {
+        for (name, partitions) in self.offsets().for_group(group_id).into_iter().flatten() {
             let topic_id = match topics.by_name(name) {
                 Ok(info) => info.id,
                 Err(ErrorCode::TopicAuthorizationFailed) => continue,
@@ -225,7 +225,7 @@ impl GroupCoordinator {
                 }
                 partition_offset(*index, committed)
             };
-            let partitions = partitions.iter().filter(|(_, committed)| committed.is_of(topic_id));
+            let partitions = partitions.iter().filter(|(_, committed)| committed.belongs_to(topic_id));
             let partitions: Vec<_> = partitions.map(fetch).collect();
             if !partitions.is_empty() {
                 results.push(OffsetFetchResponseTopics { name: name.to_string(), topic_id, partitions });

@@ -42,7 +42,7 @@ impl CommittedOffset {
 
     /// Whether it belongs to the topic with this id, and not to an earlier one of the same name. True if either id is
     /// unknown.
-    pub(crate) fn is_of(&self, topic_id: Uuid) -> bool {
+    pub(crate) fn belongs_to(&self, topic_id: Uuid) -> bool {
         mistakes::inject!(OffsetsOutliveTheirTopic => return true);
         self.topic_id == topic_id || [self.topic_id, topic_id].contains(&Uuid::ZERO)
     }
@@ -72,7 +72,7 @@ impl Offsets {
     }
 
     /// All offsets of a group.
-    pub(crate) fn of_group(&self, group_id: &str) -> Option<&GroupOffsets> {
+    pub(crate) fn for_group(&self, group_id: &str) -> Option<&GroupOffsets> {
         self.committed.get(group_id)
     }
 

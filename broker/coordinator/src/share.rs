@@ -13,7 +13,7 @@ use model::{ErrorCode, Instant};
 use wire::share_group_describe_response::{Assignment, DescribedGroup, Member, TopicPartitions};
 use wire::{GroupRecordKey as Key, GroupRecordValue as Value};
 
-use crate::consumer::{INITIAL_EPOCH, Partitions, Rejection, of_topic, reject};
+use crate::consumer::{INITIAL_EPOCH, Partitions, Rejection, for_topic, reject};
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Change;
 use crate::draft::{ById, GroupKind, KindGroup, put};
@@ -98,7 +98,7 @@ impl KindGroup for ShareGroup {
                 self.assignment_timestamp = it.assignment_timestamp;
             }
             (_, Some(Value::ShareGroupStatePartitionMetadata(it))) => {
-                self.partitions = Arc::new(StatePartitions::of(it));
+                self.partitions = Arc::new(StatePartitions::from_record(it));
                 self.checked_topics = None;
             }
             (Key::ShareGroupStatePartitionMetadata(_), _) => self.partitions = Arc::default(),
@@ -122,7 +122,7 @@ impl KindGroup for ShareGroup {
                 Some(Value::ShareGroupTargetAssignmentMember(it)),
             ) => {
                 let target =
-                    it.topic_partitions.iter().flat_map(|topic| of_topic(topic.topic_id, &topic.partitions));
+                    it.topic_partitions.iter().flat_map(|topic| for_topic(topic.topic_id, &topic.partitions));
                 put(&mut self.targets, &key.member_id, Some(target.collect()));
             }
             (Key::ShareGroupCurrentMemberAssignment(key), _) => {

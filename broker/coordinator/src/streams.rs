@@ -125,7 +125,7 @@ impl KindGroup for StreamsGroup {
                 Key::StreamsGroupCurrentMemberAssignment(key),
                 Some(Value::StreamsGroupCurrentMemberAssignment(it)),
             ) => {
-                self.set_current(&key.member_id, Some(Current::of(it)));
+                self.set_current(&key.member_id, Some(Current::from_record(it)));
             }
             (Key::StreamsGroupTopology(_), _) => {
                 self.topology = None;

@@ -24,7 +24,7 @@ pub struct JaasFile {
 impl JaasFile {
     /// The file in this process's `KAFKA_OPTS`, if it names one.
     pub fn from_environment() -> Option<Self> {
-        Self::from_jvm_options(&jvm_options::of_process())
+        Self::from_jvm_options(&jvm_options::from_process())
     }
 
     /// The file in the last `-Djava.security.auth.login.config=`.

@@ -6,7 +6,7 @@ use security::Secret;
 
 pub(crate) const QUOTES: [char; 2] = ['"', '\''];
 
-pub(crate) fn of_process() -> String {
+pub(crate) fn from_process() -> String {
     std::env::var_os("KAFKA_OPTS").unwrap_or_default().to_string_lossy().into_owned()
 }
 

@@ -90,7 +90,7 @@ impl<'a> Options<'a> {
     fn read(entry: &'a JaasEntry) -> Result<Self, KeyError> {
         let principal = entry.option("principal").filter(|name| *name != "*");
         let conf = match (entry.option(REALM_OPTION), entry.option(KDCS_OPTION)) {
-            (None, None) => conf_files::of_process(),
+            (None, None) => conf_files::from_process(),
             (realm, kdcs) => {
                 let realm =
                     realm.or_else(|| Some(principal?.trim().rsplit_once('@')?.1)).ok_or_else(|| {

@@ -16,7 +16,7 @@ pub struct MirrorMark<'a> {
 }
 
 impl<'a> MirrorMark<'a> {
-    fn of(configs: &'a OrdMap<String, String>) -> Self {
+    fn from_configs(configs: &'a OrdMap<String, String>) -> Self {
         let value = |name| configs.get(name).map_or("", String::as_str);
         Self { link: value(MIRROR_LINK_CONFIG), info: value(MIRROR_INFO_CONFIG) }
     }
@@ -65,6 +65,6 @@ impl MetadataImage {
 
     /// A topic's mirror mark; empty if it has none.
     pub fn mirror_mark(&self, topic: &str) -> MirrorMark<'_> {
-        self.configs.get(&ConfigResource::topic(topic)).map(MirrorMark::of).unwrap_or_default()
+        self.configs.get(&ConfigResource::topic(topic)).map(MirrorMark::from_configs).unwrap_or_default()
     }
 }

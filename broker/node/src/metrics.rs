@@ -112,7 +112,7 @@ pub struct TrafficCounts([u64; TRAFFIC_COUNT]);
 
 impl TrafficCounts {
     /// The count of one kind.
-    pub fn of(&self, kind: Traffic) -> u64 {
+    pub fn count(&self, kind: Traffic) -> u64 {
         self.0[kind as usize]
     }
 }

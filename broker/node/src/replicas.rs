@@ -93,7 +93,7 @@ impl<E: Env> ReplicaManager<E> {
                 node.config.fetch_session_slots,
                 node.config.memory.fetch_session_bytes,
             ),
-            leader_throttle: ReplicationThrottle::of_leader(&node, &metadata),
+            leader_throttle: ReplicationThrottle::for_leader(&node, &metadata),
             restore_throttle: ReplicationThrottle::for_restores(&node, &metadata),
             fetchers: Arc::new(FetcherManager::new(&node, &metadata, &logs, remote.clone(), &truncations)),
             isr: Arc::new(IsrUpdater::new(&node, &metadata, &logs, controller)),

@@ -51,7 +51,7 @@ impl App {
     }
 
     fn settings(&self, state: &State, scope: Option<&str>) -> Settings {
-        Settings::of(state, self.default_level, scope)
+        Settings::for_scope(state, self.default_level, scope)
     }
 }
 

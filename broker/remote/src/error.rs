@@ -63,7 +63,7 @@ impl RemoteErrorKind {
     }
 
     /// Whether the failure concerns one partition, and not the whole bucket.
-    pub fn is_of_partition(self) -> bool {
+    pub fn affects_one_partition(self) -> bool {
         matches!(self, Self::Conflict | Self::Missing)
     }
 }

@@ -45,7 +45,7 @@ impl Principal {
     }
 
     /// The peer on an internal listener whose certificate has this subject.
-    pub fn of_internal_peer(subject: &str) -> Self {
+    pub fn for_internal_peer(subject: &str) -> Self {
         let mut names = subject.split(',').filter_map(|attribute| attribute.strip_prefix("CN="));
         if names.any(|name| name.starts_with(Self::REGISTRY_COMMON_NAME)) {
             Self::registry()

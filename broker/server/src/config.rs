@@ -98,14 +98,14 @@ impl Settings {
     /// # Errors
     /// If it is invalid or enables an unsupported feature.
     pub fn under_limit(properties: &Properties, cgroup_bytes: Option<u64>) -> Result<Self, ConfigError> {
-        Self::of_process(properties, cgroup_bytes, None)
+        Self::from_process(properties, cgroup_bytes, None)
     }
 
     /// Like [`Self::under_limit`], with a JAAS file for the SASL listeners that have no `sasl.jaas.config`.
     ///
     /// # Errors
     /// If it is invalid or enables an unsupported feature.
-    pub fn of_process(
+    pub fn from_process(
         properties: &Properties,
         cgroup_bytes: Option<u64>,
         jaas_file: Option<credentials::JaasFile>,

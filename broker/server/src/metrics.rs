@@ -141,9 +141,9 @@ fn broker_topics(text: &mut Text, view: &NodeView, metrics: &Metrics) {
         ("failedfetchrequests", "Partitions in fetch requests that failed.", Traffic::FailedFetch),
     ] {
         let mut family = text.counter(&format!("kafka_server_brokertopicmetrics_{name}_total"), help);
-        family.sample(&[], all.of(kind));
+        family.sample(&[], all.count(kind));
         for (topic, counts) in &topics {
-            family.sample(&[("topic", topic)], counts.of(kind));
+            family.sample(&[("topic", topic)], counts.count(kind));
         }
     }
 }
@@ -221,7 +221,7 @@ fn is_at_min_isr(view: &PartitionView) -> bool {
 
 /// MBeans `kafka.cluster:Partition`. Values that only the leader knows are 0 on followers.
 fn partitions(text: &mut Text, view: &NodeView) {
-    let of_leader = |view: &PartitionView, count: usize| if view.is_leader { count as i64 } else { 0 };
+    let for_leader = |view: &PartitionView, count: usize| if view.is_leader { count as i64 } else { 0 };
     per_partition(
         text,
         view,
@@ -240,7 +240,7 @@ fn partitions(text: &mut Text, view: &NodeView) {
                 is_at_min_isr(view).into()
             }),
             ("kafka_cluster_partition_insyncreplicascount", "In-sync replicas.", &|view| {
-                of_leader(view, view.in_sync_count)
+                for_leader(view, view.in_sync_count)
             }),
             (
                 "kafka_cluster_partition_laststableoffsetlag",
@@ -248,7 +248,7 @@ fn partitions(text: &mut Text, view: &NodeView) {
                 &|view| view.high_watermark.0 - view.last_stable_offset.0,
             ),
             ("kafka_cluster_partition_replicascount", "Replicas.", &|view| {
-                of_leader(view, view.replica_count)
+                for_leader(view, view.replica_count)
             }),
         ],
     );
@@ -601,17 +601,17 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
     text.counter("ottla_producer_ids_evicted_total", "Producer ids that were evicted before they expired.")
         .sample(&[("reason", &"idle")], view.producers.evicted)
         .sample(&[("reason", &"overflow")], view.producers.dropped);
-    let mut of_pools = |name, help, value: fn(&MemoryPoolView) -> usize| {
+    let mut for_pools = |name, help, value: fn(&MemoryPoolView) -> usize| {
         let mut family = text.gauge(name, help);
         for pool in &view.memory_pools {
             family.sample(&[("pool", &pool.name)], value(pool));
         }
     };
-    of_pools("ottla_memory_pool_bytes_max", "The size of a pool for requests or responses.", |pool| {
+    for_pools("ottla_memory_pool_bytes_max", "The size of a pool for requests or responses.", |pool| {
         pool.bytes_max
     });
-    of_pools("ottla_memory_pool_used_bytes", "The memory in use in a pool.", |pool| pool.used_bytes);
-    of_pools("ottla_memory_pool_waiting_requests", "Requests that wait for a pool.", |pool| {
+    for_pools("ottla_memory_pool_used_bytes", "The memory in use in a pool.", |pool| pool.used_bytes);
+    for_pools("ottla_memory_pool_waiting_requests", "Requests that wait for a pool.", |pool| {
         pool.waiting_count
     });
     if let Some(bytes) = limits.memory_bytes {

@@ -74,7 +74,7 @@ pub(crate) fn read_settings(options: &Options) -> Result<Settings, Failure> {
     for (key, value) in &options.overrides {
         properties::insert(&mut entries, key, value, Place::CommandLine);
     }
-    Settings::of_process(&entries, process::memory_limit_bytes(), JaasFile::from_environment())
+    Settings::from_process(&entries, process::memory_limit_bytes(), JaasFile::from_environment())
         .map_err(|error| config_failure(&error))
 }
 

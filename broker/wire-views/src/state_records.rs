@@ -43,7 +43,7 @@ pub struct StateRecord {
 }
 
 impl StateTopic {
-    fn of_message(name: &str) -> Self {
+    fn for_message(name: &str) -> Self {
         if name.starts_with("TransactionLog") {
             Self::Transactions
         } else if name.starts_with("ShareSnapshot") || name.starts_with("ShareUpdate") {
@@ -57,7 +57,7 @@ impl StateTopic {
     pub fn read(self, key: Bytes, value: Option<Bytes>) -> Result<Option<StateRecord>, DecodeError> {
         let mut decoder = Decoder::new(key, Limits::RECORD);
         let key_type = decoder.i16()?;
-        let find = |kind| MESSAGES.iter().find(|it| it.kind == kind && Self::of_message(it.name) == self);
+        let find = |kind| MESSAGES.iter().find(|it| it.kind == kind && Self::for_message(it.name) == self);
         let Some((key_message, value_message)) = find(Kind::Key(key_type)).zip(find(Kind::Value(key_type)))
         else {
             return Ok(None);

@@ -54,7 +54,7 @@ impl Report {
 
     /// Adds one reading.
     pub fn add(&mut self, case: &Case, metric: Metric, kind: Kind, value: f64) {
-        self.row(case, metric).of(kind).push(value);
+        self.row(case, metric).values_mut(kind).push(value);
     }
 
     /// Adds one of the relay.
@@ -82,7 +82,7 @@ impl Report {
         ensure!(!self.rows.is_empty(), "no figures");
         for row in &mut self.rows {
             let name = row.metric.name;
-            let values = row.of(kind);
+            let values = row.values_mut(kind);
             ensure!(!values.is_empty() && values.iter().all(|value| value.is_finite()), "{name}: {values:?}");
         }
         Ok(())
@@ -152,7 +152,7 @@ impl Row {
         format!("| {name} | {unit} | {ottla} | {kafka} |{limit} {target} | {met} |")
     }
 
-    fn of(&mut self, kind: Kind) -> &mut Vec<f64> {
+    fn values_mut(&mut self, kind: Kind) -> &mut Vec<f64> {
         match kind {
             Kind::Ottla => &mut self.ottla,
             Kind::Kafka => &mut self.kafka,

@@ -198,7 +198,7 @@ impl Kubernetes {
         command.stdin(Stdio::null()).stdout(out.try_clone()?).stderr(out);
         // Not a managed `Process`: the supervisor detects the end of this run, and needs time to remove everything.
         let supervisor = command.spawn().context("cannot start the supervisor")?;
-        instance.record.supervisor = Some(ProcessId::of(supervisor.id())?);
+        instance.record.supervisor = Some(ProcessId::from_pid(supervisor.id())?);
         instance.save()?;
         drop(registry);
 

@@ -42,7 +42,7 @@ pub fn command(context: &Context, dir: &Path) -> Result<()> {
 /// Writes a release into `dir`, replacing files of the same names.
 pub fn write(context: &Context, dir: &Path) -> Result<Release> {
     fs::create_dir_all(dir).with_context(|| format!("cannot create the directory {}", dir.display()))?;
-    let tag = tag::of_build(context)?;
+    let tag = tag::for_build(context)?;
     let release = Release {
         tarball: dir.join(format!("{}.tar.gz", tarball_directory())),
         image: dir.join(format!("ottla-{VERSION}-{ARCH}-image.tar")),

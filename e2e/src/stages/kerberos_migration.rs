@@ -86,7 +86,7 @@ impl<'a> Site<'a> {
     fn start(&self, state: &str) -> Result<Up> {
         let keytab = |name| anyhow::Ok(BASE64_STANDARD.encode(std::fs::read(self.kdc.keytab(&[name])?)?));
         let of_brokers = keytab(SERVICE)?;
-        let of_link = keytab("mirror")?;
+        let for_link = keytab("mirror")?;
         let source = self.listeners.address("TICKETS");
         let kdc = self.kdc.address();
         let is_promoted = state == "Promoted";
@@ -126,7 +126,7 @@ spec:
 apiVersion: v1
 kind: Secret
 metadata: {{name: link, labels: {{ottla.dev/mirror-credentials: 'true'}}}}
-data: {{keytab: '{of_link}'}}
+data: {{keytab: '{for_link}'}}
 "
         );
         let file = self.dir.join("migration.yaml");

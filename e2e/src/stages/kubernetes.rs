@@ -368,7 +368,7 @@ pub fn down(kubernetes: Kubernetes, kinds: &[&str]) -> Result<()> {
 
 /// The resources of an instance. Fails unless there is one of each of these kinds.
 fn traces_of(instance: &Instance, kinds: &[&str]) -> Result<Traces> {
-    let mut traces = Traces::of(instance);
+    let mut traces = Traces::left_by(instance);
     traces.note_namespaces()?;
     let found = traces.find()?;
     for kind in kinds {

@@ -294,15 +294,15 @@ fn rejected_config(lab: &mut Lab) -> Result<()> {
 
 fn features(lab: &mut Lab) -> Result<()> {
     const ELR: &str = "eligible.leader.replicas.version";
-    let of_cluster = |name: &str, more: &str| {
+    let for_cluster = |name: &str, more: &str| {
         let labels = format!(r#"cluster_namespace="{NAMESPACE}",cluster="{CLUSTER}"{more}"#);
         metric(lab.fixture.operator_http()?, &format!("ottla_operator_{name}_timestamp_seconds{{{labels}}}"))
     };
-    let blocked_since = || of_cluster("blocked_since", r#",condition="FeaturesReady""#);
+    let blocked_since = || for_cluster("blocked_since", r#",condition="FeaturesReady""#);
     lab.apply("  features: {metadata.version: 29}")?;
     let (reason, message) = lab.fixture.wait_cluster("Stalled")?;
     ensure!(reason == "FeatureRefused" && message.contains("could lose metadata"), "{reason}: {message}");
-    let days = (of_cluster("certificate_expiration", "")? - blocked_since()?) / 86_400.0;
+    let days = (for_cluster("certificate_expiration", "")? - blocked_since()?) / 86_400.0;
     ensure!((364.0..366.0).contains(&days), "certificates expire {days} days after it was refused");
     for level in [0, 1] {
         lab.apply(&format!("  features: {{{ELR}: {level}}}"))?;

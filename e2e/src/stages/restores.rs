@@ -56,7 +56,7 @@ fn objects(lab: &Lab) -> Result<()> {
     let target = cluster("d", 1, "")
         .replace("type: internal", "type: internal, authentication: {type: scram-sha-512}");
     lab.apply(&(target + MORE))?;
-    let backup = Backup::of_new_cluster(lab, 1, &listeners, || {
+    let backup = Backup::for_new_cluster(lab, 1, &listeners, || {
         ["kafkauser/app", "kafkamirrorlink/l"].iter().try_for_each(|resource| lab.wait_ready(resource))
     })?;
     let password = lab.get("secret/app")?["data"]["password"].clone();
@@ -84,7 +84,7 @@ fn objects(lab: &Lab) -> Result<()> {
 }
 
 fn volumes(lab: &Lab) -> Result<()> {
-    let backup = Backup::of_new_cluster(lab, 3, "", || Ok(()))?;
+    let backup = Backup::for_new_cluster(lab, 3, "", || Ok(()))?;
     backup.lose_namespace()?;
     let mut items = backup.items()?;
     items.retain(|item| is_claim_or_resource(item) && item["metadata"]["name"] != "data-c-nodes-2");
@@ -113,7 +113,7 @@ fn beside_original(lab: &Lab) -> Result<()> {
     lab.kubectl(&["create", "namespace", &copy.namespace])?;
     // This provisions the copy's volumes.
     copy.apply(&cluster(CLUSTER, 3, ""))?;
-    let backup = Backup::of_new_cluster(lab, 3, "", || copy.wait_ready("kafkacluster/c"))?;
+    let backup = Backup::for_new_cluster(lab, 3, "", || copy.wait_ready("kafkacluster/c"))?;
     copy.kubectl(&["delete", "kafkacluster/c", "--cascade=foreground"])?;
     process::wait_for_slowly("the deletion of the provisioning cluster's objects", LIMIT, || {
         let kinds = "statefulset,pod,secret,service,serviceaccount,pdb,networkpolicy";
@@ -161,7 +161,7 @@ fn beside_original(lab: &Lab) -> Result<()> {
 }
 
 fn moved(lab: &Lab) -> Result<()> {
-    let backup = Backup::of_new_cluster(lab, 3, "", || Ok(()))?;
+    let backup = Backup::for_new_cluster(lab, 3, "", || Ok(()))?;
     let copy = lab.in_namespace("restore-moved-new");
     backup.lose_namespace()?;
     backup.follow("Restore into another namespace", &copy)?;

@@ -114,7 +114,7 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
         produce(kafka, &broker, TOPIC, codec)?;
     }
     consume(kafka, &broker, 1_000)?;
-    let written = View::of(kafka, &broker)?;
+    let written = View::read(kafka, &broker)?;
     let records: i64 = written.end_offsets.iter().sum();
     checks.that(
         name("all records are there"),
@@ -126,14 +126,14 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
     check_files(kafka, checks, &name("after the first"), &volume)?;
 
     let broker = volume.start(context, second)?;
-    let served = View::of(kafka, &broker)?;
+    let served = View::read(kafka, &broker)?;
     checks.check(name("the same is served"), written.same(&served));
     checks.check(name("the second ends open transactions"), open.finish(&broker));
     broker.create_topic("later", 1, &[])?;
     produce(kafka, &broker, TOPIC, "zstd")?;
     produce(kafka, &broker, "later", "none")?;
     consume(kafka, &broker, 500)?;
-    let added = View::of(kafka, &broker)?;
+    let added = View::read(kafka, &broker)?;
     checks.check(name("what was there is still there"), added.begins_with(&written));
     checks.that(
         name("producers added records"),
@@ -145,7 +145,7 @@ fn open_by_both(context: &Context, checks: &mut Checks, first: Kind, second: Kin
 
     let broker = volume.start(context, first)?;
     checks.check(name("the first ends open transactions"), open.finish(&broker));
-    let back = View::of(kafka, &broker)?;
+    let back = View::read(kafka, &broker)?;
     checks.check(name("the same is served by the first again"), added.same(&back));
     let later = broker.probe()?.list_offset("later", 0, -1)?;
     checks.that(name("the later topic"), later == RECORDS as i64, format_args!("ends at {later}"));
@@ -165,7 +165,7 @@ struct View {
 }
 
 impl View {
-    fn of(kafka: &Kafka, broker: &Broker) -> Result<View> {
+    fn read(kafka: &Kafka, broker: &Broker) -> Result<View> {
         let mut probe = broker.probe()?;
         let mut view = View {
             records: Vec::new(),

@@ -80,12 +80,12 @@ pub fn run(context: &Context) -> Result<Tally> {
             step.normalized(&expected) == step.normalized(&found),
             format_args!("Apache Kafka:\n{expected}\n{}:\n{found}", context.broker_kind()),
         );
-        let (_, of_script) = scripted.run_step(context, step)?;
+        let (_, for_script) = scripted.run_step(context, step)?;
         if SCRIPTS.contains(&step.tool.as_str()) {
             checks.that(
                 format_args!("{}, as a script", step.name),
-                step.of_script(&of_tool) == step.of_script(&of_script),
-                format_args!("Kafka's tool:\n{of_tool}\nthe script:\n{of_script}"),
+                step.for_script(&of_tool) == step.for_script(&for_script),
+                format_args!("Kafka's tool:\n{of_tool}\nthe script:\n{for_script}"),
             );
         }
     }
@@ -185,7 +185,7 @@ impl Side {
 
 impl Step {
     /// The parts of a script's output that must be equal. Its errors have no stack trace.
-    fn of_script(&self, printed: &str) -> Vec<String> {
+    fn for_script(&self, printed: &str) -> Vec<String> {
         if self.is_error {
             [printed.split(':').next(), printed.lines().last()]
                 .into_iter()

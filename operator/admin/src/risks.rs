@@ -8,7 +8,7 @@ use plan::topics::{RISK_KEYS, risks};
 
 /// The warnings about a topic that was created or validated. A user who may not describe its configs is not told the
 /// inherited ones.
-pub fn of_new<E: Env>(client: &Client<E>, request: &CreateTopic, created: &CreatedTopic) -> Vec<String> {
+pub fn for_new<E: Env>(client: &Client<E>, request: &CreateTopic, created: &CreatedTopic) -> Vec<String> {
     let known = [Some(created.replication_factor), request.replication_factor];
     let replicas =
         known.into_iter().find_map(|count| usize::try_from(count?).ok().filter(|count| *count > 0));
@@ -19,7 +19,7 @@ pub fn of_new<E: Env>(client: &Client<E>, request: &CreateTopic, created: &Creat
 
 /// The warnings about an existing topic as it is with `changes`, which may only have been validated. There are none
 /// about what cannot be described.
-pub async fn of_altered<E: Env>(client: &Client<E>, name: &str, changes: &[AlterConfig]) -> Vec<String> {
+pub async fn for_altered<E: Env>(client: &Client<E>, name: &str, changes: &[AlterConfig]) -> Vec<String> {
     let Ok(topic) = client.topic(name).await else { return Vec::new() };
     let keys = RISK_KEYS.map(str::to_owned);
     let described = client.describe_configs(&[ConfigResource::topic(name)], Some(&keys), true).await;

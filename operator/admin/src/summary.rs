@@ -8,7 +8,7 @@ use crate::objects::{Listed, Objects, items, names_cluster, runs_on, text};
 const OVERALL: [&str; 3] = ["Ready", "Reconciling", "Stalled"];
 
 /// Summarises one of the clusters of `objects`.
-pub fn of(cluster: &Value, objects: &Objects) -> Value {
+pub fn summarize(cluster: &Value, objects: &Objects) -> Value {
     let metadata = &cluster["metadata"];
     let status = &cluster["status"];
     let namespace = &metadata["namespace"];

@@ -43,12 +43,12 @@ impl Tiering {
     pub async fn read<E: Env>(client: &Client<E>, selection: RemoteSelection<'_>) -> Self {
         let brokers: Vec<NodeId> = client.metadata().brokers.keys().copied().collect();
         let ask = |id| env::timeout(client.env(), TIME_MAX, client.describe_remote_storage(id, selection));
-        Self::of(join_all(brokers.into_iter().map(ask)).await.into_iter().flatten().flatten())
+        Self::from_responses(join_all(brokers.into_iter().map(ask)).await.into_iter().flatten().flatten())
     }
 
-    fn of(responses: impl IntoIterator<Item = RemoteStorage>) -> Self {
+    fn from_responses(responses: impl IntoIterator<Item = RemoteStorage>) -> Self {
         let responses = Vec::from_iter(responses);
-        let mut all = Self { recovery: Recovery::of(&responses), ..Self::default() };
+        let mut all = Self { recovery: Recovery::from_responses(&responses), ..Self::default() };
         for response in responses {
             let RemoteStorage::Bucket(report) = response else { continue };
             all.problem =
@@ -124,7 +124,7 @@ mod tests {
         };
         let replicas =
             [(0, true, Some(5)), (1, true, Some(7)), (2, true, None), (3, false, None)].map(replica).into();
-        let tiering = Tiering::of([RemoteStorage::Bucket(client::RemoteReport {
+        let tiering = Tiering::from_responses([RemoteStorage::Bucket(client::RemoteReport {
             is_enabled: true,
             bucket: None,
             replicas,

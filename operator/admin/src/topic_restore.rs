@@ -64,7 +64,7 @@ pub async fn recovery<E: Env>(client: &Client<E>) -> Result<Recovery, ClientErro
     if responses.is_empty() {
         return Err(failure);
     }
-    Ok(Recovery::of(&responses).unwrap_or_default())
+    Ok(Recovery::from_responses(&responses).unwrap_or_default())
 }
 
 /// A restore as the plan takes it.

@@ -133,7 +133,7 @@ mod tests {
             name: "demo-0",
             host_ip,
             log_dirs: &["/data"],
-            certificates: CertificateFiles::of_dir("/c"),
+            certificates: CertificateFiles::from_dir("/c"),
         };
         let mut configuration =
             Configuration::read(&dir.path().join("spec"), &source.placement, &pod).unwrap();

@@ -121,7 +121,7 @@ mod tests {
         let placement_file = dir.path().join("placement");
         std::fs::write(&spec_file, spec).unwrap();
         std::fs::write(&placement_file, placement).unwrap();
-        let certificates = CertificateFiles::of_dir("/certificates");
+        let certificates = CertificateFiles::from_dir("/certificates");
         let host_ip = "10.0.0.1".parse().unwrap();
         let pod = Pod { name: pod, host_ip, log_dirs: &["/data"], certificates };
         Configuration::read(&spec_file, &placement_file, &pod)

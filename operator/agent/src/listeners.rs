@@ -64,7 +64,7 @@ mod tests {
             name: "demo-0",
             host_ip,
             log_dirs: &["/data"],
-            certificates: CertificateFiles::of_dir("/c"),
+            certificates: CertificateFiles::from_dir("/c"),
         };
         let mut facts = Placement::from_json(placement).unwrap().local_facts(&pod).unwrap();
         let dir = tempfile::tempdir().unwrap();

@@ -151,7 +151,7 @@ impl Run {
             name: &self.pod_name,
             host_ip: self.host_ip,
             log_dirs: &log_dirs,
-            certificates: CertificateFiles::of_dir(utf8(&self.certificates)?),
+            certificates: CertificateFiles::from_dir(utf8(&self.certificates)?),
         };
         let mut configuration = Configuration::read(&self.node_spec, &self.placement, &pod)?;
         let addresses = AddressSource {

@@ -248,10 +248,10 @@ async fn consumer(
     if let Some(group) = &args.group {
         let mut group = GroupConfig::new(group, args.topics.clone());
         group.assignors = vec![Assignor::Range, Assignor::RoundRobin];
-        return Ok(Consumer::of_group(client, config, group));
+        return Ok(Consumer::for_group(client, config, group));
     }
     let positions = start::positions(&client, args, from_time, partitions).await?;
-    Ok(Consumer::of_partitions(client, config, positions))
+    Ok(Consumer::for_partitions(client, config, positions))
 }
 
 /// The state of the consume loop.

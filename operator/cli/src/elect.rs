@@ -103,11 +103,11 @@ fn leader_text(leader: Option<NodeId>) -> String {
 
 async fn all_partitions(client: &Client<Machine>) -> Result<BTreeMap<TopicPartition, Partition>, Failure> {
     let metadata = client.all_topics().await?;
-    let of_topic = |topic: &std::sync::Arc<client::Topic>| {
+    let for_topic = |topic: &std::sync::Arc<client::Topic>| {
         let partitions = topic.partitions.iter();
         partitions.map(|p| (TopicPartition::new(&topic.name, p.index), p.clone())).collect::<Vec<_>>()
     };
-    Ok(metadata.topics.values().flat_map(of_topic).collect())
+    Ok(metadata.topics.values().flat_map(for_topic).collect())
 }
 
 /// Returns all partitions once a broker's metadata shows the new leaders, or after [`PROPAGATION_TIMEOUT`].

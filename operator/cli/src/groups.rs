@@ -105,7 +105,7 @@ pub async fn run(env: Machine, command: Groups) -> Outcome {
 /// How a group stores its positions; `None` if it does not exist.
 pub async fn offset_kind(client: &Client<Machine>, id: &str) -> Result<Option<OffsetKind>, ClientError> {
     match client.describe_any_group(id).await {
-        Ok(group) => Ok((group.state != "Dead").then(|| OffsetKind::of(group.kind))),
+        Ok(group) => Ok((group.state != "Dead").then(|| OffsetKind::for_group_kind(group.kind))),
         // An empty id can have offsets, but cannot be described.
         Err(error)
             if matches!(error.code(), Some(ErrorCode::GroupIdNotFound | ErrorCode::InvalidGroupId)) =>
@@ -231,7 +231,7 @@ async fn positions(
     unavailable: &mut BTreeSet<TopicPartition>,
 ) -> Result<BTreeMap<TopicPartition, Position>, ClientError> {
     let Positions { offsets: committed, share } =
-        Positions::read(client, OffsetKind::of(group.kind), &group.id).await?;
+        Positions::read(client, OffsetKind::for_group_kind(group.kind), &group.id).await?;
     for error in share.values().filter_map(|it| it.as_ref().err()) {
         note(&format!("a start offset and lag are unknown: {error}"));
     }

@@ -253,7 +253,7 @@ async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> 
 async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
     let moving = client.list_partition_reassignments().await?;
     let replicas = moving.into_iter().map(|(tp, moving)| (tp, moving.target())).collect();
-    let progress = progress::of(client, &Target { replicas, ..Target::default() }).await?;
+    let progress = progress::measure(client, &Target { replicas, ..Target::default() }).await?;
     output::print(&progress::view(&progress), args.output)?;
     note(&summary(&progress));
     Ok(0)
@@ -261,7 +261,7 @@ async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
 
 async fn verify(client: &Client<Machine>, args: &Verify) -> Outcome {
     let desired = file::plan(&args.plan, file::read_valid(&args.plan)?)?;
-    let progress = progress::of(client, &desired).await?;
+    let progress = progress::measure(client, &desired).await?;
     output::print(&progress::view(&progress), args.output)?;
     if !args.preserve_throttles && progress.iter().all(|progress| progress.state != State::Moving) {
         remove_throttles(client, &desired.replicas).await?;
@@ -281,7 +281,7 @@ async fn cancel(client: &Client<Machine>, args: &Cancel) -> Outcome {
     let moving = client.list_partition_reassignments().await?;
     let mut moving: Assignment =
         moving.into_iter().filter(|(tp, _)| in_scope(tp)).map(|(tp, moving)| (tp, moving.target())).collect();
-    let origins = Placement::of(client, &plan.log_dirs).await?.origins_of_moving(&plan.log_dirs);
+    let origins = Placement::describe(client, &plan.log_dirs).await?.origins_of_moving(&plan.log_dirs);
     if moving.is_empty() && origins.is_empty() {
         note("no matching reassignment is in progress");
         return Ok(0);

@@ -63,7 +63,7 @@ pub async fn run(env: Machine, args: Start) -> Outcome {
     let broker = Program::find(BROKER, &programs::built_in(), &|text| note(&text));
     let mut command = broker.map_err(|error| invalid(error.to_string()))?.command();
     // The volume must not be formatted for a configuration that the user will have to correct.
-    let settings = Settings::of_process(&configuration.properties, None, JaasFile::from_environment());
+    let settings = Settings::from_process(&configuration.properties, None, JaasFile::from_environment());
     settings.map_err(|error| invalid(error.message.replace(&format!("{}: ", Place::CommandLine), "")))?;
     let file = write(&configuration.properties).map_err(invalid)?;
     volume::prepare(&env, &configuration, &file).await?;

@@ -73,7 +73,7 @@ pub async fn run(env: Machine, args: Status) -> Outcome {
         None => {
             let objects = objects::read(&args.kubectl, args.cluster.as_deref(), args.all_namespaces).await;
             let objects = objects.map_err(printable)?;
-            objects.clusters.iter().map(|cluster| summary::of(cluster, &objects)).collect()
+            objects.clusters.iter().map(|cluster| summary::summarize(cluster, &objects)).collect()
         }
     };
     output::write(&match (args.output, clusters.as_slice()) {

@@ -167,8 +167,8 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
     if let Some(console) = &ready.console {
         text += &format!("console   {}\n", console.url);
     }
-    let of_user = ready.users.iter().find_map(|user| user.client_properties.as_ref());
-    let connection = match of_user.or(ready.admin_properties.as_ref()) {
+    let for_user = ready.users.iter().find_map(|user| user.client_properties.as_ref());
+    let connection = match for_user.or(ready.admin_properties.as_ref()) {
         Some(properties) => format!("--command-config {}", quote(&properties.to_string_lossy())),
         None => format!("--bootstrap-server {}", ready.bootstrap),
     };

@@ -144,7 +144,7 @@ impl Console {
         let clusters = listed.as_ref().as_ref().map_err(|error| {
             Kind::Unavailable.error(format!("The console {error}. Check its access to Kubernetes."))
         })?;
-        let targets = clusters.iter().map(|cluster| Target::of(cluster, self.tunnels.as_ref()));
+        let targets = clusters.iter().map(|cluster| Target::for_cluster(cluster, self.tunnels.as_ref()));
         let mut targets: Vec<Target> = targets.collect();
         if let Some(given) = &self.given {
             return Ok(targets

@@ -147,7 +147,7 @@ impl Logins {
     ) -> Arc<Session> {
         let mut sessions = self.sessions.lock();
         let same = sessions.iter().find(|((cluster, _), login)| {
-            *cluster == key.0 && !login.has_ended() && login.session.is_of(&credential, listener)
+            *cluster == key.0 && !login.has_ended() && login.session.was_opened_with(&credential, listener)
         });
         let session = match same {
             Some((_, login)) => Arc::clone(&login.session),

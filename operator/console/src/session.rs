@@ -225,7 +225,7 @@ impl Session {
 
     /// Whether the brokers cannot tell this session from one with `credential` at `listener`. A name is not enough: two
     /// listeners, certificates or tokens can give the same name different rights.
-    pub fn is_of(&self, credential: &Credential, listener: &Listener) -> bool {
+    pub fn was_opened_with(&self, credential: &Credential, listener: &Listener) -> bool {
         let own = &self.clients.lock().listener;
         own.keys == listener.keys
             && own.authentication == listener.authentication

@@ -57,7 +57,7 @@ pub enum Method {
 }
 
 impl Authentication {
-    fn of_mechanism(name: &str) -> Result<Self, String> {
+    fn for_mechanism(name: &str) -> Result<Self, String> {
         match name.parse()? {
             Mechanism::Gssapi => Err("users cannot log in to a shared console with Kerberos; give it a listener with \
                                       passwords, OAuth or certificates, or run it on loopback with your own keytab"
@@ -92,7 +92,7 @@ impl Target {
             let protocol = keys.get(PROTOCOL).map(|protocol| protocol.to_uppercase()).unwrap_or_default();
             authentication = Some(match (protocol.as_str(), keys.get("sasl.mechanism")) {
                 ("SSL", _) => Authentication::Certificate,
-                ("SASL_SSL" | "SASL_PLAINTEXT", Some(mechanism)) => Authentication::of_mechanism(mechanism)?,
+                ("SASL_SSL" | "SASL_PLAINTEXT", Some(mechanism)) => Authentication::for_mechanism(mechanism)?,
                 _ => {
                     return Err("a login needs security.protocol=SSL, or SASL_SSL or SASL_PLAINTEXT with \
                                 sasl.mechanism, in the properties file"
@@ -120,13 +120,13 @@ impl Target {
 
     /// The cluster of a `KafkaCluster`, by its status. A console that needs `tunnels` to the internal listeners
     /// prefers the external ones, and any other the internal ones.
-    pub fn of(cluster: &Value, tunnels: Option<&Arc<dyn Tunnels>>) -> Self {
+    pub fn for_cluster(cluster: &Value, tunnels: Option<&Arc<dyn Tunnels>>) -> Self {
         let listener = |status: &Value| {
             let spec = items(&cluster["spec"]["listeners"]).iter().find(|it| it["name"] == status["name"])?;
             let authentication = match spec["authentication"]["type"].as_str() {
                 None => None,
                 Some("tls") => Some(Authentication::Certificate),
-                Some(_) => Some(Authentication::of_mechanism(text(&status["saslMechanism"])).ok()?),
+                Some(_) => Some(Authentication::for_mechanism(text(&status["saslMechanism"])).ok()?),
             };
             let mut keys = truststore("", &status["certificates"]);
             keys.insert(BOOTSTRAP.to_owned(), status["bootstrap"].as_str()?.to_owned());

@@ -229,14 +229,14 @@ fn throttle_configs(
             followers.extend(added);
         }
     }
-    let of_topic = |(topic, lists): (&str, [Vec<String>; 2])| {
+    let for_topic = |(topic, lists): (&str, [Vec<String>; 2])| {
         // Appends, so that the throttles of ongoing reassignments stay.
         let lists = [LEADER_THROTTLED_REPLICAS, FOLLOWER_THROTTLED_REPLICAS].into_iter().zip(lists);
         let lists = lists.map(|(name, list)| change(name, AlterConfigOp::Append, list.join(",")));
         (ConfigResource::topic(topic), lists.collect())
     };
     let rates = THROTTLE_RATES.map(|name| change(name, AlterConfigOp::Set, bytes_per_second.to_string()));
-    replicas.into_iter().map(of_topic).chain([(ConfigResource::broker(None), rates.into())]).collect()
+    replicas.into_iter().map(for_topic).chain([(ConfigResource::broker(None), rates.into())]).collect()
 }
 
 /// Removes the throttles of all brokers and of `topics`. Returns whether there were any.

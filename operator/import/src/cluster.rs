@@ -46,7 +46,7 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
         ("networkPolicy", (!has_metrics).then(|| json!({"metricsPeers": []})).into()),
         ("topicNamespaces", entity_operator(source)),
         ("logLevel", log_level(&kafka.get("logging"))),
-        ("serviceAccount", metadata::of_template(&kafka.get("template").get("serviceAccount"))),
+        ("serviceAccount", metadata::from_template(&kafka.get("template").get("serviceAccount"))),
         ("paused", is_paused.filter(|paused| *paused).into()),
     ]);
     metadata::resource(source, "KafkaCluster", source.name(), spec)

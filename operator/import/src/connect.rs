@@ -28,7 +28,7 @@ const USES_RESOURCES: &str = "strimzi.io/use-connector-resources";
 
 pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> Value {
     let spec = source.root().get("spec");
-    let providers = Providers::of(source);
+    let providers = Providers::for_connect(source);
     let names = object(NAMES.map(|(field, key, default)| {
         let [field_text, key_text] =
             [spec.get(field), spec.get("config").get(key)].map(|it| config::text(&it.take()));
@@ -58,8 +58,9 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
         .into_iter()
         .flatten()
         .filter(|it| it["secret"]["optional"] != true);
-    let mounted =
-        mounted.filter_map(|it| it["secret"]["secretName"].as_str()).filter(|it| !providers::is_of_ca(it));
+    let mounted = mounted
+        .filter_map(|it| it["secret"]["secretName"].as_str())
+        .filter(|it| !providers::is_ca_secret(it));
     let secrets: BTreeSet<_> =
         providers.secrets(configs).into_iter().chain(mounted.map(str::to_owned)).collect();
     let rest = object([

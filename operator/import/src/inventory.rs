@@ -141,7 +141,7 @@ impl<'a> Inventory<'a> {
             let all = [(APP_NAME, "ottla"), (INSTANCE, name), (CLUSTER, name), (POOL, pool)];
             labels(all.into_iter().chain(is_broker.then_some((SERVES_CLIENTS, "true"))))
         };
-        let of_nodes = |pool: &str, is_broker: bool, is_controller: bool| {
+        let for_nodes = |pool: &str, is_broker: bool, is_controller: bool| {
             let mut all = strimzi_labels(kafka, "kafka", "kafka");
             all.extend(labels([
                 ("strimzi.io/pool-name", pool),
@@ -155,12 +155,12 @@ impl<'a> Inventory<'a> {
             let spec = &pool.root().peek()["spec"];
             let has = |role: &str| spec["roles"].as_array().is_some_and(|roles| roles.contains(&role.into()));
             let template = Some(&spec["template"]["pod"]).filter(|it| !it.is_null()).unwrap_or(shared);
-            let before = of_nodes(pool.name(), has("broker"), has("controller"));
+            let before = for_nodes(pool.name(), has("broker"), has("controller"));
             self.add(pool, template, before, own(pool.name(), has("broker")));
         }
         let zookeeper = strimzi_labels(kafka, "zookeeper", "zookeeper");
         if node_pools.is_empty() {
-            self.add(kafka, shared, of_nodes(LEGACY_BROKERS, true, false), own(LEGACY_BROKERS, true));
+            self.add(kafka, shared, for_nodes(LEGACY_BROKERS, true, false), own(LEGACY_BROKERS, true));
         }
         if replaces_zookeeper(kafka, &node_pools) {
             self.add(kafka, &spec["zookeeper"]["template"]["pod"], zookeeper, own(LEGACY_CONTROLLERS, false));

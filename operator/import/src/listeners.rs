@@ -77,7 +77,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         }
     }
     let [bootstrap_metadata, broker_metadata] = template_names
-        .map(|names| names.map(|name| metadata::of_template(&templates.get(name))))
+        .map(|names| names.map(|name| metadata::from_template(&templates.get(name))))
         .unwrap_or_default();
     if let Some([_, per_pod]) = template_names
         && (!broker_metadata["labels"].is_null() || is_routed && !broker_metadata["annotations"].is_null())

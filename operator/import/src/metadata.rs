@@ -78,6 +78,6 @@ pub(crate) fn resource(source: &Source, kind: &str, name: &str, spec: Value) -> 
 }
 
 /// The labels and annotations of a Strimzi template.
-pub(crate) fn of_template(template: &Field<'_>) -> Value {
+pub(crate) fn from_template(template: &Field<'_>) -> Value {
     template.get("metadata").copy(&["labels", "annotations"])
 }

@@ -201,9 +201,9 @@ fn offset_reset<'a>(mirror: &Field<'a>, source: &Field<'a>) -> Option<&'a str> {
     let config = mirror.get("sourceConnector").get("config");
     let prefixes = ["source.consumer.", "consumer.", "source.cluster.consumer.", "source.cluster."];
     let own = prefixes.map(|prefix| config.get(&format!("{prefix}auto.offset.reset")));
-    let of_cluster =
+    let for_cluster =
         ["consumer.auto.offset.reset", "auto.offset.reset"].map(|key| source.get("config").get(key));
-    own.into_iter().chain(of_cluster).find(Field::exists)?.text()
+    own.into_iter().chain(for_cluster).find(Field::exists)?.text()
 }
 
 fn topics(mirror: &Field<'_>, excluded_by_default: &str, reset: Option<&str>) -> Value {

@@ -104,7 +104,7 @@ pub(crate) fn template(template: &Template<'_>, context: Context<'_>) -> Value {
 }
 
 fn pod_metadata(Template { pod, labels, .. }: &Template<'_>) -> Value {
-    let mut metadata = metadata::of_template(pod);
+    let mut metadata = metadata::from_template(pod);
     let mut own = metadata.get_mut("labels").map(Value::take).unwrap_or_default();
     if let Some(own) = own.as_object_mut() {
         own.retain(|key, _| {

@@ -93,7 +93,7 @@ pub(crate) fn convert(
         let [own, shared] = &pool.templates;
         let part = |name: &str| own.get(name).or(shared.get(name));
         let container = part("kafkaContainer").or(own.get("zookeeperContainer"));
-        let claim = object([("metadata", metadata::of_template(&part("persistentVolumeClaim")))]);
+        let claim = object([("metadata", metadata::from_template(&part("persistentVolumeClaim")))]);
         let template = pod::Template {
             pod: part("pod"),
             container,

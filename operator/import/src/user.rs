@@ -12,7 +12,7 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     let authorization = spec.get("authorization");
     let acls = authorization.get("acls").items().iter().map(acl).collect();
     let quotas = ["producerByteRate", "consumerByteRate", "requestPercentage", "controllerMutationRate"];
-    let secret = object([("metadata", metadata::of_template(&spec.get("template").get("secret")))]);
+    let secret = object([("metadata", metadata::from_template(&spec.get("template").get("secret")))]);
     let spec = object([
         ("authentication", authentication(&spec.get("authentication"))),
         ("authorization", object([("type", authorization.get("type").take()), ("acls", acls)])),

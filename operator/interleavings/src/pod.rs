@@ -87,7 +87,7 @@ fn configure(
     log_dirs: &[&str],
     rack: Option<String>,
 ) -> NodeConfig {
-    let certificates = CertificateFiles::of_dir("/certificates");
+    let certificates = CertificateFiles::from_dir("/certificates");
     let pod = render::Pod { name, host_ip: Ipv4Addr::LOCALHOST.into(), log_dirs, certificates };
     let facts = LocalFacts { rack, ..placement.local_facts(&pod).expect("a valid placement") };
     let text = render::server_properties(spec, &facts).expect("a valid spec");

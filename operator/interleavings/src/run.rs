@@ -194,7 +194,7 @@ async fn read(harness: &Harness, client: Client<SimEnv>, acknowledged: &Acknowle
     assert!(!missing.is_empty(), "no record was acknowledged");
     let start = |index| (TopicPartition::new(ORDERS, PartitionIndex(index)), StartAt::Offset(Offset(0)));
     let mut consumer =
-        Consumer::of_partitions(client, ConsumerConfig::default(), (0..ORDERS_PARTITION_COUNT).map(start));
+        Consumer::for_partitions(client, ConsumerConfig::default(), (0..ORDERS_PARTITION_COUNT).map(start));
     let deadline = harness.world.now() + QUIET;
     while let Some(first) = missing.first_key_value() {
         assert!(harness.world.now() < deadline, "lost record: {first:?}");

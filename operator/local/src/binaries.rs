@@ -83,7 +83,7 @@ fn find(
     let separate = dirs.iter().map(|dir| dir.join(name)).find(is_program);
     match (separate, own) {
         // Installing a newer `ottla` alone leaves the other programs of the old release in place.
-        (Some(file), Some(own)) if is_of_older_release(&file) => {
+        (Some(file), Some(own)) if is_from_older_release(&file) => {
             note(format!(
                 "{} is of an older release and can be removed; using the one built into ottla",
                 file.display()
@@ -106,7 +106,7 @@ fn find(
 }
 
 /// False for a program that prints no version, such as a wrapper script.
-fn is_of_older_release(file: &Path) -> bool {
+fn is_from_older_release(file: &Path) -> bool {
     let version = printed_version(file).and_then(|text| version_numbers(&text));
     version.is_some() && version < version_numbers(env!("CARGO_PKG_VERSION"))
 }

@@ -397,7 +397,7 @@ impl LocalCluster {
 
 /// The spec of a pool's nodes, with `spec.logLevel` in their files.
 fn node_spec(cluster: &api::KafkaCluster, pool: &api::Pool) -> NodeSpec {
-    let mut spec = NodeSpec::of_pool(cluster, pool);
+    let mut spec = NodeSpec::for_pool(cluster, pool);
     if let Some(level) = cluster.spec.log_level {
         // `up` reads each broker's log up to the line `ready`.
         spec.config.insert(api::LogLevel::KEY.to_owned(), format!("{},ottla.server=INFO", level.name()));

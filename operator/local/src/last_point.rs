@@ -58,7 +58,8 @@ async fn request_and_wait(
 
     loop {
         let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
-        if let Some(recovery) = Recovery::of(responses.iter().flat_map(|(_, response)| response)) {
+        if let Some(recovery) = Recovery::from_responses(responses.iter().flat_map(|(_, response)| response))
+        {
             *backup = recovery.backup;
         }
 

@@ -65,7 +65,7 @@ pub struct ReadyWorker {
 }
 
 impl ReadyWorker {
-    fn of(worker: &Worker) -> Self {
+    fn from_worker(worker: &Worker) -> Self {
         Self {
             pid: worker.process.pid(),
             log: worker.log.clone(),
@@ -120,7 +120,7 @@ pub(crate) async fn start(
         }
         let [source, target] = [&spec.source, &spec.target]
             .map(|side| side.cluster.clone().or_else(|| side.bootstrap_servers.clone()).unwrap_or_default());
-        let ready_workers = workers.iter().map(ReadyWorker::of).collect();
+        let ready_workers = workers.iter().map(ReadyWorker::from_worker).collect();
         ready.push(ReadyLink {
             name: name.clone(),
             id: link.resource.id(),

@@ -126,8 +126,8 @@ struct RequiredPort {
 
 /// The names of a node's listeners.
 fn names(listeners: &[Listener], is_secured: bool) -> impl Iterator<Item = &str> {
-    let of_nodes = [CONTROLLER_LISTENER].into_iter().chain(is_secured.then_some(REPLICATION_LISTENER));
-    listeners.iter().map(|listener| listener.name.as_str()).chain(of_nodes)
+    let for_nodes = [CONTROLLER_LISTENER].into_iter().chain(is_secured.then_some(REPLICATION_LISTENER));
+    listeners.iter().map(|listener| listener.name.as_str()).chain(for_nodes)
 }
 
 fn required(listeners: &[Listener], is_secured: bool, index: u16) -> Option<(Vec<RequiredPort>, Ports)> {

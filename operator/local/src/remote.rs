@@ -44,7 +44,11 @@ impl std::fmt::Debug for Files {
 }
 
 impl Files {
-    pub(crate) fn of(cluster: &KafkaCluster, place: &Place, secrets: &[Place]) -> Result<Self, FileError> {
+    pub(crate) fn for_cluster(
+        cluster: &KafkaCluster,
+        place: &Place,
+        secrets: &[Place],
+    ) -> Result<Self, FileError> {
         let mut files = BTreeMap::new();
         let Some(storage) = &cluster.spec.remote_storage else { return Ok(Self(files)) };
         let mut take = |field: &'static str, name: &str, keys: &[(&str, &'static str)]| {
@@ -222,7 +226,7 @@ pub(crate) async fn check(
         }
         level = is_enabled.into();
     }
-    let tiering = Tiering::of(&cluster.spec, Some(level));
+    let tiering = Tiering::from_spec(&cluster.spec, Some(level));
     let refusal = resources.topics.values().find_map(|topic| {
         let verdict = tiering.refusal(&topic.desired, &cluster.metadata.name)?;
         Some(topic.place.error_at("spec.config.remote.storage.enable", verdict.message))

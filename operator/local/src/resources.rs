@@ -91,14 +91,14 @@ impl Declared {
             Input::Text { name, text } => return Self::parse(name, text).map_err(UpError::File),
         };
         let file = ManifestFile::read(file).map_err(|error| UpError::other(error.to_string(), ""))?;
-        Self::of_file(&file).map_err(UpError::File)
+        Self::from_file(&file).map_err(UpError::File)
     }
 
     pub(crate) fn parse(name: &str, text: &str) -> Result<Self, Vec<FileError>> {
-        Self::of_file(&ManifestFile { name: name.to_owned(), bytes: text.into() })
+        Self::from_file(&ManifestFile { name: name.to_owned(), bytes: text.into() })
     }
 
-    fn of_file(file: &ManifestFile) -> Result<Self, Vec<FileError>> {
+    fn from_file(file: &ManifestFile) -> Result<Self, Vec<FileError>> {
         let manifest = file.parse()?;
         for Document { resource, place, .. } in &manifest.documents {
             let all = manifest.documents.iter().map(|document| &document.resource);
@@ -214,7 +214,7 @@ impl Resources {
         };
         let given = security::given(&cluster, &place, secrets, jiff::Timestamp::now());
         let given = given.map_err(|error| errors.push(error)).unwrap_or_default();
-        let bucket_files = crate::remote::Files::of(&cluster, &place, secrets);
+        let bucket_files = crate::remote::Files::for_cluster(&cluster, &place, secrets);
         let bucket_files = bucket_files.map_err(|error| errors.push(error)).unwrap_or_default();
         let mut resources = Resources {
             bucket_files,
@@ -322,7 +322,7 @@ impl Resources {
             if listener.certificate.as_ref().is_some_and(|certificate| certificate.issuer_ref.is_some()) {
                 fields.push(format!("spec.listeners[{index}].certificate.issuerRef"));
             }
-            let of_listener = [
+            let for_listener = [
                 ("advertised", listener.advertised.is_some()),
                 ("bootstrap", listener.bootstrap.is_some()),
                 ("brokers", !listener.brokers.is_empty()),
@@ -337,7 +337,7 @@ impl Resources {
                 ("certificate.subject", listener.certificate.as_ref().is_some_and(|it| it.subject.is_some())),
                 ("networkPolicyPeers", listener.network_policy_peers.is_some()),
             ];
-            let set = of_listener.iter().filter(|(_, is_set)| *is_set);
+            let set = for_listener.iter().filter(|(_, is_set)| *is_set);
             fields.extend(set.map(|(field, _)| format!("spec.listeners[{index}].{field}")));
         }
         if self.cluster.spec.rack.is_some() {
@@ -348,7 +348,7 @@ impl Resources {
         }
         let spec = &self.cluster.spec;
         let registry = spec.enabled_registry();
-        let of_cluster = [
+        let for_cluster = [
             ("schemaRegistry.replicas", registry.is_some_and(|registry| registry.replicas > 1)),
             ("schemaRegistry.resources", registry.is_some_and(|registry| registry.resources.is_some())),
             ("schemaRegistry.service", registry.is_some_and(|registry| registry.service.is_some())),
@@ -370,7 +370,7 @@ impl Resources {
             ("state", spec.state != ClusterState::default()),
         ];
         fields.extend(
-            of_cluster.iter().filter(|(_, is_set)| *is_set).map(|(field, _)| format!("spec.{field}")),
+            for_cluster.iter().filter(|(_, is_set)| *is_set).map(|(field, _)| format!("spec.{field}")),
         );
         if self.schemas.iter().any(|(schema, _)| schema.deletes_subject()) {
             fields.push("spec.deletionPolicy of schemas".to_owned());

@@ -80,7 +80,7 @@ pub(crate) async fn wait(
     loop {
         let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
         let responses: Vec<_> = responses.into_iter().map(|(_, it)| it).collect::<Result<_, _>>()?;
-        let recovery = Recovery::of(&responses).unwrap_or_default();
+        let recovery = Recovery::from_responses(&responses).unwrap_or_default();
         if recovery.has_started_empty && recovery.restore.is_none() {
             note("the bucket has no backup, so the cluster starts empty".to_owned());
             return data_dir.record_empty_start();

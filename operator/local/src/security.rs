@@ -47,7 +47,7 @@ impl std::fmt::Debug for Given {
 impl Given {
     /// The warning for a Kerberos listener whose keytab has no key for the host that it advertises.
     pub(crate) fn missing_principal(&self, listener: &Listener, host: &str) -> Option<String> {
-        ServicePrincipals::of(listener, [host.to_owned()], self.keytab.as_ref()?).warning(listener)
+        ServicePrincipals::for_listener(listener, [host.to_owned()], self.keytab.as_ref()?).warning(listener)
     }
 }
 
@@ -163,7 +163,7 @@ impl Security {
         let created = DirBuilder::new().recursive(true).mode(0o700).create(listeners);
         created.map_err(|error| failed("create", listeners, &error))?;
         security.nodes = Some(node_certificate(&dir, cluster, now)?);
-        security.registry = Some(CertificateFiles::of_registry(&text(dir.clone())));
+        security.registry = Some(CertificateFiles::for_registry(&text(dir.clone())));
 
         let listeners = &cluster.spec.listeners;
         let brings_certificate =
@@ -255,7 +255,7 @@ fn node_certificate(
     let node = ca.issue(&format!("{name} nodes"), Usage::Node, now, VALID_DAYS).map_err(not_issued)?;
     let registry = ca.issue(pki::REGISTRY_COMMON_NAME, Usage::Client, now, VALID_DAYS).map_err(not_issued)?;
     write_private(&dir.join(CertificateFiles::REGISTRY_KEYSTORE), registry.key + &registry.certificate)?;
-    let files = CertificateFiles::of_dir(&dir.display().to_string());
+    let files = CertificateFiles::from_dir(&dir.display().to_string());
     let keystore = node.key + &node.certificate;
     write_private(files.keystore.as_ref(), &keystore)?;
     write_private(files.truststore.as_ref(), &ca.certificate)?;

@@ -387,7 +387,7 @@ async fn reconcile(
         let mut ready = cluster.reconcile(env, data_dir, times, nodes, links, &emit).await?;
         // The credentials of a link are not for clients.
         let of_links = || links.iter().flat_map(|link| &link.users);
-        ready.users.retain(|user| !of_links().any(|of_link| of_link.metadata.name == user.name));
+        ready.users.retain(|user| !of_links().any(|for_link| for_link.metadata.name == user.name));
         if let Some((registry, worker)) = registry::start(env, cluster, deadline).await? {
             ready.schema_registry = Some(registry);
             workers.push(worker);

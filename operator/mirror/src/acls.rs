@@ -17,7 +17,7 @@ use security::acl::{
 };
 
 use crate::link::{Link, Session};
-use crate::problem::{Side, is_denied, is_unsupported, of_link, some_of};
+use crate::problem::{Side, for_link, is_denied, is_unsupported, some_of};
 use crate::retries;
 use crate::route::{Route, Routes};
 
@@ -52,7 +52,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             Err((_, error)) if is_denied(&error) => {
                 let message = "the link may not describe both clusters, so it cannot tell whether the target has the \
                                source's users and ACLs; compare them yourself before a switch";
-                let warning = of_link(Reason::AccessNotCompared, message.to_owned());
+                let warning = for_link(Reason::AccessNotCompared, message.to_owned());
                 link.monitor.set("acls", Vec::new(), warnings.insert(vec![warning]).clone());
                 link.env().sleep(DENIED_INTERVAL).await;
                 continue;
@@ -79,7 +79,7 @@ async fn topics_change<E: Env>(session: &Session<'_, E>, routes: &Routes) {
 fn sync_failed((side, error): (Side, ClientError)) -> Problem {
     // The error of an ACL with a subnet names its own remedy.
     if side == Side::Target && error.code() == Some(ErrorCode::UnsupportedVersion) {
-        return of_link(Reason::AclSyncFailed, format!("failed to copy the ACLs on the target: {error}"));
+        return for_link(Reason::AclSyncFailed, format!("failed to copy the ACLs on the target: {error}"));
     }
     Problem { reason: Reason::AclSyncFailed, ..side.failed("copy the ACLs", &error) }
 }
@@ -153,7 +153,7 @@ fn counterparts<E: Env>(link: &Link<E>, routes: &Routes, present: &BTreeSet<Acl>
 
 /// The source's ACLs on transactional ids and for IdempotentWrite, of the principals that use the link's topics or
 /// groups. They are not copied, because they also apply to topics that are not the link's.
-fn of_producers<'a, E: Env>(link: &Link<E>, routes: &Routes, source: &'a BTreeSet<Acl>) -> Vec<&'a Acl> {
+fn for_producers<'a, E: Env>(link: &Link<E>, routes: &Routes, source: &'a BTreeSet<Acl>) -> Vec<&'a Acl> {
     let concerns_link = |acl: &&Acl| !counterparts(link, routes, &BTreeSet::new(), (*acl).clone()).is_empty();
     let users: BTreeSet<&str> =
         source.iter().filter(concerns_link).map(|acl| acl.principal.as_str()).collect();
@@ -212,9 +212,10 @@ async fn round<E: Env>(
                 "the target lacks ACLs of the source: {}; apply the same KafkaUser resources there, or set acls.sync",
                 some_of(missing.iter().map(describe))
             );
-            warnings.push(of_link(Reason::AclsMissing, message));
+            warnings.push(for_link(Reason::AclsMissing, message));
         }
-        let mut lacking = if link.keeps_offsets() { of_producers(link, routes, &source) } else { Vec::new() };
+        let mut lacking =
+            if link.keeps_offsets() { for_producers(link, routes, &source) } else { Vec::new() };
         lacking.retain(|acl| !present.contains(acl));
         if !lacking.is_empty() {
             let message = format!(
@@ -222,7 +223,7 @@ async fn round<E: Env>(
                  not copy them, so create them on the target before a switch",
                 some_of(lacking.into_iter().map(describe))
             );
-            warnings.push(of_link(Reason::AclsMissing, message));
+            warnings.push(for_link(Reason::AclsMissing, message));
         }
     }
     let mut users = users_of(&link.source).await.map_err(on_source)?;
@@ -236,7 +237,7 @@ async fn round<E: Env>(
             "the target lacks SCRAM users of the source: {}; passwords cannot be copied, so create them there",
             some_of(users)
         );
-        warnings.push(of_link(Reason::UsersMissing, message));
+        warnings.push(for_link(Reason::UsersMissing, message));
     }
     Ok(warnings)
 }

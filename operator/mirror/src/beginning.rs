@@ -28,7 +28,7 @@ fn key(topic: &str) -> String {
 }
 
 impl Beginning {
-    pub(crate) fn of<E: Env>(store: &Store<E>, topic: &str, id: Uuid) -> Option<Self> {
+    pub(crate) fn for_topic<E: Env>(store: &Store<E>, topic: &str, id: Uuid) -> Option<Self> {
         store.get::<Self>(&key(topic)).filter(|beginning| beginning.source_topic_id == id.to_string())
     }
 
@@ -38,14 +38,14 @@ impl Beginning {
 
     /// The number of partitions in which a new copy of the topic skips records.
     pub(crate) fn partitions<E: Env>(store: &Store<E>, topic: &Topic) -> i32 {
-        Self::of(store, &topic.name, topic.id)
+        Self::for_topic(store, &topic.name, topic.id)
             .filter(|it| !it.is_used)
             .map_or(0, |it| it.offsets.len() as i32)
     }
 
     /// The record to store once a copy of the topic exists, unless it is stored.
     pub(crate) fn used<E: Env>(store: &Store<E>, topic: &str, id: Uuid) -> Option<Pair> {
-        let unused = Self::of(store, topic, id).filter(|it| !it.is_used)?;
+        let unused = Self::for_topic(store, topic, id).filter(|it| !it.is_used)?;
         Some(store.record(key(topic), &Self { is_used: true, ..unused }))
     }
 }

@@ -19,7 +19,7 @@ use crate::findings::Finding;
 use crate::lag::offsets;
 use crate::link::{Link, Session};
 use crate::partition::Progress;
-use crate::problem::{Side, is_denied, of_link, of_topic, some_of};
+use crate::problem::{Side, for_link, for_topic, is_denied, some_of};
 use crate::route::Route;
 use rules::{Applied, COMPARED, deletes_more, essential, plan, value};
 
@@ -125,7 +125,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                  switch, or add it to configs.exclude",
                 some_of(topics)
             );
-            warnings.push(of_link(Reason::ConfigNotCopied, message));
+            warnings.push(for_link(Reason::ConfigNotCopied, message));
         }
         // An outage is reported by the discovery of topics.
         let denied = failures.into_iter().filter_map(|(problem, is_denied)| is_denied.then_some(problem));
@@ -219,7 +219,7 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
                 "config {key} of topic {} was not copied: {why}; add it to configs.exclude",
                 route.source
             );
-            warnings.push(of_topic(Reason::ConfigNotCopied, &route.source, message));
+            warnings.push(for_topic(Reason::ConfigNotCopied, &route.source, message));
         };
         unknown.iter().for_each(|key| warn(key, "the target does not know it".to_owned()));
         let is_harmful = |change: &AlterConfig| {

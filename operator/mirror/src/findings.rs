@@ -48,10 +48,10 @@ impl Finding {
         offsets: (i64, i64),
         message: String,
     ) -> Self {
-        Self { partition: Some(partition.partition.0), offsets, ..Self::of_topic(reason, message) }
+        Self { partition: Some(partition.partition.0), offsets, ..Self::for_topic(reason, message) }
     }
 
-    pub(crate) fn of_topic(reason: Reason, message: String) -> Self {
+    pub(crate) fn for_topic(reason: Reason, message: String) -> Self {
         Self {
             reason,
             partition: None,
@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn an_acceptance_clears_only_warnings_up_to_its_time() {
-        let found = |reason| Finding { at_ms: 100, ..Finding::of_topic(reason, String::new()) };
+        let found = |reason| Finding { at_ms: 100, ..Finding::for_topic(reason, String::new()) };
         let approvals =
             [Some("accept-100"), Some("accept-99"), Some("accept-"), Some("lose-3-00000100"), None];
         assert_eq!(

@@ -27,7 +27,7 @@ use crate::flush::flush;
 use crate::link::caches::Comparisons;
 use crate::link::{Session, has_members, positions_of};
 use crate::mm2;
-use crate::problem::{Side, is_denied, of_link, some_of};
+use crate::problem::{Side, for_link, is_denied, some_of};
 use crate::returning::RETURNED_PREFIX;
 use crate::route::Route;
 use offset::{Copied, Translation};
@@ -209,7 +209,7 @@ async fn apply<E: Env>(
                     "an open transaction has offsets of group {}; commit or abort it, or wait for its timeout",
                     group.id
                 );
-                synced.problems.push(of_link(Reason::OpenTransaction, message));
+                synced.problems.push(for_link(Reason::OpenTransaction, message));
             }
             Err(error) => synced.fail(kind, &group.id, Side::Source, "fetch offsets", &error),
         }
@@ -220,7 +220,7 @@ async fn apply<E: Env>(
              again, unless you stop them first",
             some_of(active)
         );
-        synced.warnings.push(of_link(Reason::GroupActiveOnSource, message));
+        synced.warnings.push(for_link(Reason::GroupActiveOnSource, message));
     }
     let mut gone = if synced.problems.is_empty() {
         deleted::find(session, routes, kind, &present).boxed().await
@@ -238,7 +238,7 @@ async fn apply<E: Env>(
             "the offsets in {} wait until the copy is found to agree with the source; the worker retries",
             some_of(unconfirmed)
         );
-        synced.problems.push(of_link(Reason::GroupSyncFailed, message));
+        synced.problems.push(for_link(Reason::GroupSyncFailed, message));
     }
     // A source that was restored has lost offsets that nobody deleted.
     gone.values_mut()
@@ -299,7 +299,7 @@ async fn copy<E: Env>(
             "groups have members on the target, so their offsets are not copied: {}",
             some_of(active)
         );
-        synced.warnings.push(of_link(Reason::GroupActiveOnTarget, message));
+        synced.warnings.push(for_link(Reason::GroupActiveOnTarget, message));
     }
     note(
         session,

@@ -12,7 +12,7 @@ use model::ErrorCode;
 use security::acl::{AclFilter, ResourceType};
 
 use crate::link::{Link, Session};
-use crate::problem::{is_denied, is_unsupported, of_link, some_of};
+use crate::problem::{for_link, is_denied, is_unsupported, some_of};
 use crate::retries;
 
 /// Brokers log every denial.
@@ -40,8 +40,8 @@ async fn check<E: Env>(link: &Link<E>) -> Result<Option<Problem>, ClientError> {
     if include.is_empty() {
         return Ok(None);
     }
-    let of_cluster = AclFilter { resource_type: ResourceType::Cluster, ..AclFilter::default() };
-    match link.source.describe_acls(&of_cluster).await {
+    let for_cluster = AclFilter { resource_type: ResourceType::Cluster, ..AclFilter::default() };
+    match link.source.describe_acls(&for_cluster).await {
         Err(error) if is_denied(&error) => {}
         Err(error) if error.code() != Some(ErrorCode::SecurityDisabled) && !is_unsupported(&error) => {
             return Err(error);
@@ -71,7 +71,7 @@ async fn check<E: Env>(link: &Link<E>) -> Result<Option<Problem>, ClientError> {
              their offsets; give it Describe on those groups, or narrow groups.include",
             some_of(hidden)
         );
-        of_link(Reason::GroupsMayBeHidden, message)
+        for_link(Reason::GroupsMayBeHidden, message)
     }))
 }
 

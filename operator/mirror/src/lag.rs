@@ -14,7 +14,7 @@ use model::TopicPartition;
 use crate::clock::Now;
 use crate::link::Session;
 use crate::partition::PartitionState;
-use crate::problem::{Side, of_link, of_partition, some_of};
+use crate::problem::{Side, for_link, for_partition, some_of};
 use crate::tombstones;
 use checks::{contradicted, kept_histories, positions};
 use stalls::Stalls;
@@ -81,7 +81,7 @@ pub(crate) async fn held_back<E: Env>(
         let message = format!(
             "an open transaction{producers} holds back {topic_partition} at offset {stable}; commit or abort it, or wait for its timeout"
         );
-        problems.push(of_partition(&topic_partition, of_link(Reason::OpenTransaction, message)));
+        problems.push(for_partition(&topic_partition, for_link(Reason::OpenTransaction, message)));
     }
     problems
 }
@@ -125,7 +125,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                             || positions.get(&topic_partition).is_some_and(|it| end < it.next);
                     }
                     (Some(_), Err(error)) => {
-                        problems.push(of_partition(&topic_partition, Side::Source.failed("read", &error)))
+                        problems.push(for_partition(&topic_partition, Side::Source.failed("read", &error)))
                     }
                     (None, _) => {}
                 }

@@ -86,8 +86,11 @@ impl Info {
 
     /// This info with the log ends at a switch, if they are known.
     pub(crate) fn ending_at(self, offsets: Option<&[i64]>) -> Info {
-        let mut info =
-            Info { ends: offsets.map(Ends::of), end_offsets: offsets.unwrap_or_default().to_vec(), ..self };
+        let mut info = Info {
+            ends: offsets.map(Ends::from_offsets),
+            end_offsets: offsets.unwrap_or_default().to_vec(),
+            ..self
+        };
         if info.end_offsets.len() > END_OFFSETS_MAX || info.mark("").info.len() > INFO_BYTES_MAX {
             info.end_offsets.clear();
         }
@@ -127,7 +130,7 @@ pub(crate) struct Ends {
 
 impl Ends {
     /// From the offsets in the order of the partitions.
-    pub(crate) fn of(offsets: &[i64]) -> Ends {
+    pub(crate) fn from_offsets(offsets: &[i64]) -> Ends {
         let mut ends = Ends::default();
         for (index, offset) in offsets.iter().enumerate().filter(|(_, offset)| **offset > 0) {
             ends.sum = ends.sum.wrapping_add(offset.unsigned_abs());
@@ -154,9 +157,9 @@ mod tests {
 
     #[test]
     fn ends_tell_partitions_apart_and_ignore_empty_ones() {
-        assert_eq!(Ends::of(&[0, 0]), Ends::default());
-        assert_eq!(Ends::of(&[3, 4]), Ends::of(&[3, 4, 0]));
-        assert_ne!(Ends::of(&[3, 4]), Ends::of(&[4, 3]));
+        assert_eq!(Ends::from_offsets(&[0, 0]), Ends::default());
+        assert_eq!(Ends::from_offsets(&[3, 4]), Ends::from_offsets(&[3, 4, 0]));
+        assert_ne!(Ends::from_offsets(&[3, 4]), Ends::from_offsets(&[4, 3]));
     }
 
     #[test]

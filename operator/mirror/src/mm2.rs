@@ -14,7 +14,7 @@ use model::{Offset, PartitionIndex, TopicPartition};
 
 use crate::link::Session;
 use crate::link::caches::{Copied, Peer, PeerProgress};
-use crate::problem::{Side, of_link};
+use crate::problem::{Side, for_link};
 use crate::store::{Pair, append, ensure_topic, first_partition, read_to_end};
 
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
@@ -131,7 +131,7 @@ pub(crate) async fn taken_over<E: Env>(session: &Session<'_, E>) -> Result<Optio
              mirrorMaker2.takeOver and sourceAlias, or remove takeOver to copy from the start",
             names.source_alias
         );
-        return Err(of_link(Reason::InvalidConfig, message));
+        return Err(for_link(Reason::InvalidConfig, message));
     }
     let sides = [
         (&link.source, Side::Source, OffsetSyncs::Source),

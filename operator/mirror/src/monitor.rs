@@ -10,7 +10,7 @@ use parking_lot::{Mutex, MutexGuard};
 use crate::clock::Now;
 use crate::meter::{Meter, Summary};
 use crate::partition::PartitionState;
-use crate::problem::of_partition;
+use crate::problem::for_partition;
 
 /// A handle to a worker's state; clones share it.
 #[derive(Clone, Default)]
@@ -150,7 +150,7 @@ impl Monitor {
             topic.lag_seconds = topic.lag_seconds.max(seconds);
             if let Some(problem) = &partition.problem {
                 topic.state = topic.state.max(TopicState::Failed);
-                report.problems.push(of_partition(topic_partition, problem.clone()));
+                report.problems.push(for_partition(topic_partition, problem.clone()));
             } else if partition.progress.is_none() {
                 topic.state = topic.state.max(TopicState::Pending);
             }

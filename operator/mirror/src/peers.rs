@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::link::Session;
 use crate::mark::digest;
-use crate::problem::of_link;
+use crate::problem::for_link;
 use crate::retries;
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -28,7 +28,7 @@ pub(crate) enum Health {
 }
 
 impl Health {
-    pub(crate) fn of(problem: &Problem) -> Self {
+    pub(crate) fn from_problem(problem: &Problem) -> Self {
         use Reason::{AclSyncFailed, GroupSyncFailed, SourceUnavailable, TargetUnavailable};
         match problem.reason {
             SourceUnavailable | TargetUnavailable | GroupSyncFailed | AclSyncFailed => Health::Failing,
@@ -66,7 +66,7 @@ fn own<E: Env>(session: &Session<'_, E>, settings: &str) -> Option<Peer> {
             .get(&topic_partition)
             .map(|partition| (&partition.problem, &partition.progress))
         {
-            Some((Some(problem), _)) => Health::of(problem),
+            Some((Some(problem), _)) => Health::from_problem(problem),
             Some((None, Some(_))) => continue,
             _ => Health::Starting,
         };
@@ -125,7 +125,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             )
         };
         if others.iter().flatten().any(|peer| peer.settings != own.settings) {
-            link.monitor.set("peers", vec![of_link(Reason::WorkersDiffer, message())], Vec::new());
+            link.monitor.set("peers", vec![for_link(Reason::WorkersDiffer, message())], Vec::new());
         } else if others.iter().all(Option::is_some) {
             link.monitor.set("peers", Vec::new(), Vec::new());
         }

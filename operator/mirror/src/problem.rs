@@ -11,15 +11,15 @@ pub(crate) enum Side {
     Target,
 }
 
-pub(crate) fn of_link(reason: Reason, message: String) -> Problem {
+pub(crate) fn for_link(reason: Reason, message: String) -> Problem {
     Problem { reason, topic: None, partition: None, message }
 }
 
-pub(crate) fn of_topic(reason: Reason, topic: &str, message: String) -> Problem {
-    Problem { topic: Some(topic.to_owned()), ..of_link(reason, message) }
+pub(crate) fn for_topic(reason: Reason, topic: &str, message: String) -> Problem {
+    Problem { topic: Some(topic.to_owned()), ..for_link(reason, message) }
 }
 
-pub(crate) fn of_partition(partition: &TopicPartition, problem: Problem) -> Problem {
+pub(crate) fn for_partition(partition: &TopicPartition, problem: Problem) -> Problem {
     Problem { topic: Some(partition.topic.clone()), partition: Some(partition.partition.0), ..problem }
 }
 
@@ -97,6 +97,6 @@ impl Side {
             ),
         };
         let side = if self == Side::Source { "source" } else { "target" };
-        of_link(reason, format!("failed to {action} on the {side}: {error}; {advice}"))
+        for_link(reason, format!("failed to {action} on the {side}: {error}; {advice}"))
     }
 }

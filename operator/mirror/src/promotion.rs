@@ -19,7 +19,7 @@ use crate::findings::Finding;
 use crate::link::{Link, Session};
 use crate::mark::{Ends, FENCE_SUFFIX, Info, Stage};
 use crate::peers::{self, Health};
-use crate::problem::{Side, is_denied, is_unsupported, of_link, of_topic, some_of};
+use crate::problem::{Side, for_link, for_topic, is_denied, is_unsupported, some_of};
 use crate::route::Route;
 use crate::scope::Scope;
 use crate::switch::{change, wait_until_writable};
@@ -138,7 +138,7 @@ impl Promotion {
 
         let fenced = || candidates.iter().filter(|it| it.topic.is_fenced());
         let copied = fenced()
-            .filter_map(|it| it.ends.as_deref().map(Ends::of))
+            .filter_map(|it| it.ends.as_deref().map(Ends::from_offsets))
             .fold(0, |sum, ends| ends.sum.wrapping_add(sum));
         // Whatever the cause is, a copy that does not advance must not keep both sides read-only.
         let is_standing = std::mem::replace(&mut self.copied, copied) == copied && holding.is_empty();
@@ -158,7 +158,7 @@ impl Promotion {
                      promotion to make the source writable, or fail over",
                     it.copy.name
                 );
-                of_topic(Reason::SourceUnavailable, &it.copy.name, message)
+                for_topic(Reason::SourceUnavailable, &it.copy.name, message)
             }));
         }
         problems.extend(holding);
@@ -176,7 +176,7 @@ impl Promotion {
                  promote the others alone, exclude these or fail them over in topics.overrides",
                 some_of(&blocking)
             );
-            of_link(Reason::PromotionBlocked, message)
+            for_link(Reason::PromotionBlocked, message)
         });
         link.monitor.set("promotion", problems, Vec::from_iter(blocked));
         has_fenced || !changed.is_empty()

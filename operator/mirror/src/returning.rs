@@ -18,7 +18,7 @@ use model::{ErrorCode, Offset, TopicPartition, Uuid};
 use crate::link::{Link, Session, has_members, offsets_of};
 use crate::mm2::formats::{parse_checkpoint, parse_sync};
 use crate::offset_map::OffsetMap;
-use crate::problem::{is_denied, of_link, some_of};
+use crate::problem::{for_link, is_denied, some_of};
 use crate::store::{first_partition, read_to_end};
 use crate::{lag, retries};
 
@@ -184,7 +184,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                 some_of(originals.keys()),
                 some_of(rights)
             );
-            of_link(Reason::GroupsNotTranslatedBack, message)
+            for_link(Reason::GroupsNotTranslatedBack, message)
         });
         link.monitor.set("returning", Vec::new(), warning.into_iter().collect());
         link.env().sleep_until(next).await;

@@ -43,7 +43,7 @@ pub(crate) struct Defaults {
 
 impl Defaults {
     /// `name` is a topic that does not exist yet.
-    pub(crate) async fn of<E: Env>(client: &Client<E>, name: &str) -> Self {
+    pub(crate) async fn describe<E: Env>(client: &Client<E>, name: &str) -> Self {
         let probe = CreateTopic { name: name.to_owned(), ..Default::default() };
         let probed = client.create_topics(&[probe], true).await.pop().and_then(|(_, created)| created.ok());
         let (replication_factor, configs) = probed.map(|it| (it.replication_factor, it.configs)).unzip();
@@ -74,7 +74,7 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
     let topic = CreateTopic {
         name: name.to_owned(),
         partition_count: Some(1),
-        replication_factor: Defaults::of(client, name).await.replication_factor(3),
+        replication_factor: Defaults::describe(client, name).await.replication_factor(3),
         assignments: Vec::new(),
         configs: configs.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
     };

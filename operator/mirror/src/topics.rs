@@ -24,7 +24,7 @@ use crate::findings::{keep_advice, recovery_advice};
 use crate::link::Session;
 use crate::mark::Stage;
 use crate::partition::Progress;
-use crate::problem::{Side, is_unsupported, of_link, of_topic, some_of};
+use crate::problem::{Side, for_link, for_topic, is_unsupported, some_of};
 use crate::route::{Route, Routes};
 use crate::scope::Scope;
 pub(crate) use decide::ClusterSnapshot;
@@ -101,7 +101,7 @@ pub(crate) async fn discover<E: Env>(
             "source and target are the same cluster ({}); correct the address of one of them",
             source.id
         );
-        return Err(of_link(Reason::SameCluster, message));
+        return Err(for_link(Reason::SameCluster, message));
     }
     let is_selected =
         |topic: &&Topic| !topic.is_internal && !topic.partitions.is_empty() && facts.selects(&topic.name);
@@ -224,7 +224,7 @@ fn with_all_partitions<E: Env>(session: &Session<'_, E>, route: Route, topic: &T
         topic.name,
         recovery_advice(session.link.config.settings.mode)
     );
-    Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message))
+    Decision::Refuse(for_topic(Reason::SourceChanged, &topic.name, message))
 }
 
 /// Adds the link's copies whose source topics are gone to `topics`, and refuses each that is not switched.
@@ -255,7 +255,7 @@ fn without_source<'a>(
                 };
                 refused.push((
                     source.as_str(),
-                    Decision::Refuse(of_topic(Reason::SourceChanged, source, message)),
+                    Decision::Refuse(for_topic(Reason::SourceChanged, source, message)),
                 ));
                 TopicState::Failed
             }
@@ -279,7 +279,7 @@ fn switched_against_spec(facts: &Facts<'_>, topics: &BTreeMap<String, TopicRepor
          give them their state in topics.overrides, or delete them on the target for a new copy",
         some_of(&names)
     );
-    (!names.is_empty()).then(|| of_link(Reason::TopicsSwitched, message))
+    (!names.is_empty()).then(|| for_link(Reason::TopicsSwitched, message))
 }
 
 /// The warning about another link's record for a copy that belongs to this link.
@@ -292,7 +292,7 @@ fn ignored_rival(facts: &Facts<'_>, topic: &Topic) -> Option<Problem> {
         copy.name,
         origins_topic(&other)
     );
-    Some(of_topic(Reason::UnconfirmedOrigin, &topic.name, message))
+    Some(for_topic(Reason::UnconfirmedOrigin, &topic.name, message))
 }
 
 /// The warning of a link that has nothing to copy. Its filters select the topics in `skipped`.
@@ -305,7 +305,7 @@ fn no_topics(skipped: &[(&Topic, Decision)]) -> Problem {
             some_of(skipped.iter().map(|(topic, _)| &topic.name))
         ),
     };
-    of_link(Reason::NoTopics, message)
+    for_link(Reason::NoTopics, message)
 }
 
 fn route_warnings(facts: &Facts<'_>, routes: &BTreeMap<String, Arc<Route>>) -> Vec<Problem> {
@@ -325,7 +325,7 @@ fn route_warnings(facts: &Facts<'_>, routes: &BTreeMap<String, Arc<Route>>) -> V
             "copies have fewer replicas than their sources: {}; add brokers or replicas on the target",
             some_of(fewer)
         );
-        warnings.push(of_link(Reason::FewerReplicas, message));
+        warnings.push(for_link(Reason::FewerReplicas, message));
     }
     warnings
 }

@@ -20,7 +20,7 @@ use model::{ErrorCode, Offset, TopicPartition};
 use crate::findings::{Difference, Finding, finding};
 use crate::link::{Link, Session};
 use crate::partition::Progress;
-use crate::problem::{Side, cause, is_denied, is_unsupported, of_link};
+use crate::problem::{Side, cause, for_link, is_denied, is_unsupported};
 use crate::route::Route;
 use crate::store::{Pair, Store, to_batches};
 
@@ -310,5 +310,8 @@ fn aborted(action: &str, error: &ClientError) -> Failure {
         }
         _ => return Failure::Aborted(Side::Target.failed(action, error)),
     };
-    Failure::Aborted(of_link(reason, format!("failed to {action} on the target: {}; {advice}", cause(error))))
+    Failure::Aborted(for_link(
+        reason,
+        format!("failed to {action} on the target: {}; {advice}", cause(error)),
+    ))
 }

@@ -22,7 +22,7 @@ use crate::filters::Filters;
 use crate::flush::flush;
 use crate::link::{Link, Session};
 use crate::monitor::{Monitor, State};
-use crate::problem::{Side, of_link};
+use crate::problem::{Side, for_link};
 use crate::promotion::Promotion;
 use crate::store::{Pair, REPORT_PREFIX};
 use crate::{
@@ -67,7 +67,7 @@ pub async fn run_with<E: Env>(
     let filters = match config.violations().pop().map_or_else(|| Filters::new(&config.settings), Err) {
         Ok(filters) => filters,
         Err(violation) => {
-            monitor.set("config", vec![of_link(Reason::InvalidConfig, violation.to_string())], Vec::new());
+            monitor.set("config", vec![for_link(Reason::InvalidConfig, violation.to_string())], Vec::new());
             return stop.await;
         }
     };

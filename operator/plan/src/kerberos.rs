@@ -59,9 +59,11 @@ pub struct ServicePrincipals {
 
 impl ServicePrincipals {
     /// The principals of a listener that advertises `hosts`; none without Kerberos. An unreadable keytab lacks all.
-    pub fn of(listener: &Listener, hosts: impl IntoIterator<Item = String>, keytab: &[u8]) -> Self {
+    pub fn for_listener(listener: &Listener, hosts: impl IntoIterator<Item = String>, keytab: &[u8]) -> Self {
         let mut all = Self::default();
-        let Some(settings) = listener.kerberos().filter(|it| it.realm.is_some()).map(Kerberos::of) else {
+        let Some(settings) =
+            listener.kerberos().filter(|it| it.realm.is_some()).map(Kerberos::from_authentication)
+        else {
             return all;
         };
         let keytab = Keytab::parse(keytab).unwrap_or_default();

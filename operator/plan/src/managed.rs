@@ -116,7 +116,7 @@ impl From<&KafkaClusterSpec> for Grants {
             broker_count: broker_pools.map(|pool| pool.replicas as usize).sum(),
             workloads: crate::workload::Settings::for_cluster(spec),
             has_registry: spec.enabled_registry().is_some(),
-            tiering: crate::topics::Tiering::of(spec, None),
+            tiering: crate::topics::Tiering::from_spec(spec, None),
             recovery: crate::recovery::Recovery::default(),
             topic_namespaces: spec.topic_namespaces.clone(),
             user_namespaces: spec.user_namespaces.clone(),

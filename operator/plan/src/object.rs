@@ -142,7 +142,7 @@ pub type Objects = BTreeMap<ObjectId, Object>;
 /// A type that an [`Object`] can hold.
 pub trait TypedObject: Into<Object> {
     /// The content of `object`, if it has this type.
-    fn of(object: &Object) -> Option<&Self>;
+    fn from_object(object: &Object) -> Option<&Self>;
 }
 
 macro_rules! objects {
@@ -207,7 +207,7 @@ macro_rules! objects {
             }
 
             impl TypedObject for $kind {
-                fn of(object: &Object) -> Option<&Self> {
+                fn from_object(object: &Object) -> Option<&Self> {
                     if let Object::$kind(object) = object { Some(object) } else { None }
                 }
             }
@@ -289,8 +289,8 @@ mod tests {
         let item = json!({"metadata": {"name": "a"}, "spec": {"nodeName": "n", "fieldOfTheFuture": 1}});
         let object = Object::from_json(Kind::Pod, item).unwrap();
         assert_eq!(object.id(), ObjectId::new(Kind::Pod, "a"));
-        assert_eq!(Pod::of(&object).and_then(Pod::node_name), Some("n"));
-        assert_eq!(Service::of(&object), None);
+        assert_eq!(Pod::from_object(&object).and_then(Pod::node_name), Some("n"));
+        assert_eq!(Service::from_object(&object), None);
     }
 
     #[test]

@@ -154,7 +154,7 @@ fn install_one(plugin: &ConnectPlugin, plugins_dir: &Path, limits: Limits) -> Re
             return maven::install(coordinates, plugin, file, &plugins_dir.join(&plugin.name), limits);
         }
 
-        let source = Source::of(plugin)?;
+        let source = Source::for_plugin(plugin)?;
         download::fetch(&source, &mut file, limits.download_bytes)?;
         unpack(file, &source.file_name, Destination::new(&plugins_dir.join(&plugin.name), limits)?)
     };

@@ -46,7 +46,7 @@ impl Checksum {
 }
 
 impl Source {
-    pub(crate) fn of(plugin: &ConnectPlugin) -> Result<Self, String> {
+    pub(crate) fn for_plugin(plugin: &ConnectPlugin) -> Result<Self, String> {
         let url = plugin
             .url
             .as_deref()

@@ -229,8 +229,8 @@ fn a_dead_url_is_shown_without_its_secrets() {
         "http://u:secret#@host",
         "ftp://u:secret@host",
     ] {
-        let shown =
-            Source::of(&plugin(url.to_owned(), b"")).map_or_else(|error| error, |source| source.shown);
+        let shown = Source::for_plugin(&plugin(url.to_owned(), b""))
+            .map_or_else(|error| error, |source| source.shown);
         assert!(!shown.contains("secret"), "{shown}");
     }
 }

@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 
 use crate::catalog::Key;
 use crate::context::Context;
-use crate::resources::of_kind;
+use crate::resources::for_kind;
 
 /// The operator's field manager name.
 pub(crate) const FIELD_MANAGER: &str = "ottla-operator";
@@ -98,7 +98,7 @@ impl Applied {
         if live.as_ref().is_some_and(is_unchanged) {
             return Ok(None);
         }
-        let api = objects(context, &cluster.namespace, &of_kind(id.kind));
+        let api = objects(context, &cluster.namespace, &for_kind(id.kind));
         let written = write(&api, PatchParams::apply(FIELD_MANAGER), desired, json, live.as_ref()).await?;
         let result = fingerprint(&written.to_json());
         let mut clusters = self.clusters.lock();

@@ -44,7 +44,7 @@ use plan::throttle::Throttle;
 use crate::apply::Applied;
 use crate::catalog::Key;
 use crate::context::Context;
-use crate::resources::{kafka_clusters, of_kind};
+use crate::resources::{for_kind, kafka_clusters};
 use crate::watch::{self, FirstLists, Update};
 use brokers::Brokers;
 use certificates::Identities;
@@ -258,7 +258,7 @@ fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static
     ];
     let labelled = kinds.map(|kind| (kind, CLUSTER)).into_iter().chain([(Kind::Pod, REGISTRY)]);
     let of_objects = labelled.map(|(kind, label)| {
-        watch(of_kind(kind), watcher::Config::default().labels(label), |_, update| match update {
+        watch(for_kind(kind), watcher::Config::default().labels(label), |_, update| match update {
             Update::Event(Event::Apply(object) | Event::Delete(object)) => {
                 let mut labels = object.metadata.labels?;
                 let name = labels.remove(CLUSTER).or_else(|| labels.remove(REGISTRY))?;
@@ -305,6 +305,6 @@ fn budget_triggers<E: Env>(context: &Context<E>) -> BoxStream<'static, Trigger> 
             .collect()
     };
     let updates =
-        watch::all(context, "KafkaCluster", &of_kind(Kind::PodDisruptionBudget), watcher::Config::default());
+        watch::all(context, "KafkaCluster", &for_kind(Kind::PodDisruptionBudget), watcher::Config::default());
     updates.flat_map(move |(_, update)| stream::iter(triggers(update))).boxed()
 }

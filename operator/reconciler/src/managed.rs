@@ -164,10 +164,10 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
                 self.pages[source].clear();
             }
             Event::InitApply(object) if !self.first_lists.is_listed(source) => {
-                self.pages[source].extend(Resource::of(object));
+                self.pages[source].extend(Resource::from_raw(object));
             }
             Event::Apply(object) | Event::InitApply(object) => {
-                if let Some(resource) = Resource::of(object) {
+                if let Some(resource) = Resource::from_raw(object) {
                     self.queue.put(resource, listing, now);
                 }
             }

@@ -95,7 +95,7 @@ pub(crate) fn own(kind: &str, plural: &str) -> ApiResource {
 }
 
 /// The API resource of a kind that the plan creates or reads.
-pub(crate) fn of_kind(kind: plan::Kind) -> ApiResource {
+pub(crate) fn for_kind(kind: plan::Kind) -> ApiResource {
     let (group, version) = kind.api_version().split_once('/').unwrap_or(("", kind.api_version()));
     ApiResource::from_gvk_with_plural(&GroupVersionKind::gvk(group, version, kind.name()), kind.plural())
 }

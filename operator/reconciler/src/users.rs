@@ -181,7 +181,7 @@ mod tests {
     fn brokers_without_the_requests_for_users_stall_them() {
         let metadata = json!({"namespace": "ns", "name": "u", "uid": "u", "resourceVersion": "1"});
         let object = serde_json::from_value(json!({"metadata": metadata, "spec": {"cluster": "c"}})).unwrap();
-        let user = Arc::new(Resource::of(object).unwrap());
+        let user = Arc::new(Resource::from_raw(object).unwrap());
         let outcome = |error| {
             let verdict = catalog_failed(vec![Arc::clone(&user)], &error).remove(0).verdict.unwrap();
             (verdict.health, verdict.reason)

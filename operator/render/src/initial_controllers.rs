@@ -16,8 +16,8 @@ pub fn initial_controllers(cluster_id: &str, controllers: &[(NodeId, Address)]) 
 
 /// A directory id that is as unlikely to collide as the cluster id is.
 fn directory_id(Uuid(mut bytes): Uuid, node: NodeId) -> Uuid {
-    for (byte, of_node) in bytes.iter_mut().zip(node.0.wrapping_add(1).to_be_bytes()) {
-        *byte ^= of_node;
+    for (byte, for_node) in bytes.iter_mut().zip(node.0.wrapping_add(1).to_be_bytes()) {
+        *byte ^= for_node;
     }
     Uuid(bytes)
 }

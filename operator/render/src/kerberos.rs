@@ -21,7 +21,7 @@ pub struct Kerberos {
 
 impl Kerberos {
     /// The settings of an authentication of type `kerberos`, with their defaults.
-    pub fn of(authentication: &ListenerAuthentication) -> Self {
+    pub fn from_authentication(authentication: &ListenerAuthentication) -> Self {
         let ListenerAuthentication { realm, service_name, principal_to_local_rules: rules, .. } =
             authentication;
         Self {

@@ -71,12 +71,12 @@ impl CertificateFiles {
     pub const TRUSTSTORE: &str = "authorities.pem";
 
     /// The files of a schema registry with this directory of certificates.
-    pub fn of_registry(dir: &str) -> Self {
-        Self { keystore: format!("{dir}/{}", Self::REGISTRY_KEYSTORE), ..Self::of_dir(dir) }
+    pub fn for_registry(dir: &str) -> Self {
+        Self { keystore: format!("{dir}/{}", Self::REGISTRY_KEYSTORE), ..Self::from_dir(dir) }
     }
 
     /// The files of a pod with this directory of certificates.
-    pub fn of_dir(dir: &str) -> Self {
+    pub fn from_dir(dir: &str) -> Self {
         Self {
             keystore: format!("{dir}/{}", Self::KEYSTORE),
             truststore: format!("{dir}/{}", Self::TRUSTSTORE),

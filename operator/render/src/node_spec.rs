@@ -86,13 +86,13 @@ pub enum NodeSpecError {
 
 impl NodeSpec {
     /// The spec of the nodes of `pool`, which is one of the cluster's pools. The cluster must be valid.
-    pub fn of_pool(cluster: &KafkaCluster, pool: &Pool) -> NodeSpec {
+    pub fn for_pool(cluster: &KafkaCluster, pool: &Pool) -> NodeSpec {
         let spec = &cluster.spec;
         let internal = spec.listeners.iter().find(|listener| listener.kind == ListenerType::Internal);
         let inter_broker = internal.or(spec.listeners.first());
         let rack = spec.rack.as_ref().filter(|_| pool.roles.contains(&Role::Broker));
-        let security = NodeSecurity::of(spec, pool.roles.contains(&Role::Broker));
-        let remote = NodeRemote::of(spec, pool.roles.contains(&Role::Broker));
+        let security = NodeSecurity::from_spec(spec, pool.roles.contains(&Role::Broker));
+        let remote = NodeRemote::from_spec(spec, pool.roles.contains(&Role::Broker));
         let remote_version = match &remote {
             Some(remote) if remote.storage.has_proxy_or_kms_key() => 7,
             Some(_) if spec.restore.as_deref().is_some_and(Restore::needs_immutable_points) => 7,

@@ -216,7 +216,7 @@ impl Placement {
             controllers: controllers.collect::<Result<_, _>>()?,
             peer_domain: Some(self.domain.clone()),
             certificates: Some(pod.certificates.clone()),
-            listener_paths: crate::ListenerPaths::of_pod(),
+            listener_paths: crate::ListenerPaths::for_pod(),
             token_key: None,
             reloads_addresses: true,
             rack: None,

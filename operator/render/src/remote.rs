@@ -36,7 +36,7 @@ impl NodeRemote {
     pub const CA_FILE: &str = "ca.crt";
 
     /// The settings of a pod, without an owner. A controller never contacts the store, so it gets only the URL.
-    pub(crate) fn of(spec: &KafkaClusterSpec, is_broker: bool) -> Option<Self> {
+    pub(crate) fn from_spec(spec: &KafkaClusterSpec, is_broker: bool) -> Option<Self> {
         let mut storage = RemoteStorage { moved_from: None, ..*spec.remote_storage.clone()? };
         if !is_broker {
             storage.endpoint = None;

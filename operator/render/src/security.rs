@@ -118,7 +118,7 @@ impl ListenerPaths {
     pub const POD_REFUSED_DIR: &str = "/etc/ottla-refused-certificates";
 
     /// The paths in a pod.
-    pub fn of_pod() -> Self {
+    pub fn for_pod() -> Self {
         Self { dir: Self::POD_DIR.to_owned(), refused_serials: format!("{}/serials", Self::POD_REFUSED_DIR) }
     }
 
@@ -135,11 +135,11 @@ impl ListenerPaths {
 
 impl NodeSecurity {
     /// The settings of a cluster's brokers, or of its other nodes.
-    pub fn of(spec: &KafkaClusterSpec, is_broker: bool) -> Self {
+    pub fn from_spec(spec: &KafkaClusterSpec, is_broker: bool) -> Self {
         let secured = spec.listeners.iter().filter(|listener| is_broker && listener.is_secured());
         Self {
             listeners: secured
-                .map(|listener| (listener.name.clone(), ListenerSecurity::of(listener)))
+                .map(|listener| (listener.name.clone(), ListenerSecurity::from_listener(listener)))
                 .collect(),
             delegation_tokens: spec.has_delegation_tokens(),
             authorization: spec.authorization.as_ref().map(|authorization| Authorization {
@@ -212,7 +212,7 @@ impl NodeSecurity {
 }
 
 impl ListenerSecurity {
-    fn of(listener: &Listener) -> Self {
+    fn from_listener(listener: &Listener) -> Self {
         let oauth =
             listener.authentication.as_ref().filter(|it| it.kind == ListenerAuthenticationType::OAuth);
         let oauth = oauth.map(|it| OAuth {
@@ -228,7 +228,7 @@ impl ListenerSecurity {
             requires_tls13: listener.requires_tls13(),
             authentication: listener.authentication_type(),
             oauth,
-            kerberos: listener.kerberos().map(Kerberos::of),
+            kerberos: listener.kerberos().map(Kerberos::from_authentication),
         }
     }
 

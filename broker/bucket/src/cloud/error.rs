@@ -62,7 +62,7 @@ fn between<'a>(text: &'a str, start: &str, end: &[char]) -> Option<&'a str> {
 }
 
 impl Refusal {
-    pub(super) fn of_store(response: &Parts, body: &str) -> Self {
+    pub(super) fn from_store(response: &Parts, body: &str) -> Self {
         let header = |name| response.headers.get(name).and_then(|value| value.to_str().ok());
         let code = between(body, "<Code>", &['<']).or(header("x-ms-error-code")).unwrap_or_default();
         // Azure's further lines differ in each response.
@@ -111,7 +111,7 @@ impl Refusal {
     }
 
     /// Of a service that exchanges a workload identity. Only its code is shown, because its text may quote the token.
-    pub(super) fn of_identity(origin: &str, status: StatusCode, body: &str) -> Self {
+    pub(super) fn for_identity(origin: &str, status: StatusCode, body: &str) -> Self {
         let code = between(body, "<Code>", &['<'])
             .or(between(body, "\"error\":\"", &['"']))
             .map(|code| format!(", {code}"));

@@ -246,9 +246,9 @@ impl HttpService for Http {
         }
         let body = String::from_utf8_lossy(&body);
         let refusal = if is_store {
-            Refusal::of_store(&parts, &body)
+            Refusal::from_store(&parts, &body)
         } else {
-            Refusal::of_identity(&origin, parts.status, &body)
+            Refusal::for_identity(&origin, parts.status, &body)
         };
         Err(HttpError::new(HttpErrorKind::Unknown, refusal))
     }

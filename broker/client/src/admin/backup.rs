@@ -96,7 +96,7 @@ fn point(name: String, time_ms: i64) -> Option<NamedPoint> {
 }
 
 impl BackupState {
-    pub(super) fn of(described: DescribedBackup) -> Self {
+    pub(super) fn from_described(described: DescribedBackup) -> Self {
         Self {
             is_enabled: described.is_enabled,
             interval: Duration::from_millis(described.interval_ms.unsigned_abs()),
@@ -125,7 +125,7 @@ impl BackupState {
 }
 
 impl RestoreState {
-    pub(super) fn of(described: DescribedRestore) -> Self {
+    pub(super) fn from_described(described: DescribedRestore) -> Self {
         Self {
             phase: described.phase,
             point: point(described.point, described.point_time_ms),
@@ -183,12 +183,18 @@ impl fmt::Display for RestoreState {
 
 impl Recovery {
     /// `None` if no response describes a bucket, so that nothing is known.
-    pub fn of<'a>(responses: impl IntoIterator<Item = &'a RemoteStorage>) -> Option<Self> {
-        Self::of_buckets(responses.into_iter().filter_map(|it| it.report()?.bucket.as_ref()))
+    pub fn from_responses<'a>(responses: impl IntoIterator<Item = &'a RemoteStorage>) -> Option<Self> {
+        Self::from_buckets(responses.into_iter().filter_map(|it| it.report()?.bucket.as_ref()))
     }
 
-    /// Like [`Recovery::of`].
-    pub fn of_buckets<'a>(buckets: impl IntoIterator<Item = &'a BucketState>) -> Option<Self> {
+    /// The former name of [`Self::from_responses`].
+    #[deprecated(since = "0.4.0", note = "renamed to `from_responses`")]
+    pub fn of<'a>(responses: impl IntoIterator<Item = &'a RemoteStorage>) -> Option<Self> {
+        Self::from_responses(responses)
+    }
+
+    /// Like [`Recovery::from_responses`].
+    pub fn from_buckets<'a>(buckets: impl IntoIterator<Item = &'a BucketState>) -> Option<Self> {
         let buckets: Vec<_> = buckets.into_iter().collect();
         let backups = || buckets.iter().map(|bucket| &bucket.backup);
         let newest =
@@ -200,6 +206,12 @@ impl Recovery {
             has_started_empty: buckets.iter().any(|it| it.has_started_empty),
             topic_restores: TopicRestoreState::from_buckets(&buckets),
         })
+    }
+
+    /// The former name of [`Self::from_buckets`].
+    #[deprecated(since = "0.4.0", note = "renamed to `from_buckets`")]
+    pub fn of_buckets<'a>(buckets: impl IntoIterator<Item = &'a BucketState>) -> Option<Self> {
+        Self::from_buckets(buckets)
     }
 
     /// The restore, while clients must wait for it.
@@ -218,13 +230,13 @@ mod tests {
         let restored_partition_count = count.min(3);
         let described =
             DescribedRestore { phase, partition_count, restored_partition_count, ..Default::default() };
-        BucketState { restore: Some(RestoreState::of(described)), ..Default::default() }
+        BucketState { restore: Some(RestoreState::from_described(described)), ..Default::default() }
     }
 
     #[test]
     fn a_restore_is_complete_only_when_every_broker_says_so() {
         let progress = |brokers: &[BucketState]| {
-            Recovery::of_buckets(brokers).unwrap().restoring().map(ToString::to_string)
+            Recovery::from_buckets(brokers).unwrap().restoring().map(ToString::to_string)
         };
         assert_eq!(
             progress(&[broker("Records", -1), broker("Complete", 8)]).unwrap(),
@@ -232,6 +244,6 @@ mod tests {
         );
         assert_eq!(progress(&[broker("Complete", -1), broker("New", -1)]).unwrap(), "phase New");
         assert_eq!(progress(&[broker("Complete", -1)]), None);
-        assert_eq!(Recovery::of(&[RemoteStorage::Unsupported]), None);
+        assert_eq!(Recovery::from_responses(&[RemoteStorage::Unsupported]), None);
     }
 }

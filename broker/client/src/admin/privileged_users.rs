@@ -44,8 +44,8 @@ impl<E: Env> Client<E> {
             configs.extend(described?);
         }
         let lines = |key: &'static str| {
-            let of_key = configs.iter().filter(move |config| config.name == key);
-            of_key.filter_map(|config| config.value.as_deref()).flat_map(str::lines)
+            let from_key = configs.iter().filter(move |config| config.name == key);
+            from_key.filter_map(|config| config.value.as_deref()).flat_map(str::lines)
         };
         let login = |line: &str| {
             let (mechanism, user) = line.split_once(':')?;

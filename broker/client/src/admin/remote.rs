@@ -163,8 +163,8 @@ impl<E: Env> Client<E> {
                 problem: problem(page.reason, page.detail).filter(|it| !is_drill || it.reason != OTHER_OWNER),
                 partition_problem_count: page.partition_problem_count.unsigned_abs(),
                 first_partition_problem: problem(page.partition_reason, page.partition_detail),
-                backup: page.backup.map(BackupState::of).unwrap_or_default(),
-                restore: page.restore.map(RestoreState::of),
+                backup: page.backup.map(BackupState::from_described).unwrap_or_default(),
+                restore: page.restore.map(RestoreState::from_described),
                 is_drill,
                 has_started_empty: page.has_started_empty,
                 topic_restores: page

@@ -27,8 +27,14 @@ pub enum OffsetKind {
 
 impl OffsetKind {
     /// For the `kind` of a listed or described group.
-    pub fn of(group_kind: &str) -> Self {
+    pub fn for_group_kind(group_kind: &str) -> Self {
         if group_kind.eq_ignore_ascii_case("share") { Self::Share } else { Self::Committed }
+    }
+
+    /// The former name of [`Self::for_group_kind`].
+    #[deprecated(since = "0.4.0", note = "renamed to `for_group_kind`")]
+    pub fn of(group_kind: &str) -> Self {
+        Self::for_group_kind(group_kind)
     }
 }
 

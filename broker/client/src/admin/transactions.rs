@@ -167,9 +167,9 @@ impl<E: Env> Client<E> {
         partitions: &[TopicPartition],
     ) -> Outcomes<TopicPartition, Vec<ActiveProducer>> {
         let send = |connection: crate::Connection<E>, keys: Vec<TopicPartition>, limit| async move {
-            let topics = keys.chunk_by(|a, b| a.topic == b.topic).map(|of_topic| TopicRequest {
-                name: of_topic[0].topic.clone(),
-                partition_indexes: of_topic.iter().map(|key| key.partition.0).collect(),
+            let topics = keys.chunk_by(|a, b| a.topic == b.topic).map(|for_topic| TopicRequest {
+                name: for_topic[0].topic.clone(),
+                partition_indexes: for_topic.iter().map(|key| key.partition.0).collect(),
             });
             let request = DescribeProducersRequest { topics: topics.collect() };
             let mut outcomes = Vec::new();

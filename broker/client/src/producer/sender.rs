@@ -223,8 +223,8 @@ impl<E: Env> Sender<E> {
     /// Invalidates the cached leader of the partitions on an unreachable node, since leadership may have moved.
     fn invalidate_leaders_on(&self, id: NodeId, error: &ClientError) {
         let metadata = self.shared.client.metadata();
-        let of_node = |topic: &&Arc<crate::Topic>| topic.partitions.iter().any(|p| p.leader == id);
-        for topic in metadata.topics.values().filter(of_node) {
+        let for_node = |topic: &&Arc<crate::Topic>| topic.partitions.iter().any(|p| p.leader == id);
+        for topic in metadata.topics.values().filter(for_node) {
             for partition in topic.partitions.iter().filter(|partition| partition.leader == id) {
                 let partition = TopicPartition::new(topic.name.clone(), partition.index);
                 self.shared.client.invalidate_leader(&partition);

@@ -85,9 +85,9 @@ pub fn topics_tiered_by_kafka(configs: &NodeConfigs<'_>) -> Vec<String> {
 pub fn validate_topic_default(name: &str, value: &str) -> Result<(), String> {
     /// For each broker key that gives a topic key its default: that key, and the factor between their units.
     static DEFAULTS: LazyLock<BTreeMap<&str, (&ConfigKey, i64)>> = LazyLock::new(|| {
-        let of_key =
+        let from_key =
             |key: &'static ConfigKey| key.synonyms.iter().map(move |(name, factor)| (*name, (key, *factor)));
-        topic_keys().flat_map(of_key).collect()
+        topic_keys().flat_map(from_key).collect()
     });
     let Some((topic_key, factor)) = DEFAULTS.get(name) else { return Ok(()) };
     let invalid = |reason: &str| Err(format!("invalid value '{value}' for {name}: {reason}"));

@@ -422,7 +422,7 @@ impl History {
         }
         let isr: BTreeSet<NodeId> = partition.isr.iter().copied().collect();
         let commits = partition.leader != NodeId::NONE
-            && isr.len() >= TopicRules::of(&context, topic).isr_min.min(partition.replicas.len());
+            && isr.len() >= TopicRules::for_topic(&context, topic).isr_min.min(partition.replicas.len());
         if commits {
             return Some(isr);
         }

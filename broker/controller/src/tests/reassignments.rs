@@ -32,7 +32,7 @@ impl World {
         let decision = decide_elect_leaders(&self.context(), &request);
         let response = self.append(decision);
         assert_eq!(response.error_code, 0);
-        let of_topic = |result: wire::elect_leaders_response::ReplicaElectionResult| {
+        let for_topic = |result: wire::elect_leaders_response::ReplicaElectionResult| {
             let topic = result.topic;
             let of = move |p: wire::elect_leaders_response::PartitionResult| {
                 assert_eq!(p.error_code == 0, p.error_message.is_none());
@@ -40,7 +40,7 @@ impl World {
             };
             result.partition_result.into_iter().map(of).collect::<Vec<_>>()
         };
-        response.replica_election_results.into_iter().flat_map(of_topic).collect()
+        response.replica_election_results.into_iter().flat_map(for_topic).collect()
     }
 
     pub(super) fn reassign(

@@ -13,7 +13,7 @@ use wire::consumer_protocol_assignment::TopicPartition;
 use super::group::INITIAL_EPOCH;
 use super::member::{
     ClassicMetadata, CurrentAssignment, MemberMetadata, MemberState, Partition, Partitions, Subscription,
-    by_topic, of_topic,
+    by_topic, for_topic,
 };
 use super::record::ConsumerRecord;
 use super::transition::ConsumerTransition;
@@ -29,7 +29,7 @@ pub(super) fn partitions_by_name<'a>(
     named: impl Iterator<Item = (&'a String, &'a Vec<i32>)>,
     topics: &TopicsImage,
 ) -> Partitions {
-    named.filter_map(|(name, indexes)| Some(of_topic(topics.topic(name)?.id, indexes))).flatten().collect()
+    named.filter_map(|(name, indexes)| Some(for_topic(topics.topic(name)?.id, indexes))).flatten().collect()
 }
 
 /// Encodes sorted partitions for the classic member that sent `subscription`.

@@ -12,7 +12,7 @@ use wire::{GroupRecordKey as Key, GroupRecordValue as Value};
 
 use super::assignor::Assignor;
 use super::member::{
-    CurrentAssignment, Member, MemberMetadata, MemberState, Partition, Partitions, Subscription, of_topic,
+    CurrentAssignment, Member, MemberMetadata, MemberState, Partition, Partitions, Subscription, for_topic,
 };
 use super::record::ConsumerRecord;
 use super::{Rejection, reject};
@@ -174,7 +174,7 @@ impl ConsumerGroup {
                 Some(Value::ConsumerGroupTargetAssignmentMember(value)),
             ) => {
                 let topics = value.topic_partitions.iter();
-                let target = topics.flat_map(|topic| of_topic(topic.topic_id, &topic.partitions)).collect();
+                let target = topics.flat_map(|topic| for_topic(topic.topic_id, &topic.partitions)).collect();
                 self.targets.insert(Arc::from(key.member_id.as_str()), Arc::new(target));
             }
             (Key::ConsumerGroupTargetAssignmentMember(key), None) => {

@@ -10,7 +10,7 @@ use wire::{ConsumerGroupHeartbeatRequest as Request, ConsumerGroupHeartbeatRespo
 use super::group::ConsumerGroup;
 use super::member::{
     CurrentAssignment, JOIN_EPOCH, LEAVE_EPOCH, Member, MemberMetadata, MemberState, Partitions,
-    STATIC_LEAVE_EPOCH, Subscription, by_topic, of_topic,
+    STATIC_LEAVE_EPOCH, Subscription, by_topic, for_topic,
 };
 use super::pattern::TopicPattern;
 use super::record::ConsumerRecord;
@@ -154,7 +154,7 @@ impl GroupCoordinator {
 impl ConsumerTransition<'_> {
     fn heartbeat(&mut self, context: &RequestContext<'_>, request: &Request) -> Result<Response, Rejection> {
         let owned: Option<Partitions> = (request.topic_partitions.as_ref()).map(|topics| {
-            topics.iter().flat_map(|topic| of_topic(topic.topic_id, &topic.partitions)).collect()
+            topics.iter().flat_map(|topic| for_topic(topic.topic_id, &topic.partitions)).collect()
         });
         let member = if request.member_epoch == JOIN_EPOCH {
             self.join(context, request)?

@@ -37,7 +37,7 @@ pub(crate) fn by_topic<'a>(partitions: impl IntoIterator<Item = &'a Partition>) 
 }
 
 /// The partitions of one topic.
-pub(crate) fn of_topic(topic_id: Uuid, indexes: &[i32]) -> impl Iterator<Item = Partition> {
+pub(crate) fn for_topic(topic_id: Uuid, indexes: &[i32]) -> impl Iterator<Item = Partition> {
     indexes.iter().map(move |index| (topic_id, *index))
 }
 
@@ -159,7 +159,7 @@ impl CurrentAssignment {
                 // Records from before Kafka 4.3 have no epochs.
                 let epochs = topic.assignment_epochs.as_deref().unwrap_or_default();
                 let epochs = epochs.iter().copied().chain(std::iter::repeat(value.member_epoch.max(0)));
-                held.extend(of_topic(topic.topic_id, &topic.partitions).zip(epochs));
+                held.extend(for_topic(topic.topic_id, &topic.partitions).zip(epochs));
             }
             held
         };

@@ -11,7 +11,7 @@ use wire::share_group_state_partition_metadata_value::{TopicInfo, TopicPartition
 use wire::{GroupRecordValue as Value, ShareGroupStatePartitionMetadataValue as Record};
 
 use super::ShareGroup;
-use crate::consumer::{Partition, Partitions, by_topic, of_topic};
+use crate::consumer::{Partition, Partitions, by_topic, for_topic};
 use crate::coordinator::GroupCoordinator;
 use crate::decision::Decision;
 use crate::draft::Draft;
@@ -53,9 +53,9 @@ pub(super) fn all_of(topic: &TopicImage) -> impl Iterator<Item = Partition> {
 }
 
 impl StatePartitions {
-    pub(super) fn of(record: &Record) -> Self {
+    pub(super) fn from_record(record: &Record) -> Self {
         let flat = |topics: &[TopicPartitionsInfo]| {
-            topics.iter().flat_map(|it| of_topic(it.topic_id, &it.partitions)).collect()
+            topics.iter().flat_map(|it| for_topic(it.topic_id, &it.partitions)).collect()
         };
         let names = record
             .initialized_topics

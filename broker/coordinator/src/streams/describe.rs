@@ -59,7 +59,7 @@ impl GroupCoordinator {
             topology: group
                 .topology
                 .as_ref()
-                .map(|it| topology(it, &Layout::of(it, topics).unwrap_or_default())),
+                .map(|it| topology(it, &Layout::from_topology(it, topics).unwrap_or_default())),
             members: members.collect(),
             assignor_name: Some(super::assignor::NAME.to_owned()),
             ..described

@@ -212,7 +212,7 @@ impl Draft<StreamsGroup> {
         };
         let layout = match self.group.soft.layout.take() {
             Some((known, layout)) if known.by_id.ptr_eq(&topics.by_id) => layout,
-            _ => Arc::new(Layout::of(topology, topics)?),
+            _ => Arc::new(Layout::from_topology(topology, topics)?),
         };
         self.group.soft.layout = Some((topics.clone(), Arc::clone(&layout)));
         Ok((layout, topology.epoch))

@@ -64,7 +64,7 @@ pub(super) fn some_of(names: impl ExactSizeIterator<Item = impl ToString>) -> St
 }
 
 impl Layout {
-    pub(super) fn of(
+    pub(super) fn from_topology(
         Topology { subtopologies: all, .. }: &Topology,
         topics: &TopicsImage,
     ) -> Result<Self, Rejection> {

@@ -63,7 +63,7 @@ pub(super) struct Current {
 }
 
 impl Current {
-    pub(super) fn of(record: &Record) -> Self {
+    pub(super) fn from_record(record: &Record) -> Self {
         let held = |active: &[TaskIds], standby: &[TaskIds]| {
             let mut held = HeldTasks::new();
             for (role, it) in

@@ -186,9 +186,9 @@ fn every_version_of_offset_fetch_has_its_shape() {
 
         let failed = offset_fetch::group_error(&groups[0], version, ErrorCode::NotCoordinator);
         let failed = offset_fetch::response(vec![failed], version);
-        let of_partition = failed.topics.first().map(|topic| topic.partitions[0].error_code);
+        let for_partition = failed.topics.first().map(|topic| topic.partitions[0].error_code);
         let expected = (version < 2).then_some(ErrorCode::NotCoordinator.code());
-        assert_eq!((failed.error_code, of_partition), (ErrorCode::NotCoordinator.code(), expected));
+        assert_eq!((failed.error_code, for_partition), (ErrorCode::NotCoordinator.code(), expected));
     }
     let group = |group_id: &str| OffsetFetchRequestGroup {
         group_id: group_id.to_owned(),
@@ -224,9 +224,9 @@ fn delete(
     let Some(GroupResponse::OffsetDelete(response)) = harness.take_response(token) else {
         panic!("no response")
     };
-    let of_partition =
+    let for_partition =
         response.topics.first().map(|topic| ErrorCode::from_code(topic.partitions[0].error_code));
-    (ErrorCode::from_code(response.error_code), of_partition)
+    (ErrorCode::from_code(response.error_code), for_partition)
 }
 
 #[test]

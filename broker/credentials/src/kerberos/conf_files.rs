@@ -10,8 +10,8 @@ const DEFAULT_PATH: &str = "/etc/krb5.conf";
 const FILES_MAX: usize = 64;
 
 /// From `-Djava.security.krb5.conf`, or else `KRB5_CONFIG`, or else the system's file if there is one.
-pub(super) fn of_process() -> Result<Krb5Conf, String> {
-    let properties = jvm_options::system_properties(&jvm_options::of_process());
+pub(super) fn from_process() -> Result<Krb5Conf, String> {
+    let properties = jvm_options::system_properties(&jvm_options::from_process());
     let property = |name: &str| {
         let value = properties.get(&format!("java.security.krb5.{name}"))?;
         Some(value.expose().trim_matches(jvm_options::QUOTES))

@@ -49,7 +49,7 @@ impl DynamicConfig {
         let rate = |count: usize| (count < i32::MAX as usize).then(|| count.max(1) as f64);
         let given_for =
             |name: &str, key: &str| given(&format!("listener.name.{}.{key}", name.to_lowercase()));
-        let of_listener = |listener: &ListenerConfig| {
+        let for_listener = |listener: &ListenerConfig| {
             let given = |key| given_for(&listener.name, key);
             let mut peers = config.listeners.iter().filter(|it| it.role == listener.role);
             let has_open_listener = peers.any(|it| given_for(&it.name, "max.connections") != Some(0));
@@ -76,7 +76,7 @@ impl DynamicConfig {
             listener_connections: config
                 .listeners
                 .iter()
-                .map(|it| (it.name.clone(), of_listener(it)))
+                .map(|it| (it.name.clone(), for_listener(it)))
                 .collect(),
             connection_count_per_ip_max: match dynamic("max.connections.per.ip")
                 .unwrap_or(config.connection_count_per_ip_max)

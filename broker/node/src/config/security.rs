@@ -106,7 +106,7 @@ impl ListenerSecurity {
     /// The principal of a verified certificate with this subject.
     pub(crate) fn principal_of(&self, subject: &str) -> Result<Principal, String> {
         if self.is_internal {
-            return Ok(Principal::of_internal_peer(subject));
+            return Ok(Principal::for_internal_peer(subject));
         }
         let unmapped = || format!("none of ssl.principal.mapping.rules matches the subject {subject:?}");
         Ok(Principal::user(&self.mapping_rules.apply(subject).ok_or_else(unmapped)?))

@@ -47,7 +47,7 @@ pub(crate) async fn describe<E: Env>(
         };
         let desired = log_dirs.requested_dirs.lock().get(&partition.key()).copied();
         partition.with(|log| {
-            let home = log_dirs.of(log).index;
+            let home = log_dirs.containing(log).index;
             // The current log has no lag; only a future log has.
             add(home, log.size_bytes(), 0, false);
             if let Some(desired) = desired.filter(|desired| *desired != home) {

@@ -74,7 +74,7 @@ pub(crate) fn handle<E: Env>(
 ) -> Outcome<E> {
     let access = call.access();
     let denial = access.as_ref().and_then(|access| access.check_transaction(&request).err());
-    let (transaction, denial) = match Transaction::of(coordinators, &request, call.version()) {
+    let (transaction, denial) = match Transaction::from_request(coordinators, &request, call.version()) {
         Ok(transaction) => (transaction, denial),
         Err(error) => (None, denial.or(Some(error))),
     };

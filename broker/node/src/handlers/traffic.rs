@@ -19,7 +19,7 @@ pub(crate) async fn describe<E: Env>(
     for partition in replicas.logs.table.all() {
         let counts = partition.traffic.get();
         let [bytes_in, bytes_out] =
-            [Traffic::BytesIn, Traffic::LeaderBytesOut].map(|kind| counts.of(kind) as i64);
+            [Traffic::BytesIn, Traffic::LeaderBytesOut].map(|kind| counts.count(kind) as i64);
         let traffic = PartitionTraffic { index: partition.topic_partition.partition.0, bytes_in, bytes_out };
         match topics.last_mut() {
             _ if bytes_in == 0 && bytes_out == 0 => {}

@@ -41,7 +41,7 @@ pub(super) fn error_code(error: ErrorCode, knows_fenced: bool) -> i16 {
 pub(super) struct RequestedPartitions<'a>(BTreeMap<&'a str, BTreeSet<i32>>);
 
 impl<'a> RequestedPartitions<'a> {
-    pub(super) fn of(topics: &'a [AddPartitionsToTxnTopic]) -> Self {
+    pub(super) fn from_topics(topics: &'a [AddPartitionsToTxnTopic]) -> Self {
         let mut by_topic = BTreeMap::<_, BTreeSet<_>>::new();
         for topic in topics.iter().filter(|topic| !topic.partitions.is_empty()) {
             by_topic.entry(topic.name.as_str()).or_default().extend(&topic.partitions);
@@ -55,7 +55,7 @@ impl<'a> RequestedPartitions<'a> {
         image: &MetadataImage,
         refusal: impl Fn(&str) -> Option<ErrorCode>,
     ) -> Vec<AddPartitionsToTxnTopicResult> {
-        let of_topic = |(name, indexes): (&&str, &BTreeSet<i32>)| {
+        let for_topic = |(name, indexes): (&&str, &BTreeSet<i32>)| {
             let refusal = refusal(name);
             let topic = image.topic(name);
             topic_result(name, indexes, |index| {
@@ -68,7 +68,7 @@ impl<'a> RequestedPartitions<'a> {
                 refusal.unwrap_or(error).code()
             })
         };
-        self.0.iter().map(of_topic).collect()
+        self.0.iter().map(for_topic).collect()
     }
 
     /// All partitions, if they all exist.
@@ -129,7 +129,7 @@ async fn add<E: Env>(
     topics: &[AddPartitionsToTxnTopic],
     verify_only: bool,
 ) -> Vec<AddPartitionsToTxnTopicResult> {
-    let requested = RequestedPartitions::of(topics);
+    let requested = RequestedPartitions::from_topics(topics);
     let image = call.image();
     let version = call.version();
     let Some(partitions) = requested.existing(&image) else { return requested.refused(&image, |_| None) };

@@ -70,7 +70,7 @@ impl<E: Env> Node<E> {
             metadata: metadata.clone(),
             controller: controller.clone(),
             access_control: access_control.clone(),
-            registry_access: Arc::new(AccessControl::of_registry(node.metrics.clone())),
+            registry_access: Arc::new(AccessControl::for_registry(node.metrics.clone())),
             credentials: credentials.clone(),
             client_quotas: client_quotas.clone(),
         };

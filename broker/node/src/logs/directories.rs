@@ -79,7 +79,7 @@ impl<E: Env> LogDirs<E> {
     }
 
     /// The directory that a log is in.
-    pub(crate) fn of(&self, log: &Log<E>) -> &Directory<E> {
+    pub(crate) fn containing(&self, log: &Log<E>) -> &Directory<E> {
         let found = self.all.iter().find(|dir| log.dir().parent() == Some(dir.log_dir.path()));
         found.expect("a log is in a log directory")
     }
@@ -92,7 +92,7 @@ impl<E: Env> LogDirs<E> {
 
     /// The indexes of the directories whose checkpoints must list a log. During a move, a restart may find it in either.
     pub(crate) fn checkpoint_dirs(&self, log: &Log<E>) -> impl Iterator<Item = usize> + use<E> {
-        std::iter::once(self.of(log).index).chain(self.future_of(log).map(|dir| dir.index))
+        std::iter::once(self.containing(log).index).chain(self.future_of(log).map(|dir| dir.index))
     }
 
     /// Whether a directory rejects records.
@@ -139,7 +139,7 @@ impl LogPlacement {
         let counts = counts.get_or_insert_with(|| {
             let mut counts = vec![0; all.len()];
             for partition in logs.table.all() {
-                partition.try_with(|log| counts[logs.dirs.of(log).index] += 1);
+                partition.try_with(|log| counts[logs.dirs.containing(log).index] += 1);
             }
             counts
         });

@@ -85,7 +85,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             let registration = image.partition(partition.key().0, partition.topic_partition().partition);
             let known =
                 registration.and_then(|registration| registration.directory_of(self.node.config.node_id));
-            match partition.try_with(|log| self.dirs.of(log).log_dir.directory_id()) {
+            match partition.try_with(|log| self.dirs.containing(log).log_dir.directory_id()) {
                 Some(id) if known.is_some_and(|known| known != id) => misplaced.push((partition, id)),
                 Some(_) => {}
                 None => is_complete = false,

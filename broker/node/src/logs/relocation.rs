@@ -48,7 +48,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 // The replica may be assigned to this broker later.
                 return image.topic_by_id(*topic_id).is_some();
             };
-            let is_elsewhere = partition.try_with(|log| self.dirs.of(log).index) != Some(*to);
+            let is_elsewhere = partition.try_with(|log| self.dirs.containing(log).index) != Some(*to);
             if is_elsewhere {
                 next.get_or_insert((partition, *to));
             }
@@ -60,7 +60,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// Moves a log, unless the move is cancelled meanwhile.
     async fn move_log(self: &Arc<Self>, partition: &Arc<P>, to: usize) -> Result<(), LogError> {
         super::responsive(&self.node.env, &**partition).await;
-        let from = partition.with(|log| self.dirs.of(log).index);
+        let from = partition.with(|log| self.dirs.containing(log).index);
         let dir = &self.dirs.all[to];
         if from == to {
             // It was stalled when it was chosen.

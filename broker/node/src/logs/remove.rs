@@ -63,7 +63,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     pub(crate) async fn retire(&self, partition: &P) -> Retired {
         storage::retire(partition).await;
         self.dirs.requested_dirs.lock().remove(&partition.key());
-        let (dir, delay_ms) = partition.with(|log| (self.dirs.of(log), log.config().file_delete_delay_ms));
+        let (dir, delay_ms) =
+            partition.with(|log| (self.dirs.containing(log), log.config().file_delete_delay_ms));
         // Decided before any log is deleted, or the first to free space would delay the others.
         let delay_ms = if dir.log_dir.space().is_low() { 0 } else { delay_ms.max(0).unsigned_abs() };
         let remains =

@@ -59,7 +59,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let checkpoint = async {
             // Any topic may be tiered by the next start. On a full disk, freeing space comes first.
             if self.node.config.remote.is_some() {
-                let dir = &self.dirs.all[partition.with(|log| self.dirs.of(log).index)];
+                let dir = &self.dirs.all[partition.with(|log| self.dirs.containing(log).index)];
                 let _ = self.try_checkpoint(dir, OffsetCheckpoint::LogStart, &[partition.key()]).await;
             }
         };
@@ -69,7 +69,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             Ok(removal) => {
                 let delay = Duration::from_millis(removal.delay_ms.max(0) as u64);
                 let logs = Arc::clone(&self);
-                let dir = partition.with(|log| self.dirs.of(log).index);
+                let dir = partition.with(|log| self.dirs.containing(log).index);
                 self.node.spawn("remove-segments", async move {
                     let _deleting = logs.delay_deletion(dir, delay).await;
                     if let Err(error) = removal.purge(logs.node.env.disk()).await {

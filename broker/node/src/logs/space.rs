@@ -136,7 +136,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         for partition in self.table.all() {
             turn.step().await;
             match partition
-                .try_with(|log| (self.dirs.of(log).index == dir.index).then(|| log.release_space()))
+                .try_with(|log| (self.dirs.containing(log).index == dir.index).then(|| log.release_space()))
                 .flatten()
             {
                 Some(Ok(true)) => self.flush_soon(&partition),

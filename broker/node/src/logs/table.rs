@@ -56,7 +56,7 @@ impl<P> LogTable<P> {
     }
 
     /// The partitions of a topic, in order.
-    pub(crate) fn of_topic(&self, topic: Uuid) -> Vec<Arc<P>> {
+    pub(crate) fn for_topic(&self, topic: Uuid) -> Vec<Arc<P>> {
         let table = self.table.read();
         table.by_id.get(&topic).map(|topic| topic.partitions.values().cloned().collect()).unwrap_or_default()
     }

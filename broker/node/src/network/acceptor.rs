@@ -72,10 +72,10 @@ pub(crate) async fn accept<E: Env>(
 fn accept_delay<E: Env>(server: &SocketServer<E>, listener: &str, is_for_nodes: bool) -> Option<Duration> {
     let config = server.node.dynamic.borrow();
     let quotas = &server.client_quotas;
-    let of_broker =
+    let for_broker =
         config.connections.rate_max.filter(|_| !is_for_nodes).map(|rate| quotas.accept_delay(rate, None));
-    let of_listener = config.listener_connections[listener].rate_max;
-    of_broker.max(of_listener.map(|rate| quotas.accept_delay(rate, Some(listener))))
+    let for_listener = config.listener_connections[listener].rate_max;
+    for_broker.max(for_listener.map(|rate| quotas.accept_delay(rate, Some(listener))))
 }
 
 /// Whether other brokers connect to this listener.
@@ -134,8 +134,8 @@ impl<E: Env> ConnectionSlot<E> {
     ) -> Option<Self> {
         let ConnectionCounts { by_address, by_listener, overrides } = &mut *server.connection_counts.lock();
         let config = server.node.dynamic.borrow();
-        let of_listener = by_listener.entry(listener.name.clone()).or_default();
-        if *of_listener >= config.listener_connections[&listener.name].count_max {
+        let for_listener = by_listener.entry(listener.name.clone()).or_default();
+        if *for_listener >= config.listener_connections[&listener.name].count_max {
             return None;
         }
         if let Some(address) = address {
@@ -149,7 +149,7 @@ impl<E: Env> ConnectionSlot<E> {
             }
             *by_address.entry(address).or_default() += 1;
         }
-        *of_listener += 1;
+        *for_listener += 1;
         server.node.metrics.connections.add(1);
         Some(Self { server: Arc::clone(server), listener: Arc::clone(listener), address })
     }

@@ -282,7 +282,7 @@ impl<E: Env> Connection<E> {
             let may_be_node = |has_broker_id| {
                 (is_for_nodes || is_inter_broker && has_broker_id) && (server.has_node_rights)(&requester)
             };
-            Budget::of(frame, peer.listener.role, || *peer.kind.lock(), may_be_node)
+            Budget::for_frame(frame, peer.listener.role, || *peer.kind.lock(), may_be_node)
         })
     }
 

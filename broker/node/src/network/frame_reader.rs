@@ -74,7 +74,7 @@ impl FrameCosts {
         }
     }
 
-    fn of_request(self, frame_size: usize, api_key: i16) -> usize {
+    fn for_request(self, frame_size: usize, api_key: i16) -> usize {
         let has_records = [ApiKey::Produce.key(), ApiKey::MirrorAppend.key()].contains(&api_key);
         if has_records && frame_size > self.uncounted_slices_bytes_max {
             frame_size
@@ -85,7 +85,7 @@ impl FrameCosts {
         }
     }
 
-    fn of_login(self, frame_size: usize) -> usize {
+    fn for_login(self, frame_size: usize) -> usize {
         if frame_size > self.uncounted_slices_bytes_max { frame_size } else { 0 }
     }
 }
@@ -309,8 +309,8 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
     fn held_bytes(&self, frame_size: usize) -> Option<usize> {
         let api_key = i16::from_be_bytes(*self.buffer[4..].first_chunk()?);
         Some(match self.budget_of {
-            Some(_) => self.costs.of_request(frame_size, api_key),
-            None => self.costs.of_login(frame_size),
+            Some(_) => self.costs.for_request(frame_size, api_key),
+            None => self.costs.for_login(frame_size),
         })
     }
 

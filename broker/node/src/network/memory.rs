@@ -81,7 +81,7 @@ impl RequestMemory {
             responses: Pool::new(response_bytes),
         };
         let node_bytes = |sixteenths: usize| config.node_request_bytes / 16 * sixteenths;
-        let of_nodes = |frames| Pools {
+        let for_nodes = |frames| Pools {
             frames: Pool::new(node_bytes(frames)),
             large_frames: None,
             responses: Pool::new(node_bytes(1)),
@@ -89,9 +89,9 @@ impl RequestMemory {
         let pools = Budget::ALL.map(|budget| match budget {
             Budget::Clients => by_size(client_bytes, SMALL_FRAME_BYTES_MAX, config.response_building_bytes),
             Budget::Logins => by_size(config.login_request_bytes, SMALL_LOGIN_BYTES_MAX, 0),
-            Budget::Replication => of_nodes(5),
-            Budget::Transactions | Budget::Controller => of_nodes(2),
-            Budget::NewReplicas | Budget::NewNodes => of_nodes(1),
+            Budget::Replication => for_nodes(5),
+            Budget::Transactions | Budget::Controller => for_nodes(2),
+            Budget::NewReplicas | Budget::NewNodes => for_nodes(1),
         });
         Self(Arc::new(Budgets {
             pools,
@@ -104,13 +104,13 @@ impl RequestMemory {
 
     /// What is free now for the frames of clients, in bytes.
     pub(crate) fn free_bytes(&self) -> usize {
-        self.pools(Budget::Clients).of_frames().map(|pool| pool.free_bytes()).sum()
+        self.pools(Budget::Clients).for_frames().map(|pool| pool.free_bytes()).sum()
     }
 
     pub(crate) fn views(&self) -> Vec<MemoryPoolView> {
         let of_budget = |budget: Budget| {
             let pools = self.pools(budget);
-            let sum = |of: fn(&Pool) -> usize| pools.of_frames().chain([&*pools.responses]).map(of).sum();
+            let sum = |of: fn(&Pool) -> usize| pools.for_frames().chain([&*pools.responses]).map(of).sum();
             let bytes_max: usize = sum(Pool::size_bytes);
             let free_bytes = sum(Pool::free_bytes);
             let waiting_count = sum(Pool::waiting_count);
@@ -169,7 +169,7 @@ impl RequestMemory {
 }
 
 impl Pools {
-    fn of_frames(&self) -> impl Iterator<Item = &Pool> {
+    fn for_frames(&self) -> impl Iterator<Item = &Pool> {
         [&*self.frames].into_iter().chain(self.large_frames.as_ref().map(|(_, large)| &**large))
     }
 }

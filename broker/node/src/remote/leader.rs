@@ -62,7 +62,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
 
         let outcome = self.run_pass(partition, writer, term).await;
         // No replica may delete local records for a head that is in doubt.
-        if outcome.as_ref().is_err_and(|error| error.kind.is_of_partition()) {
+        if outcome.as_ref().is_err_and(|error| error.kind.affects_one_partition()) {
             partition.try_with(|log| log.set_uploaded(None));
         }
         outcome

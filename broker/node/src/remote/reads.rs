@@ -167,7 +167,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
             Content::Ready { batches, aborted, .. } => {
                 Ok(ReadyBlock { key, end: slot.end, batches: batches.clone(), aborted: Arc::clone(aborted) })
             }
-            Content::Failed(kind) if kind.is_of_partition() => Err(RemoteRead::Unreadable),
+            Content::Failed(kind) if kind.affects_one_partition() => Err(RemoteRead::Unreadable),
             _ => Err(RemoteRead::Pending),
         })
     }

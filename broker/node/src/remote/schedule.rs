@@ -241,7 +241,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 let backoff = BACKOFF_MAX.min(TICK * (1 << progress.failures.count.min(8)));
                 progress.paused_until = env.now() + jittered(env, backoff);
 
-                if progress.failures.add(&error) && error.kind.is_of_partition() {
+                if progress.failures.add(&error) && error.kind.affects_one_partition() {
                     tracing::error!(partition = %partition.topic_partition(), %error, "the uploads of a partition have stopped; its records stay on the disks");
                 }
             }

@@ -23,7 +23,7 @@ pub(super) struct Unreadable {
 impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     pub(super) fn report_unreadable(&self, partition: &P, offset: Offset, error: RemoteError) {
         tracing::debug!(partition = %partition.topic_partition(), %error, "failed to read from the bucket; the client retries");
-        let is_of_object = error.kind.is_of_partition();
+        let is_of_object = error.kind.affects_one_partition();
         // The bucket's own status shows an outage.
         let is_store_down = self.status().problem.is_some_and(|it| it.kind != RemoteErrorKind::OtherOwner);
         if error.kind == RemoteErrorKind::Retry || is_store_down && !is_of_object {

@@ -337,7 +337,7 @@ impl<E: Env> Assigner<E> {
         names
             .into_iter()
             .filter_map(|name| image.topic(name))
-            .flat_map(|topic| table.of_topic(topic.id))
+            .flat_map(|topic| table.for_topic(topic.id))
             .collect()
     }
 

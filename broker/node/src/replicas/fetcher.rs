@@ -106,7 +106,7 @@ impl<E: Env> FetcherManager<E> {
             logs: Arc::clone(logs),
             remote,
             truncations: Arc::clone(truncations),
-            throttle: ReplicationThrottle::of_follower(node, metadata),
+            throttle: ReplicationThrottle::for_follower(node, metadata),
             failures: FetchFailures::new(&node.config),
             generation: Mutex::new(Generation { count_per_leader: 1, fetchers, tasks, earlier_tasks }),
         }

@@ -71,11 +71,11 @@ impl<E: Env> IsrUpdater<E> {
             // Accepted changes arrive with the metadata. The others are requested again.
             let results = response.iter().filter(|response| response.error_code == 0);
             let results = results.flat_map(|response| &response.topics).flat_map(|topic| {
-                let of_partition = |result: &alter_partition_response::PartitionData| {
+                let for_partition = |result: &alter_partition_response::PartitionData| {
                     let key = (topic.topic_id, result.partition_index);
                     (key, (ErrorCode::from_code(result.error_code), result.partition_epoch))
                 };
-                topic.partitions.iter().map(of_partition)
+                topic.partitions.iter().map(for_partition)
             });
             let results: HashMap<(Uuid, i32), (ErrorCode, i32)> = results.collect();
             for IsrChange { partition, partition_epoch, isr, .. } in &changes {

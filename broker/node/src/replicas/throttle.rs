@@ -31,7 +31,7 @@ pub(crate) struct ReplicationThrottle<E: Env> {
 
 impl<E: Env> ReplicationThrottle<E> {
     /// The throttle for records that this node sends to followers.
-    pub(super) fn of_leader(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
+    pub(super) fn for_leader(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
         Self::new(
             node,
             metadata,
@@ -41,7 +41,7 @@ impl<E: Env> ReplicationThrottle<E> {
     }
 
     /// The throttle for records that this node fetches.
-    pub(super) fn of_follower(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
+    pub(super) fn for_follower(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
         Self::new(
             node,
             metadata,

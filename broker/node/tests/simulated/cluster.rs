@@ -243,7 +243,7 @@ async fn read(client: &Client<SimEnv>, topic: &str, numbers: Range<u32>) {
     let all = (0..PARTITION_COUNT).map(|index| {
         (TopicPartition::new(topic, PartitionIndex(index)), StartAt::Spec(OffsetSpec::Earliest))
     });
-    let mut consumer = Consumer::of_partitions(client.clone(), ConsumerConfig::default(), all);
+    let mut consumer = Consumer::for_partitions(client.clone(), ConsumerConfig::default(), all);
     let mut missing: BTreeSet<String> = numbers.map(|number| number.to_string()).collect();
     while !missing.is_empty() {
         let fetched = consumer.poll(Duration::from_secs(1)).await.unwrap();

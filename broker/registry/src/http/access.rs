@@ -46,7 +46,7 @@ impl Right {
 pub struct Caller(Option<Identity>);
 
 impl Caller {
-    pub(super) async fn of(app: &App, request: &Parts) -> Result<Caller> {
+    pub(super) async fn from_request(app: &App, request: &Parts) -> Result<Caller> {
         match &app.logins {
             Some(logins) => Ok(Caller(Some(logins.log_in(request).await?))),
             None => Ok(Caller(None)),

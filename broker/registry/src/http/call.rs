@@ -86,7 +86,7 @@ impl FromRequest<Arc<App>> for Call {
 
     async fn from_request(request: Request, app: &Arc<App>) -> Result<Self> {
         let (mut parts, body) = request.into_parts();
-        let caller = Caller::of(app, &parts).await?;
+        let caller = Caller::from_request(app, &parts).await?;
         let malformed =
             |part: &str| ApiError::new(code::BAD_REQUEST, format!("The {part} is not percent-encoded UTF-8"));
         let path = RawPathParams::from_request_parts(&mut parts, app).await.map_err(|_| malformed("path"))?;

@@ -48,7 +48,7 @@ fn checked<T: Serialize + DeserializeOwned>(sent: &Json, name: &str, code: u32) 
     let value = serde_json::from_str::<T>(sent.text()).map_err(|error| {
         ApiError::new(code, format!("The {name} is not valid: {:.300}", error.to_string()))
     })?;
-    Some(Json::of(&value)).filter(|stored| stored.text().len() <= BYTES_MAX).ok_or_else(too_large)
+    Some(Json::from_value(&value)).filter(|stored| stored.text().len() <= BYTES_MAX).ok_or_else(too_large)
 }
 
 impl Contract {
@@ -89,7 +89,7 @@ pub fn property(metadata: Option<&Json>, name: &str) -> Option<String> {
 fn with_version(metadata: Option<&Json>, version: String) -> Json {
     let mut metadata: Metadata = metadata.and_then(Json::read).unwrap_or_default();
     metadata.properties.insert(VERSION_PROPERTY.to_owned(), version);
-    Json::of(&metadata)
+    Json::from_value(&metadata)
 }
 
 fn merged<T: Default + Serialize + DeserializeOwned>(
@@ -97,7 +97,11 @@ fn merged<T: Default + Serialize + DeserializeOwned>(
     merge: fn(T, T) -> T,
 ) -> Option<Json> {
     let read = |layer: Json| layer.read().unwrap_or_default();
-    layers.into_iter().flatten().cloned().reduce(|lower, upper| Json::of(&merge(read(lower), read(upper))))
+    layers
+        .into_iter()
+        .flatten()
+        .cloned()
+        .reduce(|lower, upper| Json::from_value(&merge(read(lower), read(upper))))
 }
 
 fn merge_metadata(mut lower: Metadata, upper: Metadata) -> Metadata {

@@ -25,7 +25,7 @@ pub struct Settings {
 
 impl Settings {
     /// The settings of a scope in a registry whose level is `default_level` unless one is set.
-    pub fn of(state: &State, default_level: &str, scope: Option<&str>) -> Self {
+    pub fn for_scope(state: &State, default_level: &str, scope: Option<&str>) -> Self {
         let context =
             scope.map(|subject| subject::split(subject).0).filter(|context| *context != DEFAULT_CONTEXT);
         let scopes: [Scope; 3] = [
@@ -33,7 +33,7 @@ impl Settings {
             context.map(|context| subject::join(context, "")),
             scope.map(str::to_owned),
         ];
-        let default_level = Json::of(&default_level);
+        let default_level = Json::from_value(&default_level);
         let mut config = Config::from_iter([(LEVEL.to_owned(), default_level.clone())]);
         config.extend(
             scopes
@@ -129,15 +129,17 @@ fn config_value(scope: &Scope, field: &str, sent: &Json) -> Result<Option<Json>>
         {
             sent.clone()
         }
-        REQUESTED_LEVEL => Json::of(&compatibility::level(&sent.read::<String>().unwrap_or_default())?),
+        REQUESTED_LEVEL => {
+            Json::from_value(&compatibility::level(&sent.read::<String>().unwrap_or_default())?)
+        }
         "compatibilityPolicy" if text()?.is_some_and(|policy| policy.eq_ignore_ascii_case("STRICT")) => {
-            Json::of(&"STRICT")
+            Json::from_value(&"STRICT")
         }
         "compatibilityPolicy" => return Err(refusal("can only be STRICT")),
         ALIAS if scope.is_none() && !sent.is_null() => return Err(refusal("needs a subject")),
-        ALIAS | "aliasForDeks" | "compatibilityGroup" => Json::of(&text()?),
+        ALIAS | "aliasForDeks" | "compatibilityGroup" => Json::from_value(&text()?),
         "validateFields" if flag()? == Some(true) => return Err(refusal("is not supported; omit it")),
-        "normalize" | "validateFields" | "validateRules" | "validateNewSchemas" => Json::of(&flag()?),
+        "normalize" | "validateFields" | "validateRules" | "validateNewSchemas" => Json::from_value(&flag()?),
         "defaultMetadata" | "overrideMetadata" => contract::metadata(sent)?,
         "defaultRuleSet" | "overrideRuleSet" => contract::rule_set(sent)?,
         _ => return Ok(None),
@@ -182,7 +184,7 @@ pub fn set_mode(
         return Ok((mode_removals(state, [scope]), None));
     }
     let text = request.get("mode").and_then(Json::read::<String>).map(|text| text.to_ascii_uppercase());
-    let mode: Mode = Json::of(&text.filter(|text| text != "FORWARD")).read().ok_or_else(|| {
+    let mode: Mode = Json::from_value(&text.filter(|text| text != "FORWARD")).read().ok_or_else(|| {
         ApiError::new(
             code::INVALID_MODE,
             "Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE, and IMPORT.",

@@ -83,7 +83,7 @@ impl Content {
         metadata: Option<Json>,
         rule_set: Option<Json>,
     ) -> Self {
-        let digest = digest::of(&text, &references, metadata.as_ref(), rule_set.as_ref());
+        let digest = digest::compute(&text, &references, metadata.as_ref(), rule_set.as_ref());
         Self {
             kind,
             text,

@@ -16,7 +16,7 @@ use crate::coerce;
 pub struct Json(Arc<RawValue>);
 
 impl Json {
-    pub fn of(value: &impl Serialize) -> Self {
+    pub fn from_value(value: &impl Serialize) -> Self {
         Self(to_raw_value(value).expect("the value has only strings as keys").into())
     }
 
@@ -35,7 +35,7 @@ impl Json {
 
     /// The value as a `T` is written. One that is no `T` stays as it is, so that its record can be served.
     pub(super) fn conformed<T: Serialize + DeserializeOwned>(self) -> Self {
-        self.read::<T>().map_or(self, |value| Self::of(&value))
+        self.read::<T>().map_or(self, |value| Self::from_value(&value))
     }
 }
 

@@ -18,7 +18,7 @@ struct Written {
     sensitive: Option<Vec<String>>,
 }
 
-pub(super) fn of(
+pub(super) fn compute(
     text: &str,
     references: &[Reference],
     metadata: Option<&Json>,
@@ -44,8 +44,8 @@ pub(super) fn of(
         let rule_set: RuleSet = rule_set.read().unwrap_or_default();
         add(&[1]);
         for rule in rule_set.rules() {
-            let kind = string(Json::of(&rule.kind));
-            let mode = string(Json::of(&rule.mode));
+            let kind = string(Json::from_value(&rule.kind));
+            let mode = string(Json::from_value(&rule.mode));
             let head = [&rule.name, &rule.doc, &kind, &mode, &rule.r#type].into_iter().chain(&rule.tags);
             let params = rule.params.iter().flat_map(|(name, value)| [name, value]);
             head.chain(params)
@@ -55,7 +55,7 @@ pub(super) fn of(
                 add(&[1]);
             }
         }
-        add(&string(Json::of(&rule_set.enable_at)));
+        add(&string(Json::from_value(&rule_set.enable_at)));
     }
     md5.finalize().into()
 }

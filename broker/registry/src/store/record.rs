@@ -179,8 +179,8 @@ pub enum Change {
 impl Change {
     pub(super) fn encode(&self, state: &State) -> (Bytes, Option<Bytes>) {
         let with_subject = |scope: &Scope, mut fields: Config| {
-            fields.extend(scope.iter().map(|subject| ("subject".to_owned(), Json::of(subject))));
-            Json::of(&fields).text().to_owned()
+            fields.extend(scope.iter().map(|subject| ("subject".to_owned(), Json::from_value(subject))));
+            Json::from_value(&fields).text().to_owned()
         };
         let (key, value) = match self.clone() {
             Change::Remove(key) => return (key.encode(), None),
@@ -190,7 +190,7 @@ impl Change {
             Change::Config(scope, config) => (Key::Config(scope.clone()), with_subject(&scope, config)),
             Change::Mode(scope, mode) => (
                 Key::Mode(scope.clone()),
-                with_subject(&scope, Config::from_iter([("mode".to_owned(), Json::of(&mode))])),
+                with_subject(&scope, Config::from_iter([("mode".to_owned(), Json::from_value(&mode))])),
             ),
             Change::DeleteSubject(subject, last) => (
                 Key::DeleteSubject(subject.clone()),

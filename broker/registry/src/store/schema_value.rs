@@ -52,9 +52,12 @@ pub(super) fn decode(number: i32, bytes: &[u8], written: Written) -> Result<Vers
         Some(guid) => guid,
         None if content.metadata == value.metadata => content.digest,
         // The headers of records have the GUID of the metadata as it was stored.
-        None => {
-            digest::of(&content.text, &content.references, value.metadata.as_ref(), content.rule_set.as_ref())
-        }
+        None => digest::compute(
+            &content.text,
+            &content.references,
+            value.metadata.as_ref(),
+            content.rule_set.as_ref(),
+        ),
     };
     let content = Arc::new(Content { guid, origin, ..content });
     let is_deleted = value.deleted.unwrap_or(false);

@@ -51,7 +51,7 @@ impl Registry {
     }
 
     fn settings(&self, scope: Option<&str>) -> Settings {
-        Settings::of(&self.state, "BACKWARD", scope)
+        Settings::for_scope(&self.state, "BACKWARD", scope)
     }
 
     fn write<T>(

@@ -14,7 +14,7 @@ pub(super) struct Decimal {
 }
 
 impl Decimal {
-    pub(super) fn of(current: &Type) -> Option<Self> {
+    pub(super) fn from_type(current: &Type) -> Option<Self> {
         let properties = Some(&current.properties)
             .filter(|properties| properties.text("logicalType") == Some("decimal"))?;
         let precision = properties.get("precision")?.number()?;

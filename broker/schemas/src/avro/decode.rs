@@ -135,7 +135,7 @@ impl<'a> Reader<'a> {
             }
             Primitive::Int | Primitive::Long => {
                 let number = read_varint(&mut self.input)?;
-                match self.writes_times.then(|| Temporal::of(current)?.text(number)).flatten() {
+                match self.writes_times.then(|| Temporal::from_type(current)?.text(number)).flatten() {
                     Some(text) => write_string(&text, &mut self.out),
                     None => _ = write!(self.out, "{number}"),
                 }
@@ -174,7 +174,7 @@ impl<'a> Reader<'a> {
 
     fn bytes(&mut self, current: &Type, length: usize) -> Result<(), Invalid> {
         let bytes = self.take(length)?;
-        match Decimal::of(current).and_then(|decimal| decimal.text(bytes)) {
+        match Decimal::from_type(current).and_then(|decimal| decimal.text(bytes)) {
             Some(number) => self.out.push_str(&number),
             None => write_string(&bytes.iter().copied().map(char::from).collect::<String>(), &mut self.out),
         }

@@ -19,7 +19,7 @@ impl Avro {
         let start = writer.out.len();
         let mut result = writer.value(self.root, value, 1);
         // Only in a second pass, so that a union of a time and a string takes a string as a string.
-        if result.is_err() && self.types.iter().any(|current| Temporal::of(current).is_some()) {
+        if result.is_err() && self.types.iter().any(|current| Temporal::from_type(current).is_some()) {
             writer.out.truncate(start);
             writer.steps = 0;
             writer.reads_times = true;
@@ -164,7 +164,7 @@ impl Writer<'_> {
             (Shape::Primitive(Primitive::Null), Json::Null) => {}
             (Shape::Primitive(Primitive::Boolean), Json::Bool(flag)) => self.out.push(u8::from(*flag)),
             (Shape::Primitive(Primitive::Int | Primitive::Long), Json::String(text)) if self.reads_times => {
-                write_varint(Temporal::of(current)?.number(text)?, self.out)
+                write_varint(Temporal::from_type(current)?.number(text)?, self.out)
             }
             (Shape::Primitive(Primitive::Int), _) => write_varint(value.number::<i32>()?.into(), self.out),
             (Shape::Primitive(Primitive::Long), _) => write_varint(value.number()?, self.out),
@@ -199,9 +199,9 @@ fn float(value: &Json) -> Option<&str> {
 
 fn bytes(schema: &Avro, current: &Type, value: &Json, size: Option<usize>) -> Option<Vec<u8>> {
     if let Json::Number(digits) = value {
-        return Decimal::of(current)?.bytes(digits, size);
+        return Decimal::from_type(current)?.bytes(digits, size);
     }
-    if let Some(decimal) = Decimal::of(current).filter(|_| schema.reads_quoted_decimals) {
+    if let Some(decimal) = Decimal::from_type(current).filter(|_| schema.reads_quoted_decimals) {
         return decimal
             .bytes(value.as_str().filter(|it| it.ends_with(|last: char| last.is_ascii_digit()))?, size);
     }
@@ -211,10 +211,10 @@ fn bytes(schema: &Avro, current: &Type, value: &Json, size: Option<usize>) -> Op
 }
 
 fn describe(current: &Type) -> String {
-    if let Some(temporal) = Temporal::of(current) {
+    if let Some(temporal) = Temporal::from_type(current) {
         return format!("a whole number or a string like {:?}", temporal.example());
     }
-    match (&current.shape, Decimal::of(current)) {
+    match (&current.shape, Decimal::from_type(current)) {
         (Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_), Some(Decimal { precision, scale })) => {
             format!("a decimal with at most {precision} digits, {scale} of them after the point")
         }

@@ -17,13 +17,15 @@ impl Avro {
             |id, walk: &mut Walk<_>| walk.shows_optional().then(|| self.example(id, walk)).flatten();
         walk.value(id, |walk| {
             Some(match &current.shape {
-                Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_) if Decimal::of(current).is_some() => {
+                Shape::Primitive(Primitive::Bytes) | Shape::Fixed(_)
+                    if Decimal::from_type(current).is_some() =>
+                {
                     "0".into()
                 }
                 Shape::Primitive(Primitive::Null) => "null".into(),
                 Shape::Primitive(Primitive::Boolean) => "false".into(),
                 Shape::Primitive(Primitive::Int | Primitive::Long) => {
-                    Temporal::of(current).map_or("0".into(), |temporal| quoted(&temporal.example()))
+                    Temporal::from_type(current).map_or("0".into(), |temporal| quoted(&temporal.example()))
                 }
                 Shape::Primitive(Primitive::Float | Primitive::Double) => "0.0".into(),
                 Shape::Primitive(Primitive::String)
@@ -49,7 +51,7 @@ impl Avro {
     /// A default is used unless it hides the field's structure. The last attempt has none, as one may be invalid.
     fn field_example(&self, field: &Field, walk: &mut Walk<TypeId>) -> Option<String> {
         let current = &self.types[field.type_id];
-        let is_plain = Temporal::of(current).is_none() && Decimal::of(current).is_none();
+        let is_plain = Temporal::from_type(current).is_none() && Decimal::from_type(current).is_none();
         match &field.default {
             Some(default @ (Json::Bool(_) | Json::Number(_) | Json::String(_)))
                 if is_plain && walk.shows_optional() =>

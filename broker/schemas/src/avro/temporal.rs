@@ -25,7 +25,7 @@ enum Kind {
 
 impl Temporal {
     /// Avro ignores a logical type on the wrong primitive.
-    pub(super) fn of(current: &Type) -> Option<Self> {
+    pub(super) fn from_type(current: &Type) -> Option<Self> {
         let Shape::Primitive(primitive) = current.shape else { return None };
         let (kind, unit) = match (primitive, current.properties.text("logicalType")?) {
             (Primitive::Int, "date") => (Kind::Date, DAY_NANOS),

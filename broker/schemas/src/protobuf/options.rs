@@ -65,8 +65,9 @@ fn visit_members(
 pub(super) fn prepare(file: &mut FileDescriptorProto) -> Result<(), Invalid> {
     let mut invalid = None;
     visit(file, &mut |options| {
-        let is_invalid =
-            |option: &&UninterpretedOption| option.name.len() > DEPTH_MAX || Value::of(option).is_none();
+        let is_invalid = |option: &&UninterpretedOption| {
+            option.name.len() > DEPTH_MAX || Value::from_option(option).is_none()
+        };
         invalid = invalid.take().or_else(|| options.iter().find(is_invalid).map(name));
     });
     if let Some(name) = invalid {
@@ -107,5 +108,5 @@ fn part_name(part: &NamePart) -> String {
 
 /// Names and values in their written order.
 pub(super) fn as_written(options: &[UninterpretedOption]) -> Vec<(String, Value)> {
-    options.iter().filter_map(|option| Some((name(option), Value::of(option)?))).collect()
+    options.iter().filter_map(|option| Some((name(option), Value::from_option(option)?))).collect()
 }

@@ -127,7 +127,7 @@ fn option_in_karapace(option: &mut UninterpretedOption) {
     {
         option.string_value = Some(bytes);
     }
-    let Some(value @ Value::Message(_)) = Value::of(option) else { return };
+    let Some(value @ Value::Message(_)) = Value::from_option(option) else { return };
     let as_string = |text: String| {
         if tokens::is_string(&text) {
             unquote(&text, Escapes::Protoc)

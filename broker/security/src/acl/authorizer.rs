@@ -55,7 +55,7 @@ enum Host {
 }
 
 impl Rule {
-    fn of(acl: &Acl) -> Self {
+    fn from_acl(acl: &Acl) -> Self {
         let host = match acl.host.as_str() {
             WILDCARD => Host::Any,
             text => text.parse().map_or_else(|_| Host::Exact(text.into()), Host::Subnet),
@@ -101,7 +101,7 @@ impl Authorizer {
     pub fn insert(&mut self, acl: &Acl) {
         let index = self.by_type.entry(acl.resource_type).or_default();
         let patterns = index.by_principal.entry(acl.principal.clone()).or_default();
-        patterns.insert(acl.pattern_type, &acl.resource_name, Rule::of(acl));
+        patterns.insert(acl.pattern_type, &acl.resource_name, Rule::from_acl(acl));
         index.all.insert(acl.pattern_type, &acl.resource_name, ());
     }
 
@@ -109,7 +109,7 @@ impl Authorizer {
     pub fn remove(&mut self, acl: &Acl) {
         let Some(index) = self.by_type.get_mut(&acl.resource_type) else { return };
         let Some(patterns) = index.by_principal.get_mut(&acl.principal) else { return };
-        patterns.remove(acl.pattern_type, &acl.resource_name, &Rule::of(acl));
+        patterns.remove(acl.pattern_type, &acl.resource_name, &Rule::from_acl(acl));
         if patterns.is_empty() {
             index.by_principal.remove(&acl.principal);
         }

@@ -28,7 +28,7 @@ impl Initiator {
         let context =
             Context { key: Key::random(ticket.key.kind(), random), sequence: (random() >> 34) as u32 };
         let authenticator = Authenticator {
-            subkey: Some(Typed::of_key(&context.key)),
+            subkey: Some(Typed::from_key(&context.key)),
             sequence: Some(context.sequence.into()),
             ..ticket.authenticator(gss::checksum_of_flags(flags), now, random)
         };

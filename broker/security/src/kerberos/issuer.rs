@@ -52,9 +52,9 @@ impl Issuer {
         let groups = Typed { kind: 128, value: messages::octets(&vec![0; self.authorization_bytes]) };
         let part = Kind::TicketPart.encode(&TicketPart {
             flags: messages::flags(0),
-            key: Typed::of_key(&key),
+            key: Typed::from_key(&key),
             realm: Text(client.realm.clone()),
-            client: Name::of(client),
+            client: Name::from_principal(client),
             transited: Typed { kind: 1, value: messages::octets(&[]) },
             authenticated: messages::time(validity.start),
             start: None,
@@ -82,7 +82,7 @@ impl Issuer {
         Kind::Ticket.around(&messages::encode(&SealedTicket {
             version: VERSION,
             realm: Text(self.service.realm.clone()),
-            service: Name::of(&self.service),
+            service: Name::from_principal(&self.service),
             part: Encrypted { key_version, ..Encrypted::seal(&self.key, Usage::Ticket, part, random) },
         }))
     }

@@ -124,9 +124,9 @@ impl KdcRequest {
         }
         RequestBody {
             options: messages::flags(0),
-            client: matches!(self.proof, Proof::Keys(..)).then(|| Name::of(&self.client)),
+            client: matches!(self.proof, Proof::Keys(..)).then(|| Name::from_principal(&self.client)),
             realm: Text(self.service.realm.clone()),
-            service: Name::of(&self.service),
+            service: Name::from_principal(&self.service),
             // The longest lifetime that the KDC grants.
             until: messages::time(TimestampMs(0)),
             nonce: self.nonce,

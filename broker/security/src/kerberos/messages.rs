@@ -250,7 +250,7 @@ sequences! {
 }
 
 impl Name {
-    pub(super) fn of(name: &PrincipalName) -> Self {
+    pub(super) fn from_principal(name: &PrincipalName) -> Self {
         // NT-SRV-INST or NT-PRINCIPAL.
         let kind = if name.is_ticket_granting() { 2 } else { 1 };
         Self { kind, components: name.components.iter().cloned().map(Text).collect() }
@@ -273,7 +273,7 @@ impl Encrypted {
 }
 
 impl Typed {
-    pub(super) fn of_key(key: &Key) -> Self {
+    pub(super) fn from_key(key: &Key) -> Self {
         Self { kind: key.kind().0, value: octets(key.expose()) }
     }
 

@@ -86,7 +86,7 @@ impl Ticket {
         Authenticator {
             version: VERSION,
             realm: Text(self.client.realm.clone()),
-            client: Name::of(&self.client),
+            client: Name::from_principal(&self.client),
             checksum: Some(checksum),
             microseconds: messages::microseconds(now, random),
             time: messages::time(now),

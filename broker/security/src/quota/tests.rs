@@ -33,8 +33,8 @@ fn the_most_specific_level_sets_the_rate_and_who_shares_it() {
         (user, client, (user, client)),
     ];
     let mut table = QuotaTable::default();
-    for ((of_user, of_client, sharing), rate) in least_specific_first.into_iter().zip(1..) {
-        table.set(&entity(of_user, of_client), "producer_byte_rate", f64::from(rate));
+    for ((for_user, of_client, sharing), rate) in least_specific_first.into_iter().zip(1..) {
+        table.set(&entity(for_user, of_client), "producer_byte_rate", f64::from(rate));
         let quota = table.client_quota(QuotaKind::Produce, "alice", "app").unwrap();
         assert_eq!((quota.rate, (quota.user, quota.client)), (f64::from(rate), sharing));
         assert_eq!(table.client_quota(QuotaKind::Fetch, "alice", "app"), None);

@@ -98,7 +98,7 @@ impl ServerContext<'_> {
             _ => (false, Secret::default().matches(password), None),
         };
         if is_known && is_valid {
-            Ok(Login { credential, ..Login::of(user) })
+            Ok(Login { credential, ..Login::for_user(user) })
         } else {
             Err(Failure::invalid_credentials(user, is_known))
         }
@@ -124,7 +124,7 @@ pub struct Login {
 
 impl Login {
     /// A login that does not expire and depends on no stored credential.
-    pub(crate) fn of(user: impl Into<String>) -> Self {
+    pub(crate) fn for_user(user: impl Into<String>) -> Self {
         Self { user: user.into(), expires_at: None, credential: None, delegation_token: None }
     }
 }
@@ -243,7 +243,7 @@ impl ServerExchange {
                 self.state = State::NegotiatesGssapi(negotiation);
                 Ok(ServerStep::Challenge(token))
             }
-            Ok(Progress::Authenticated(user)) => Ok(ServerStep::Success(Vec::new(), Login::of(user))),
+            Ok(Progress::Authenticated(user)) => Ok(ServerStep::Success(Vec::new(), Login::for_user(user))),
             Err(Refusal { reason, is_retriable: true }) => Ok(ServerStep::Retry(Failure::public(reason))),
             Err(Refusal { reason, .. }) => Err(Failure::public(reason)),
         }
@@ -269,7 +269,7 @@ impl ServerExchange {
                 check_authorization_id(header.authorization_id.as_deref(), &token.subject)?;
                 Ok(ServerStep::Success(
                     Vec::new(),
-                    Login { expires_at: Some(token.expires_at), ..Login::of(token.subject) },
+                    Login { expires_at: Some(token.expires_at), ..Login::for_user(token.subject) },
                 ))
             }
             Err(error) => {

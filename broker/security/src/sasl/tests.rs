@@ -116,7 +116,7 @@ fn the_keys_match_the_example_of_rfc_7677() {
 #[test]
 fn the_right_password_logs_in() {
     for mechanism in ScramMechanism::ALL {
-        let login = Login { credential: Some(mechanism), ..Login::of("a,b=ü") };
+        let login = Login { credential: Some(mechanism), ..Login::for_user("a,b=ü") };
         assert_eq!(scram(mechanism, "a,b=ü", "pencil"), (Ok(login), 2));
     }
     assert_eq!(plain("admin", "secret").unwrap().credential, None);
@@ -130,8 +130,11 @@ fn a_delegation_token_logs_in_as_its_owner_until_it_expires() {
         let log_in = |id: &str, hmac| {
             run(Mechanism::Scram(mechanism), ClientExchange::delegation_token(mechanism, id, &hmac, || 1)).0
         };
-        let login =
-            Login { expires_at: Some(NOW), delegation_token: Some("valid".to_owned()), ..Login::of("shop") };
+        let login = Login {
+            expires_at: Some(NOW),
+            delegation_token: Some("valid".to_owned()),
+            ..Login::for_user("shop")
+        };
         assert_eq!(log_in("valid", hmac("valid")), Ok(login));
         for (id, hmac, expected) in [
             ("expired", hmac("expired"), "expired has expired"),

@@ -472,8 +472,8 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
 
 /// Whether the entry has an effect here, or would have none in Kafka either.
 fn is_honoured(name: &str, value: &str) -> bool {
-    let of_listener = || broker_key_of_name(name).filter(|key| applies_per_listener(key));
-    match broker_key(name).or_else(of_listener) {
+    let for_listener = || broker_key_of_name(name).filter(|key| applies_per_listener(key));
+    match broker_key(name).or_else(for_listener) {
         Some(key) => {
             let is_default = value.is_empty() || key.parse(value).ok() == key.default_value();
             has_effect(key) || is_default

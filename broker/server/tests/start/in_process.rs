@@ -121,7 +121,7 @@ async fn produce(client: &Client<Machine>, topic: &str, values: std::ops::Range<
 async fn consume(client: &Client<Machine>, topic: &str, count: usize) -> Vec<usize> {
     let group = GroupConfig::new("readers", vec![topic.to_owned()]);
     let config = ConsumerConfig { start: OffsetSpec::Earliest, ..ConsumerConfig::default() };
-    let mut consumer = Consumer::of_group(client.clone(), config, group);
+    let mut consumer = Consumer::for_group(client.clone(), config, group);
     let mut values = Vec::new();
     while values.len() < count {
         let fetched = consumer.poll(Duration::from_secs(5)).await.unwrap();

@@ -136,10 +136,10 @@ fn a_power_loss_leaves_synced_or_newer_entries() {
         let after = tree(&files, "");
         // Each directory is as it was at some moment since the sync.
         for dir in ["/a/", "/b/"] {
-            let of_dir = |tree: &[String]| -> Vec<String> {
+            let from_dir = |tree: &[String]| -> Vec<String> {
                 tree.iter().filter(|path| path.starts_with(dir)).cloned().collect()
             };
-            let known = states.iter().any(|state| of_dir(state) == of_dir(&after));
+            let known = states.iter().any(|state| from_dir(state) == from_dir(&after));
             assert!(known, "seed {seed}: {after:?} is not an earlier state");
         }
         assert_eq!(files.used_bytes, 0, "empty files use no space");

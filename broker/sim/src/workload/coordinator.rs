@@ -30,11 +30,11 @@ pub(super) struct Coordinator {
 }
 
 impl Coordinator {
-    pub(super) fn of_group(context: &WorkloadContext, client: &Client<SimEnv>, group: &str) -> Self {
+    pub(super) fn for_group(context: &WorkloadContext, client: &Client<SimEnv>, group: &str) -> Self {
         Self::new(context, client, (GROUP_KEY, group), SharedTopic::group_offsets())
     }
 
-    pub(super) fn of_transaction(context: &WorkloadContext, client: &Client<SimEnv>, id: &str) -> Self {
+    pub(super) fn for_transaction(context: &WorkloadContext, client: &Client<SimEnv>, id: &str) -> Self {
         Self::new(context, client, (TRANSACTION_KEY, id), SharedTopic::transaction_state())
     }
 

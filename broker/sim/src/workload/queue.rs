@@ -79,7 +79,7 @@ impl Queue {
         let context = &self.context;
         let mut rng = self.context.rng();
         let client = self.context.client();
-        let mut coordinator = Coordinator::of_group(context, &client, GROUP);
+        let mut coordinator = Coordinator::for_group(context, &client, GROUP);
         let subscribed_topic_names = Some(vec![self.topic.name.clone()]);
         let mut heartbeat = ShareGroupHeartbeatRequest {
             group_id: GROUP.to_owned(),

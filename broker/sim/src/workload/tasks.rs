@@ -41,7 +41,7 @@ pub(crate) fn start_streams_members(context: &WorkloadContext, topic: &SharedTop
 async fn run(context: WorkloadContext, process: u32, topology: Topology, owners: Owners) {
     let env = &context.env;
     let mut rng = context.rng();
-    let mut coordinator = Coordinator::of_group(&context, &context.client(), GROUP);
+    let mut coordinator = Coordinator::for_group(&context, &context.client(), GROUP);
     while context.is_running() {
         let mut request = StreamsGroupHeartbeatRequest {
             group_id: GROUP.to_owned(),

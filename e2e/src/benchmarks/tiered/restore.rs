@@ -85,7 +85,7 @@ pub(super) fn wait_for(what: &str, broker: &Broker, holds: impl Fn(&Recovery) ->
         let responses = with_client(broker, |client| async move {
             Ok(client.describe_remote_storage_of_all(RemoteSelection::None).await?)
         })?;
-        Ok(Recovery::of(responses.iter().flat_map(|(_, it)| it)).filter(&holds).map(drop))
+        Ok(Recovery::from_responses(responses.iter().flat_map(|(_, it)| it)).filter(&holds).map(drop))
     })
 }
 

@@ -145,7 +145,8 @@ async fn restore(client: Client<Machine>) -> Result<Duration> {
 
     loop {
         let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
-        let recovery = Recovery::of(responses.iter().flat_map(|(_, response)| response)).unwrap_or_default();
+        let recovery =
+            Recovery::from_responses(responses.iter().flat_map(|(_, response)| response)).unwrap_or_default();
         if recovery.topic_restores.iter().any(|restore| restore.is_complete()) {
             return Ok(started.elapsed());
         }

@@ -24,7 +24,7 @@ pub struct Cgroup {
 
 impl Cgroup {
     /// The tree of an instance.
-    pub fn of(name: String) -> Cgroup {
+    pub fn named(name: String) -> Cgroup {
         Cgroup { path: name.into() }
     }
 

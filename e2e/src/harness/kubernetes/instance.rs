@@ -102,7 +102,7 @@ pub struct ProcessId {
 }
 
 impl ProcessId {
-    pub fn of(pid: u32) -> Result<ProcessId> {
+    pub fn from_pid(pid: u32) -> Result<ProcessId> {
         let (_, started) = stat(pid).with_context(|| format!("process {pid} does not exist"))?;
         Ok(ProcessId { pid, started })
     }
@@ -320,7 +320,7 @@ impl Registry {
         let is_free = |slot: &Slot| !taken.contains(slot) && network::is_free(*slot).unwrap_or(false);
         let slot = (0..Slot::COUNT).map(Slot).find(is_free).context("no range of addresses is free")?;
         fs::create_dir(&dir).with_context(|| dir.display().to_string())?;
-        let owner = ProcessId::of(std::process::id())?;
+        let owner = ProcessId::from_pid(std::process::id())?;
         let record = Record { slot, nodes, keep, is_bare, network, owner, supervisor: None, tools, pause };
         let instance = Instance { dir, record };
         instance.save()?;
@@ -381,7 +381,7 @@ mod tests {
 
     #[test]
     fn a_reused_pid_is_not_mistaken_for_this_process() {
-        let mut id = ProcessId::of(std::process::id()).unwrap();
+        let mut id = ProcessId::from_pid(std::process::id()).unwrap();
         assert!(id.is_alive());
         id.started += 1;
         assert!(!id.is_alive());
@@ -389,7 +389,7 @@ mod tests {
 
     #[test]
     fn only_exact_node_names_are_accepted() {
-        let owner = ProcessId::of(std::process::id()).unwrap();
+        let owner = ProcessId::from_pid(std::process::id()).unwrap();
         let tools = Tools::default();
         let pause = PathBuf::new();
         let record = Record {

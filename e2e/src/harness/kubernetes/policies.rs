@@ -34,9 +34,9 @@ pub fn enforce(instance: &Instance, nodes: &[Node], objects: &[Value]) -> Result
 /// For each address of a pod that a policy selects: what is accepted, and then a rule that drops the rest.
 fn rules(objects: &[Value]) -> Vec<String> {
     let mut rules = Vec::new();
-    for pod in of_kind(objects, "Pod") {
+    for pod in for_kind(objects, "Pod") {
         let policies: Vec<_> =
-            of_kind(objects, "NetworkPolicy").filter(|policy| isolates(policy, pod)).collect();
+            for_kind(objects, "NetworkPolicy").filter(|policy| isolates(policy, pod)).collect();
         if policies.is_empty() {
             continue;
         }
@@ -71,7 +71,7 @@ fn sources(rule: &Value, home: &str, ip: &str, objects: &[Value]) -> Vec<String>
     for peer in items(&rule["from"]) {
         let ranges = match peer["ipBlock"]["cidr"].as_str() {
             Some(range) => vec![range],
-            None => of_kind(objects, "Pod")
+            None => for_kind(objects, "Pod")
                 .filter(|pod| is_peer(peer, home, pod, objects))
                 .flat_map(addresses)
                 .collect(),
@@ -88,7 +88,7 @@ fn sources(rule: &Value, home: &str, ip: &str, objects: &[Value]) -> Vec<String>
 fn is_peer(peer: &Value, home: &str, pod: &Value, objects: &[Value]) -> bool {
     let is_in_scope = match &peer["namespaceSelector"] {
         Value::Null => namespace(pod) == home,
-        selector => of_kind(objects, "Namespace")
+        selector => for_kind(objects, "Namespace")
             .any(|it| it["metadata"]["name"] == namespace(pod) && selects(selector, it)),
     };
     is_in_scope && selects(&peer["podSelector"], pod)
@@ -148,7 +148,7 @@ fn namespace(object: &Value) -> &str {
     object["metadata"]["namespace"].as_str().unwrap_or_default()
 }
 
-fn of_kind<'a>(objects: &'a [Value], kind: &'a str) -> impl Iterator<Item = &'a Value> {
+fn for_kind<'a>(objects: &'a [Value], kind: &'a str) -> impl Iterator<Item = &'a Value> {
     objects.iter().filter(move |object| object["kind"] == kind)
 }
 

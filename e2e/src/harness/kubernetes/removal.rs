@@ -20,9 +20,9 @@ const LIMIT: Duration = Duration::from_secs(30);
 
 /// Removes everything of `instance`, its directory last.
 pub fn remove(instance: &Instance) -> Result<()> {
-    let mut traces = Traces::of(instance);
+    let mut traces = Traces::left_by(instance);
     traces.note_namespaces()?;
-    let cgroup = Cgroup::of(instance.record.slot.cgroup());
+    let cgroup = Cgroup::named(instance.record.slot.cgroup());
     cgroup.kill()?;
     cgroup.wait_empty()?;
     network::remove(instance.record.slot)?;
@@ -51,7 +51,7 @@ pub struct Traces {
 }
 
 impl Traces {
-    pub fn of(instance: &Instance) -> Traces {
+    pub fn left_by(instance: &Instance) -> Traces {
         Traces { instance: instance.clone(), namespaces: BTreeSet::new() }
     }
 
@@ -72,7 +72,7 @@ impl Traces {
         found.extend(loops(self.instance.dir())?.iter().map(|device| format!("loop {}", device.display())));
         found.extend(network::links(slot)?.iter().map(|link| format!("link {link}")));
         found.extend(network::routes(slot)?.iter().map(|route| format!("route {route}")));
-        let cgroups = Cgroup::of(slot.cgroup()).dirs()?;
+        let cgroups = Cgroup::named(slot.cgroup()).dirs()?;
         found.extend(cgroups.iter().map(|dir| format!("cgroup {}", dir.display())));
         let is_known = |namespace: &PathBuf| self.namespaces.contains(namespace);
         let namespaces: BTreeSet<PathBuf> = all_processes()

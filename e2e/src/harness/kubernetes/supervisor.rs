@@ -99,7 +99,7 @@ pub fn run(name: &str) -> Result<()> {
     // `up` records our pid after it has started us. Removing the instance requires that pid.
     let instance = process::wait_for("the record of this process", RECORD_LIMIT, || {
         let instance = Instance::open(name)?;
-        let is_ours = instance.record.supervisor == Some(ProcessId::of(std::process::id())?);
+        let is_ours = instance.record.supervisor == Some(ProcessId::from_pid(std::process::id())?);
         Ok(is_ours.then_some(instance))
     })?;
     let mut supervisor = Supervisor::new(instance.clone(), terminated);
@@ -122,7 +122,7 @@ struct Supervisor {
 
 impl Supervisor {
     fn new(instance: Instance, terminated: Arc<AtomicBool>) -> Supervisor {
-        let cgroup = Cgroup::of(instance.record.slot.cgroup());
+        let cgroup = Cgroup::named(instance.record.slot.cgroup());
         let nodes = (1..=instance.record.nodes).map(|number| Node::new(&instance, number, &cgroup)).collect();
         Supervisor {
             instance,

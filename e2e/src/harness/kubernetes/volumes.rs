@@ -42,10 +42,10 @@ pub fn storage_class() -> String {
 /// Provisions, expands and deletes volumes. `objects` holds all current PVCs, PVs and StorageClasses. Failures are
 /// logged, and retried at the next call.
 pub fn reconcile(instance: &Instance, nodes: &[Node], objects: &[Value]) {
-    let volumes: Vec<&Value> = of_kind(objects, "PersistentVolume")
+    let volumes: Vec<&Value> = for_kind(objects, "PersistentVolume")
         .filter(|volume| volume["metadata"]["annotations"][PROVISIONED_BY] == PROVISIONER)
         .collect();
-    for claim in of_kind(objects, "PersistentVolumeClaim") {
+    for claim in for_kind(objects, "PersistentVolumeClaim") {
         // A PVC may be bound to a volume that was provisioned for another PVC.
         let name = claim["spec"]["volumeName"].as_str().map_or_else(|| volume_name(claim), str::to_owned);
         let result = match volumes.iter().find(|volume| text(volume, "/metadata/name") == name) {
@@ -80,7 +80,7 @@ fn provision(instance: &Instance, nodes: &[Node], claim: &Value, objects: &[Valu
         return Ok(());
     }
     let class_name = text(claim, "/spec/storageClassName");
-    let class = of_kind(objects, "StorageClass")
+    let class = for_kind(objects, "StorageClass")
         .find(|class| text(class, "/metadata/name") == class_name)
         .with_context(|| format!("no StorageClass {class_name}"))?;
     let node = running(nodes, node_name)?;
@@ -208,7 +208,7 @@ fn node_of(volume: &Value) -> &str {
     text(volume, "/spec/nodeAffinity/required/nodeSelectorTerms/0/matchExpressions/0/values/0")
 }
 
-fn of_kind<'a>(objects: &'a [Value], kind: &'static str) -> impl Iterator<Item = &'a Value> {
+fn for_kind<'a>(objects: &'a [Value], kind: &'static str) -> impl Iterator<Item = &'a Value> {
     objects.iter().filter(move |object| object["kind"] == kind)
 }
 

@@ -43,7 +43,7 @@ pub struct Backup<'a> {
 
 impl<'a> Backup<'a> {
     /// Creates the cluster with its records, and backs its namespace up once `wait` has returned.
-    pub fn of_new_cluster(
+    pub fn for_new_cluster(
         lab: &'a Lab<'a>,
         replicas: u32,
         listeners: &str,

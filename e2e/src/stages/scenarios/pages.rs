@@ -29,7 +29,7 @@ pub enum Example {
 }
 
 impl Example {
-    fn of(page: &str) -> Self {
+    fn from_page(page: &str) -> Self {
         let files = [("secure", Self::Secure), ("standby", Self::Standby), ("debezium", Self::Debezium)];
         let named = files.into_iter().find(|(file, _)| page.contains(&format!("examples/{file}.yaml")));
         named.map_or(Self::SeparateControllers, |(_, example)| example)
@@ -45,7 +45,7 @@ pub fn all(lab: &Lab) -> Result<Vec<Page>> {
         let script = shell_blocks(&text);
         if !script.is_empty() {
             let name = entry.file_name().display().to_string();
-            pages.push(Page { name, script, example: Example::of(&text) });
+            pages.push(Page { name, script, example: Example::from_page(&text) });
         }
     }
     pages.sort_by(|one, other| one.name.cmp(&other.name));

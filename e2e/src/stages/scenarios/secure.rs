@@ -85,8 +85,8 @@ pub fn users_connect(lab: &Lab) -> Result<()> {
         ensure!(is_complete, "the status of a listener is {listener}");
     }
     let mut jvm = Jvm::start(lab.context, None)?;
-    let shop = Credentials::of(lab, "shop")?;
-    let audit = Credentials::of(lab, "audit")?;
+    let shop = Credentials::for_user(lab, "shop")?;
+    let audit = Credentials::for_user(lab, "audit")?;
     let printed = shop.produce(&mut jvm, "payments", "first\nsecond\nthird\n")?;
     ensure!(!printed.contains("Exception"), "writing to an allowed topic: {printed}{}", lab.describe());
     let printed = shop.produce(&mut jvm, "salaries", "forbidden\n")?;
@@ -139,7 +139,7 @@ pub fn listener_renewed(lab: &Lab) -> Result<()> {
     let patch = json!([{"op": "add", "path": "/spec/listeners/1/certificate", "value": {"alternativeNames": ["kafka.example.com"]}}]);
     lab.kubectl(&["patch", RESOURCE, "--type=json", "--patch", &patch.to_string()])?;
     wait_presented(lab, &old)?;
-    writes(lab, &Credentials::of(lab, "shop")?)?;
+    writes(lab, &Credentials::for_user(lab, "shop")?)?;
     ensure!(containers == self::containers(lab)?, "a container was restarted");
     Ok(())
 }
@@ -155,7 +155,7 @@ pub fn listener_ca_replaced(lab: &Lab) -> Result<()> {
         let given = entry(lab, "shop", "ca.crt")?;
         Ok((cas.len() == 2 && cas.iter().all(|ca| given.contains(ca))).then_some(()))
     })?;
-    let credentials = Credentials::of(lab, "shop")?;
+    let credentials = Credentials::for_user(lab, "shop")?;
     writes(lab, &credentials)?;
     wait_presented(lab, &old)?;
     writes(lab, &credentials)?;
@@ -234,7 +234,7 @@ pub fn certificates_from_elsewhere(lab: &Lab) -> Result<()> {
     process::wait_for_slowly("the user's Secret to follow", LIMIT, || {
         Ok(entry(lab, "shop", "ca.crt")?.contains(&entry(lab, "own", "ca.crt")?).then_some(()))
     })?;
-    writes(lab, &Credentials::of(lab, "shop")?)?;
+    writes(lab, &Credentials::for_user(lab, "shop")?)?;
     presents_after(&|| set_source(json!({})))?;
     lab.kubectl(&["delete", "secret/own", "secret/secure-external-tls"])?;
     ensure!(containers == self::containers(lab)?, "a container was restarted");
@@ -284,7 +284,7 @@ pub struct Credentials {
 
 impl Credentials {
     /// Takes the Secret as it is now.
-    pub fn of(lab: &Lab, user: &str) -> Result<Self> {
+    pub fn for_user(lab: &Lab, user: &str) -> Result<Self> {
         let properties = lab.context.scratch("credentials")?.join("client.properties");
         std::fs::write(&properties, entry(lab, user, "client.properties")?)?;
         Ok(Self { bootstrap: entry(lab, user, "bootstrap.servers")?, properties })

@@ -40,7 +40,7 @@ pub fn previous_release_installed(lab: &Lab) -> Result<()> {
 
 /// The packaged chart replaces the previous release's operator without any values. No pod restarts.
 pub fn previous_operator_upgraded(lab: &Lab) -> Result<()> {
-    let tag = tag::of_build(lab.context)?;
+    let tag = tag::for_build(lab.context)?;
     load(lab, &image::programs(lab.context)?, &image::with_tag(&tag))?;
     let chart = dist::package_chart(lab.context, &tag, &lab.context.scratch("chart")?)?;
     replace_operator(lab, &chart, &tag)

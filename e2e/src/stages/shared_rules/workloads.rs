@@ -69,14 +69,14 @@ pub(super) fn lost_node(lab: &Lab) -> Result<()> {
 
     // A label confines the stateless pods to the node, and is given to another one later.
     lab.kubectl(&["label", "node", lost, "stateless=true"])?;
-    let of_nodes = json!({"spec": {"nodeSelector": {"kubernetes.io/hostname": survivor}}});
+    let for_nodes = json!({"spec": {"nodeSelector": {"kubernetes.io/hostname": survivor}}});
     let toleration = json!({"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 40});
     let stateless = json!({"spec": {
         "nodeSelector": {"stateless": "true"},
         "tolerations": [toleration],
         "terminationGracePeriodSeconds": 10,
     }});
-    create_all(lab, json!({}), &of_nodes, &stateless)?;
+    create_all(lab, json!({}), &for_nodes, &stateless)?;
     lab.kubectl(&["label", "node", survivor, "stateless=true"])?;
 
     let node = lab.kubernetes.node(lost);
@@ -104,13 +104,13 @@ fn switches(is_enabled: bool) -> Value {
 }
 
 /// Creates two clusters with `fields`, and the other workloads. The last two arguments are pod templates.
-fn create_all(lab: &Lab, mut fields: Value, of_nodes: &Value, stateless: &Value) -> Result<()> {
+fn create_all(lab: &Lab, mut fields: Value, for_nodes: &Value, stateless: &Value) -> Result<()> {
     let login = json!({"type": "scram-sha-512"});
     fields["listeners"] =
         json!([{"name": "apps", "port": 9093, "type": "internal", "tls": true, "authentication": login}]);
-    lab.apply(&manifest("standby", json!({"template": of_nodes}), fields.clone()))?;
+    lab.apply(&manifest("standby", json!({"template": for_nodes}), fields.clone()))?;
     fields["schemaRegistry"] = json!({"enabled": true, "replicas": 1, "template": stateless});
-    lab.apply(&manifest("c", json!({"template": of_nodes}), fields))?;
+    lab.apply(&manifest("c", json!({"template": for_nodes}), fields))?;
     create_topic(lab, "orders", json!({}))?;
 
     apply(lab, "KafkaUser", "workers", json!({"cluster": "c", "authentication": login}))?;

@@ -54,7 +54,7 @@ pub async fn consume(client: &Client<Machine>, topic: &ReadyTopic, count: u32) -
     let start = (0..topic.partitions).map(|index| {
         (TopicPartition::new(topic.name.clone(), PartitionIndex(index)), StartAt::Spec(OffsetSpec::Earliest))
     });
-    let mut consumer = Consumer::of_partitions(client.clone(), ConsumerConfig::default(), start);
+    let mut consumer = Consumer::for_partitions(client.clone(), ConsumerConfig::default(), start);
     let failed =
         |reason: String| Failure::new(format!("failed to read topic {} back: {reason}", topic.name), "");
     let mut seen = vec![false; count as usize];

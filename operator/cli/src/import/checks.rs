@@ -56,18 +56,18 @@ impl Checks for Ottla {
             }
 
             let violations = match resource {
-                AnyResource::KafkaCluster(cluster) => of_cluster(cluster),
+                AnyResource::KafkaCluster(cluster) => for_cluster(cluster),
                 AnyResource::KafkaTopic(topic) => {
                     let topic: KafkaTopic = Managed::declared(topic);
-                    of_topic(&topic, find(topic.cluster_namespace(), &topic.spec.cluster), &mut topics)
+                    for_topic(&topic, find(topic.cluster_namespace(), &topic.spec.cluster), &mut topics)
                 }
                 AnyResource::KafkaUser(user) => {
                     let user: KafkaUser = Managed::declared(user);
-                    of_user(&user, find(user.cluster_namespace(), &user.spec.cluster))
+                    for_user(&user, find(user.cluster_namespace(), &user.spec.cluster))
                 }
-                AnyResource::KafkaMirrorLink(link) => of_link(&Managed::declared(link), &clusters),
+                AnyResource::KafkaMirrorLink(link) => for_link(&Managed::declared(link), &clusters),
                 AnyResource::KafkaConnect(connect) => {
-                    of_connect(&Managed::declared(connect), &resources[..index])
+                    for_connect(&Managed::declared(connect), &resources[..index])
                 }
                 // Only the registry and the workers know more than the API server.
                 AnyResource::KafkaGroup(_) | AnyResource::KafkaSchema(_) | AnyResource::KafkaConnector(_) => {
@@ -115,7 +115,7 @@ fn stalls(verdicts: impl IntoIterator<Item = Verdict>) -> impl Iterator<Item = V
     verdicts.into_iter().filter(|it| it.health == Health::Stalled).map(|it| at_field(&it.message))
 }
 
-fn of_cluster(cluster: &KafkaCluster) -> Vec<Violation> {
+fn for_cluster(cluster: &KafkaCluster) -> Vec<Violation> {
     let mut stored = cluster.clone();
     stored.metadata.namespace.get_or_insert_with(|| "default".to_owned());
     let inputs = Inputs {
@@ -134,11 +134,11 @@ fn of_cluster(cluster: &KafkaCluster) -> Vec<Violation> {
     // The other problems are about the objects of a namespace, or repeat those of the broker.
     let problems = plan::cluster::plan(&Facts::new(inputs, plan::Objects::new())).problems;
     let invalid = problems.iter().filter(|problem| problem.reason == Reason::InvalidSpec);
-    invalid.map(|problem| at_field(&problem.message)).chain(broker_configs::of_cluster(cluster)).collect()
+    invalid.map(|problem| at_field(&problem.message)).chain(broker_configs::for_cluster(cluster)).collect()
 }
 
-fn of_topic(topic: &KafkaTopic, cluster: Option<&Cluster<'_>>, owners: &mut Owners) -> Vec<Violation> {
-    let mut violations = broker_configs::of_topic(&topic.spec, cluster.map(|cluster| cluster.resource));
+fn for_topic(topic: &KafkaTopic, cluster: Option<&Cluster<'_>>, owners: &mut Owners) -> Vec<Violation> {
+    let mut violations = broker_configs::for_topic(&topic.spec, cluster.map(|cluster| cluster.resource));
     if let Some(Cluster { grants, .. }) = cluster {
         violations.extend(stalls(topic.denial(grants)));
         if let Some(state_topic) = StateTopics::for_cluster(grants).get(topic.topic_name()) {
@@ -159,7 +159,7 @@ fn of_topic(topic: &KafkaTopic, cluster: Option<&Cluster<'_>>, owners: &mut Owne
     violations
 }
 
-fn of_user(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> Vec<Violation> {
+fn for_user(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> Vec<Violation> {
     let Some(Cluster { grants, facts, .. }) = cluster else { return Vec::new() };
     if let Some(denial) = user.denial(grants) {
         return stalls([denial]).collect();
@@ -183,7 +183,7 @@ fn of_user(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> Vec<Violation> {
     stalls([user, &without_credentials].map(verdict)).collect()
 }
 
-fn of_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Vec<Violation> {
+fn for_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Vec<Violation> {
     let beside = clusters.iter().filter(|cluster| cluster.may_be_in(&link.namespace));
     let rules = SecretRules::new(beside.flat_map(|cluster| cluster.facts.secret_names.clone()).collect());
     // The Secrets are taken to exist, with their label and keys.
@@ -208,7 +208,7 @@ fn of_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Vec
     stalls(verdicts).chain(filters.map(|it| Violation { path: format!("spec.{}", it.path), ..it })).collect()
 }
 
-fn of_connect(connect: &KafkaConnect, earlier: &[AnyResource]) -> Vec<Violation> {
+fn for_connect(connect: &KafkaConnect, earlier: &[AnyResource]) -> Vec<Violation> {
     let others = earlier.iter().filter_map(|resource| match resource {
         AnyResource::KafkaConnect(other) if other.spec.cluster == connect.spec.cluster => {
             Some(KafkaConnect { created_at: -1, ..Managed::declared(other) })

@@ -151,7 +151,12 @@ async fn observe(client: &Client<Machine>, target: &Target) -> Result<InitialSta
     let moving = client.list_partition_reassignments().await?;
     let brokers = client.describe_cluster().await?.brokers;
     let brokers = brokers.into_iter().map(|(broker, is_fenced)| (broker.id, is_fenced)).collect();
-    Ok(InitialState { current, moving, brokers, placement: Placement::of(client, &target.log_dirs).await? })
+    Ok(InitialState {
+        current,
+        moving,
+        brokers,
+        placement: Placement::describe(client, &target.log_dirs).await?,
+    })
 }
 
 impl InitialState {
@@ -224,7 +229,7 @@ async fn poll_until_complete(
         let mut moving_count = desired.replicas.keys().filter(|tp| moving.contains_key(tp)).count();
         let mut different_count = 0;
         if moving_count == 0 {
-            let progress = progress::of(client, desired).await?;
+            let progress = progress::measure(client, desired).await?;
             let count = |state| progress.iter().filter(|progress| progress.state == state).count();
             moving_count = count(State::Moving);
             different_count = count(State::Different);
@@ -251,7 +256,7 @@ async fn poll_until_complete(
         }
         idle_since = None;
         if moving_count < reported.0 || now.saturating_since(reported.1) >= REPORT_INTERVAL {
-            note(&summary(&progress::of(client, desired).await?));
+            note(&summary(&progress::measure(client, desired).await?));
             reported = (moving_count, now);
         }
         env.sleep_until((now + POLL_INTERVAL).min(deadline)).await;

@@ -20,7 +20,7 @@ pub struct Placement {
 
 impl Placement {
     /// Describes the log directories of those brokers in `desired` that are not fenced.
-    pub async fn of(client: &Client<Machine>, desired: &LogDirs) -> Result<Placement, ClientError> {
+    pub async fn describe(client: &Client<Machine>, desired: &LogDirs) -> Result<Placement, ClientError> {
         if desired.is_empty() {
             return Ok(Placement::default());
         }

@@ -46,7 +46,7 @@ struct Sizes {
 }
 
 /// The progress of each partition in `plan`.
-pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>, Failure> {
+pub async fn measure(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>, Failure> {
     let desired = &plan.replicas;
     let moving = client.list_partition_reassignments().await?;
     let metadata = client.all_topics().await?;
@@ -61,7 +61,7 @@ pub async fn of(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>
         nodes.extend(partition(tp).map(|partition| partition.leader));
     }
     let sizes = sizes(client, nodes).await?;
-    let placement = Placement::of(client, &plan.log_dirs).await?;
+    let placement = Placement::describe(client, &plan.log_dirs).await?;
     if let Some(error) = placement.dirs.values().find_map(|dirs| dirs.as_ref().err()) {
         return Err(error.clone().into());
     }
@@ -106,9 +106,9 @@ pub async fn leader_sizes(
     let leaders: BTreeMap<&TopicPartition, NodeId> =
         partitions.filter_map(|tp| Some((tp, metadata.leader(&tp.topic, tp.partition)?.0))).collect();
     let sizes = sizes(client, leaders.values().copied().collect()).await?;
-    let of_leader =
+    let for_leader =
         |(tp, leader): (&TopicPartition, NodeId)| Some((tp.clone(), *sizes.known.get(tp)?.get(&leader)?));
-    Ok(leaders.into_iter().filter_map(of_leader).collect())
+    Ok(leaders.into_iter().filter_map(for_leader).collect())
 }
 
 /// The sizes of all logs on the live brokers among `nodes`.

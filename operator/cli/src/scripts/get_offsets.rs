@@ -71,7 +71,7 @@ impl Options {
         };
         let partitions =
             partitions.ok_or_else(|| Error::usage("--partitions must be numbers separated by commas"))?;
-        Ok(vec![(TopicFilter::of_list(self.topic.as_deref().unwrap_or(".*"))?, partitions)])
+        Ok(vec![(TopicFilter::from_list(self.topic.as_deref().unwrap_or(".*"))?, partitions)])
     }
 }
 
@@ -92,7 +92,7 @@ fn rule(text: &str) -> Result<Rule, Error> {
     let range = range.ok_or_else(|| {
         Error::usage(format!("--topic-partitions: write '{text}' as TOPIC, TOPIC:1 or TOPIC:1-3"))
     })?;
-    Ok((TopicFilter::of_list(if topic.is_empty() { ".*" } else { topic })?, vec![range]))
+    Ok((TopicFilter::from_list(if topic.is_empty() { ".*" } else { topic })?, vec![range]))
 }
 
 pub async fn run(env: Machine, options: Options) -> Result<(), Error> {

@@ -177,7 +177,7 @@ async fn current_json(client: &Client<Machine>, assignment: &Assignment) -> Resu
             replicas.entry(*id).or_default().insert(partition.clone(), String::new());
         }
     }
-    let log_dirs = Placement::of(client, &replicas).await?.origins(&replicas);
+    let log_dirs = Placement::describe(client, &replicas).await?.origins(&replicas);
     Ok(json(&Target { replicas: assignment.clone(), log_dirs }))
 }
 

@@ -16,7 +16,7 @@ impl TopicFilter {
     }
 
     /// The value of `--topic`, in which commas separate alternatives, and spaces and outer quotes mean nothing.
-    pub fn of_list(list: &str) -> Result<Self, Error> {
+    pub fn from_list(list: &str) -> Result<Self, Error> {
         Self::exact(list.trim().replace(',', "|").replace(' ', "").trim_matches(['"', '\'']))
     }
 
@@ -51,8 +51,8 @@ mod tests {
         for (list, expected) in
             [("a", "a"), ("'a, b'", "a b"), ("a.*", "a ab"), ("(?!__).*", "a ab b"), ("", "")]
         {
-            assert_eq!(TopicFilter::of_list(list).unwrap().select(&topics).unwrap().join(" "), expected);
+            assert_eq!(TopicFilter::from_list(list).unwrap().select(&topics).unwrap().join(" "), expected);
         }
-        assert!(TopicFilter::of_list("*").is_err() && TopicFilter::of_list("a)|(b").is_err());
+        assert!(TopicFilter::from_list("*").is_err() && TopicFilter::from_list("a)|(b").is_err());
     }
 }

@@ -145,7 +145,7 @@ impl Options {
     async fn matching_topics(&self, client: &Client<Machine>) -> Result<Vec<String>, Error> {
         let metadata = client.all_topics().await?;
         let topics = metadata.topics.values().filter(|topic| !(self.exclude_internal && topic.is_internal));
-        TopicFilter::of_list(self.topic.as_deref().unwrap_or(".*"))?.select(topics.map(|topic| &topic.name))
+        TopicFilter::from_list(self.topic.as_deref().unwrap_or(".*"))?.select(topics.map(|topic| &topic.name))
     }
 
     fn require_match(&self, topics: &[String]) -> Result<(), Error> {

@@ -76,10 +76,10 @@ pub(super) fn read(variables: &BTreeMap<String, String>, root: &Path) -> Result<
         ..Default::default()
     };
     // The further lines of a private key would be keys, so only their places are shown.
-    let of_file = |(key, entry): (&String, &properties::Property)| {
+    let from_file = |(key, entry): (&String, &properties::Property)| {
         (key.clone(), format!("{} of {}", entry.place, mounted.display()))
     };
-    let mut sources: BTreeMap<String, String> = configuration.properties.iter().map(of_file).collect();
+    let mut sources: BTreeMap<String, String> = configuration.properties.iter().map(from_file).collect();
     let mut for_java = Vec::new();
     // Bitnami's image reads only its own spelling, so that comes last.
     let (bitnami, others): (Vec<_>, Vec<_>) =

@@ -47,7 +47,7 @@ fn objects(conditions: &[Value]) -> Objects {
 }
 
 fn summarise(objects: &Objects) -> Value {
-    summary::of(&objects.clusters[0], objects)
+    summary::summarize(&objects.clusters[0], objects)
 }
 
 fn ready() -> Value {

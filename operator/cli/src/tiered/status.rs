@@ -37,7 +37,7 @@ pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     let mut recovery = None;
     let view = if args.topics.is_empty() {
         let responses = client.describe_remote_storage_of_all(RemoteSelection::All).await?;
-        recovery = Recovery::of(responses.iter().flat_map(|(_, it)| it));
+        recovery = Recovery::from_responses(responses.iter().flat_map(|(_, it)| it));
         let columns = &["BROKER", "STATE", "BUCKET", "GENERATION", "LEADERS", "REMOTE", "LAG"];
         View {
             kind: "RemoteBroker",

@@ -86,7 +86,7 @@ fn availability(responses: &Responses) -> Result<Availability> {
         );
     }
 
-    Ok(if let Some(recovery) = Recovery::of(described.iter().copied()) {
+    Ok(if let Some(recovery) = Recovery::from_responses(described.iter().copied()) {
         Availability::Described(Box::new(recovery))
     } else if described.iter().any(|response| response.report().is_some()) {
         Availability::Denied

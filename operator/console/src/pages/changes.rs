@@ -35,7 +35,7 @@ pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
         connectors: Ok(Vec::new()),
         lacks_other_namespaces: false,
     };
-    Ok(Some(admin::summary::of(cluster, &objects)))
+    Ok(Some(admin::summary::summarize(cluster, &objects)))
 }
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {

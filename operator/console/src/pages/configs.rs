@@ -7,12 +7,12 @@ use serde_json::{Value, json};
 use crate::call::Call;
 use crate::error::{Kind, Result, needing, only};
 
-pub async fn of_topic(call: &Call<'_>) -> Result<Value> {
+pub async fn for_topic(call: &Call<'_>) -> Result<Value> {
     let name = &call.topic().await?.name;
     describe(call, ConfigResource::topic(name), &format!("DescribeConfigs on topic {name}")).await
 }
 
-pub async fn of_broker(call: &Call<'_>) -> Result<Value> {
+pub async fn for_broker(call: &Call<'_>) -> Result<Value> {
     let id = call.text("broker");
     let snapshot = call.snapshot().await?;
     match snapshot.brokers.iter().find(|(broker, _)| id.parse().map(NodeId) == Ok(broker.id)) {

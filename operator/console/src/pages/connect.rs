@@ -59,7 +59,7 @@ fn health(resource: &Value) -> &'static str {
 }
 
 /// Its name and health, and these fields of its spec and status.
-fn row(resource: &Value, of_spec: &[&str], of_status: &[&str]) -> Value {
+fn row(resource: &Value, from_spec: &[&str], of_status: &[&str]) -> Value {
     let metadata = &resource["metadata"];
     let ready = Some(condition(resource, "Ready")).filter(|_| is_observed(resource));
     let mut row = json!({
@@ -69,7 +69,7 @@ fn row(resource: &Value, of_spec: &[&str], of_status: &[&str]) -> Value {
         "reason": ready.map(|it| &it["reason"]),
         "message": ready.map(|it| &it["message"]),
     });
-    for (part, fields) in [("spec", of_spec), ("status", of_status)] {
+    for (part, fields) in [("spec", from_spec), ("status", of_status)] {
         fields.iter().for_each(|field| row[field] = resource[part][field].clone());
     }
     row

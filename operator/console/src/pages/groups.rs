@@ -64,7 +64,7 @@ pub async fn describe(call: &Call<'_>) -> Result<DescribedGroup> {
 }
 
 pub async fn positions(call: &Call<'_>, group: &DescribedGroup) -> Result<Positions> {
-    Ok(Positions::read(&call.client, OffsetKind::of(group.kind), &group.id).await?)
+    Ok(Positions::read(&call.client, OffsetKind::for_group_kind(group.kind), &group.id).await?)
 }
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {

@@ -32,7 +32,7 @@ impl TopicOwners {
         Self { owners, failure }
     }
 
-    pub fn of(&self, topic: &str) -> Option<&Owner> {
+    pub fn owner(&self, topic: &str) -> Option<&Owner> {
         self.owners.get(topic)
     }
 }
@@ -66,7 +66,7 @@ pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
     call.session.snapshots.forget();
     let snapshot = call.snapshot().await?;
     let owners = TopicOwners::read(call, &snapshot, true).await;
-    if let Some(Owner { kind, name, .. }) = owners.of(topic) {
+    if let Some(Owner { kind, name, .. }) = owners.owner(topic) {
         return Err(
             Kind::Conflict.error(format!("{kind} {name} owns topic {topic}. Change that resource instead."))
         );

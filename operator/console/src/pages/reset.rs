@@ -99,7 +99,7 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
             .ok_or_else(|| Kind::Invalid.error(format!("The new offset of {partition} is not valid.")))?;
         offsets.insert(partition, Offset(offset).into());
     }
-    let outcomes = call.client.set_group_offsets(OffsetKind::of(group.kind), id, &offsets).await;
+    let outcomes = call.client.set_group_offsets(OffsetKind::for_group_kind(group.kind), id, &offsets).await;
     let done = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).count();
     if done > 0 {
         call.record_change("reset a group's offsets", id);

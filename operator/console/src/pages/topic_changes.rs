@@ -52,7 +52,7 @@ pub async fn create(call: &Call<'_>) -> Result<Value> {
         wait_until(call, |metadata| metadata.topics.contains_key(&name)).await;
         call.record_change("created a topic", &name);
     }
-    Ok(json!({"warnings": risks::of_new(&call.client, &topic, &created)}))
+    Ok(json!({"warnings": risks::for_new(&call.client, &topic, &created)}))
 }
 
 pub async fn set_config(call: &Call<'_>) -> Result<Value> {
@@ -68,7 +68,7 @@ pub async fn set_config(call: &Call<'_>) -> Result<Value> {
     if !is_dry_run {
         call.record_change("changed a topic's config", &format!("{name} {key}"));
     }
-    let warnings = risks::of_altered(&call.client, name, &change).await;
+    let warnings = risks::for_altered(&call.client, name, &change).await;
     Ok(json!({"warnings": warnings}))
 }
 

@@ -101,7 +101,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     let mut page = call.page(&topics, |topic| {
         let groups = readers.get(topic.name).map_or(&[][..], Vec::as_slice);
         let mut row = json!(topic);
-        row["owner"] = json!(owners.of(topic.name));
+        row["owner"] = json!(owners.owner(topic.name));
         row["groups"] = groups.iter().take(GROUPS_NAMED_MAX).map(|(id, _)| json!(id)).collect();
         row["groupCount"] = json!(groups.len());
         row
@@ -125,11 +125,11 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     let owners = TopicOwners::read(call, &snapshot, false).await;
     let readers = readers(&snapshot);
     let mut value = json!(summary(&snapshot, topic, &readers, &call.session.snapshots.history.lock().rates));
-    value["owner"] = json!(owners.of(name));
+    value["owner"] = json!(owners.owner(name));
     value["groups"] = json!(readers.get(name).map_or(&[][..], Vec::as_slice));
     value["groupsFailure"] = json!(snapshot.groups_failure());
     value["ownersFailure"] = json!(owners.failure);
-    let risks = tokio::time::timeout(RISKS_TIME_MAX, admin::risks::of_altered(&call.client, name, &[]));
+    let risks = tokio::time::timeout(RISKS_TIME_MAX, admin::risks::for_altered(&call.client, name, &[]));
     value["warnings"] = json!(risks.await.ok());
     value["hasRegistry"] = json!(call.target.registry.is_some());
     value["isKubernetes"] = json!(call.resources().is_some_and(|(resources, _)| resources.is_kubernetes()));

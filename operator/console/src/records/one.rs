@@ -55,7 +55,7 @@ async fn fetch(
         .transpose()?
         .filter(|it| it.offset == offset)
         .ok_or_else(|| missing(partition, offset))?;
-    Ok((record, transactions::of_last(&records, isolation(call))))
+    Ok((record, transactions::for_last(&records, isolation(call))))
 }
 
 pub async fn one(call: &Call<'_>) -> Result<Response> {

@@ -119,7 +119,7 @@ async fn read(
                 Direction::Backward if has_more => drop(kept.pop_front()),
                 _ => {}
             }
-            kept.push_back((record, transactions::of_last(&records, isolation)));
+            kept.push_back((record, transactions::for_last(&records, isolation)));
         }
         if turn.elapsed() > TURN_TIME {
             tokio::task::yield_now().await;

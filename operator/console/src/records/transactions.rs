@@ -13,7 +13,7 @@ const FETCH_BYTES: i32 = 256 << 10;
 const TIME_MAX: Duration = Duration::from_secs(5);
 
 /// What is known so far of the transaction of the record that `records` returned last; `None` if it has none.
-pub fn of_last(records: &FetchedRecords, isolation: IsolationLevel) -> Option<&'static str> {
+pub fn for_last(records: &FetchedRecords, isolation: IsolationLevel) -> Option<&'static str> {
     let known = if isolation == IsolationLevel::ReadCommitted { "committed" } else { "unknown" };
     records.batch_header()?.attributes.is_transactional().then_some(known)
 }

@@ -164,11 +164,11 @@ pub async fn offsets(
 }
 
 async fn log_dirs(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<NodeId, Result<Vec<LogDir>>> {
-    let of_broker = |id: NodeId| async move {
+    let for_broker = |id: NodeId| async move {
         let call = async { crate::error::only(client.describe_log_dirs(&[id]).await) };
         (id, within(client, "its log directories", call, needing("Describe on the cluster")).await)
     };
-    join_all(metadata.brokers.keys().copied().map(of_broker)).await.into_iter().collect()
+    join_all(metadata.brokers.keys().copied().map(for_broker)).await.into_iter().collect()
 }
 
 async fn min_isr(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<String, usize> {
@@ -192,7 +192,7 @@ async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
     let listed = within(client, "all groups", client.list_groups(&[], &[]), Error::from).await?;
     let deadline = tokio::time::Instant::now() + PART_TIME_MAX;
     let with_offsets = |listed: client::ListedGroup| async move {
-        let kind = OffsetKind::of(&listed.kind);
+        let kind = OffsetKind::for_group_kind(&listed.kind);
         let mut committed = None;
         let mut share = ShareOffsets::new();
         if tokio::time::Instant::now() < deadline

@@ -13,7 +13,7 @@ fn chosen(listeners: &[[&str; 4]]) -> Vec<String> {
         "spec": {"listeners": listeners.iter().map(spec).collect::<Vec<_>>()},
         "status": {"listeners": listeners.iter().map(status).collect::<Vec<_>>()},
     });
-    Target::of(&cluster, None).listeners.into_iter().map(|it| it.keys[BOOTSTRAP].clone()).collect()
+    Target::for_cluster(&cluster, None).listeners.into_iter().map(|it| it.keys[BOOTSTRAP].clone()).collect()
 }
 
 #[test]

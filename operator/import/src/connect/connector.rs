@@ -16,7 +16,7 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     let spec = source.root().get("spec");
     let connect = inventory.connects.iter().find(|it| belongs_to(source, it));
     let config = spec.get("config");
-    let providers = connect.map_or(Providers::UNKNOWN, |it| Providers::of(it));
+    let providers = connect.map_or(Providers::UNKNOWN, |it| Providers::for_connect(it));
     if metadata::cluster_label(source).is_none() {
         source
             .root()

@@ -42,14 +42,14 @@ fn placeholders(text: &str) -> impl Iterator<Item = (&str, &str)> {
 }
 
 /// Whether a Secret is a cluster's, which `spec.secrets` refuses.
-pub(super) fn is_of_ca(secret: &str) -> bool {
+pub(super) fn is_ca_secret(secret: &str) -> bool {
     ["-cluster-ca", "-clients-ca"].iter().any(|end| secret.trim_end_matches("-cert").ends_with(end))
 }
 
 impl<'a> Providers<'a> {
     pub(super) const UNKNOWN: Self = Self { namespace: "", known: None };
 
-    pub(super) fn of(connect: &'a Source) -> Self {
+    pub(super) fn for_connect(connect: &'a Source) -> Self {
         let mut known = BTreeMap::from(
             ["strimzienv", "strimzifile", "strimzidir"].map(|name| (name, Provider::Unavailable)),
         );
@@ -76,7 +76,7 @@ impl<'a> Providers<'a> {
         let (namespace, secret) = path.split_once('/').unwrap_or(("", path));
         let is_served = *self.known.as_ref()?.get(name)? == Provider::Secrets
             && crate::inventory::may_share(namespace, self.namespace);
-        (is_served && !is_of_ca(secret)).then_some((secret, key))
+        (is_served && !is_ca_secret(secret)).then_some((secret, key))
     }
 
     /// The Secrets that these configs read.

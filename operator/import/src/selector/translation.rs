@@ -54,7 +54,7 @@ impl Candidates<'_> {
         }
         let (managed, own): (Vec<_>, Vec<_>) = selector.iter().cloned().partition(|it| is_managed(&it.key));
         let unknown = self.unknown_values(&managed);
-        if let Some((key, value)) = unknown.iter().find(|(key, value)| is_of_converted_kind(key, value)) {
+        if let Some((key, value)) = unknown.iter().find(|(key, value)| selects_converted_kind(key, value)) {
             return Translation::Impossible(format!(
                 "no pod of the input has the label {key}={value}: import its resource in the same run, or select by \
                  {CLUSTER} or {LINK} once it runs on Ottla"
@@ -149,7 +149,7 @@ impl Candidates<'_> {
         let is_exact = |selector: &Vec<Requirement>, desired: &[&Labels]| {
             self.pods.iter().all(|pods| all_hold(selector, &pods.after) == desired.contains(&&pods.after))
         };
-        let of_nodes = |nodes: &[&Labels], key: &str| {
+        let for_nodes = |nodes: &[&Labels], key: &str| {
             let scope = values(key, nodes);
             let pools = values(POOL, nodes);
             let brokers = Requirement::one_of(SERVES_CLIENTS, ["true"]);
@@ -168,14 +168,14 @@ impl Candidates<'_> {
         };
         let mut alternatives = Vec::new();
         if !nodes.is_empty() {
-            match of_nodes(&nodes, if is_named { CLUSTER } else { APP_NAME }) {
+            match for_nodes(&nodes, if is_named { CLUSTER } else { APP_NAME }) {
                 Some(selector) => alternatives.push(selector),
                 None => {
                     let mut by_cluster: BTreeMap<_, Vec<&Labels>> = BTreeMap::new();
                     nodes
                         .iter()
                         .for_each(|labels| by_cluster.entry(labels.get(CLUSTER)).or_default().push(labels));
-                    alternatives.extend(by_cluster.values().filter_map(|nodes| of_nodes(nodes, CLUSTER)));
+                    alternatives.extend(by_cluster.values().filter_map(|nodes| for_nodes(nodes, CLUSTER)));
                 }
             }
         }
@@ -192,7 +192,7 @@ impl Candidates<'_> {
 }
 
 /// Whether only the pods of a `Kafka` or a `KafkaMirrorMaker2` have this label.
-fn is_of_converted_kind(key: &str, value: &str) -> bool {
+fn selects_converted_kind(key: &str, value: &str) -> bool {
     match key {
         "strimzi.io/name" => ["-kafka", "-zookeeper", "-mirrormaker2"].iter().any(|end| value.ends_with(end)),
         "strimzi.io/kind" => matches!(value, "Kafka" | "KafkaMirrorMaker2"),

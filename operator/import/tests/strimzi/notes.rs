@@ -112,14 +112,14 @@ fn a_client_certificate_that_nothing_reissues_needs_an_edit() {
     let cluster = |spec: &str| kafka("authentication: {type: tls}", "", spec) + &nodes();
     let managed = cluster("entityOperator: {userOperator: {}}");
     let user = |kind: &str| document("KafkaUser", "u", &format!("authentication: {{type: {kind}}}"));
-    let of_listener = "listeners[0].authentication.type";
-    let of_user = "spec.authentication.type";
+    let for_listener = "listeners[0].authentication.type";
+    let for_user = "spec.authentication.type";
     for (input, field, expected) in [
-        (managed.clone() + &user("tls-external"), of_user, Outcome::NeedsEdit),
-        (user("tls-external"), of_user, Outcome::NeedsEdit),
-        (cluster(""), of_listener, Outcome::NeedsEdit),
-        (cluster("") + &user("tls"), of_listener, Outcome::Changed),
-        (managed.clone(), of_listener, Outcome::Changed),
+        (managed.clone() + &user("tls-external"), for_user, Outcome::NeedsEdit),
+        (user("tls-external"), for_user, Outcome::NeedsEdit),
+        (cluster(""), for_listener, Outcome::NeedsEdit),
+        (cluster("") + &user("tls"), for_listener, Outcome::Changed),
+        (managed.clone(), for_listener, Outcome::Changed),
     ] {
         let (outcome, message) = note_on(&input, field);
         assert_eq!(outcome, expected, "{input}");

@@ -50,7 +50,7 @@ fn selectors(input: &str, list: &str, field: &str) -> String {
     terms.iter().map(|term| text(term.pointer(field).unwrap())).collect::<Vec<_>>().join(" | ")
 }
 
-fn of_first_pool(input: &str, kind: &str) -> String {
+fn for_first_pool(input: &str, kind: &str) -> String {
     selectors(input, &format!("/spec/pools/0/template/spec/affinity/{kind}/{REQUIRED}"), "/labelSelector")
 }
 
@@ -68,7 +68,7 @@ fn brokers_and_zookeeper_stay_apart() {
         ),
         (labels("strimzi.io/component-type: kafka, strimzi.io/cluster: shop"), "cluster=shop,pool=kafka"),
     ] {
-        assert_eq!(of_first_pool(&legacy("podAntiAffinity", &term), "podAntiAffinity"), expected, "{term}");
+        assert_eq!(for_first_pool(&legacy("podAntiAffinity", &term), "podAntiAffinity"), expected, "{term}");
     }
 }
 
@@ -105,7 +105,7 @@ fn every_label_of_node_pools_is_translated() {
         (expression("strimzi.io/name", "Like", "shop"), "edit"),
     ] {
         let input = kraft("podAntiAffinity", &term);
-        assert_eq!(of_first_pool(&input, "podAntiAffinity"), expected, "{term}");
+        assert_eq!(for_first_pool(&input, "podAntiAffinity"), expected, "{term}");
         assert!(!import(&input).manifest.contains("LabelKeys"), "{term}");
     }
 }
@@ -116,7 +116,7 @@ fn an_affinity_that_cannot_be_met_as_before_needs_an_edit() {
         labels("strimzi.io/name: shop-entity-operator"),
         expression("app.kubernetes.io/name", "In", "kafka, redis"),
     ] {
-        assert_eq!(of_first_pool(&kraft("podAffinity", &term), "podAffinity"), "edit", "{term}");
+        assert_eq!(for_first_pool(&kraft("podAffinity", &term), "podAffinity"), "edit", "{term}");
     }
 }
 

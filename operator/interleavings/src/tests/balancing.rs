@@ -78,7 +78,8 @@ fn busy_leaders_are_separated_after_a_full_window() {
             while leaders(harness)[busy[0]] == leaders(harness)[busy[1]] {
                 assert!(minutes() < 40, "{}", status(harness));
                 let starts = busy.iter().map(|it| (orders(*it as i32), StartAt::Offset(Offset(0))));
-                let mut consumer = Consumer::of_partitions(client.clone(), ConsumerConfig::default(), starts);
+                let mut consumer =
+                    Consumer::for_partitions(client.clone(), ConsumerConfig::default(), starts);
                 consumer.poll(Duration::from_secs(1)).await.unwrap();
                 harness.pause(1000..1001).await;
             }

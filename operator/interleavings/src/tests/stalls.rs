@@ -22,16 +22,16 @@ fn progress_markers(harness: &Harness) -> [(&'static str, Vec<Value>); 8] {
     let of = |kind, name: &str, pointer| {
         json!(harness.get(kind, name).and_then(|one| one.pointer(pointer).cloned()))
     };
-    let of_nodes =
+    let for_nodes =
         |kind, prefix, pointer| (0..3).map(|id| of(kind, &format!("{prefix}-{id}"), pointer)).collect();
     let metadata = harness.metadata();
     [
         ("Identity", vec![of(SECRET, "demo-identity", "/data/formedNodes")]),
         ("Certificates", vec![of(SECRET, "demo-certificates", "/data/node.pem")]),
         ("Objects", vec![of(SERVICE, BOOTSTRAP, "/metadata/uid")]),
-        ("Storage", of_nodes(PVC, "data-demo-nodes", "/spec/resources")),
+        ("Storage", for_nodes(PVC, "data-demo-nodes", "/spec/resources")),
         ("Configuration", vec![json!(metadata.config(&ConfigResource::cluster_default()).get(DYNAMIC_KEY))]),
-        ("Restarts", of_nodes(POD, "demo-nodes", "/metadata/uid")),
+        ("Restarts", for_nodes(POD, "demo-nodes", "/metadata/uid")),
         ("Scale", vec![of(PVC, REMOVED_PVC, "/metadata/uid")]),
         ("Topics", vec![json!(metadata.topic(NOTES).is_some())]),
     ]

@@ -14,7 +14,7 @@ use super::{counterparts, describe, has_effect};
 use crate::link::caches::DerivedAcls;
 use crate::link::{Link, Session};
 use crate::mark::digest;
-use crate::problem::{Side, is_denied, of_link, some_of};
+use crate::problem::{Side, for_link, is_denied, some_of};
 use crate::route::Routes;
 use crate::store::{links, read_report, read_values};
 
@@ -144,7 +144,7 @@ pub(super) async fn copy<E: Env>(
     let warning = |(acls, what): (Vec<&Acl>, &str)| {
         let names = some_of(acls.iter().map(|acl| describe(acl)));
         let message = format!("{what}: {names}; remove them, or create them on the other cluster too");
-        (!acls.is_empty()).then(|| of_link(Reason::AclsKept, message))
+        (!acls.is_empty()).then(|| for_link(Reason::AclsKept, message))
     };
     let cases = [
         (

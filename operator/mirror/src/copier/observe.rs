@@ -226,7 +226,7 @@ pub(super) async fn observe<E: Env>(
             let mut first = source.start;
             if stable_ends.contains_key(topic_partition) {
                 let beginning = beginnings.entry(topic_partition.topic.clone()).or_insert_with(|| {
-                    Beginning::of(&session.store, &topic_partition.topic, route.source_id)
+                    Beginning::for_topic(&session.store, &topic_partition.topic, route.source_id)
                 });
                 let noted =
                     beginning.as_ref().and_then(|beginning| beginning.offset(topic_partition.partition.0));

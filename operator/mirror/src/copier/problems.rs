@@ -6,12 +6,12 @@ use model::{ErrorCode, TopicPartition};
 use records::BatchError;
 
 use super::convert::Failure;
-use crate::problem::{Side, of_link};
+use crate::problem::{Side, for_link};
 
 pub(super) fn fetch_problem(partition: &TopicPartition, failure: FetchFailure) -> Problem {
     match failure {
         // The next start compares the offsets and names the range.
-        FetchFailure::OutOfRange | FetchFailure::Interrupted | FetchFailure::Truncated { .. } => of_link(
+        FetchFailure::OutOfRange | FetchFailure::Interrupted | FetchFailure::Truncated { .. } => for_link(
             Reason::SourceUnavailable,
             format!("the position in {partition} is outside the source's log"),
         ),
@@ -46,7 +46,7 @@ pub(super) fn conversion_problem(partition: &TopicPartition, failure: Failure) -
             ),
         ),
     };
-    of_link(reason, message)
+    for_link(reason, message)
 }
 
 pub(super) fn write_problem(error: &ClientError) -> Problem {

@@ -11,7 +11,7 @@ use model::{LeaderEpoch, Offset, PartitionIndex, TopicPartition};
 use super::Failback;
 use super::plan::Truncation;
 use crate::link::{Link, has_members, positions_of};
-use crate::problem::{Side, is_unsupported, of_link, some_of};
+use crate::problem::{Side, for_link, is_unsupported, some_of};
 
 const CONCURRENT_GROUPS: usize = 8;
 
@@ -47,7 +47,7 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
          stop their consumers",
         some_of(active)
     );
-    Err(of_link(Reason::Diverged, message))
+    Err(for_link(Reason::Diverged, message))
 }
 
 async fn lower_one<E: Env>(
@@ -55,7 +55,7 @@ async fn lower_one<E: Env>(
     group: &ListedGroup,
     truncations: &BTreeMap<TopicPartition, Offset>,
 ) -> Result<(), ClientError> {
-    let kind = OffsetKind::of(&group.kind);
+    let kind = OffsetKind::for_group_kind(&group.kind);
     let mut commits = BTreeMap::new();
     let current =
         match positions_of(&link.target, kind, &group.id, &|partition| truncations.contains_key(partition))

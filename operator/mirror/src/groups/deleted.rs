@@ -13,7 +13,7 @@ use super::offset::Copied;
 use super::translate::{key, key_prefix};
 use super::{CONCURRENT_GROUPS, Synced, failure};
 use crate::link::{Session, offsets_of, positions_of};
-use crate::problem::{Side, cause, is_denied, is_unsupported, of_link, some_of};
+use crate::problem::{Side, cause, for_link, is_denied, is_unsupported, some_of};
 use crate::route::Route;
 
 /// For each group, partitions of the source.
@@ -92,7 +92,7 @@ pub(super) async fn remove<E: Env>(
              would skip records on the target; grant Delete on them there, or delete the offsets yourself",
             some_of(kept)
         );
-        synced.warnings.push(of_link(Reason::GroupOffsetsKept, message));
+        synced.warnings.push(for_link(Reason::GroupOffsetsKept, message));
     }
 }
 

@@ -11,7 +11,7 @@ use model::ErrorCode;
 
 use super::{CONCURRENT_GROUPS, Fetched, Synced, failure};
 use crate::link::Session;
-use crate::problem::{Side, cause, is_denied, is_unsupported, of_link, some_of};
+use crate::problem::{Side, cause, for_link, is_denied, is_unsupported, some_of};
 use crate::route::Route;
 
 /// Followed by a group's id, the key of its configs as they were last copied.
@@ -56,7 +56,7 @@ impl LeftOut {
                  ({error}); {remedy}, or add them to groups.exclude",
                 some_of(groups)
             );
-            of_link(Reason::ShareGroupsNotCopied, message)
+            for_link(Reason::ShareGroupsNotCopied, message)
         })
     }
 }
@@ -72,7 +72,7 @@ pub(super) async fn fetch<'a, E: Env>(
     let mut requests = Vec::new();
     let mut fetched = Fetched::new();
     for group in groups {
-        if OffsetKind::of(&group.kind) == OffsetKind::Share && link.selects_group_id(&group.id) {
+        if OffsetKind::for_group_kind(&group.kind) == OffsetKind::Share && link.selects_group_id(&group.id) {
             requests
                 .push(async move { (group, link.source.describe_share_offsets(&group.id).await) }.boxed());
         }

@@ -127,7 +127,7 @@ pub(super) async fn translate<'a, E: Env>(
             }
             Err(error) => return Err(failure(Side::Target, "fetch offsets", &error)),
         };
-        let mut of_group = Vec::new();
+        let mut for_group = Vec::new();
         for (topic_partition, commit) in offsets {
             let (Some(route), source, progress) =
                 (routes.get(&topic_partition.topic), commit.offset.0, progresses.get(&topic_partition))
@@ -192,9 +192,9 @@ pub(super) async fn translate<'a, E: Env>(
                 topic_id: route.target_id,
                 ..commit
             };
-            of_group.push(Translated { key, target, offsets, commit, is_stored: stored.is_some() });
+            for_group.push(Translated { key, target, offsets, commit, is_stored: stored.is_some() });
         }
-        translated.push((group, of_group));
+        translated.push((group, for_group));
     }
     Ok(translated)
 }

@@ -11,7 +11,7 @@ use model::TopicPartition;
 use super::{Offsets, offsets};
 use crate::link::Session;
 use crate::partition::{PartitionState, Progress};
-use crate::problem::of_topic;
+use crate::problem::for_topic;
 
 /// How far a partition was copied before its offsets were listed.
 pub(super) struct Position {
@@ -115,7 +115,7 @@ pub(super) fn kept_histories(positions: &BTreeMap<TopicPartition, Position>) -> 
                       the topic's retention.ms on the target"
         };
         let message = format!("topic {topic} on the target has older records than the source, and {outlook}");
-        of_topic(Reason::OlderRecordsKept, topic, message)
+        for_topic(Reason::OlderRecordsKept, topic, message)
     };
     follows.into_iter().map(warning).collect()
 }

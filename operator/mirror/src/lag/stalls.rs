@@ -12,7 +12,7 @@ use model::{Instant, TopicPartition};
 use super::stable_offsets;
 use crate::link::Link;
 use crate::partition::PartitionState;
-use crate::problem::{of_link, of_partition};
+use crate::problem::{for_link, for_partition};
 
 /// Longer than it takes to replace a silent connection.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -101,7 +101,7 @@ fn problem<E: Env>(
         link.env().now().saturating_since(since).as_secs(),
         state.lag.records(),
     );
-    of_partition(partition, of_link(Reason::NoProgress, message))
+    for_partition(partition, for_link(Reason::NoProgress, message))
 }
 
 /// The address of a partition's leader.

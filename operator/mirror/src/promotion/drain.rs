@@ -55,7 +55,8 @@ pub(super) async fn measure<E: Env>(
             Some((_, Err(error))) => fail(Side::Target.failed("find the log ends", &error)),
             Some((Ok(ends), Ok(copied))) => {
                 it.ends = Some(copied.clone());
-                it.topic.is_drained = copied.len() >= ends.len() && Ends::of(&copied) == Ends::of(&ends);
+                it.topic.is_drained =
+                    copied.len() >= ends.len() && Ends::from_offsets(&copied) == Ends::from_offsets(&ends);
                 let positions = partitions(name, ends.len()).into_iter().zip(copied.into_iter().zip(ends));
                 behind.extend(positions.filter(|(_, (copied, end))| copied < end));
             }

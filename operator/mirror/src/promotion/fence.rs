@@ -8,7 +8,7 @@ use env::Env;
 use super::step::Fence;
 use crate::link::Link;
 use crate::mark::{FENCE_SUFFIX, Info, Stage};
-use crate::problem::of_topic;
+use crate::problem::for_topic;
 use crate::switch::change;
 
 /// The state of a source topic, and for [`Fence::Impossible`] the problem. `marked` is `None` on a source without marks,
@@ -51,7 +51,7 @@ pub(super) fn state<E: Env>(
         "topic {name} cannot be made read-only on the source, because {obstacle}; stop its producers, then set \
          writersStopped: true {place}"
     );
-    (Fence::Impossible, Some(of_topic(Reason::WritersNotStopped, name, message)))
+    (Fence::Impossible, Some(for_topic(Reason::WritersNotStopped, name, message)))
 }
 
 /// The change that fences a topic for the promotion of `copy`.
@@ -83,7 +83,7 @@ pub(super) fn lift(marked: &MirrorTopic) -> Result<MirrorChange, Problem> {
             "the promotion of topic {name} is cancelled, but it stays read-only on the source, because another link has \
              promoted it too; if no other cluster has made it writable, run 'ottla mirror release {name}' on the source"
         );
-        return Err(of_topic(Reason::TopicHasAnotherOrigin, name, message));
+        return Err(for_topic(Reason::TopicHasAnotherOrigin, name, message));
     }
     let mark = match fence.replaced {
         Some(replaced) => replaced.mark(""),

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::findings::accepted_until;
 use crate::link::Session;
 use crate::mark::digest;
-use crate::problem::of_link;
+use crate::problem::for_link;
 
 const KEY: &str = "approval";
 /// The most characters of a wrong approval that a message quotes.
@@ -71,5 +71,5 @@ pub(super) fn ignored(approval: Option<&str>, requested: Option<&str>) -> Option
         }
     };
     let quoted: String = approval.chars().take(QUOTED_MAX).collect();
-    Some(of_link(Reason::ApprovalIgnored, format!("the approval '{quoted}' is ignored: {advice}")))
+    Some(for_link(Reason::ApprovalIgnored, format!("the approval '{quoted}' is ignored: {advice}")))
 }

@@ -15,7 +15,7 @@ use super::provenance::Provenance;
 use crate::filters::{Filters, is_internal};
 use crate::findings::recovery_advice;
 use crate::mark::{DIVERGED_SUFFIX, Ends, FENCE_SUFFIX, Info, STOPPING_SUFFIX, Stage};
-use crate::problem::of_topic;
+use crate::problem::for_topic;
 use crate::route::Route;
 
 const TOPIC_NAME_BYTES_MAX: usize = 249;
@@ -56,7 +56,7 @@ impl ClusterSnapshot {
 
     /// The links whose records of origins have the topic's id.
     pub(super) fn claims<'a>(&'a self, topic: &'a Topic) -> impl Iterator<Item = (&'a str, &'a Origin)> {
-        self.origins.of(&topic.name).filter(|(_, origin)| origin.topic_id == topic.id.to_string())
+        self.origins.for_topic(&topic.name).filter(|(_, origin)| origin.topic_id == topic.id.to_string())
     }
 }
 
@@ -159,7 +159,7 @@ impl Facts<'_> {
         was_copied: bool,
     ) -> Decision {
         let name = self.target_name(&topic.name);
-        let refuse = |reason, message| Decision::Refuse(of_topic(reason, &topic.name, message));
+        let refuse = |reason, message| Decision::Refuse(for_topic(reason, &topic.name, message));
         if let Some(other_link) = provenance.returned_by {
             if self.mm2.is_none() || name != topic.name {
                 return Decision::Ignore;
@@ -238,7 +238,7 @@ impl Facts<'_> {
             if cluster_id == self.source.id { "" } else { "correct the source's address, " },
             recovery_advice(self.config.settings.mode)
         );
-        Some(Decision::Refuse(of_topic(Reason::SourceChanged, &topic.name, message)))
+        Some(Decision::Refuse(for_topic(Reason::SourceChanged, &topic.name, message)))
     }
 
     /// Mode MirrorMaker2.
@@ -337,7 +337,7 @@ impl Facts<'_> {
                      delete this link, or set its state to Mirroring, and promote it once it copies the topic again",
                     upstream.link
                 );
-                Decision::Refuse(of_topic(Reason::TopicsSwitched, name, message))
+                Decision::Refuse(for_topic(Reason::TopicsSwitched, name, message))
             }
             (Some(upstream), _) => adopt(upstream, true),
             (None, None) if mark.link.is_empty() => {
@@ -349,7 +349,7 @@ impl Facts<'_> {
                      it with a link in the other direction, or delete it on the target if you do not need it",
                     info.link
                 );
-                Decision::Refuse(of_topic(Reason::TopicsSwitched, name, message))
+                Decision::Refuse(for_topic(Reason::TopicsSwitched, name, message))
             }
             _ => Decision::Refuse(self.exists(name, "has been part of another link")),
         }

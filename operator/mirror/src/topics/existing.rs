@@ -10,7 +10,7 @@ use super::decide::Facts;
 use super::prepare::log_offsets;
 use crate::link::Session;
 use crate::partition::Progress;
-use crate::problem::{Side, of_topic};
+use crate::problem::{Side, for_topic};
 use crate::{configs, mm2};
 
 impl Facts<'_> {
@@ -32,7 +32,7 @@ impl Facts<'_> {
              {other}or delete it on the target if you do not need it{take_over}",
             self.target_name(topic)
         );
-        of_topic(Reason::TopicExists, topic, message)
+        for_topic(Reason::TopicExists, topic, message)
     }
 }
 
@@ -45,7 +45,7 @@ pub(super) fn has_more_partitions(topic: &Topic, existing: &Topic) -> Problem {
         "topic {name} has {own} partitions on the target and {source} on the source, so a switch would move keys to \
          other partitions; add partitions on the source, exclude the topic, or delete it on the target for a new copy"
     );
-    of_topic(Reason::TopicExists, name, message)
+    for_topic(Reason::TopicExists, name, message)
 }
 
 /// Checks an existing topic, and gives it the configs that it must have before its first record.

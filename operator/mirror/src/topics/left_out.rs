@@ -7,7 +7,7 @@ use api::mirror_worker::{Problem, Reason, SCHEMAS_TOPIC};
 use client::Topic;
 
 use super::decide::{Decision, Facts};
-use crate::problem::{of_link, some_of};
+use crate::problem::{for_link, some_of};
 
 /// The one name that an expression stands for, if it has no operator other than dots.
 fn literal(pattern: &str) -> Option<String> {
@@ -67,7 +67,7 @@ impl Facts<'_> {
             causes.entry(cause).or_default().push(name);
         }
         let warning = |(cause, names): (&str, Vec<String>)| {
-            of_link(
+            for_link(
                 Reason::TopicLeftOut,
                 format!("selected topics are not copied: {}; {cause}", some_of(names)),
             )
@@ -83,7 +83,7 @@ impl Facts<'_> {
              cannot decode records; add it to topics.include, or to topics.exclude if it is not needed"
         );
         (self.filters.overlooks_topic(SCHEMAS_TOPIC) && !self.is_recorded_as_returning(schemas))
-            .then(|| of_link(Reason::SchemasNotCopied, message))
+            .then(|| for_link(Reason::SchemasNotCopied, message))
     }
 
     fn is_recorded_as_returning(&self, topic: &Topic) -> bool {

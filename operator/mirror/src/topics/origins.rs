@@ -101,7 +101,7 @@ impl Origins {
     }
 
     /// The links that have a record for a topic of this name.
-    pub(super) fn of<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (&'a str, &'a Origin)> {
+    pub(super) fn for_topic<'a>(&'a self, name: &'a str) -> impl Iterator<Item = (&'a str, &'a Origin)> {
         self.links
             .iter()
             .filter_map(move |(link, (.., records))| Some((link.as_str(), records.copies.get(name)?)))
@@ -113,7 +113,7 @@ impl Origins {
     }
 
     /// The records of one link, by the names of the copies.
-    pub(super) fn of_link(&self, link: &str) -> impl Iterator<Item = (&String, &Origin)> {
+    pub(super) fn for_link(&self, link: &str) -> impl Iterator<Item = (&String, &Origin)> {
         self.links.get(link).into_iter().flat_map(|(.., records)| &records.copies)
     }
 }

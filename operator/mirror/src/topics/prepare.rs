@@ -142,10 +142,13 @@ pub(super) async fn prepare<E: Env>(
             }
             (Decision::Adopt { info, is_reversal }, Some((copy, marked))) => {
                 match log_offsets(&link.target, copy, OffsetSpec::Latest).await {
-                    Ok(ends) if Some(Ends::of(&ends)) == info.ends && ends.len() > topic.partitions.len() => {
+                    Ok(ends)
+                        if Some(Ends::from_offsets(&ends)) == info.ends
+                            && ends.len() > topic.partitions.len() =>
+                    {
                         prepared.problems.push(existing::has_more_partitions(topic, copy));
                     }
-                    Ok(ends) if Some(Ends::of(&ends)) == info.ends => {
+                    Ok(ends) if Some(Ends::from_offsets(&ends)) == info.ends => {
                         changes.push(switch::change(&marked, info.mark(link.id())))
                     }
                     Ok(_) if *is_reversal => {
@@ -187,7 +190,8 @@ pub(super) async fn prepare<E: Env>(
             (Decision::Verify(info), Some((_, marked))) => {
                 match switch::final_ends(&link.target, link.id(), &name).await {
                     Ok(ends)
-                        if Some(Ends::of(&ends)) == info.ends && ends.len() <= topic.partitions.len() =>
+                        if Some(Ends::from_offsets(&ends)) == info.ends
+                            && ends.len() <= topic.partitions.len() =>
                     {
                         tracing::info!(topic = name, "adopted the existing topic as a mirror");
                         changes.push(switch::change(&marked, info.adopted().mark(link.id())));
@@ -288,7 +292,7 @@ async fn create<E: Env>(
         let (chunk, later) = rest.split_at_mut(fits.count().max(1));
         rest = later;
         let names: Vec<String> = chunk.iter().map(|(topic, ..)| topic.name.clone()).collect();
-        let defaults = Defaults::of(&link.target, &chunk[0].1).await;
+        let defaults = Defaults::describe(&link.target, &chunk[0].1).await;
         let mut configs = configs::initial(link, &names, &defaults.configs).await;
         let mut topics = Vec::new();
         let mut sources = BTreeMap::new();

@@ -20,7 +20,7 @@ use model::{Instant, Uuid};
 use super::decide::Facts;
 use super::origins::{CLUSTERS_MAX, Origin};
 use crate::mark::Info;
-use crate::problem::of_topic;
+use crate::problem::for_topic;
 
 /// How long unconfirmed records hold up a topic. A link confirms its announcement right after it has created the copy.
 const EXPIRY: Duration = Duration::from_secs(15);
@@ -91,7 +91,7 @@ enum Effect {
 impl Facts<'_> {
     fn provenance(&self, topic: &Topic, is_overdue: bool) -> Provenance {
         let mut provenance = Provenance::default();
-        let warn = |text: String| Some(of_topic(Reason::UnconfirmedOrigin, &topic.name, text));
+        let warn = |text: String| Some(for_topic(Reason::UnconfirmedOrigin, &topic.name, text));
         let name = &topic.name;
         let mark = self.source.info(topic).filter(Info::is_mirror);
         let is_marked = mark.is_some();
@@ -110,7 +110,7 @@ impl Facts<'_> {
             provenance.clusters = info.origins;
         }
         let id = topic.id.to_string();
-        let records = self.source.origins.of(name);
+        let records = self.source.origins.for_topic(name);
         for (link, record) in
             records.filter(|(_, record)| record.topic_id.is_empty() || record.topic_id == id)
         {

@@ -11,7 +11,7 @@ use crate::findings::Finding;
 use crate::link::Session;
 use crate::mark::{Ends, Info};
 use crate::partition::Progress;
-use crate::problem::{Side, of_topic, some_of};
+use crate::problem::{Side, for_topic, some_of};
 
 /// A topic of the target that has records which its source lacks.
 pub(super) struct Diverged<'a> {
@@ -59,9 +59,9 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
         log_offsets(&link.target, topic.copy, OffsetSpec::Latest).await.map_err(failed(Side::Target))?;
     let mut kept =
         log_offsets(&link.source, topic.source, OffsetSpec::Earliest).await.map_err(failed(Side::Source))?;
-    let total = Ends::of(&ends).sum;
+    let total = Ends::from_offsets(&ends).sum;
     let mut newer = 0;
-    let present = total.saturating_sub(Ends::of(&starts).sum);
+    let present = total.saturating_sub(Ends::from_offsets(&starts).sum);
     let mut stopped_ends = ends.clone();
     match &topic.cause {
         Cause::Reversal(at_switch) => newer = total.saturating_sub(at_switch.ends.map_or(0, |ends| ends.sum)),
@@ -170,7 +170,7 @@ pub(super) async fn recopy<E: Env>(
             link.id(),
             recopy.approval
         );
-        prepared.problems.push(of_topic(Reason::Diverged, &copy.name, message));
+        prepared.problems.push(for_topic(Reason::Diverged, &copy.name, message));
     }
     prepared.warnings.extend(approval::ignored(link.config.approval.as_deref(), Some(&recopy.approval)));
     prepared.recopy = Some(recopy);

@@ -41,7 +41,7 @@ impl Facts<'_> {
                 source_cluster_id: info.source_cluster_id,
             })
         });
-        let claimed = self.target.origins.of_link(link).filter_map(|(name, origin)| {
+        let claimed = self.target.origins.for_link(link).filter_map(|(name, origin)| {
             topics.get(name).filter(|topic| topic.id.to_string() == origin.topic_id)?;
             let source = origin.source_topic.clone();
             let id = origin.copy_id.clone();
@@ -64,7 +64,7 @@ pub(super) fn note_source<E: Env>(session: &Session<'_, E>, copy: &Copy, decisio
     let findings = session.findings(&copy.id);
     match (decision, findings.get(None, Reason::SourceChanged)) {
         (Decision::Refuse(problem), _) if problem.reason == Reason::SourceChanged => {
-            session.raise(&copy.id, &Finding::of_topic(problem.reason, problem.message.clone()));
+            session.raise(&copy.id, &Finding::for_topic(problem.reason, problem.message.clone()));
         }
         (Decision::Copy(_), Some(changed)) => {
             findings.clear(&changed);
@@ -74,7 +74,7 @@ pub(super) fn note_source<E: Env>(session: &Session<'_, E>, copy: &Copy, decisio
                      whether it was recreated; if it was, see docs/concepts/mirroring.md#copying-a-topic-again",
                     copy.source
                 );
-                session.raise(&copy.id, &Finding::of_topic(Reason::CopyMayDiffer, message));
+                session.raise(&copy.id, &Finding::for_topic(Reason::CopyMayDiffer, message));
             }
         }
         _ => {}

@@ -236,7 +236,7 @@ impl<'a> Run<'a> {
     async fn check(&mut self, is_settled: bool) -> Result<(), (String, Observation)> {
         for index in 0..self.models.len() {
             let report = self.link.report();
-            let seen = Observation::of(self.a, self.b, &self.copy, index as i32).await;
+            let seen = Observation::take(self.a, self.b, &self.copy, index as i32).await;
             let in_partition = |violation| format!("partition {index}: {violation}");
             if let Err(violation) = self.models[index].check_always(&seen, &report) {
                 self.fail(&in_partition(violation), &seen);
@@ -354,7 +354,7 @@ impl<'a> Run<'a> {
         self.link.reaches(TOPIC, TopicState::Promoted).await;
         self.link.stop().await;
         for index in 0..PARTITIONS {
-            let seen = Observation::of(a, b, TOPIC, index).await;
+            let seen = Observation::take(a, b, TOPIC, index).await;
             let model = &self.models[index as usize];
             let rest = |rows: &[Row]| {
                 Vec::from_iter(rows.iter().filter(|it| it.offset >= model.deleted_before).copied())

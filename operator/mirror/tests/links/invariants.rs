@@ -43,7 +43,7 @@ pub struct Observation {
 }
 
 impl Observation {
-    pub async fn of(a: &Cluster, b: &Cluster, copy: &str, index: i32) -> Self {
+    pub async fn take(a: &Cluster, b: &Cluster, copy: &str, index: i32) -> Self {
         // First, because the copy only grows meanwhile.
         let committed = b.committed(GROUP, copy, index).await;
         let copy_end = b.offsets(copy, index).await.map_or(0, |offsets| offsets.end);

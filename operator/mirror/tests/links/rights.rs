@@ -14,20 +14,20 @@ fn the_acls_of_producers_are_named_as_soon_as_the_report_is_current() {
         with_clusters(1, 1, async |a, b| {
             a.create(TOPIC, 1, &[]).await;
             let write = |kind, name| Acl { operation: Operation::Write, ..acl(kind, name) };
-            let of_producer = [
+            let for_producer = [
                 write(ResourceType::TransactionalId, "app-1"),
                 Acl { operation: Operation::IdempotentWrite, ..acl(ResourceType::Cluster, CLUSTER_NAME) },
             ];
             let unrelated =
                 Acl { principal: "User:other".to_owned(), ..write(ResourceType::TransactionalId, "other-1") };
             a.create_acls(&[write(ResourceType::Topic, TOPIC), unrelated]).await;
-            a.create_acls(&of_producer).await;
+            a.create_acls(&for_producer).await;
             let link = Link::start(a, b, PRESERVING, json!({"acls": {"sync": syncs}}));
             link.until("the report is current", async || link.report().is_current).await;
             let text = || format!("{:?}", link.report().warnings);
             assert!(text().contains("app-1") && text().contains(CLUSTER_NAME), "{}", text());
             assert!(!text().contains("other-1"), "{}", text());
-            b.create_acls(&of_producer).await;
+            b.create_acls(&for_producer).await;
             link.until("the warning is gone", async || !text().contains("app-1")).await;
         });
     }

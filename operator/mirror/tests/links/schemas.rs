@@ -30,7 +30,13 @@ async fn add(log: &Log<SimEnv>, number: u32) -> Result<i32> {
     let request = SchemaRequest { schema: Some(schema), ..Default::default() };
     let subject = format!("s{number}");
     let decide = move |state: &_| {
-        register::register(state, &Settings::of(state, "NONE", Some(&subject)), &subject, &request, false)
+        register::register(
+            state,
+            &Settings::for_scope(state, "NONE", Some(&subject)),
+            &subject,
+            &request,
+            false,
+        )
     };
     log.write(decide).await.map(|version| version.id)
 }

@@ -119,7 +119,7 @@ impl<'a> Draft<'a> {
         let limits = spaces.map(|spaces| limits(&spaces, byte_shares.iter().sum()));
         let [recent, usual] = [0, 1].map(|which| {
             let own =
-                Vec::from_iter(ids.iter().map(|id| traffic.map_or(0, |both| both[which].of_broker(*id))));
+                Vec::from_iter(ids.iter().map(|id| traffic.map_or(0, |both| both[which].for_broker(*id))));
             let totals = partitions
                 .iter()
                 .map(|it| [it.burden, it.usual_burden][which].total(it.placed.replication_factor));
@@ -208,8 +208,8 @@ impl<'a> Draft<'a> {
             broker.bytes.load += sign * bytes;
             broker.replicas.load += sign;
             broker.leaders.load += sign * i64::from(is_leader);
-            broker.traffic.load += sign * burden.of(is_leader);
-            broker.usual_traffic.load += sign * usual_burden.of(is_leader);
+            broker.traffic.load += sign * burden.for_role(is_leader);
+            broker.usual_traffic.load += sign * usual_burden.for_role(is_leader);
         }
         if let Some(topic) = topic {
             self.topics[*topic].account(replicas, sign as i32);
@@ -280,7 +280,7 @@ impl<'a> Draft<'a> {
     }
 
     /// A broker's replicas or leaders of a topic.
-    pub(super) fn of_topic(&self, topic: usize, role: Role, broker: usize) -> Gauge {
+    pub(super) fn for_topic(&self, topic: usize, role: Role, broker: usize) -> Gauge {
         let Topic { partitions, replication_factor, size, counts } = &self.topics[topic];
         let has_role = |it: &&Partition<'_>| match role {
             Role::Replica => it.replicas.contains(&broker),
@@ -300,7 +300,7 @@ impl<'a> Draft<'a> {
     /// Whether a transfer leaves the partition's topic as well spread as it is.
     pub(super) fn keeps_topic(&self, partition: usize, role: Role, from: usize, to: usize) -> bool {
         self.partitions[partition].topic.is_none_or(|topic| {
-            self.of_topic(topic, role, from).cost_of_giving(1, self.of_topic(topic, role, to)) <= 0
+            self.for_topic(topic, role, from).cost_of_giving(1, self.for_topic(topic, role, to)) <= 0
         })
     }
 }

@@ -84,7 +84,8 @@ pub fn loads(
 ) -> Vec<BrokerLoadStatus> {
     let rates = options.traffic.as_ref().map(|traffic| &traffic.recent);
     let empty = |id: NodeId| {
-        [BrokerLoad { bytes_per_second: rates.map(|it| it.of_broker(id) as u64), ..BrokerLoad::default() }; 2]
+        [BrokerLoad { bytes_per_second: rates.map(|it| it.for_broker(id) as u64), ..BrokerLoad::default() };
+            2]
     };
     let mut loads = BTreeMap::from_iter(brokers.keys().map(|id| (*id, empty(*id))));
     for (partition, placed) in partitions {
@@ -96,7 +97,8 @@ pub fn loads(
                 load.replicas += 1;
                 load.leaders += u64::from(position == 0);
                 load.bytes += placed.bytes;
-                load.bytes_per_second = load.bytes_per_second.map(|it| it + burden.of(position == 0) as u64);
+                load.bytes_per_second =
+                    load.bytes_per_second.map(|it| it + burden.for_role(position == 0) as u64);
             }
         }
     }
@@ -155,7 +157,7 @@ pub fn warnings(
     if let Some(traffic) = &options.traffic {
         let rate_max = tolerated(remaining().filter_map(|it| it.after.bytes_per_second).sum()) as i64;
         report("traffic", &|partition, placed| {
-            traffic.recent.burden(partition, placed.replication_factor).of(true)
+            traffic.recent.burden(partition, placed.replication_factor).for_role(true)
                 > rate_max.max(IGNORED_BYTES_PER_SECOND)
         });
     }

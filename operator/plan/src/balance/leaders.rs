@@ -33,7 +33,7 @@ impl Draft<'_> {
     }
 
     fn leaders(&self, scope: &Scope, broker: usize) -> Gauge {
-        scope.topic.map_or(self.brokers[broker].leaders, |topic| self.of_topic(topic, Role::Leader, broker))
+        scope.topic.map_or(self.brokers[broker].leaders, |topic| self.for_topic(topic, Role::Leader, broker))
     }
 
     fn is_off(&self, scope: &Scope, threshold: Threshold) -> bool {

@@ -94,7 +94,7 @@ impl Draft<'_> {
     fn oversized(&self) -> Vec<usize> {
         let mut all = Vec::from_iter(self.partitions.iter().enumerate().filter_map(|(index, it)| {
             let leader = *it.replicas.first()?;
-            let load = it.burden.of(true);
+            let load = it.burden.for_role(true);
             (load as f64 > self.brokers[leader].traffic.share).then_some((leader, -load, index))
         }));
         all.sort_unstable();

@@ -64,7 +64,7 @@ impl Draft<'_> {
     fn cost_for_topic(&self, partition: usize, broker: usize, added: i64) -> i128 {
         self.partitions[partition]
             .topic
-            .map_or(0, |topic| self.of_topic(topic, Role::Replica, broker).cost(added))
+            .map_or(0, |topic| self.for_topic(topic, Role::Replica, broker).cost(added))
     }
 
     /// The broker for one more replica.

@@ -12,7 +12,7 @@ impl Draft<'_> {
     pub(super) fn spread_topics(&mut self) {
         for topic in 0..self.topics.len() {
             let is_off =
-                |broker| self.of_topic(topic, Role::Replica, broker).excess(self.options.threshold) != 0;
+                |broker| self.for_topic(topic, Role::Replica, broker).excess(self.options.threshold) != 0;
             if (0..self.brokers.len()).any(is_off) {
                 self.spread_topic(topic);
             }
@@ -32,7 +32,7 @@ impl Draft<'_> {
         }
         // Among equal brokers, a move also evens out the bytes.
         let rank = |draft: &Self, broker: usize, added: i64| {
-            let cost = draft.of_topic(topic, Role::Replica, broker).cost(added);
+            let cost = draft.for_topic(topic, Role::Replica, broker).cost(added);
             let surplus =
                 [draft.brokers[broker].bytes, draft.brokers[broker].replicas].map(|it| added * it.surplus());
             (cost, surplus, broker)

@@ -43,7 +43,7 @@ pub(super) struct Burden {
 }
 
 impl Burden {
-    pub(super) fn of(self, is_leader: bool) -> i64 {
+    pub(super) fn for_role(self, is_leader: bool) -> i64 {
         self.replica + if is_leader { self.leadership } else { 0 }
     }
 
@@ -59,7 +59,7 @@ impl Rates {
         Burden { replica: bytes_in, leadership: bytes_out + bytes_in * (replica_count as i64 - 1) }
     }
 
-    pub(super) fn of_broker(&self, broker: NodeId) -> i64 {
+    pub(super) fn for_broker(&self, broker: NodeId) -> i64 {
         self.brokers.get(&broker).map_or(0, |rate| *rate as i64)
     }
 
@@ -67,7 +67,7 @@ impl Rates {
     pub(super) fn fix(&mut self, partition: &TopicPartition, replicas: &[NodeId]) {
         let burden = self.burden(partition, replicas.len());
         for (position, broker) in replicas.iter().enumerate() {
-            *self.brokers.entry(*broker).or_default() += burden.of(position == 0) as u64;
+            *self.brokers.entry(*broker).or_default() += burden.for_role(position == 0) as u64;
         }
     }
 }

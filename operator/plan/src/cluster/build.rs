@@ -61,10 +61,10 @@ pub(super) struct Desired {
 
 /// An invalid spec asks for nothing.
 pub(super) fn build(facts: &Facts, valid: Option<&Valid>) -> (Desired, upkeep::Upkeep) {
-    (valid.map(|valid| of_spec(facts, valid)).unwrap_or_default(), upkeep::upkeep(facts))
+    (valid.map(|valid| from_spec(facts, valid)).unwrap_or_default(), upkeep::upkeep(facts))
 }
 
-fn of_spec(facts: &Facts, valid: &Valid) -> Desired {
+fn from_spec(facts: &Facts, valid: &Valid) -> Desired {
     let objects = objects(facts, valid.identity.as_ref(), &valid.conflicts);
     let (volumes, marks) =
         pvcs::changes(facts, valid.identity.as_ref()).into_iter().partition(pvcs::changes_volume);
@@ -89,8 +89,8 @@ fn of_spec(facts: &Facts, valid: &Valid) -> Desired {
 fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) -> Vec<Object> {
     let cluster = &facts.cluster;
     let mut objects: Vec<Object> =
-        identity.map(|identity| secrets::of_identity(facts, identity).into()).into_iter().collect();
-    objects.extend(secrets::of_certificates(facts).map(Object::from));
+        identity.map(|identity| secrets::for_identity(facts, identity).into()).into_iter().collect();
+    objects.extend(secrets::for_certificates(facts).map(Object::from));
     objects.push(services::service_account(cluster).into());
     objects.extend(exposure::objects(facts));
     objects.extend(budgets::budgets(facts).into_iter().map(Object::from));

@@ -16,7 +16,7 @@ use super::build::{Desired, Held, budgets, exposure, extra_metadata, stateful_se
 use super::change::ObjectChange;
 use super::decide::features::{self, FeatureChange};
 use super::decide::{Allowed, restarts};
-use super::live::corrections::of_pool;
+use super::live::corrections::for_pool;
 use super::live::{self, adoption, approval, fence, ownership, pools, stale};
 use super::names::Names;
 use super::validate::Valid;
@@ -59,16 +59,16 @@ pub(super) fn compare(
     allowed: &Allowed,
 ) -> Plan {
     let plan = match valid {
-        Ok(valid) => of_spec(facts, valid, desired, allowed),
+        Ok(valid) => from_spec(facts, valid, desired, allowed),
         Err(problem) => Plan { problems: vec![problem], ..Plan::default() },
     };
     with_upkeep(facts, plan, upkeep)
 }
 
 /// Problems are added in the order of their importance.
-fn of_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -> Plan {
+fn from_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -> Plan {
     let (listed, refusals) = restarts::listed(facts, &desired, allowed.restarts);
-    let Desired { objects, registry: of_registry, restarts, changes, marks } = desired;
+    let Desired { objects, registry: for_registry, restarts, changes, marks } = desired;
     let mut plan = Plan {
         cluster_id: valid.identity.map(|it| it.cluster_id).filter(|id| id != render::UNKNOWN_CLUSTER_ID),
         changes: marks,
@@ -111,7 +111,7 @@ fn of_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -> 
         plan.deletions.extend(pools::empty_sets(facts));
     }
     plan.problems.extend(exposure::problems(facts));
-    registry::add(facts, of_registry, allowed, &mut plan);
+    registry::add(facts, for_registry, allowed, &mut plan);
     // This does not wait for approval: the pods that both PDBs select cannot be evicted.
     plan.deletions.extend(budgets::obsolete(facts));
     add_corrections(facts, &mut plan, !allowed.updates);
@@ -133,7 +133,7 @@ pub(super) fn add_object(facts: &Facts, object: Object, allowed: &Allowed, plan:
         (None, _) | (_, Kind::PodDisruptionBudget) => Some(object),
         _ if allowed.updates => Some(object),
         (Some(live), _) => {
-            let sets = StatefulSet::of(live).zip(StatefulSet::of(&object));
+            let sets = StatefulSet::from_object(live).zip(StatefulSet::from_object(&object));
             sets.and_then(|(live, desired)| stateful_set::held_update(&id, live, desired, allowed.grows))
                 .map(Object::from)
         }
@@ -179,7 +179,7 @@ pub(in crate::cluster) fn add_corrections(facts: &Facts, plan: &mut Plan, is_hel
     let is_settled = !is_held && plan.problems.is_empty();
     for pool in &facts.cluster.spec.pools {
         let set = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
-        for correction in of_pool(facts, pool).into_iter().filter(|one| is_settled || !one.keeps_pods) {
+        for correction in for_pool(facts, pool).into_iter().filter(|one| is_settled || !one.keeps_pods) {
             plan.objects.retain(|(id, _)| *id != set);
             plan.deletions.push(correction.id);
         }

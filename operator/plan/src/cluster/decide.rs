@@ -71,17 +71,17 @@ pub(super) struct Allowed {
 
 /// An invalid spec is allowed nothing.
 pub(super) fn decide(facts: &Facts, valid: Option<&Valid>, desired: &Desired) -> Allowed {
-    valid.map(|valid| allowed(&Situation::of(facts, valid, desired))).unwrap_or_default()
+    valid.map(|valid| allowed(&Situation::assess(facts, valid, desired))).unwrap_or_default()
 }
 
 impl Situation {
-    fn of(facts: &Facts, valid: &Valid, desired: &Desired) -> Self {
+    fn assess(facts: &Facts, valid: &Valid, desired: &Desired) -> Self {
         let hold = approval::hold(facts).map(|problem| match problem.reason {
             Reason::Paused => Hold::Paused,
             Reason::WaitingForWindow => Hold::Window,
             _ => Hold::Approval,
         });
-        let replicas = |object: &Object| StatefulSet::of(object)?.replicas();
+        let replicas = |object: &Object| StatefulSet::from_object(object)?.replicas();
         let is_missing = |object: &Object| {
             facts.objects.get(&object.id()).is_none_or(|live| replicas(live) < replicas(object))
         };

@@ -60,7 +60,7 @@ impl Concern {
     }
 
     /// The concern that a failed write of this object belongs to.
-    pub fn of_object(facts: &Facts, id: &ObjectId) -> Concern {
+    pub fn for_object(facts: &Facts, id: &ObjectId) -> Concern {
         match id.kind {
             Kind::PersistentVolumeClaim => Concern::Storage,
             Kind::Secret if id.name == names::Names(&facts.cluster).identity() => Concern::Identity,
@@ -95,7 +95,7 @@ impl Problem {
     }
 
     /// Assigns the problem to `concern`.
-    pub fn of(self, concern: Concern) -> Self {
+    pub fn concerning(self, concern: Concern) -> Self {
         Self { concern, ..self }
     }
 }

@@ -43,8 +43,8 @@ pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
     violations.extend(crate::kerberos::rule_violations(&facts.cluster.spec));
     violations.extend(remote::violation(facts));
-    violations.extend(templates::of_pools(facts));
-    violations.extend(templates::of_registry(facts));
+    violations.extend(templates::for_pools(facts));
+    violations.extend(templates::for_registry(facts));
     if !violations.is_empty() {
         let message = violations.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
         return Err(Problem::stalled(Reason::InvalidSpec, message));
@@ -54,7 +54,7 @@ pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
 
     let mut identity_problems = Vec::new();
     let identity = identity::identity(facts)
-        .map_err(|problem| identity_problems.push(problem.of(Concern::Identity)))
+        .map_err(|problem| identity_problems.push(problem.concerning(Concern::Identity)))
         .ok();
     // A new cluster takes its ID from the PVCs that it finds, so it gets none until their conflicts are resolved.
     let conflicts = Conflicts::find(facts);
@@ -78,13 +78,14 @@ fn config(facts: &Facts, problems: &mut Vec<Problem>) -> Config {
     let refused = configuration::refused(facts);
     for (key, error) in &refused {
         let problem = Problem::stalled(Reason::InvalidConfiguration, format!("spec.config.{key}: {error}"));
-        problems.push(problem.of(Concern::Configuration));
+        problems.push(problem.concerning(Concern::Configuration));
     }
     let waiting: Vec<String> = configuration::waiting_keys(facts).into_iter().collect();
     if !waiting.is_empty() {
         let keys = waiting.join(", ");
         let message = format!("cannot change {keys} in spec.config: no broker is reachable; retrying");
-        problems.push(Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Configuration));
+        problems
+            .push(Problem::transient(Reason::BrokerUnreachable, message).concerning(Concern::Configuration));
     }
     match (refused.is_empty(), waiting.is_empty()) {
         (false, _) => Config::Refused,

@@ -71,7 +71,9 @@ impl KafkaConnect {
 
         let failure = match pods.first() {
             Some(pod) => self.check_failure(pod),
-            None => existing.and_then(Deployment::of).and_then(deployment::refusal).map(cannot_check),
+            None => {
+                existing.and_then(Deployment::from_object).and_then(deployment::refusal).map(cannot_check)
+            }
         };
         let verdict = failure.unwrap_or_else(|| {
             let message = format!(

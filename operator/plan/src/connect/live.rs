@@ -46,7 +46,7 @@ impl Live {
 
     /// The workers' StatefulSet, if the resource owns it.
     pub fn stateful_set(&self) -> Option<&StatefulSet> {
-        self.objects.values().filter(|object| self.owns(object)).find_map(StatefulSet::of)
+        self.objects.values().filter(|object| self.owns(object)).find_map(StatefulSet::from_object)
     }
 
     pub(super) fn workers(&self) -> impl Iterator<Item = &Pod> {

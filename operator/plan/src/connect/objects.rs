@@ -37,16 +37,16 @@ const READS_LOG_LEVELS: &str = "ottla.dev/reads-log-levels";
 impl KafkaConnect {
     /// All objects that the workers can have.
     pub fn object_ids(&self) -> Vec<ObjectId> {
-        let of_workers = [Kind::Service, Kind::PodDisruptionBudget, Kind::NetworkPolicy, Kind::StatefulSet];
+        let for_workers = [Kind::Service, Kind::PodDisruptionBudget, Kind::NetworkPolicy, Kind::StatefulSet];
         let mut ids = vec![ObjectId::new(Kind::Service, self.rest_name()), self.check_id()];
-        ids.extend(of_workers.map(|kind| ObjectId::new(kind, self.workers_name())));
+        ids.extend(for_workers.map(|kind| ObjectId::new(kind, self.workers_name())));
         ids.extend(self.possible_secret_names().into_iter().map(|name| ObjectId::new(Kind::Secret, name)));
         ids
     }
 
     /// The settings of the workers' objects, given those of the cluster.
-    pub fn workload_settings(&self, of_cluster: &workload::Settings) -> workload::Settings {
-        of_cluster
+    pub fn workload_settings(&self, for_cluster: &workload::Settings) -> workload::Settings {
+        for_cluster
             .inherited_in(&self.namespace, self.cluster_namespace())
             .with_metadata(self.spec.inherited_metadata.as_ref())
             .with_budget_switch(self.spec.pod_disruption_budget)
@@ -67,7 +67,8 @@ impl KafkaConnect {
         let (verdict, check) =
             match inputs.map_err(Clone::clone).and_then(|inputs| self.objects(live, inputs, runtime)) {
                 Ok(objects) => {
-                    let template = objects.iter().find_map(|object| StatefulSet::of(object)?.template());
+                    let template =
+                        objects.iter().find_map(|object| StatefulSet::from_object(object)?.template());
                     match template.and_then(|template| self.pending_check(live, template)) {
                         Some(pending) => pending,
                         None => return (objects, None),
@@ -109,8 +110,10 @@ impl KafkaConnect {
     fn objects(&self, live: &Live, inputs: &Inputs, runtime: &Runtime<'_>) -> Result<Vec<Object>, Verdict> {
         // A worker that started now would fail.
         inputs.missing_rights.clone().map_or(Ok(()), Err)?;
-        let stored =
-            live.objects.get(&ObjectId::new(Kind::Secret, self.rest_secret(live))).and_then(Secret::of);
+        let stored = live
+            .objects
+            .get(&ObjectId::new(Kind::Secret, self.rest_secret(live)))
+            .and_then(Secret::from_object);
         let stored =
             stored.and_then(|it| it.data.clone()).into_iter().flatten().map(|(key, value)| (key, value.0));
         let rest = RestFiles::new(self, stored.collect(), live.now).map_err(|error| {
@@ -121,7 +124,7 @@ impl KafkaConnect {
         })?;
         let mut settings = self.settings(&inputs.connection, inputs.broker_count, SECRETS_DIRECTORY);
         settings.extend(rest.settings());
-        let mut files = rest.of_workers();
+        let mut files = rest.for_workers();
         files.insert("worker.properties".to_owned(), properties(&settings).into_bytes());
         let logging = self.spec.logging.clone().unwrap_or_default();
         files.insert(ConnectLogging::LOG4J_1_FILE.to_owned(), logging.log4j_1().into_bytes());

@@ -83,7 +83,7 @@ impl RestFiles {
         self.text(PASSWORD)
     }
 
-    pub(super) fn of_workers(&self) -> Files {
+    pub(super) fn for_workers(&self) -> Files {
         COPIES
             .iter()
             .filter_map(|(file, key)| Some(((*file).to_owned(), self.0.get(*key)?.clone())))

@@ -54,12 +54,12 @@ impl KafkaConnector {
     /// Kubernetes stops all autoscalers whose targets select the same pod, so this selector matches none. A connector
     /// from before 0.4.0 keeps that of its workers, because an autoscaler may be reading their CPU usage.
     fn selector(&self) -> String {
-        let of_workers = format!("{CONNECT}={}", self.spec.connect);
-        if self.status.selector.as_ref() == Some(&of_workers) {
-            return of_workers;
+        let for_workers = format!("{CONNECT}={}", self.spec.connect);
+        if self.status.selector.as_ref() == Some(&for_workers) {
+            return for_workers;
         }
         // A connector's name can be too long for a label.
-        format!("{of_workers},ottla.dev/connector={:08x}", crc32c::crc32c(self.name.as_bytes()))
+        format!("{for_workers},ottla.dev/connector={:08x}", crc32c::crc32c(self.name.as_bytes()))
     }
 
     /// The outcome of `plan`, which was made for `live`, and was carried out unless there is a `failure`.

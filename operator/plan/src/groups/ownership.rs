@@ -69,7 +69,7 @@ impl KafkaGroup {
 
     /// Why a new resource may not make these changes: they reset configs that were set by other means.
     pub fn adoption_refusal(&self, changes: &ConfigChanges, inheritance: &Inheritance) -> Option<Verdict> {
-        if self.is_owner() || self.adopts() || inheritance.of(self).is_some() {
+        if self.is_owner() || self.adopts() || inheritance.ownership(self).is_some() {
             return None;
         }
 

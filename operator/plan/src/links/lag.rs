@@ -7,7 +7,7 @@ use super::status::is_switched;
 
 /// The lag of the topics that are still copied, with the time of the oldest measurement. `None` if one is unknown, or if
 /// all have been switched: their last lag is then what a failover lost.
-pub(super) fn of_link(report: &Report, stored: Option<&Stored>) -> Option<KnownLag> {
+pub(super) fn for_link(report: &Report, stored: Option<&Stored>) -> Option<KnownLag> {
     let is_read_only = |name: &String| !stored.and_then(|stored| stored.get(name)).is_some_and(is_switched);
     let mut lags = Vec::new();
     // Workers of the first release do not say when they measured, and repeat their figures during an outage.

@@ -70,7 +70,7 @@ impl KafkaMirrorLink {
         let settings = &self.spec.settings;
         let prefixes = grant.map(|grant| grant.prefixes.as_slice());
         let topics = within(self.copied_topics(side), prefixes);
-        let groups = within(settings.groups.include.iter().map(|regex| Names::of_regex(regex)), prefixes);
+        let groups = within(settings.groups.include.iter().map(|regex| Names::from_regex(regex)), prefixes);
         let single = |names: Vec<&String>| -> BTreeSet<Names> {
             match names.len() {
                 ..=SINGLE_TOPICS_MAX => within(names.into_iter().cloned().map(Names::Literal), prefixes),
@@ -174,7 +174,7 @@ impl KafkaMirrorLink {
     fn allow_translating_back(&self, rules: &mut Rules, side: Side, grant: Option<&MirrorNamespace>) {
         let Some(names) = self.mirror_maker2_names() else { return };
         let prefixes = grant.map(|grant| grant.prefixes.as_slice());
-        let selected = self.spec.settings.topics.include.iter().map(|regex| Names::of_regex(regex));
+        let selected = self.spec.settings.topics.include.iter().map(|regex| Names::from_regex(regex));
         let syncs = |location| {
             (names.settings.offset_syncs != location)
                 .then(|| Names::Literal(names.offset_syncs_topic(location)))
@@ -200,7 +200,7 @@ impl KafkaMirrorLink {
 
     /// Covers the topics that the filters select, by their names on one side.
     fn copied_topics(&self, side: Side) -> Vec<Names> {
-        let selected = self.spec.settings.topics.include.iter().map(|regex| Names::of_regex(regex));
+        let selected = self.spec.settings.topics.include.iter().map(|regex| Names::from_regex(regex));
         let Some(names) = self.mirror_maker2_names() else { return selected.collect() };
         let alias = format!("{}{}", names.source_alias, names.settings.separator);
         let mut topics: Vec<Names> = match (side, names.settings.naming) {

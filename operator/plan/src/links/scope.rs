@@ -18,7 +18,7 @@ pub(super) enum Names {
 
 impl Names {
     /// Covers every name that a regular expression matches as a whole.
-    pub(super) fn of_regex(regex: &str) -> Self {
+    pub(super) fn from_regex(regex: &str) -> Self {
         if regex.contains('|') {
             return Names::Prefix(String::new());
         }

@@ -193,7 +193,7 @@ impl KafkaMirrorLink {
         status.groups_synced_at = synced_at.map(|time| time.to_string()).or(status.groups_synced_at);
         let last_time = time_of(self.status.lag_measured_at.as_deref());
         // What earlier workers have stored can be older than what this status has.
-        if let Some(lag) = lag::of_link(report, observed.stored)
+        if let Some(lag) = lag::for_link(report, observed.stored)
             && let Ok(time) = Timestamp::from_second(lag.measured_at_ms / 1000)
             && (report.is_current || last_time.is_none_or(|last| last <= time))
         {

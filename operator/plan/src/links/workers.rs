@@ -90,7 +90,7 @@ impl WorkerObjects {
 
     /// The Deployment, if the link with this UID owns it.
     pub fn own_deployment(&self, uid: &str) -> Option<&Deployment> {
-        self.own(Kind::Deployment, uid).and_then(Deployment::of)
+        self.own(Kind::Deployment, uid).and_then(Deployment::from_object)
     }
 
     /// The pods of the link's Deployment that run its present template and are not terminating.
@@ -162,11 +162,11 @@ impl KafkaMirrorLink {
     }
 
     /// The settings of the workers' objects. They follow a cluster in the link's namespace before another one, and the
-    /// target before the source. `of_cluster` returns the settings of a side's `KafkaCluster`.
-    pub fn workload_settings(&self, of_cluster: impl Fn(Side) -> Option<Settings>) -> Settings {
+    /// target before the source. `for_cluster` returns the settings of a side's `KafkaCluster`.
+    pub fn workload_settings(&self, for_cluster: impl Fn(Side) -> Option<Settings>) -> Settings {
         let clusters = [Side::Target, Side::Source].into_iter().filter_map(|side| {
             let (namespace, _) = self.cluster_of(side)?;
-            Some((namespace, of_cluster(side)?))
+            Some((namespace, for_cluster(side)?))
         });
         let nearest = clusters.min_by_key(|(namespace, _)| *namespace != self.namespace);
 
@@ -218,7 +218,8 @@ impl KafkaMirrorLink {
         }
         let mut config = self.worker_config(source.endpoint, target.endpoint)?;
         let mut files: Files = source.files.into_iter().chain(target.files).collect();
-        let kept = live.secret.as_ref().and_then(|live| secret_bytes(Secret::of(live)?, REVISION_KEY));
+        let kept =
+            live.secret.as_ref().and_then(|live| secret_bytes(Secret::from_object(live)?, REVISION_KEY));
         let kept = kept.and_then(|key| String::from_utf8(key.to_vec()).ok()).filter(|key| !key.is_empty());
         let key = kept.map_or_else(pki::random_password, Ok).map_err(|error| {
             Verdict::reconciling(

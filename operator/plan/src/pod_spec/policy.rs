@@ -162,7 +162,7 @@ impl NamespacePolicy {
     fn requirer(&self, pod: &PodSpec, resource: &str) -> Option<String> {
         let has = |amounts: &Amounts| amounts.as_ref().is_some_and(|amounts| amounts.contains_key(resource));
         if self.ranges_of("Container").any(|(_, item)| has(&item.default))
-            || pod.resources.as_ref().is_some_and(|of_pod| has(&of_pod.limits))
+            || pod.resources.as_ref().is_some_and(|for_pod| has(&for_pod.limits))
         {
             return None;
         }

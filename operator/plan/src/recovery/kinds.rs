@@ -78,7 +78,7 @@ impl Owning for KafkaTopic {
 impl KafkaTopic {
     /// Like [`Self::next`], but it adopts the very topic that it owned in the backup.
     pub fn next_with(&self, live: Option<&LiveTopic>, inheritance: &Inheritance) -> TopicAction {
-        let owned = inheritance.of(self).and_then(|owner| owner.topic_id.as_ref());
+        let owned = inheritance.ownership(self).and_then(|owner| owner.topic_id.as_ref());
         if live.is_none_or(|live| owned != Some(&live.id)) {
             return self.next(live);
         }

@@ -85,7 +85,7 @@ impl Inheritance {
     }
 
     /// What the backup says that this resource owned.
-    pub fn of(&self, resource: &impl Owning) -> Option<&Ownership> {
+    pub fn ownership(&self, resource: &impl Owning) -> Option<&Ownership> {
         self.0.get(&resource.owner_key()).filter(|owner| resource.is_named_by(owner))
     }
 
@@ -97,8 +97,8 @@ impl Inheritance {
     /// Whether `resource` comes before `rival`, whichever is older.
     pub fn prefers<R: Owning>(&self, resource: &R, rival: &R) -> bool {
         !rival.has_claimed()
-            && (self.of(resource).is_some() || self.is_reserved(rival))
-            && self.of(rival).is_none()
+            && (self.ownership(resource).is_some() || self.is_reserved(rival))
+            && self.ownership(rival).is_none()
     }
 
     fn is_reserved(&self, resource: &impl Owning) -> bool {
@@ -112,7 +112,7 @@ impl Inheritance {
         mut rivals: impl Iterator<Item = &'a R>,
     ) -> Option<Verdict> {
         let owner = self.other_owner(resource).filter(|_| !resource.has_claimed())?;
-        let advice = if rivals.any(|rival| self.of(rival).is_some()) {
+        let advice = if rivals.any(|rival| self.ownership(rival).is_some()) {
             "change that resource instead".to_owned()
         } else if self.is_reserved(resource) {
             format!("apply that resource, or annotate this one with {}=true", super::ADOPT)

@@ -69,7 +69,10 @@ fn the_record_follows_the_owners() {
         owner_changes(&Recovery { has_backup: false, ..cluster("restored") }, &stored, [&topic]).len(),
         1
     );
-    assert_eq!(Inheritance::new(&cluster("restored"), recorded("restored", &topic)).of(&successor), None);
+    assert_eq!(
+        Inheritance::new(&cluster("restored"), recorded("restored", &topic)).ownership(&successor),
+        None
+    );
 }
 
 #[test]

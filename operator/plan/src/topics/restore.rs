@@ -189,7 +189,8 @@ impl KafkaTopic {
             return RestorePlan { status, action: RestoreAction::Continue(None) };
         }
 
-        let former = facts.inheritance.of(self).filter(|owner| owner.topic_id.as_ref() == Some(&live.id));
+        let former =
+            facts.inheritance.ownership(self).filter(|owner| owner.topic_id.as_ref() == Some(&live.id));
         status.inherited_config = if let Some(former) = former {
             former.inherited_config.clone()
         } else if self.is_blocked_by(live, facts) {

@@ -28,7 +28,7 @@ pub enum Tiering {
 
 impl Tiering {
     /// `level` is that of the feature, if it is known.
-    pub fn of(spec: &KafkaClusterSpec, level: Option<i16>) -> Self {
+    pub fn from_spec(spec: &KafkaClusterSpec, level: Option<i16>) -> Self {
         match (level, spec.features.get(RemoteStorage::FEATURE)) {
             (Some(1..), _) => Self::Enabled,
             _ if spec.remote_storage.is_none() => Self::NoBucket,

@@ -102,7 +102,7 @@ impl KafkaUser {
             );
             return Err(Verdict::stalled(Reason::NotPossible, message));
         }
-        let inherited = inheritance.of(self).filter(|_| !self.is_owner());
+        let inherited = inheritance.ownership(self).filter(|_| !self.is_owner());
         let owned: BTreeSet<UserPart> =
             inherited.map_or(&self.status.managed, |it| &it.parts).iter().copied().collect();
         let declared = account::declared_parts(&self.spec);

@@ -84,7 +84,7 @@ pub(super) async fn act<E: Env>(
         None => Vec::new(),
     };
     let rolled = roll::roll(worker, key, resource, &facts, &plan, &env, brokers).await;
-    problems.extend(rolled.problem.map(|problem| problem.of(Concern::Restarts)));
+    problems.extend(rolled.problem.map(|problem| problem.concerning(Concern::Restarts)));
 
     let scaled = match facts.cluster.spec.state {
         // The facts about the restarted pod are out of date.
@@ -92,7 +92,7 @@ pub(super) async fn act<E: Env>(
         ClusterState::Running => scale::scale(worker, key, &facts, &plan, brokers, removable).await,
         ClusterState::Stopped => scale::stop(worker, key, &facts, &plan, brokers).await,
     };
-    problems.extend(scaled.problems.into_iter().map(|problem| problem.of(Concern::Scale)));
+    problems.extend(scaled.problems.into_iter().map(|problem| problem.concerning(Concern::Scale)));
 
     let has_recovered = plan::cluster::are_all_ready(&facts) && !were_all_nodes_ready(&resource.status);
     if let Some(client) = brokers.filter(|_| has_recovered)
@@ -175,7 +175,7 @@ async fn carry_out<E: Env>(
     let mut has_written = false;
     let mut problems = Vec::new();
     let may_adopt = volumes::may_adopt(context, key, facts, plan).await.unwrap_or_else(|error| {
-        problems.push(problem(&format!("KafkaCluster {}", key.name), &error).of(Concern::Storage));
+        problems.push(problem(&format!("KafkaCluster {}", key.name), &error).concerning(Concern::Storage));
         false
     });
     for change @ ObjectChange { id, patch } in &plan.changes {
@@ -196,11 +196,13 @@ async fn carry_out<E: Env>(
             // A cluster that reports `Ready` under `deletionPolicy: Retain` must be safe to delete.
             Err(kube::Error::Api(status)) if status.code == 409 && change.releases(facts) => {
                 let message = format!("{id} changed while its owner reference was being removed; retrying");
-                problems.push(Problem::transient(Reason::ApiServer, message).of(Concern::Storage));
+                problems.push(Problem::transient(Reason::ApiServer, message).concerning(Concern::Storage));
             }
             // The object was changed or deleted meanwhile, which triggers another reconciliation.
             Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => {}
-            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::of_object(facts, id))),
+            Err(error) => {
+                problems.push(problem(&id.to_string(), &error).concerning(Concern::for_object(facts, id)))
+            }
         }
     }
     let mut is_refused = false;
@@ -229,7 +231,7 @@ async fn carry_out<E: Env>(
             }
             Err(error) => {
                 let problem = Problem::transient(Reason::BrokerUnreachable, error.to_string());
-                problems.push(problem.of(Concern::Configuration));
+                problems.push(problem.concerning(Concern::Configuration));
             }
         }
     }
@@ -246,7 +248,7 @@ async fn carry_out<E: Env>(
     for id in &plan.deletions {
         match remove(worker, key, facts, id).await {
             Ok(()) => has_written = true,
-            Err(error) => problems.push(problem(&id.to_string(), &error).of(Concern::Objects)),
+            Err(error) => problems.push(problem(&id.to_string(), &error).concerning(Concern::Objects)),
         }
     }
     (has_written, problems)

@@ -107,7 +107,7 @@ pub(super) async fn desired<E: Env>(
     let env = known(&certificates)?;
     let problem = certificates.is_rotating().then(|| {
         let message = format!("renewing the node certificates{waits_for}");
-        Problem::transient(Reason::RenewingCertificates, message).of(Concern::Certificates)
+        Problem::transient(Reason::RenewingCertificates, message).concerning(Concern::Certificates)
     });
     Ok((certificates, env, problem))
 }

@@ -11,7 +11,7 @@ use super::write::problem;
 use crate::apply::{objects, to_object};
 use crate::catalog::Key;
 use crate::context::Context;
-use crate::resources::of_kind;
+use crate::resources::for_kind;
 
 /// Adds to `facts` what can be read, and returns the failures, which block nothing else.
 pub(super) async fn observe<E: Env>(context: &Context<E>, key: &Key, facts: &mut Facts) -> Vec<Problem> {
@@ -28,7 +28,7 @@ pub(super) async fn observe<E: Env>(context: &Context<E>, key: &Key, facts: &mut
         for id in plan::cluster::route_ids(facts) {
             if !facts.objects.contains_key(&id)
                 && let Ok(Some(found)) =
-                    objects(context, &key.namespace, &of_kind(id.kind)).get_opt(&id.name).await
+                    objects(context, &key.namespace, &for_kind(id.kind)).get_opt(&id.name).await
                 && let Ok(found) = to_object(id.kind, &found)
             {
                 facts.objects.insert(id, found);
@@ -36,7 +36,7 @@ pub(super) async fn observe<E: Env>(context: &Context<E>, key: &Key, facts: &mut
         }
     }
     problems.extend(node_addresses(context, facts).await);
-    problems.into_iter().map(|problem| problem.of(Concern::Objects)).collect()
+    problems.into_iter().map(|problem| problem.concerning(Concern::Objects)).collect()
 }
 
 /// Lists the cluster's objects in the first of these API versions that is served.
@@ -52,7 +52,7 @@ async fn list<E: Env>(
             // Kubernetes copies a Service's labels to the slices that it manages itself.
             selector += &format!(",{}={}", SLICE_MANAGER.0, SLICE_MANAGER.1);
         }
-        match objects(context, &key.namespace, &of_kind(kind))
+        match objects(context, &key.namespace, &for_kind(kind))
             .list(&ListParams::default().labels(&selector))
             .await
         {

@@ -39,7 +39,10 @@ pub(super) async fn change<E: Env>(
         let direction = if to > from { UpgradeType::Upgrade } else { UpgradeType::SafeDowngrade };
         (name.clone(), (*to, direction))
     });
-    client.update_features(&levels.collect()).await.map_err(|error| problem(error).of(Concern::Features))?;
+    client
+        .update_features(&levels.collect())
+        .await
+        .map_err(|error| problem(error).concerning(Concern::Features))?;
     for change in changes {
         tracing::info!(cluster = facts.cluster.metadata.name, "{change}");
         if let Some(feature) = facts.features.as_mut().and_then(|features| features.get_mut(&change.name)) {

@@ -59,5 +59,5 @@ fn write_problem(id: &ObjectId, error: &kube::Error) -> Problem {
         }
         _ => problem(&id.to_string(), error),
     };
-    problem.of(Concern::Certificates)
+    problem.concerning(Concern::Certificates)
 }

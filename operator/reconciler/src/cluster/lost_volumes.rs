@@ -16,7 +16,7 @@ use super::write::problem;
 use crate::apply::objects;
 use crate::catalog::Key;
 use crate::context::Context;
-use crate::resources::{kafka_clusters, of_kind};
+use crate::resources::{for_kind, kafka_clusters};
 
 /// Fills in [`Facts::deleted_machines`], and returns the first failure. A volume that cannot be checked is not lost.
 pub(super) async fn observe<E: Env>(context: &Context<E>, facts: &mut Facts) -> Option<Problem> {
@@ -27,7 +27,7 @@ pub(super) async fn observe<E: Env>(context: &Context<E>, facts: &mut Facts) -> 
             Err(error) => {
                 let what =
                     format!("storage.autoReplace failed to find the Node of PersistentVolume {volume}");
-                let mut problem = problem(&what, &error).of(Concern::Storage);
+                let mut problem = problem(&what, &error).concerning(Concern::Storage);
                 if matches!(&error, kube::Error::Api(status) if status.code == 403) {
                     problem.message += ": set readNodes=true in the values of the operator's chart";
                 }
@@ -74,7 +74,7 @@ pub(super) async fn replace<E: Env>(
             },
             Replacement::DeletePod(pod) => delete(context, key, facts, &pod).await,
         };
-        problems.extend(result.err().map(|problem| problem.of(Concern::Storage)));
+        problems.extend(result.err().map(|problem| problem.concerning(Concern::Storage)));
     }
     problems
 }
@@ -118,7 +118,7 @@ async fn delete<E: Env>(
         Preconditions { uid: live.uid.clone(), resource_version: live.resource_version.clone() };
     let params = DeleteParams::default().preconditions(preconditions);
 
-    let api = objects(context, &key.namespace, &of_kind(id.kind));
+    let api = objects(context, &key.namespace, &for_kind(id.kind));
     api.delete_opt(&id.name, &params)
         .await
         .map_err(|error| problem(&format!("failed to replace {id}"), &error))?;

@@ -64,7 +64,7 @@ impl<E: Env> Monitor<E> {
 
     /// Monitors a cluster as `facts` describe it from now on, and returns its health; `None` before its first probe.
     pub(super) async fn observe(&self, env: &E, key: &Key, facts: &Facts) -> Option<Assessment> {
-        let topology = Topology::of(facts);
+        let topology = Topology::from_facts(facts);
         // Nodes that start or stop may not respond, and a rolling restart should not wait for their timeouts.
         let probes_now = plan::cluster::are_all_ready(facts) || !topology.has_running_broker();
         {

@@ -19,7 +19,7 @@ use super::{Worker, brokers, certificates, features, scale, volumes};
 use crate::apply::{objects, to_object};
 use crate::catalog::Key;
 use crate::context::Context;
-use crate::resources::{kafka_clusters, of_kind};
+use crate::resources::{for_kind, kafka_clusters};
 
 /// The most concurrent requests; each may need a connection.
 const REQUEST_COUNT_MAX: usize = 4;
@@ -189,8 +189,8 @@ async fn kubernetes_facts<E: Env>(
         // The spec does not name the pods of nodes that are being removed.
         facts.objects = live_objects(context, key, plan::cluster::object_ids(&facts.cluster)).await?;
     }
-    let of_registry = registry_objects(context, key, &facts).await?;
-    facts.objects.extend(of_registry);
+    let for_registry = registry_objects(context, key, &facts).await?;
+    facts.objects.extend(for_registry);
     Ok(facts)
 }
 
@@ -203,7 +203,7 @@ async fn registry_objects<E: Env>(context: &Context<E>, key: &Key, facts: &Facts
     ids.retain(|id| !facts.objects.contains_key(id));
     let mut live = named_objects(context, key, ids).await?;
     let labelled = ListParams::default().labels(&format!("{}={}", plan::cluster::REGISTRY, key.name));
-    for pod in objects(context, &key.namespace, &of_kind(Kind::Pod)).list(&labelled).await? {
+    for pod in objects(context, &key.namespace, &for_kind(Kind::Pod)).list(&labelled).await? {
         let pod = to_object(Kind::Pod, &pod)?;
         live.insert(pod.id(), pod);
     }
@@ -226,7 +226,7 @@ async fn listener_objects<E: Env>(
         Err(error) => {
             return Ok((
                 objects,
-                Some(problem("cert-manager Certificates", &error).of(Concern::Certificates)),
+                Some(problem("cert-manager Certificates", &error).concerning(Concern::Certificates)),
             ));
         }
     }
@@ -256,7 +256,7 @@ async fn live_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId
     for (kind, selected) in
         own.map(|kind| (kind, &labelled)).into_iter().chain([(Kind::PodDisruptionBudget, &foreign)])
     {
-        for object in objects(context, &key.namespace, &of_kind(kind)).list(selected).await? {
+        for object in objects(context, &key.namespace, &for_kind(kind)).list(selected).await? {
             let id = ObjectId::new(kind, object.metadata.name.clone().unwrap_or_default());
             live.insert(id, to_object(kind, &object)?);
         }
@@ -270,7 +270,7 @@ async fn live_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId
 async fn named_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId>) -> kube::Result<Objects> {
     let found: Vec<Option<(ObjectId, Object)>> = stream::iter(ids)
         .map(|id| async {
-            let found = objects(context, &key.namespace, &of_kind(id.kind)).get_opt(&id.name).await?;
+            let found = objects(context, &key.namespace, &for_kind(id.kind)).get_opt(&id.name).await?;
             found.map(|object| to_object(id.kind, &object).map(|object| (id, object))).transpose()
         })
         .buffer_unordered(REQUEST_COUNT_MAX)
@@ -306,7 +306,7 @@ fn unread_node(name: &str, error: &kube::Error) -> Problem {
     if matches!(error, kube::Error::Api(status) if status.code == 403) {
         problem.message += ": set readNodes=true in the values of the operator's chart";
     }
-    problem.of(Concern::Objects)
+    problem.concerning(Concern::Objects)
 }
 
 #[cfg(test)]

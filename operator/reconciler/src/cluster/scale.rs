@@ -23,7 +23,7 @@ use super::reconcile::Next;
 use super::write::{merge, problem};
 use crate::apply::objects;
 use crate::catalog::Key;
-use crate::resources::of_kind;
+use crate::resources::for_kind;
 pub(super) use load::observed;
 pub(super) use partitions::{rounded, with_stable_names};
 
@@ -387,7 +387,7 @@ async fn delete_pvc<E: Env>(
     }
     let uid = facts.objects.get(pvc)?.meta().uid.clone()?;
     let preconditions = Some(Preconditions { uid: Some(uid), resource_version: None });
-    let api = objects(&worker.context, &key.namespace, &of_kind(pvc.kind));
+    let api = objects(&worker.context, &key.namespace, &for_kind(pvc.kind));
     match api.delete(&pvc.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await {
         Ok(_) => {
             tracing::info!(cluster = key.name, object = %pvc, "deleted the PVC of a removed node");

@@ -62,7 +62,7 @@ async fn check_new_volumes<E: Env>(
             "node {node} lost its volume, and cannot start with an empty one until other nodes have all of its data: \
              {refusal}"
         );
-        Problem::stalled(Reason::VolumeLost, message).of(Concern::Storage)
+        Problem::stalled(Reason::VolumeLost, message).concerning(Concern::Storage)
     })?;
 
     if let Some(client) = client
@@ -71,7 +71,7 @@ async fn check_new_volumes<E: Env>(
         let layout = gate::layout(client).await.map_err(|error| {
             let message =
                 format!("failed to read the size of the replicas of node {node}: {error}; retrying");
-            Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Storage)
+            Problem::transient(Reason::BrokerUnreachable, message).concerning(Concern::Storage)
         })?;
         let hosted =
             layout.partitions.values().filter(|partition| partition.replicas.contains(&NodeId(node)));

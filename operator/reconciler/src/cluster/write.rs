@@ -9,7 +9,7 @@ use serde_json::json;
 use super::Worker;
 use crate::apply::{FIELD_MANAGER, objects, to_object};
 use crate::catalog::Key;
-use crate::resources::of_kind;
+use crate::resources::for_kind;
 
 /// Applies an object, unless that would terminate pods, and puts the result into `facts`. Returns whether it changed.
 pub(super) async fn write<E: Env>(
@@ -60,7 +60,7 @@ pub(super) async fn remove<E: Env>(
     }
     let resource_version = live.and_then(|live| live.meta().resource_version.clone());
     let preconditions = Some(Preconditions { resource_version, uid: None });
-    let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
+    let api = objects(&worker.context, &key.namespace, &for_kind(id.kind));
     if correction.is_some_and(|correction| correction.keeps_pods) {
         // The StatefulSet exists until the garbage collector has released its pods.
         let response =
@@ -90,7 +90,7 @@ pub(super) async fn merge<E: Env>(
     if let Some(live) = facts.objects.get(id) {
         patch["metadata"]["resourceVersion"] = json!(live.meta().resource_version);
     }
-    let api = objects(&worker.context, &key.namespace, &of_kind(id.kind));
+    let api = objects(&worker.context, &key.namespace, &for_kind(id.kind));
     to_object(id.kind, &api.patch(&id.name, &params(), &Patch::Merge(patch)).await?)
 }
 
@@ -99,8 +99,8 @@ pub(super) fn write_problem(facts: &Facts, plan: &Plan, id: &ObjectId, error: &k
     let is_allocated =
         matches!(error, kube::Error::Api(status) if status.message.contains("already allocated"));
     let conflict = is_allocated.then(|| plan::cluster::node_port_conflict(facts, plan, id)).flatten();
-    let mut problem =
-        conflict.unwrap_or_else(|| problem(&id.to_string(), error).of(Concern::of_object(facts, id)));
+    let mut problem = conflict
+        .unwrap_or_else(|| problem(&id.to_string(), error).concerning(Concern::for_object(facts, id)));
     if id.kind == Kind::PodDisruptionBudget
         && matches!(problem.reason, Reason::Refused | Reason::FieldConflict)
     {

@@ -34,7 +34,7 @@ pub(super) async fn follow<E: Env>(context: &Arc<Context<E>>) {
                     .map(|(namespace, name)| Key { namespace, name }),
             ),
             Event::Apply(raw) | Event::InitApply(raw) => {
-                let Some(Resource { key, object, .. }) = Resource::of(raw) else { continue };
+                let Some(Resource { key, object, .. }) = Resource::from_raw(raw) else { continue };
                 unlisted.remove(&key);
                 let before = known.insert(key.clone(), object.spec.connect.clone());
                 if let Some(connect) = before.filter(|connect| *connect != object.spec.connect) {

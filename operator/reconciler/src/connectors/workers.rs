@@ -89,9 +89,9 @@ async fn read_connect<E: Env>(
     }
     let api: Api<RawResource> = context.namespaced(&key.namespace, &Connects::api_resource());
     let raw = api.get_opt(&key.name).await.map_err(|error| unreadable("it", &error))?;
-    let raw = raw.filter(|raw| raw.metadata.deletion_timestamp.is_none()).ok_or(Failure::NoConnect)?;
-    let parsed = Resource::<Connects>::of(raw).map(|resource| resource.object);
-    parsed.ok_or_else(|| Failure::Unavailable("this operator cannot parse its spec".to_owned()))
+    let raw = raw.filter(|raw| raw.metadata.deletion_timestamp.is_none()).ok_or(ConnectorError::NoConnect)?;
+    let parsed = Resource::<Connects>::from_raw(raw).map(|resource| resource.object);
+    parsed.ok_or_else(|| ConnectorError::Unavailable("this operator cannot parse its spec".to_owned()))
 }
 
 async fn read_secrets<E: Env>(

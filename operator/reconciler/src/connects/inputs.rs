@@ -96,7 +96,8 @@ async fn user<E: Env>(
     name: &str,
 ) -> Result<(String, Secret), Verdict> {
     let users = context.namespaced::<RawResource>(&connect.namespace, &Users::api_resource());
-    let user = users.get_opt(name).await.map_err(|error| failed(&error))?.and_then(Resource::<Users>::of);
+    let user =
+        users.get_opt(name).await.map_err(|error| failed(&error))?.and_then(Resource::<Users>::from_raw);
     let principal = connect.principal(user.as_ref().map(|user| &user.object))?;
     let is_own = |secret: &Secret| user.as_ref().is_some_and(|user| secret.owners.contains(&user.uid));
     match get_if(context, &connect.namespace, name, is_own).await.map_err(|error| failed(&error))? {

@@ -17,7 +17,7 @@ use crate::cluster::diagnosis::events_about;
 use crate::context::Context;
 use crate::links::objects::delete;
 use crate::managed::publish_event;
-use crate::resources::of_kind;
+use crate::resources::for_kind;
 
 pub(super) async fn update<E: Env>(
     context: &Context<E>,
@@ -31,7 +31,7 @@ pub(super) async fn update<E: Env>(
         upgrades: options.upgrade_clusters,
         image_pull_secrets: &options.image_pull_secrets,
     };
-    let api = |kind| objects(context, &resource.key.namespace, &of_kind(kind));
+    let api = |kind| objects(context, &resource.key.namespace, &for_kind(kind));
 
     for pod in live.lost_workers() {
         replace(context, resource, pod).await?;
@@ -68,7 +68,7 @@ async fn observe<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Res
     let connect = &resource.object;
     let namespace = &resource.key.namespace;
     let gets = connect.object_ids().into_iter().map(|id| async move {
-        let found = objects(context, namespace, &of_kind(id.kind)).get_opt(&id.name).await?;
+        let found = objects(context, namespace, &for_kind(id.kind)).get_opt(&id.name).await?;
         found.map(|object| Ok((id.clone(), to_object(id.kind, &object)?))).transpose()
     });
     let pods = Api::<Pod>::namespaced(context.kube.clone(), namespace);

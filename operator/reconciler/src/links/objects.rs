@@ -16,7 +16,7 @@ use crate::apply::{enforce, objects, to_object, to_value};
 use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::visible;
-use crate::resources::{of_kind, own};
+use crate::resources::{for_kind, own};
 
 pub(super) fn kafka_users() -> ApiResource {
     own("KafkaUser", "kafkausers")
@@ -48,7 +48,7 @@ pub(super) async fn observe<E: Env>(
     let namespace = &resource.key.namespace;
     let name = &name;
     let get = |kind| async move {
-        let found = objects(context, namespace, &of_kind(kind)).get_opt(name).await?;
+        let found = objects(context, namespace, &for_kind(kind)).get_opt(name).await?;
         found.map(|object| to_object(kind, &object)).transpose()
     };
     let pods: Api<Pod> = Api::namespaced(context.kube.clone(), namespace);
@@ -81,7 +81,7 @@ pub(super) async fn run_workers<E: Env>(
     let mut deployment = None;
     for object in desired {
         let kind = object.kind();
-        let api = objects(context, &resource.key.namespace, &of_kind(kind));
+        let api = objects(context, &resource.key.namespace, &for_kind(kind));
         let written = enforce(&api, object, live.get(kind)).await?;
         if kind == Kind::Deployment {
             deployment = Some(written);
@@ -89,7 +89,7 @@ pub(super) async fn run_workers<E: Env>(
     }
 
     if let Some(object) = live.switched_off(&resource.uid) {
-        delete(&objects(context, &resource.key.namespace, &of_kind(object.kind())), object.meta()).await?;
+        delete(&objects(context, &resource.key.namespace, &for_kind(object.kind())), object.meta()).await?;
     }
     Ok(deployment)
 }
@@ -100,7 +100,7 @@ pub(super) async fn stop_workers<E: Env>(
     resource: &Resource,
     live: &WorkerObjects,
 ) -> kube::Result<()> {
-    let api = |kind| objects(context, &resource.key.namespace, &of_kind(kind));
+    let api = |kind| objects(context, &resource.key.namespace, &for_kind(kind));
     if let Some(deployment) = live.own(Kind::Deployment, &resource.uid) {
         delete(&api(Kind::Deployment), deployment.meta()).await?;
         tracing::info!(%resource, "stopped the workers of a link");

@@ -111,7 +111,7 @@ where
         if let Some(verdict) = unverified.get(&resource.key) {
             reports.push(if resource.object.is_deleting {
                 Report::released(resource)
-            } else if inheritance.of(&resource.object).is_some() {
+            } else if inheritance.ownership(&resource.object).is_some() {
                 // It has outlived its cluster and the key of its seal, and starts again from what the backup says.
                 let cleared = set_status(context, resource, &K::Status::default()).await;
                 cleared

@@ -26,5 +26,5 @@ pub(crate) async fn list<E: Env, K: Kind>(
         Err(kube::Error::Api(status)) if matches!(status.code, 403 | 404) => Vec::new(),
         Err(error) => return Err(error),
     };
-    Ok(items.into_iter().filter_map(Resource::<K>::of).map(|resource| resource.object).collect())
+    Ok(items.into_iter().filter_map(Resource::<K>::from_raw).map(|resource| resource.object).collect())
 }

@@ -59,7 +59,7 @@ impl Schedule {
             self.tick = Some(now + TICK);
             let mut hasher = DefaultHasher::new();
             (&cluster.grants.recovery.cluster_uid, cluster.grants.recovery.has_backup).hash(&mut hasher);
-            queue.of_cluster(key).for_each(|resource| resource.version.hash(&mut hasher));
+            queue.for_cluster(key).for_each(|resource| resource.version.hash(&mut hasher));
             let hash = hasher.finish();
             if self
                 .clusters
@@ -67,7 +67,7 @@ impl Schedule {
                 .is_none_or(|(last, due)| due.is_some_and(|due| due <= now || *last != hash))
             {
                 self.clusters.insert(key.clone(), (hash, None));
-                let resources = queue.of_cluster(key).cloned().collect();
+                let resources = queue.for_cluster(key).cloned().collect();
                 taken.push(AllResources {
                     key: key.clone(),
                     cluster: Arc::clone(cluster),

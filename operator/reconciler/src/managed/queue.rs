@@ -264,7 +264,7 @@ impl<K: Kind> WorkQueue<K> {
     }
 
     /// The resources that name a cluster.
-    pub(super) fn of_cluster(&self, cluster: &Key) -> impl Iterator<Item = &Arc<Resource<K>>> {
+    pub(super) fn for_cluster(&self, cluster: &Key) -> impl Iterator<Item = &Arc<Resource<K>>> {
         let keys = self.clusters.get(cluster).into_iter().flat_map(|group| group.names.values().flatten());
         keys.filter_map(|key| Some(&self.resources.get(key)?.resource))
     }

@@ -29,7 +29,7 @@ pub(crate) struct Resource<K: Kind> {
 impl<K: Kind> Resource<K> {
     /// `None` for an object without a namespace, UID or version, which no API server sends; and, with a warning, for
     /// one that this version cannot parse.
-    pub(crate) fn of(raw: RawResource) -> Option<Self> {
+    pub(crate) fn from_raw(raw: RawResource) -> Option<Self> {
         let metadata = raw.metadata;
         let namespace = metadata.namespace?;
         let name = metadata.name?;

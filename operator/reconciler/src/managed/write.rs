@@ -71,7 +71,7 @@ pub(crate) async fn set_status<E: Env, K: Kind>(
 
 fn written<K: Kind>(resource: Arc<Resource<K>>, outcome: kube::Result<RawResource>) -> Written<K> {
     match outcome {
-        Ok(raw) => return Ok(Resource::of(raw).map_or(resource, Arc::new)),
+        Ok(raw) => return Ok(Resource::from_raw(raw).map_or(resource, Arc::new)),
         Err(kube::Error::Api(status)) if matches!(status.code, 404 | 409) => {
             tracing::debug!(kind = K::NAME, %resource, "the resource changed during its reconciliation");
         }

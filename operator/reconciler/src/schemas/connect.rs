@@ -55,7 +55,7 @@ async fn standby_link<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Option<
                 "failed to list the KafkaMirrorLink resources in namespace '{namespace}': {error}"
             ))
         })?;
-        let links = listed.into_iter().flatten().filter_map(Resource::<Links>::of);
+        let links = listed.into_iter().flatten().filter_map(Resource::<Links>::from_raw);
         if let Some(link) = links.map(|link| link.object).find(copies_schemas) {
             return Ok(Some(link.id()));
         }

@@ -32,7 +32,9 @@ pub(super) async fn find<E: Env>(
         }
         let api: Api<RawResource> = batch.context.namespaced(namespace, &Links::api_resource());
         match visible(api.get_opt(name).await) {
-            Ok(raw) => links.extend(raw.and_then(Resource::<Links>::of).map(|resource| resource.object)),
+            Ok(raw) => {
+                links.extend(raw.and_then(Resource::<Links>::from_raw).map(|resource| resource.object))
+            }
             Err(error) => {
                 let message = format!("failed to get KafkaMirrorLink {namespace}/{name}: {error}");
                 let unknown = names.iter().map(|name| ((*name).to_owned(), message.clone())).collect();

@@ -13,7 +13,7 @@ use super::{Report, Resource, kafka_failed, refused};
 use crate::apply::objects;
 use crate::context::Context;
 use crate::managed::{Batch, Requeue, concurrently, visible};
-use crate::resources::of_kind;
+use crate::resources::for_kind;
 
 /// Deletes what the users own in Kafka, and revokes their certificates.
 pub(super) async fn delete<E: Env>(batch: &Batch<'_, E>, mut resources: Vec<Arc<Resource>>) -> Vec<Report> {
@@ -80,7 +80,7 @@ pub(super) async fn release<E: Env>(context: &Context<E>, resources: Vec<Arc<Res
     let Some(cluster) = reports.iter().find(has_certificates).map(|report| report.resource.cluster()) else {
         return reports;
     };
-    let secrets = objects(context, &cluster.namespace, &of_kind(plan::Kind::Secret));
+    let secrets = objects(context, &cluster.namespace, &for_kind(plan::Kind::Secret));
     if let Ok(None) = visible(secrets.get_metadata_opt(&clients_ca(&cluster.name)).await) {
         return reports;
     }

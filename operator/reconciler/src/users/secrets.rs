@@ -38,7 +38,7 @@ pub(super) async fn own<E: Env>(context: &Context<E>, resource: &Resource) -> ku
     }
     // A restored Secret has the operator's label, and no owner.
     let may_use = |secret: &Secret| {
-        secret.owners.contains(&resource.uid) || is_generated(secret) && !is_of_cluster(secret)
+        secret.owners.contains(&resource.uid) || is_generated(secret) && !belongs_to_cluster(secret)
     };
     get_if(context, &user.namespace, &user.name, may_use).await
 }
@@ -64,7 +64,7 @@ fn is_generated(secret: &Secret) -> bool {
     secret.labels.get("app.kubernetes.io/managed-by").is_some_and(|manager| manager == FIELD_MANAGER)
 }
 
-fn is_of_cluster(secret: &Secret) -> bool {
+fn belongs_to_cluster(secret: &Secret) -> bool {
     secret.labels.contains_key(plan::cluster::CLUSTER)
 }
 

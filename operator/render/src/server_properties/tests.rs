@@ -29,7 +29,7 @@ spec:
 
 fn spec(config: &str) -> NodeSpec {
     let cluster = cluster(config);
-    NodeSpec::of_pool(&cluster, &cluster.spec.pools[0])
+    NodeSpec::for_pool(&cluster, &cluster.spec.pools[0])
 }
 
 fn facts() -> LocalFacts {
@@ -43,7 +43,7 @@ fn facts() -> LocalFacts {
         token_key: None,
         reloads_addresses: false,
         certificates: None,
-        listener_paths: crate::ListenerPaths::of_pod(),
+        listener_paths: crate::ListenerPaths::for_pod(),
         node_id: NodeId(0),
         log_dirs: vec!["/var/lib/demo".to_owned()],
         listeners: listeners.map(|(name, at)| (name.to_owned(), at)).into(),
@@ -171,8 +171,8 @@ fn secured() -> (NodeSpec, LocalFacts) {
 fn sample(manifest: &str) -> (NodeSpec, LocalFacts) {
     let documents = read_documents("f.yaml", manifest).unwrap();
     let AnyResource::KafkaCluster(cluster) = &documents[0].resource else { panic!("a cluster") };
-    let spec = NodeSpec::of_pool(cluster, &cluster.spec.pools[0]);
-    let mut facts = LocalFacts { certificates: Some(CertificateFiles::of_dir("/nodes")), ..facts() };
+    let spec = NodeSpec::for_pool(cluster, &cluster.spec.pools[0]);
+    let mut facts = LocalFacts { certificates: Some(CertificateFiles::from_dir("/nodes")), ..facts() };
     let at = facts.listeners["internal"].clone();
     let names = spec.listeners.iter().cloned().chain([REPLICATION_LISTENER.to_owned()]);
     facts.listeners.extend(names.map(|name| (name, at.clone())));
@@ -275,9 +275,9 @@ fn tokens_add_scram_without_passwords_to_a_kerberos_listener() {
         listener.authentication = serde_json::from_str(login).unwrap();
     }
     cluster.spec.delegation_tokens = Some(api::DelegationTokens { enabled: None });
-    let spec = NodeSpec::of_pool(&cluster, &cluster.spec.pools[0]);
+    let spec = NodeSpec::for_pool(&cluster, &cluster.spec.pools[0]);
     let mut facts = facts();
-    facts.certificates = Some(CertificateFiles::of_dir("/c"));
+    facts.certificates = Some(CertificateFiles::from_dir("/c"));
     facts.listeners.insert(REPLICATION_LISTENER.to_owned(), facts.listeners["internal"].clone());
     facts.listener_paths.dir = "/a\"b".to_owned();
     assert_eq!((spec.version, server_properties(&spec, &facts)), (4, Err(RenderError::NoTokenKey)));
@@ -317,10 +317,10 @@ fn fsync_durability_reaches_only_brokers_and_no_older_agent_ignores_it() {
     assert!(!server_properties(&spec("{}"), &facts()).unwrap().contains("durability"));
 
     cluster.spec.durability = Some(api::Durability::Fsync);
-    let broker = NodeSpec::of_pool(&cluster, &cluster.spec.pools[0]);
+    let broker = NodeSpec::for_pool(&cluster, &cluster.spec.pools[0]);
     assert_eq!(broker.version, 7);
     assert!(server_properties(&broker, &facts()).unwrap().contains("\nottla.durability=fsync\n"));
 
     cluster.spec.pools[0].roles.retain(|role| *role == api::Role::Controller);
-    assert!(!NodeSpec::of_pool(&cluster, &cluster.spec.pools[0]).fsync);
+    assert!(!NodeSpec::for_pool(&cluster, &cluster.spec.pools[0]).fsync);
 }

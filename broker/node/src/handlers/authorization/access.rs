@@ -33,7 +33,7 @@ impl AccessControl {
     }
 
     /// The fixed rights of [`Principal::registry`]. No ACL and no setting of the cluster adds to them or limits them.
-    pub(crate) fn of_registry(metrics: Arc<Metrics>) -> Self {
+    pub(crate) fn for_registry(metrics: Arc<Metrics>) -> Self {
         let mut authorizer = Authorizer::default();
         for operation in [Operation::Create, Operation::Read, Operation::Write, Operation::DescribeConfigs] {
             authorizer.insert(&Acl {

@@ -157,7 +157,7 @@ impl RequiredRights for wire::DeleteShareGroupOffsetsRequest {
 }
 
 /// CLUSTER_ACTION.
-macro_rules! of_broker {
+macro_rules! for_broker {
     ($($request:ident),*) => {$(
         impl RequiredRights for wire::$request {
             fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
@@ -169,7 +169,7 @@ macro_rules! of_broker {
     )*};
 }
 
-of_broker!(
+for_broker!(
     InitializeShareGroupStateRequest,
     ReadShareGroupStateRequest,
     WriteShareGroupStateRequest,

@@ -35,7 +35,7 @@ impl RequiredRights for wire::AddPartitionsToTxnRequest {
                     Some(ID_DENIED)
                 }
             };
-            let requested = RequestedPartitions::of(&self.v3_and_below_topics);
+            let requested = RequestedPartitions::from_topics(&self.v3_and_below_topics);
             wire::AddPartitionsToTxnResponse {
                 results_by_topic_v3_and_below: requested.refused(&access.image, refusal),
                 ..Default::default()

@@ -26,7 +26,7 @@ pub(super) struct Transaction<E: Env> {
 
 impl<E: Env> Transaction<E> {
     /// Fails if the transactional batches belong to several producers or epochs.
-    pub(super) fn of(
+    pub(super) fn from_request(
         coordinators: &Arc<Coordinators<E>>,
         request: &ProduceRequest,
         version: i16,

@@ -409,7 +409,7 @@ fn a_waiting_frame_keeps_its_queue_position() {
 #[test]
 fn requests_count_by_what_they_hold() {
     let held_bytes =
-        |frame_size, api_key| FrameCosts::new(&MemoryConfig::default()).of_request(frame_size, api_key);
+        |frame_size, api_key| FrameCosts::new(&MemoryConfig::default()).for_request(frame_size, api_key);
     assert_eq!(held_bytes(UNCOUNTED_BYTES_MAX, ApiKey::Metadata.key()), 0);
     assert_eq!(held_bytes(BUFFER_BYTES_MAX, ApiKey::Produce.key()), 0);
     assert_eq!(held_bytes(SMALL, ApiKey::Produce.key()), SMALL);

@@ -49,19 +49,19 @@ impl Budget {
 
     /// The budget of a frame that starts with these bytes, on a connection that has authenticated. `may_be_node` is told
     /// whether the frame has a broker's client id.
-    pub(crate) fn of(
+    pub(crate) fn for_frame(
         frame: &[u8],
         listener: ListenerRole,
         kind: impl FnOnce() -> PeerKind,
         may_be_node: impl FnOnce(bool) -> bool,
     ) -> Self {
         mistakes::inject!(FollowersQueueBehindProducers if listener == ListenerRole::Broker => return Self::Clients);
-        let Some(of_node) = Self::of_node(frame, listener) else { return Self::Clients };
+        let Some(for_node) = Self::for_node(frame, listener) else { return Self::Clients };
         let has_broker_id =
             frame.get(CLIENT_ID_POSITION..).is_some_and(|id| id.starts_with(BROKER_CLIENT_ID_PREFIX));
         match kind() {
-            PeerKind::Node => of_node,
-            PeerKind::Unknown if may_be_node(has_broker_id) => match of_node {
+            PeerKind::Node => for_node,
+            PeerKind::Unknown if may_be_node(has_broker_id) => match for_node {
                 Self::Replication => Self::NewReplicas,
                 _ => Self::NewNodes,
             },
@@ -70,7 +70,7 @@ impl Budget {
     }
 
     /// The budget if a node has sent the frame; `None` for a request that nodes do not send.
-    fn of_node(frame: &[u8], listener: ListenerRole) -> Option<Self> {
+    fn for_node(frame: &[u8], listener: ListenerRole) -> Option<Self> {
         use ApiKey::*;
         let [key_high, key_low, version_high, version_low] = *frame.first_chunk()?;
         let version = i16::from_be_bytes([version_high, version_low]);
@@ -121,7 +121,7 @@ mod tests {
         let frame =
             [&key.key().to_be_bytes()[..], &version.to_be_bytes(), &[0; 6], client_id.as_bytes()].concat();
         let is_for_nodes = listener == ListenerRole::Controller;
-        Budget::of(&frame, listener, || kind, |has_broker_id| has_broker_id || is_for_nodes)
+        Budget::for_frame(&frame, listener, || kind, |has_broker_id| has_broker_id || is_for_nodes)
     }
 
     #[test]

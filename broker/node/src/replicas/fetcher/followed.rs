@@ -150,7 +150,7 @@ impl<E: Env> Followed<E> {
         };
         let log = locked.log();
         requested.following = following;
-        requested.dir = manager.logs.dirs.of(log).index;
+        requested.dir = manager.logs.dirs.containing(log).index;
         requested.is_full = log.space().is_full();
         requested.has_files = log.has_files();
         if lanes.is_stalled(requested.dir) {

@@ -46,7 +46,7 @@ pub(super) fn flushes<E: Env>(
 
 /// The work for a response. Truncations come before appends: those logs wait for a shared checkpoint, and the appends may
 /// take long.
-pub(super) fn of_response<E: Env>(
+pub(super) fn from_response<E: Env>(
     manager: &Arc<FetcherManager<E>>,
     followed: &Followed<E>,
     session: &mut FollowerSession,

@@ -129,7 +129,8 @@ impl<E: Env> Rounds<E> {
         )?;
         self.manager.failures.request_succeeded(self.fetcher.leader);
 
-        let jobs = jobs::of_response(&self.manager, &self.followed, &mut self.session, &connection, response);
+        let jobs =
+            jobs::from_response(&self.manager, &self.followed, &mut self.session, &connection, response);
         self.run_jobs(jobs).await;
         Ok(())
     }

@@ -202,7 +202,7 @@ fn a_node_logs_what_it_waits_for() {
         ),
         (4, "not known yet"),
     ] {
-        let (log, _guard) = LogLines::of("ottla_node::raft::log::waiting");
+        let (log, _guard) = LogLines::capture("ottla_node::raft::log::waiting");
         let (world, _) = new_world(1, 120);
         world.block_on(async {
             let ours = Cluster::new(&world, 1);

@@ -110,7 +110,7 @@ fn a_transaction_ends_beyond_the_limit() {
 
 #[test]
 fn a_batch_that_is_too_large_gets_an_error_and_a_warning() {
-    let (log, _guard) = LogLines::of("ottla_node::coordinators::runtime::batch");
+    let (log, _guard) = LogLines::capture("ottla_node::coordinators::runtime::batch");
     let (world, hosts) = new_world(4, 120);
     world.block_on(async {
         let client = Writer::start(&world, &hosts, &TINY_LIMIT).await.client;

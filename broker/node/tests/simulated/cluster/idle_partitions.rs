@@ -67,7 +67,7 @@ fn fetches_of_followers_and_consumers_do_not_visit_idle_partitions() {
                 request,
             ));
         }
-        let visited = || sum(&nodes, |node| node.metrics().traffic.get().of(Traffic::Fetch));
+        let visited = || sum(&nodes, |node| node.metrics().traffic.get().count(Traffic::Fetch));
         let before = visited();
         for number in 0..20 {
             write(&client, TOPIC, number..number + 1).await;

@@ -15,7 +15,7 @@ pub(super) struct LogLines {
 
 impl LogLines {
     /// Collects on this thread until the guard is dropped.
-    pub(super) fn of(module: &'static str) -> (Self, impl Sized) {
+    pub(super) fn capture(module: &'static str) -> (Self, impl Sized) {
         let log = Self { module, lines: Arc::default() };
         // With a single subscriber, `tracing` lets the thread of another test disable a call site for all threads.
         let second = Dispatch::new(log.clone());
@@ -56,7 +56,7 @@ impl Subscriber for LogLines {
 /// Goal: after a leader was isolated with records that no follower has, the logs tell the whole story.
 #[test]
 fn leader_changes_isr_changes_and_truncations_are_logged() {
-    let (log, _guard) = LogLines::of("ottla_node::replicas");
+    let (log, _guard) = LogLines::capture("ottla_node::replicas");
     let (world, hosts) = new_world(1, 300);
     world.block_on(async {
         let client = start_all(&world, &hosts).await;

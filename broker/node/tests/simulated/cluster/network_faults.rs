@@ -55,7 +55,7 @@ fn a_slow_line_is_no_timeout() {
 
         // Consumers get the record only once a follower has it.
         let start = [(topic_partition, StartAt::Spec(OffsetSpec::Earliest))];
-        let mut consumer = Consumer::of_partitions(distant, ConsumerConfig::default(), start);
+        let mut consumer = Consumer::for_partitions(distant, ConsumerConfig::default(), start);
         let mut received_bytes = 0;
         while received_bytes < 900_000 {
             for partition in consumer.poll(Duration::from_secs(1)).await.unwrap().partitions {
@@ -139,7 +139,7 @@ fn a_producer_delivers_more_than_its_line_carries_in_one_delivery_timeout() {
 /// Goal: followers name the address that they cannot reach, in their logs and to clients, until it is corrected.
 #[test]
 fn a_follower_reports_why_it_cannot_fetch() {
-    let (log, _guard) = LogLines::of("ottla_node::replicas::fetcher");
+    let (log, _guard) = LogLines::capture("ottla_node::replicas::fetcher");
     let (world, hosts) = new_world(1, 400);
     world.block_on(async {
         for (host, node) in hosts.iter().zip(NODES) {

@@ -107,7 +107,7 @@ fn deleted_records_return_on_no_replica() {
 #[test]
 fn with_fsync_durability_records_survive_whatever_their_topic_and_producer_ask_for() {
     with_seeds(async |world, hosts| {
-        let (log, _guard) = LogLines::of("ottla_node::lifecycle::config_remarks");
+        let (log, _guard) = LogLines::capture("ottla_node::lifecycle::config_remarks");
         let writer = Writer::start(world, hosts, &FSYNC).await;
         assert_eq!(log.take(), [""; 0]);
         set_config(&writer.client, TOPIC, "flush.messages", "1000000").await;

@@ -28,7 +28,7 @@ pub(super) async fn first_batch(client: &Client<SimEnv>, producer: i64) -> Resul
 #[test]
 fn new_producers_are_throttled_until_others_are_idle() {
     let (world, hosts) = new_world(1, 1200);
-    let (log, _guard) = LogLines::of("ottla_node::logs::producers");
+    let (log, _guard) = LogLines::capture("ottla_node::logs::producers");
     world.block_on(async {
         let nodes = Nodes::default();
         for (host, node) in hosts.iter().zip(NODES) {

@@ -44,7 +44,7 @@ async fn write_batches(client: &Client<SimEnv>, numbers: Range<u32>) {
 /// Checks that the partition starts with exactly these numbers, each at the offset of its value.
 async fn expect(client: &Client<SimEnv>, numbers: impl IntoIterator<Item = u32>) {
     let start = [(partition(), StartAt::Spec(OffsetSpec::Earliest))];
-    let mut consumer = Consumer::of_partitions(client.clone(), ConsumerConfig::default(), start);
+    let mut consumer = Consumer::for_partitions(client.clone(), ConsumerConfig::default(), start);
     let expected: Vec<_> =
         numbers.into_iter().map(|number| (i64::from(number), number.to_string())).collect();
     let mut found = Vec::new();

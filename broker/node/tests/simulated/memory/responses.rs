@@ -171,7 +171,7 @@ fn every_api_stays_within_the_limit() {
                 // A request may delete what the next one needs.
                 let fixture = LazyCell::new(|| Fixture::new(memory.clone(), denies));
                 for path in arrays(schema, &schema.fields, version) {
-                    for names in Names::of(schema) {
+                    for names in Names::from_schema(schema) {
                         let topic_id = fixture.topic_id;
                         let request =
                             Repetitive { schema, version, path: &path, count: 16_000, names, topic_id };

@@ -52,8 +52,8 @@ fn a_token_has_its_owners_rights_except_those_on_tokens() {
             code(super_user.expire_delegation_token(&token.hmac, None).await),
         ];
         assert_eq!(codes, [Some(ErrorCode::DelegationTokenRequestNotAllowed); 4]);
-        let of_node = cluster.admin.create_delegation_token(Some(&Principal::node()), &[], None).await;
-        assert_eq!(code(of_node), Some(ErrorCode::InvalidPrincipalType));
+        let for_node = cluster.admin.create_delegation_token(Some(&Principal::node()), &[], None).await;
+        assert_eq!(code(for_node), Some(ErrorCode::InvalidPrincipalType));
     });
 }
 

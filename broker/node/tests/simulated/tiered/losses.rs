@@ -7,7 +7,7 @@ use wire::write_txn_markers_request::{WritableTxnMarker, WritableTxnMarkerTopic}
 
 use super::*;
 
-fn of_producer(id: i64) -> BatchBuilder {
+fn for_producer(id: i64) -> BatchBuilder {
     BatchBuilder::new().producer(ProducerId(id), ProducerEpoch(0), 0)
 }
 
@@ -37,14 +37,14 @@ impl Cluster {
 fn a_new_replica_copies_nothing_uploaded_and_knows_the_producers() {
     with_cluster(async |cluster| {
         cluster.configure(&[("local.retention.bytes", "-2")]).await;
-        cluster.append(of_producer(7), 0, cluster.env.wall_clock().0).await;
+        cluster.append(for_producer(7), 0, cluster.env.wall_clock().0).await;
         cluster.write(1..100).await;
         cluster.until(async || cluster.offset(OffsetSpec::LatestTiered).await == Some(99)).await;
         cluster.reassign(&[2]).await;
         cluster.host(2).lose_power();
         cluster.boot(2);
         // A retry gets its first offset.
-        cluster.append(of_producer(7), 0, cluster.env.wall_clock().0).await;
+        cluster.append(for_producer(7), 0, cluster.env.wall_clock().0).await;
         assert_eq!(cluster.offset(OffsetSpec::EarliestLocal).await, Some(100));
         assert_eq!(cluster.read().await, Vec::from_iter(0..100));
     });
@@ -55,7 +55,7 @@ fn an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes() {
     with_cluster(async |cluster| {
         cluster.write(0..20).await;
         for id in 20..23 {
-            let mut batch = of_producer(id).transactional(true);
+            let mut batch = for_producer(id).transactional(true);
             let mut request = crate::produce();
             batch.push(cluster.env.wall_clock(), None, Some(format!("{id:0100}").as_bytes()), &[]);
             request.transactional_id = Some(id.to_string());

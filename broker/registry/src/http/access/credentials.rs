@@ -26,7 +26,7 @@ pub(super) enum Credentials {
 
 impl Credentials {
     /// Those in the header `Authorization`, or without that header the connection's certificate.
-    pub(super) fn of(request: &Parts) -> Option<Self> {
+    pub(super) fn from_request(request: &Parts) -> Option<Self> {
         let Some(header) = request.headers.get(AUTHORIZATION) else {
             let chain = request.extensions.get::<ClientChain>().filter(|chain| !chain.0.is_empty());
             return chain.cloned().map(Self::Certificate);

@@ -59,7 +59,7 @@ impl Logins {
     }
 
     pub(super) async fn log_in(&self, request: &Parts) -> Result<Identity> {
-        let credentials = Credentials::of(request).ok_or_else(|| unauthorized(self.advice()))?;
+        let credentials = Credentials::from_request(request).ok_or_else(|| unauthorized(self.advice()))?;
         let key = credentials.digest();
         if let Some(identity) = self.session(&key) {
             return Ok(identity);

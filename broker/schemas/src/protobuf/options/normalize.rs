@@ -33,7 +33,8 @@ impl<'a> Normalizer<'a> {
         let symbols = &self.schema.symbols;
         let mut entries = Vec::new();
         for option in options {
-            let (Some(value), Some((first, path))) = (Value::of(option), option.name.split_first()) else {
+            let (Some(value), Some((first, path))) = (Value::from_option(option), option.name.split_first())
+            else {
                 continue;
             };
             let id = symbols.resolve_extension(scope, &first.name_part).filter(|_| first.is_extension);

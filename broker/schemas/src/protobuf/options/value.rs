@@ -18,7 +18,7 @@ pub(in crate::protobuf) enum Value {
 
 impl Value {
     /// `None` if the value is malformed or nested too deeply.
-    pub(in crate::protobuf) fn of(option: &UninterpretedOption) -> Option<Self> {
+    pub(in crate::protobuf) fn from_option(option: &UninterpretedOption) -> Option<Self> {
         if let Some(text) = &option.aggregate_value {
             return Tokens { rest: text, keeps_escapes: false }.fields("", 1);
         }

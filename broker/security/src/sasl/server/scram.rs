@@ -100,7 +100,7 @@ pub(super) fn verify(
     let login = if state.is_token {
         token_login(mechanism, state.user, context)?
     } else {
-        Login { credential: Some(mechanism), ..Login::of(state.user) }
+        Login { credential: Some(mechanism), ..Login::for_user(state.user) }
     };
     Ok(ServerStep::Success(format!("v={verifier}").into_bytes(), login))
 }
@@ -118,7 +118,11 @@ fn token_login(
     };
     let owner = Principal::parse(&owner).filter(Principal::is_user);
     let owner = owner.ok_or_else(|| refused("has an owner whose type is not User"))?;
-    Ok(Login { expires_at: Some(expires_at), delegation_token: Some(token_id), ..Login::of(owner.name()) })
+    Ok(Login {
+        expires_at: Some(expires_at),
+        delegation_token: Some(token_id),
+        ..Login::for_user(owner.name())
+    })
 }
 
 fn invalid_token(token_id: &str, is_known: bool) -> Failure {

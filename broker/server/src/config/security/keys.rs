@@ -22,7 +22,7 @@ impl<'a> ListenerKeys<'a> {
         Self { entries, listener, prefixes: vec![format!("listener.name.{}.", listener.to_lowercase())] }
     }
 
-    pub(super) fn of_mechanism(&self, mechanism: Mechanism) -> Self {
+    pub(super) fn for_mechanism(&self, mechanism: Mechanism) -> Self {
         let prefix = format!("{}{}.", self.prefixes[0], mechanism.name().to_lowercase());
         Self { prefixes: [prefix].into_iter().chain(self.prefixes.clone()).collect(), ..*self }
     }

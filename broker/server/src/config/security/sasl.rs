@@ -43,7 +43,7 @@ pub(super) fn configure(
     let mut jwks = None;
     for name in split(&names, ',') {
         let mechanism: Mechanism = name.parse().map_err(|reason: String| keys.error(MECHANISMS, reason))?;
-        let keys = keys.of_mechanism(mechanism);
+        let keys = keys.for_mechanism(mechanism);
         let (entry, file_error) = jaas_entry(&keys, |file, sections| match mechanism {
             // Its users are in the metadata log.
             Mechanism::Scram(_) => Ok(JaasEntry::default()),
@@ -112,7 +112,7 @@ pub(super) fn configure(
 /// The mechanisms that `key` names. Kafka's default, GSSAPI, counts only if the listener has a Kerberos entry.
 fn given_or_kerberos(keys: &ListenerKeys<'_>, key: &str) -> Option<String> {
     keys.given(key).or_else(|| {
-        let keys = keys.of_mechanism(Mechanism::Gssapi);
+        let keys = keys.for_mechanism(Mechanism::Gssapi);
         let (entry, _) =
             jaas_entry(&keys, |file, sections| file.listener_entry(sections, Mechanism::Gssapi)).ok()?;
         (entry.module_name() == "Krb5LoginModule").then(|| Mechanism::Gssapi.to_string())
@@ -242,7 +242,7 @@ pub(super) fn node_login(
             keys.error(mechanism_key, format!("{mechanism} is not in {MECHANISMS} of listener {listener}"))
         );
     }
-    let keys = keys.of_mechanism(mechanism);
+    let keys = keys.for_mechanism(mechanism);
     let (entry, file_error) = jaas_entry(&keys, |file, sections| file.login_entry(sections, mechanism))?;
     let login = credentials::client_login(mechanism, &entry, &|key| keys.given(key))
         .map_err(|error| keys.error(error.key, error.reason))?;

@@ -18,7 +18,7 @@ fn read_with_jaas(
          listeners=PLAINTEXT://a:1,CONTROLLER://a:2,APPS://a:3\n\
          listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,APPS:{protocol}\n{lines}"
     );
-    Settings::of_process(&properties::parse(text.as_bytes()).unwrap(), None, file)
+    Settings::from_process(&properties::parse(text.as_bytes()).unwrap(), None, file)
         .map_err(|error| error.message)
 }
 

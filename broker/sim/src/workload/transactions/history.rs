@@ -149,11 +149,11 @@ impl TransactionHistory {
             let Transaction { progress, result } =
                 &inner.transactions[inner.records[value.number as usize].transaction.0];
             let (key, value) = super::producer::ledger_entry(*value);
-            let of_key = writes.entry(key).or_default();
+            let from_key = writes.entry(key).or_default();
             if matches!(progress, Progress::CommitRequested)
                 && result.as_ref().is_none_or(|(is_committed, _)| *is_committed)
             {
-                of_key.push(KeyedWrite { offset: *offset, value, is_certain: result.is_some() });
+                from_key.push(KeyedWrite { offset: *offset, value, is_certain: result.is_some() });
             }
         }
         writes

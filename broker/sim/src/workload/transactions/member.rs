@@ -116,7 +116,7 @@ impl ConsumerMember {
         };
         Self {
             shared: shared.clone(),
-            coordinator: Coordinator::of_group(&shared.context, &client, GROUP),
+            coordinator: Coordinator::for_group(&shared.context, &client, GROUP),
             client,
             rng: shared.context.rng(),
             request,

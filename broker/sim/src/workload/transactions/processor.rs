@@ -61,7 +61,7 @@ pub(super) async fn process(shared: Transactions, writer: u32) {
     let mut rng = context.rng();
     let protocol = Protocol::any(&shared, &mut rng);
     let mut processor = Processor {
-        coordinator: Coordinator::of_group(&context, &client, GROUP),
+        coordinator: Coordinator::for_group(&context, &client, GROUP),
         member: Member::new(&shared, &name, &mut rng),
         producer: TransactionalProducer::new(&shared, &name, writer, protocol, TIMEOUT),
         consumer: None,
@@ -201,8 +201,8 @@ async fn stable_offsets(
     let request = OffsetFetchRequest { groups: vec![group], require_stable: true, ..Default::default() };
     let error_code = |response: &OffsetFetchResponse| {
         let topics = response.groups.iter().flat_map(|group| &group.topics);
-        let of_partitions = topics.flat_map(|topic| &topic.partitions).map(|partition| partition.error_code);
-        first_error(response.groups.iter().map(|group| group.error_code).chain(of_partitions))
+        let for_partitions = topics.flat_map(|topic| &topic.partitions).map(|partition| partition.error_code);
+        first_error(response.groups.iter().map(|group| group.error_code).chain(for_partitions))
     };
     let response = coordinator.call_once(&request, OFFSET_FETCH_VERSION, error_code).await?;
     coordinator.check_is_current()?;
@@ -216,7 +216,7 @@ async fn stable_offsets(
 /// The group's offsets after all transactions have ended.
 pub(super) async fn final_offsets(shared: &Transactions) -> Offsets {
     let context = &shared.context;
-    let mut coordinator = Coordinator::of_group(context, &context.client(), GROUP);
+    let mut coordinator = Coordinator::for_group(context, &context.client(), GROUP);
     let partitions: Vec<TopicPartition> = shared.input.partitions().collect();
     let deadline = context.env.now() + OPEN_LIMIT;
     loop {

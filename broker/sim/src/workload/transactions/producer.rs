@@ -98,8 +98,8 @@ impl TransactionalProducer {
         context.history.mark_idempotent(writer);
         Self {
             shared: shared.clone(),
-            coordinator: Coordinator::of_transaction(context, &client, transactional_id),
-            group_coordinator: Coordinator::of_group(context, &client, GROUP),
+            coordinator: Coordinator::for_transaction(context, &client, transactional_id),
+            group_coordinator: Coordinator::for_group(context, &client, GROUP),
             client,
             transactional_id: transactional_id.to_owned(),
             writer,

@@ -131,13 +131,13 @@ impl Subscription {
                 }
                 let topics: BTreeSet<String> =
                     partitions.iter().map(|partition| partition.topic.clone()).collect();
-                Some(Consumer::of_group(
+                Some(Consumer::for_group(
                     client,
                     config,
                     GroupConfig { topics: topics.into_iter().collect(), ..group },
                 ))
             }
-            None => Some(Consumer::of_partitions(
+            None => Some(Consumer::for_partitions(
                 client,
                 config,
                 partitions.iter().map(|partition| (partition.clone(), start(partition))),

@@ -21,7 +21,7 @@ pub fn status(cluster_id: &str, quorum: &Quorum) -> Result<String, Error> {
     let lag_ms = match (leader.last_caught_up, slowest.last_caught_up) {
         _ if slowest.id == leader.id => 0,
         (TimestampMs::NONE, _) | (_, TimestampMs::NONE) => -1,
-        (of_leader, of_slowest) => of_leader.0 - of_slowest.0,
+        (for_leader, of_slowest) => for_leader.0 - of_slowest.0,
     };
     let list = |replicas: &[QuorumReplica]| {
         format!("[{}]", joined(replicas.iter().map(|replica| json(quorum, replica)), ", "))

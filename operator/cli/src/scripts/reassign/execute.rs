@@ -102,7 +102,7 @@ pub async fn cancel(client: &Client<Machine>, options: &Options, target: &Target
             joined(cancelled.keys(), ",")
         ),
     });
-    let origins = Placement::of(client, &target.log_dirs).await?.origins_of_moving(&target.log_dirs);
+    let origins = Placement::describe(client, &target.log_dirs).await?.origins_of_moving(&target.log_dirs);
     if origins.is_empty() {
         print("None of the specified partition moves are active.");
     }

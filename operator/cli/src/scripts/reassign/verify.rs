@@ -27,7 +27,7 @@ pub async fn run(client: &Client<Machine>, options: &Options, target: &Target) -
             )
         });
     }
-    let placement = Placement::of(client, &target.log_dirs).await?;
+    let placement = Placement::describe(client, &target.log_dirs).await?;
     let mut is_running = !running.is_empty();
     let mut lines = Vec::new();
     for (broker, paths) in &target.log_dirs {

@@ -129,7 +129,7 @@ pub(super) async fn write_point(
 
 pub(super) async fn backup_state(client: &Client<Machine>) -> Result<BackupState, Failure> {
     let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
-    let recovery = Recovery::of(responses.iter().flat_map(|(_, response)| response));
+    let recovery = Recovery::from_responses(responses.iter().flat_map(|(_, response)| response));
     recovery
         .map(|it| it.backup)
         .ok_or_else(|| Failure::new("no broker describes the backup", "ottla backups status"))

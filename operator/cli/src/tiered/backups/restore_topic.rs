@@ -256,7 +256,7 @@ async fn poll(client: &Client<Machine>) -> Result<Vec<TopicRestoreState>, String
     let responses = responses
         .and_then(|all| all.into_iter().map(|(_, response)| response).collect::<Result<Vec<_>, _>>());
 
-    let recovery = Recovery::of(&responses.map_err(|error| error.to_string())?);
+    let recovery = Recovery::from_responses(&responses.map_err(|error| error.to_string())?);
     Ok(recovery.ok_or("no broker describes the backup")?.topic_restores)
 }
 

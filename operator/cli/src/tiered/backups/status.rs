@@ -25,9 +25,9 @@ pub struct Status {
 
 pub(super) async fn run(env: Machine, args: Status) -> Outcome {
     let responses = args.connect.client(env)?.describe_remote_storage_of_all(RemoteSelection::None).await?;
-    let recovery = Recovery::of(responses.iter().flat_map(|(_, it)| it));
-    let of_broker = responses.iter().find_map(|(id, it)| Some((id, broker_problem(it)?)));
-    let (state, message) = match (recovery.as_ref().map(backup::state), of_broker) {
+    let recovery = Recovery::from_responses(responses.iter().flat_map(|(_, it)| it));
+    let for_broker = responses.iter().find_map(|(id, it)| Some((id, broker_problem(it)?)));
+    let (state, message) = match (recovery.as_ref().map(backup::state), for_broker) {
         (Some((state @ State::Restoring, message)), _) | (Some((state, message)), None) => {
             (state.name().to_owned(), message)
         }

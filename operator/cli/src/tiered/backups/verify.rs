@@ -60,9 +60,9 @@ pub(super) async fn run(Verify { args }: Verify) -> Outcome {
             .iter()
             .flat_map(|found| found.later_corruption.iter().map(move |it| (Some(&found.partition), it))),
     );
-    let of_partitions =
+    let for_partitions =
         findings.iter().flat_map(|found| found.corruption.iter().map(move |it| (Some(&found.partition), it)));
-    let problems: Vec<_> = corruption.iter().map(|it| (None, it)).chain(of_partitions).collect();
+    let problems: Vec<_> = corruption.iter().map(|it| (None, it)).chain(for_partitions).collect();
     if !problems.is_empty() {
         points::require_kept(source, &name).await?;
     }

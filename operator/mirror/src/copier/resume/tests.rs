@@ -145,7 +145,7 @@ fn a_stored_problem_outlasts_its_symptom() {
     let problem = |reason, is_final| Finding {
         offsets: (10, 20),
         is_final,
-        ..Finding::of_topic(reason, String::new())
+        ..Finding::for_topic(reason, String::new())
     };
     let grown = |last_record, on_gap| Logs { last_record, on_gap, ..logs(0..30, 0..20) };
     let cases = [

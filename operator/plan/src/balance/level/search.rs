@@ -95,7 +95,9 @@ impl Draft<'_> {
                 Measure::Bytes | Measure::Replicas => (self.may_move(index, from, to), partition.bytes),
                 _ if partition.is_pinned || need.fixed.contains(&index) => return None,
                 Measure::LeaderTraffic => (is_leader, partition.burden.leadership),
-                Measure::ReplicaTraffic => (self.may_move(index, from, to), partition.burden.of(is_leader)),
+                Measure::ReplicaTraffic => {
+                    (self.may_move(index, from, to), partition.burden.for_role(is_leader))
+                }
             };
             is_possible.then_some((amount, index))
         })

@@ -47,9 +47,9 @@ pub(in crate::cluster) fn obsolete(facts: &Facts) -> Vec<ObjectId> {
     if cluster.spec.has_budgets() || cluster.spec.paused {
         return Vec::from_iter(merged(facts));
     }
-    let of_registry =
+    let for_registry =
         cluster.spec.enabled_registry().map(|_| registry::id(cluster, Kind::PodDisruptionBudget));
-    let all = <[ObjectId; 2]>::from(ids(cluster)).into_iter().chain(of_registry);
+    let all = <[ObjectId; 2]>::from(ids(cluster)).into_iter().chain(for_registry);
     all.filter(|id| facts.own(id).is_some_and(|live| !live.is_terminating())).collect()
 }
 

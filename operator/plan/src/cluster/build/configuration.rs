@@ -41,7 +41,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
     let cluster = &facts.cluster;
     let mut defaults: BTreeMap<String, String> = BTreeMap::new();
     for pool in &cluster.spec.pools {
-        let desired = NodeSpec::of_pool(cluster, pool).config;
+        let desired = NodeSpec::for_pool(cluster, pool).config;
         for node_id in node_ids(pool) {
             let Some(running) = running_spec(facts, &Names(cluster).pod(pool, node_id)) else { continue };
             let differing = desired.iter().filter(|(key, value)| running.config.get(*key) != Some(*value));
@@ -51,7 +51,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
         if let Some(live) = configs.defaults.get(MIN_ISR) {
             // Adding brokers adds no replicas to existing topics, so the value never increases automatically.
             let by_count = || {
-                let count = NodeSpec::of_pool(cluster, pool).default_min_isr();
+                let count = NodeSpec::for_pool(cluster, pool).default_min_isr();
                 live.parse().map_or(count, |live: u32| live.min(count)).to_string()
             };
             defaults.insert(MIN_ISR.to_owned(), desired.get(MIN_ISR).cloned().unwrap_or_else(by_count));

@@ -29,8 +29,8 @@ const HAS_ROUTES: &str = "ottla.dev/has-routes";
 
 /// The routes and Ingresses that the spec needs.
 pub fn route_ids(facts: &Facts) -> Vec<ObjectId> {
-    let of_registry = has_registry_ingress(facts).then(|| live::registry::id(&facts.cluster, Kind::Ingress));
-    routes::all(facts).map(|route| route.id()).chain(of_registry).collect()
+    let for_registry = has_registry_ingress(facts).then(|| live::registry::id(&facts.cluster, Kind::Ingress));
+    routes::all(facts).map(|route| route.id()).chain(for_registry).collect()
 }
 
 fn has_registry_ingress(facts: &Facts) -> bool {
@@ -73,15 +73,15 @@ pub(in crate::cluster) fn objects(facts: &Facts) -> Vec<Object> {
 
 /// What keeps clients from reaching a listener. None of it blocks anything else.
 pub(in crate::cluster) fn problems(facts: &Facts) -> impl Iterator<Item = Problem> {
-    let of_listener = |listener| {
+    let for_listener = |listener| {
         let problem = addresses::balancer_problem(facts, listener)
             .or_else(|| routes::problem(facts, listener))
             .or_else(|| openshift::problem(facts, listener));
         problem
-            .map(|problem| problem.of(Concern::Objects))
+            .map(|problem| problem.concerning(Concern::Objects))
             .or_else(|| listeners::missing_names(facts, listener))
     };
-    facts.cluster.spec.listeners.iter().filter_map(of_listener)
+    facts.cluster.spec.listeners.iter().filter_map(for_listener)
 }
 
 /// Names the first of several objects in a message.

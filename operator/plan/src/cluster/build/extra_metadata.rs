@@ -41,7 +41,7 @@ pub(in crate::cluster) fn apply(cluster: &KafkaCluster, objects: &mut [Object]) 
 
 /// Adds `storage.metadata` to the PVC template of a new StatefulSet, for provisioners that read it only at creation.
 pub(in crate::cluster) fn apply_to_pvc(cluster: &KafkaCluster, pool: &Pool, metadata: &mut ObjectMeta) {
-    add_missing(metadata, &of_pvcs(cluster, pool));
+    add_missing(metadata, &for_pvcs(cluster, pool));
 }
 
 /// The patches that give the existing PVCs their pool's `storage.metadata`.
@@ -51,7 +51,7 @@ pub(in crate::cluster) fn pvc_changes(facts: &Facts) -> Vec<ObjectChange> {
     // A pool that is being removed has no metadata in the spec any more, and its PVCs keep theirs.
     for pool in cluster.spec.pools.iter().filter(|pool| !cluster.spec.paused && facts.running(pool).is_some())
     {
-        let desired = of_pvcs(cluster, pool);
+        let desired = for_pvcs(cluster, pool);
         let staying = node_ids(pool).filter(|id| !facts.leaving.contains(id));
         for id in staying.flat_map(|node_id| Names(cluster).pvcs(pool, node_id)) {
             let pvc = facts.own_as::<PersistentVolumeClaim>(&id);
@@ -73,7 +73,7 @@ pub(in crate::cluster) fn pvc_changes(facts: &Facts) -> Vec<ObjectChange> {
 }
 
 /// The inherited metadata and the pool's `storage.metadata`, with the record of their keys.
-fn of_pvcs(cluster: &KafkaCluster, pool: &Pool) -> ExtraMetadata {
+fn for_pvcs(cluster: &KafkaCluster, pool: &Pool) -> ExtraMetadata {
     let inherited = Settings::for_cluster(&cluster.spec).metadata().for_pvcs();
     let mut extra = inherited.overridden_by(pool.storage.metadata.as_ref());
     if extra != ExtraMetadata::default() {

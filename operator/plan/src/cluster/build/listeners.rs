@@ -181,7 +181,7 @@ pub(in crate::cluster) fn missing_names(facts: &Facts, listener: &Listener) -> O
         listener.name,
         missing.first()?
     );
-    Some(Problem::transient(Reason::WaitingForCertificate, message).of(Concern::Certificates))
+    Some(Problem::transient(Reason::WaitingForCertificate, message).concerning(Concern::Certificates))
 }
 
 /// The status of a listener; `None` until its bootstrap address is known.

@@ -31,7 +31,7 @@ pub(in crate::cluster) fn pod_template(facts: &Facts, pool: &Pool, placement: &P
 
     let mut effective = cluster.clone();
     effective.spec.restore = restore::for_pods(facts);
-    let mut node_spec = NodeSpec::of_pool(&effective, pool);
+    let mut node_spec = NodeSpec::for_pool(&effective, pool);
     let mut labels = pod_labels(cluster, pool);
     if let Some(remote) = &mut node_spec.remote {
         remote.owner.clone_from(&facts.uid);

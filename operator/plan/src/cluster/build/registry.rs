@@ -21,7 +21,7 @@ pub(super) fn deployment(facts: &Facts, registry: &SchemaRegistry) -> Deployment
     // Pods with other security settings stop whether or not the new ones become ready. A quota may not admit an additional
     // pod, so only a single replica relies on one.
     let is_security_changed =
-        active_pods(facts).any(|(_, pod)| Security::of(pod) != Security::desired(cluster));
+        active_pods(facts).any(|(_, pod)| Security::from_pod(pod) != Security::desired(cluster));
     let max_unavailable = match (is_security_changed, registry.replicas) {
         (true, _) => IntOrString::String("100%".into()),
         (false, 1) => IntOrString::Int(0),

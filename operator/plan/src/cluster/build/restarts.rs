@@ -214,7 +214,7 @@ fn is_stuck_on_template(facts: &Facts, pod: &Pod, reasons: &[RestartReason]) -> 
 }
 
 fn template(set: &Object) -> Option<&PodTemplateSpec> {
-    StatefulSet::of(set)?.template()
+    StatefulSet::from_object(set)?.template()
 }
 
 fn pull_secrets(spec: Option<&PodSpec>) -> &[LocalObjectReference] {
@@ -236,8 +236,8 @@ pub(in crate::cluster) fn reasons(
     template: &PodTemplateSpec,
 ) -> Vec<RestartReason> {
     let mut reasons = Vec::new();
-    let running = BrokerRequest::of(pod).unwrap_or_default();
-    let desired = BrokerRequest::of(template).unwrap_or_default();
+    let running = BrokerRequest::from_pod(pod).unwrap_or_default();
+    let desired = BrokerRequest::from_pod(template).unwrap_or_default();
     if running.image != desired.image {
         reasons.push(RestartReason::Image { to: desired.image.unwrap_or_default() });
     }

@@ -16,8 +16,8 @@ use crate::cluster::names::{NEXT_VALID_UNTIL, Names, RENEW_CERTIFICATES, VALID_U
 use crate::object::{metadata, secret_data, string_map};
 
 /// The identity Secret. It also has the cluster's image, because a backup has no status.
-pub(in crate::cluster) fn of_identity(facts: &Facts, identity: &Identity) -> Secret {
-    let mut secret = of_nodes(&facts.cluster, identity);
+pub(in crate::cluster) fn for_identity(facts: &Facts, identity: &Identity) -> Secret {
+    let mut secret = for_nodes(&facts.cluster, identity);
     if let Some(image) = image::last_ready_image(facts).or_else(|| stored_image(facts)) {
         secret.data.get_or_insert_default().insert(IMAGE_KEY.to_owned(), ByteString(image.into_bytes()));
     }
@@ -25,7 +25,7 @@ pub(in crate::cluster) fn of_identity(facts: &Facts, identity: &Identity) -> Sec
 }
 
 /// The Secret with the cluster ID, the formed nodes and the initial controllers.
-pub(in crate::cluster) fn of_nodes(cluster: &KafkaCluster, identity: &Identity) -> Secret {
+pub(in crate::cluster) fn for_nodes(cluster: &KafkaCluster, identity: &Identity) -> Secret {
     let ids = |ids: &BTreeSet<i32>| ids.iter().map(i32::to_string).collect::<Vec<_>>().join(",");
     let data = [
         ("clusterId", identity.cluster_id.clone()),
@@ -36,7 +36,7 @@ pub(in crate::cluster) fn of_nodes(cluster: &KafkaCluster, identity: &Identity) 
 }
 
 /// The Secret that stores the certificates.
-pub(in crate::cluster) fn of_certificates(facts: &Facts) -> Option<Secret> {
+pub(in crate::cluster) fn for_certificates(facts: &Facts) -> Option<Secret> {
     let cluster = &facts.cluster;
     let certificates = facts.certificates.as_ref()?;
     let truststore = certificates.truststore();

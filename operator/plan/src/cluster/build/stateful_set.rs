@@ -116,7 +116,10 @@ pub(in crate::cluster) fn held_update(
 
 /// Whether applying an object would scale a live StatefulSet down. That needs a safety check with the brokers first.
 pub fn scales_down(live: Option<&Object>, object: &Object) -> bool {
-    let Some((live, set)) = live.and_then(StatefulSet::of).zip(StatefulSet::of(object)) else { return false };
+    let Some((live, set)) = live.and_then(StatefulSet::from_object).zip(StatefulSet::from_object(object))
+    else {
+        return false;
+    };
     let first = |set: &StatefulSet| set.first_ordinal().unwrap_or_default();
     live.replicas() > Some(0) && (set.replicas() < live.replicas() || first(set) != first(live))
 }

@@ -40,7 +40,7 @@ pub(super) fn upkeep(facts: &Facts) -> Upkeep {
         sets: sets.filter_map(|(id, live)| stateful_set::with_retention(id, live)).collect(),
         patches: patches.concat(),
         slices: slices::all(facts),
-        certificates: secrets::of_certificates(facts).filter(|_| certificates::are_stored(facts)),
+        certificates: secrets::for_certificates(facts).filter(|_| certificates::are_stored(facts)),
     }
 }
 

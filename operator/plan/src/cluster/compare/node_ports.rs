@@ -21,7 +21,7 @@ pub fn node_port_conflict(facts: &Facts, plan: &Plan, id: &ObjectId) -> Option<P
         );
         Problem::stalled(Reason::Refused, message)
     };
-    Some(problem.of(Concern::Objects))
+    Some(problem.concerning(Concern::Objects))
 }
 
 /// The first planned node port of a Service that another Service of the cluster has, with that Service.

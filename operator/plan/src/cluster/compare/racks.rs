@@ -67,7 +67,7 @@ pub(in crate::cluster) fn changes(facts: &Facts, problems: &mut Vec<Problem>) ->
             "spec.rack: label {label} is missing on {}: label these Kubernetes nodes so that their brokers can start",
             nodes.join(", ")
         );
-        problems.push(Problem::stalled(Reason::RackUnknown, message).of(Concern::Objects));
+        problems.push(Problem::stalled(Reason::RackUnknown, message).concerning(Concern::Objects));
     }
     changes
 }

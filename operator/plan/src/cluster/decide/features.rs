@@ -103,7 +103,8 @@ pub(in crate::cluster) fn stranded_groups(facts: &Facts) -> Option<Problem> {
 
 fn stranded_groups_of(facts: &Facts, Protocol { name, feature, remedy }: &Protocol) -> Option<Problem> {
     const NAMED_MAX: usize = 10;
-    let stalled = |message: String| Problem::stalled(Reason::FeatureRefused, message).of(Concern::Features);
+    let stalled =
+        |message: String| Problem::stalled(Reason::FeatureRefused, message).concerning(Concern::Features);
     let groups = match &facts.strandable_groups {
         Ok(groups) => groups.get(*name).filter(|groups| !groups.is_empty())?,
         Err(error) => {
@@ -136,10 +137,10 @@ pub(in crate::cluster) fn due(facts: &Facts, has_restarts: bool) -> Result<Vec<F
     let announced = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
     if facts.features.is_none() && !due.is_empty() {
         let message = format!("no broker is reachable; pending: {}", descriptions.join(", "));
-        Err(Problem::transient(Reason::BrokerUnreachable, message).of(Concern::Features))
+        Err(Problem::transient(Reason::BrokerUnreachable, message).concerning(Concern::Features))
     } else if descriptions.iter().all(|change| announced.contains(change)) {
         Ok(due)
     } else {
-        Err(Problem::transient(Reason::FeaturesChange, descriptions.join(", ")).of(Concern::Features))
+        Err(Problem::transient(Reason::FeaturesChange, descriptions.join(", ")).concerning(Concern::Features))
     }
 }

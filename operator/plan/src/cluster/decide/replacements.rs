@@ -61,7 +61,7 @@ fn step(facts: &Facts, node: &UnschedulableNode, volume: LostVolume) -> Replacem
     let LostVolume { pvc, machine, since, .. } = volume;
     let message =
         format!("PVC {pvc} is on Kubernetes node {machine}, which has been missing since {since}; {next}");
-    Replacement::Wait(Problem::transient(Reason::ReplacingVolume, message).of(Concern::Storage))
+    Replacement::Wait(Problem::transient(Reason::ReplacingVolume, message).concerning(Concern::Storage))
 }
 
 fn is_due(facts: &Facts, node: &UnschedulableNode, volume: &LostVolume) -> bool {

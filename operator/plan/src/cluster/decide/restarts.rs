@@ -22,7 +22,7 @@ pub(in crate::cluster) fn listed(
     restarts.retain(|restart| allowed == Pods::All || allowed == Pods::Failing && restart.is_failing);
     for (index, pool) in facts.cluster.spec.pools.iter().enumerate() {
         let id = set_id(facts, pool);
-        let set = desired.objects.iter().find(|object| object.id() == id).and_then(StatefulSet::of);
+        let set = desired.objects.iter().find(|object| object.id() == id).and_then(StatefulSet::from_object);
         let missing =
             set.and_then(|set| facts.namespace_policy.missing_limit(set.template()?.spec.as_ref()?));
         let Some(MissingLimit { container, resource, required_by }) = missing else { continue };
@@ -40,7 +40,7 @@ pub(in crate::cluster) fn listed(
              limits.{resource} for container {container}; set {field}",
             pool.name
         );
-        problems.push(Problem::stalled(Reason::Refused, message).of(Concern::Restarts));
+        problems.push(Problem::stalled(Reason::Refused, message).concerning(Concern::Restarts));
     }
     (restarts, problems)
 }

@@ -112,7 +112,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Result<Vec<ObjectChange>, Pr
     if !is_pending(facts) || facts.cluster.spec.state == ClusterState::Stopped {
         return Ok(Vec::new());
     }
-    decide(facts).map(|adoption| adoption.changes).map_err(|problem| problem.of(Concern::Identity))
+    decide(facts).map(|adoption| adoption.changes).map_err(|problem| problem.concerning(Concern::Identity))
 }
 
 fn decide(facts: &Facts) -> Result<Adoption, Problem> {
@@ -123,7 +123,7 @@ fn decide(facts: &Facts) -> Result<Adoption, Problem> {
     }
     let confirmed = facts.cluster.metadata.annotations.get(ADOPT_VOLUMES);
     let identity = match (ids.first(), confirmed) {
-        (None, None) => identity::of_new_cluster(facts),
+        (None, None) => identity::for_new_cluster(facts),
         (None, Some(confirmed)) => {
             let message = format!(
                 "the annotation {ADOPT_VOLUMES} expects the data of cluster {confirmed}, but all volumes are empty: \

@@ -25,7 +25,7 @@ pub(in crate::cluster) fn conflict(facts: &Facts) -> Option<Problem> {
             ),
         };
         let message = format!("pod {} cannot be evicted for a restart or a drain, because {cause}", id.name);
-        Some(Problem::stalled(Reason::BudgetConflict, message).of(Concern::Restarts))
+        Some(Problem::stalled(Reason::BudgetConflict, message).concerning(Concern::Restarts))
     })
 }
 

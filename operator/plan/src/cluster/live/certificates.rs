@@ -103,7 +103,7 @@ impl Certificates {
         let authorities = authorities.split(BEGIN).skip(1).map(|rest| format!("{BEGIN}{rest}"));
         let keystore = data(KEYSTORE)?;
         // A copied certificate is dropped at once, unless this cluster's nodes already depend on it.
-        let is_copied = is_of_other_cluster(facts, &keystore);
+        let is_copied = belongs_to_other_cluster(facts, &keystore);
         if is_copied && !pods::all(facts).any(|(_, pod)| pods::is_ready(pod) && !stale::is_copied(facts, pod))
         {
             return None;
@@ -183,7 +183,7 @@ impl Certificates {
 
 /// Whether a key store was issued for a cluster with another namespace or name. Its subject is `nodes of NAMESPACE/NAME since
 /// TIME`.
-fn is_of_other_cluster(facts: &Facts, keystore: &str) -> bool {
+fn belongs_to_other_cluster(facts: &Facts, keystore: &str) -> bool {
     let Ok(info) = CertificateInfo::parse(keystore) else { return false };
     let cluster =
         info.common_name.strip_prefix("nodes of ").and_then(|rest| rest.split(' ').next()?.split_once('/'));

@@ -28,18 +28,18 @@ pub struct Correction {
 
 /// The correction that deletes an object, if one is due.
 pub fn correction(facts: &Facts, id: &ObjectId) -> Option<Correction> {
-    let mut all = facts.cluster.spec.pools.iter().flat_map(|pool| of_pool(facts, pool));
+    let mut all = facts.cluster.spec.pools.iter().flat_map(|pool| for_pool(facts, pool));
     all.find(|correction| correction.id == *id)
 }
 
 /// Reports that a pool is being corrected.
 pub(in crate::cluster) fn problem(facts: &Facts, pool: &Pool) -> Option<Problem> {
-    let id = of_pool(facts, pool).into_iter().next()?.id;
+    let id = for_pool(facts, pool).into_iter().next()?.id;
     let message = format!("replacing {id}, which has an outdated storage size or class");
-    Some(Problem::transient(Reason::CorrectingStorage, message).of(Concern::Storage))
+    Some(Problem::transient(Reason::CorrectingStorage, message).concerning(Concern::Storage))
 }
 
-pub(in crate::cluster) fn of_pool(facts: &Facts, pool: &Pool) -> Vec<Correction> {
+pub(in crate::cluster) fn for_pool(facts: &Facts, pool: &Pool) -> Vec<Correction> {
     if facts.cluster.spec.paused || facts.desired_replicas(pool) == 0 {
         return Vec::new();
     }

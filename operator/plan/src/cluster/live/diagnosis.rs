@@ -151,7 +151,7 @@ fn refused(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
     let has = |parts: &[&str]| parts.iter().any(|part| error.contains(part));
     (last.reason == "FailedCreate" && has(&REFUSALS) && !has(&PASSING_REFUSALS)).then(|| {
         let message = format!("pod {} cannot be created: {error}; {POD_RUNBOOK}", node.name);
-        Problem::stalled(Reason::PodRefused, message).of(Concern::Objects)
+        Problem::stalled(Reason::PodRefused, message).concerning(Concern::Objects)
     })
 }
 
@@ -191,7 +191,7 @@ fn out_of_memory(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
         "container {name} of pod {} was OOMKilled {cause}; see docs/runbooks/out-of-memory.md",
         node.name
     );
-    Some(Problem::stalled(Reason::OOMKilled, message).of(Concern::Objects))
+    Some(Problem::stalled(Reason::OOMKilled, message).concerning(Concern::Objects))
 }
 
 /// A scheduled pod whose volume cannot be attached or mounted.
@@ -211,7 +211,10 @@ fn not_mounted(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
     );
     let scheduled = pod.condition("PodScheduled", "True").and_then(|one| one.last_transition_time.as_ref());
     let is_stalled = is_older(facts, scheduled.map(|time| time.0).or(created_at(pod)), VOLUME_RETRY_MAX);
-    Some(Problem { is_stalled, ..Problem::transient(Reason::VolumeNotMounted, message).of(Concern::Storage) })
+    Some(Problem {
+        is_stalled,
+        ..Problem::transient(Reason::VolumeNotMounted, message).concerning(Concern::Storage)
+    })
 }
 
 /// A PVC that gets no volume.
@@ -252,7 +255,7 @@ fn not_provisioned(
             )
         },
     };
-    Some(problem.of(Concern::Storage))
+    Some(problem.concerning(Concern::Storage))
 }
 
 /// Whether a PVC has less capacity than it requests and the spec wants. A request that the spec has taken back does not
@@ -303,7 +306,8 @@ fn not_resized(
         Some(error) => error.trim().to_owned(),
         None if !is_older(facts, since, RESIZE_MAX) => {
             return Some(
-                Problem::transient(Reason::Resizing, format!("expanding {what}")).of(Concern::Storage),
+                Problem::transient(Reason::Resizing, format!("expanding {what}"))
+                    .concerning(Concern::Storage),
             );
         }
         None if condition(&["FileSystemResizePending"]).is_some() => format!(
@@ -313,5 +317,5 @@ fn not_resized(
         None => format!("its storage driver has not finished within {} minutes", RESIZE_MAX.as_mins()),
     };
     let message = format!("failed to expand {what}: {cause}; {VOLUME_RUNBOOK}");
-    Some(Problem::stalled(Reason::ResizeFailed, message).of(Concern::Storage))
+    Some(Problem::stalled(Reason::ResizeFailed, message).concerning(Concern::Storage))
 }

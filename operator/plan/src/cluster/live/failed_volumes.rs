@@ -78,7 +78,7 @@ pub(super) fn problem(facts: &Facts) -> Option<Problem> {
         "the volume of PVC {pvc} has failed, which stopped pod {pod}: {message}; repair or replace the volume, see \
          docs/runbooks/volume-problems.md"
     );
-    Some(Problem::stalled(Reason::VolumeFailed, message).of(Concern::Storage))
+    Some(Problem::stalled(Reason::VolumeFailed, message).concerning(Concern::Storage))
 }
 
 #[cfg(test)]

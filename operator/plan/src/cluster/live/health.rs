@@ -200,9 +200,10 @@ pub struct Assessment {
 
 impl Topology {
     /// The topology of a cluster, including the nodes that are being removed.
-    pub fn of(facts: &Facts) -> Self {
+    pub fn from_facts(facts: &Facts) -> Self {
         let pools = facts.cluster.spec.pools.iter();
-        let nodes = pools.flat_map(|pool| node_ids(pool).map(move |id| (id, Node::of(facts, pool, id))));
+        let nodes =
+            pools.flat_map(|pool| node_ids(pool).map(move |id| (id, Node::from_facts(facts, pool, id))));
         Self { is_stopped: facts.cluster.spec.state == ClusterState::Stopped, nodes: nodes.collect() }
     }
 
@@ -261,12 +262,13 @@ impl Topology {
 }
 
 impl Node {
-    fn of(facts: &Facts, pool: &Pool, id: i32) -> Self {
+    fn from_facts(facts: &Facts, pool: &Pool, id: i32) -> Self {
         let name = Names(&facts.cluster).pod(pool, id);
         // Pods have no owner for a moment when their StatefulSet is replaced.
         let is_orphan =
             |pod: &&Pod| pod.owners().is_empty() && pod.label(CLUSTER) == Some(&facts.cluster.metadata.name);
-        let orphan = || Pod::of(facts.objects.get(&ObjectId::new(Kind::Pod, &name))?).filter(is_orphan);
+        let orphan =
+            || Pod::from_object(facts.objects.get(&ObjectId::new(Kind::Pod, &name))?).filter(is_orphan);
         let pod = pods::find(facts, &name).or_else(orphan);
         let is_broker = pool.roles.contains(&Role::Broker);
         let port = if is_broker { REPLICATION_PORT } else { CONTROLLER_PORT };
@@ -331,7 +333,7 @@ impl Assessment {
 pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 4] {
     let previous = &facts.status.conditions;
     let generation = facts.generation;
-    let topology = Topology::of(facts);
+    let topology = Topology::from_facts(facts);
     // Without a running broker there is nothing to probe.
     let unprobed =
         (!topology.has_running_broker()).then(|| topology.assess(&Probe::default(), Duration::ZERO));

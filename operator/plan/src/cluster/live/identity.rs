@@ -99,7 +99,7 @@ pub(in crate::cluster) fn identity(facts: &Facts) -> Result<Identity, Problem> {
     let initial_controllers = initial_controllers_of(facts, &formed_nodes);
     let identity = |cluster_id| Identity { cluster_id, formed_nodes, initial_controllers };
     match ids.len() {
-        0 => Ok(of_new_cluster(facts)),
+        0 => Ok(for_new_cluster(facts)),
         1 => Ok(identity(ids.into_iter().collect())),
         _ => {
             let describe = |id: &str| {
@@ -118,7 +118,7 @@ pub(in crate::cluster) fn identity(facts: &Facts) -> Result<Identity, Problem> {
 }
 
 /// The identity of a cluster that has no data.
-pub(in crate::cluster) fn of_new_cluster(facts: &Facts) -> Identity {
+pub(in crate::cluster) fn for_new_cluster(facts: &Facts) -> Identity {
     Identity {
         cluster_id: facts.new_cluster_id.clone(),
         formed_nodes: BTreeSet::new(),
@@ -193,7 +193,7 @@ pub(in crate::cluster) fn stored_text(facts: &Facts) -> Option<String> {
 fn secret(facts: &Facts) -> Option<(&ObjectId, &Secret)> {
     let id = ObjectId::new(Kind::Secret, Names(&facts.cluster).identity());
     let (id, secret) = facts.objects.get_key_value(&id)?;
-    Some((id, Secret::of(secret)?)).filter(|_| owner(facts, secret) == Owner::Us)
+    Some((id, Secret::from_object(secret)?)).filter(|_| owner(facts, secret) == Owner::Us)
 }
 
 /// The value of a key as text. A missing key reads as empty.

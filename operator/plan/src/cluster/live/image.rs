@@ -81,5 +81,5 @@ fn template_image(facts: &Facts) -> Option<String> {
 
 /// The image that was requested for a pod, before admission webhooks changed it.
 pub(in crate::cluster) fn requested(pod: &impl ObjectExt) -> Option<String> {
-    BrokerRequest::of(pod)?.image
+    BrokerRequest::from_pod(pod)?.image
 }

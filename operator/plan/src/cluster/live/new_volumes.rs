@@ -36,7 +36,7 @@ pub fn awaited_expansion(facts: &Facts, node_id: i32) -> Option<Problem> {
          size, remove storage.autoExpand from its pool",
         volume.id.name
     );
-    Some(Problem::transient(Reason::Resizing, message).of(Concern::Storage))
+    Some(Problem::transient(Reason::Resizing, message).concerning(Concern::Storage))
 }
 
 pub(in crate::cluster) fn expansions(facts: &Facts) -> Vec<ObjectChange> {

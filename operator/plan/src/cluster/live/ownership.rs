@@ -52,21 +52,21 @@ impl Facts {
 
     /// [`Facts::own`] with the object's type.
     pub(in crate::cluster) fn own_as<T: TypedObject>(&self, id: &ObjectId) -> Option<&T> {
-        self.own(id).and_then(T::of)
+        self.own(id).and_then(T::from_object)
     }
 
     /// The observed objects of one type, whoever owns them.
     pub(in crate::cluster) fn objects_of<'a, T: TypedObject + 'a>(
         &'a self,
     ) -> impl Iterator<Item = (&'a ObjectId, &'a T)> {
-        self.objects.iter().filter_map(|(id, object)| Some((id, T::of(object)?)))
+        self.objects.iter().filter_map(|(id, object)| Some((id, T::from_object(object)?)))
     }
 
     /// The cluster's live StatefulSets.
     pub(in crate::cluster) fn own_stateful_sets(&self) -> impl Iterator<Item = &StatefulSet> {
         // This runs for every pod, so it does not scan all objects.
         let all = self.objects.range(ObjectId::new(Kind::StatefulSet, "")..);
-        all.map_while(|(_, set)| StatefulSet::of(set)).filter(|set| owner(self, *set) == Owner::Us)
+        all.map_while(|(_, set)| StatefulSet::from_object(set)).filter(|set| owner(self, *set) == Owner::Us)
     }
 }
 
@@ -103,13 +103,13 @@ pub(in crate::cluster) fn name_taken(facts: &Facts, id: &ObjectId, live: &impl O
             format!("{id} already exists and has another owner: use another cluster, pool or listener name")
         }
     };
-    Problem::stalled(Reason::NameTaken, message).of(Concern::of_object(facts, id))
+    Problem::stalled(Reason::NameTaken, message).concerning(Concern::for_object(facts, id))
 }
 
 /// The problem of an object that the cluster needs and that belongs to a deleted cluster of the same name.
 pub(in crate::cluster) fn waiting_for_deletion(facts: &Facts, id: &ObjectId) -> Problem {
     let message = format!("{id} of a previous cluster with this name is still being deleted");
-    Problem::transient(Reason::WaitingForDeletion, message).of(Concern::of_object(facts, id))
+    Problem::transient(Reason::WaitingForDeletion, message).concerning(Concern::for_object(facts, id))
 }
 
 /// The owner reference to the `KafkaCluster`.
@@ -123,14 +123,14 @@ pub(in crate::cluster) fn is_being_deleted(facts: &Facts, pvc: &impl ObjectExt) 
     let is_garbage = match owner(facts, pvc) {
         Owner::Us => false,
         Owner::Former => true,
-        Owner::Other => is_of_any_set && !is_of_set(facts, pvc),
+        Owner::Other => is_of_any_set && !belongs_to_stateful_set(facts, pvc),
     };
     is_garbage || pvc.is_terminating()
 }
 
 /// Whether one of this cluster's live StatefulSets owns an object. A previous cluster's pods and PVCs have the same
 /// names.
-pub(in crate::cluster) fn is_of_set(facts: &Facts, live: &impl ObjectExt) -> bool {
+pub(in crate::cluster) fn belongs_to_stateful_set(facts: &Facts, live: &impl ObjectExt) -> bool {
     facts.own_stateful_sets().any(|set| live.is_owned_by(set.uid()))
 }
 

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::fence::is_fenced;
 use super::health;
-use super::ownership::is_of_set;
+use super::ownership::belongs_to_stateful_set;
 use crate::cluster::Facts;
 use crate::cluster::names::{BROKER, CONTROLLER_PORT, Names, REPLICATION_PORT, broker_pools, node_ids};
 use crate::object::{ObjectExt, PodExt, TypedObject, termination_messages};
@@ -29,12 +29,16 @@ pub struct Broker {
 
 /// A pod of this cluster.
 pub(in crate::cluster) fn find<'a>(facts: &'a Facts, name: &str) -> Option<&'a Pod> {
-    facts.objects.get(&ObjectId::new(Kind::Pod, name)).and_then(Pod::of).filter(|pod| is_of_set(facts, *pod))
+    facts
+        .objects
+        .get(&ObjectId::new(Kind::Pod, name))
+        .and_then(Pod::from_object)
+        .filter(|pod| belongs_to_stateful_set(facts, *pod))
 }
 
 /// All pods of this cluster.
 pub(in crate::cluster) fn all(facts: &Facts) -> impl Iterator<Item = (&ObjectId, &Pod)> {
-    facts.objects_of::<Pod>().filter(|(_, pod)| is_of_set(facts, *pod))
+    facts.objects_of::<Pod>().filter(|(_, pod)| belongs_to_stateful_set(facts, *pod))
 }
 
 /// The brokers whose pods are ready.
@@ -226,7 +230,7 @@ pub(in crate::cluster) struct BrokerRequest {
 
 impl BrokerRequest {
     /// Reads it from a pod or a pod template.
-    pub(in crate::cluster) fn of(pod: &impl ObjectExt) -> Option<Self> {
+    pub(in crate::cluster) fn from_pod(pod: &impl ObjectExt) -> Option<Self> {
         serde_json::from_str(pod.annotation(BROKER)?).ok()
     }
 }

@@ -59,7 +59,7 @@ pub fn check_last_point(facts: &Facts) -> Result<(), Problem> {
         "the pods stop once a last recovery point is written, or after {} minutes; see status.backupBeforeStop",
         WAIT_MAX.as_mins()
     );
-    Err(Problem::transient(Reason::WaitingForBackup, message).of(Concern::Scale))
+    Err(Problem::transient(Reason::WaitingForBackup, message).concerning(Concern::Scale))
 }
 
 /// Whether a stop begins with a point: the backup runs, and the brokers are not scaled to zero yet.
@@ -173,7 +173,7 @@ fn fulfils(newest: &BackupStatus, request: &PointRequestStatus) -> bool {
 
 /// Why a stop waits no longer for a pending request.
 fn cause_to_give_up(facts: &Facts, request: &PointRequestStatus) -> Option<String> {
-    if !Topology::of(facts).has_running_broker() {
+    if !Topology::from_facts(facts).has_running_broker() {
         let is_late = has_passed(facts, &request.request_time, WAIT_WITHOUT_BROKERS_MAX);
         return (is_late || !needs_last_point(facts)).then(|| "no broker was running".to_owned());
     }

@@ -43,9 +43,9 @@ impl Facts {
 
         let Some(first) = pvc(pool.first_node_id) else { return 0 };
         let ids = pool.first_node_id..;
-        let of_cluster =
+        let for_cluster =
             |id: &i32| pvc(*id).is_some_and(|pvc| pvc.annotation(CLUSTER_ID) == first.annotation(CLUSTER_ID));
-        ids.take_while(of_cluster).count() as u32
+        ids.take_while(for_cluster).count() as u32
     }
 
     /// The replicas of the pool's StatefulSet; `None` if the cluster has no such StatefulSet.
@@ -83,7 +83,7 @@ impl Facts {
 pub(in crate::cluster) fn removed_pool(set: &StatefulSet) -> Option<Pool> {
     let template = set.template()?;
     let spec = NodeSpec::from_json(template.annotation(NODE_SPEC)?).ok()?;
-    let broker = BrokerRequest::of(template)?;
+    let broker = BrokerRequest::from_pod(template)?;
     let role = |role: &NodeRole| match role {
         NodeRole::Broker => Role::Broker,
         NodeRole::Controller => Role::Controller,

@@ -40,7 +40,7 @@ impl Security {
         }
     }
 
-    pub(in crate::cluster) fn of(pod: &impl ObjectExt) -> Self {
+    pub(in crate::cluster) fn from_pod(pod: &impl ObjectExt) -> Self {
         pod.annotation(SECURITY).and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
     }
 }
@@ -55,7 +55,7 @@ pub(in crate::cluster) enum Identity {
 }
 
 impl Identity {
-    pub(in crate::cluster) fn of(pod: &PodTemplateSpec) -> Self {
+    pub(in crate::cluster) fn from_template(pod: &PodTemplateSpec) -> Self {
         let volumes = pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
         let own = volumes.filter(|volume| volume.name == "certificates");
         let mut files = own.filter_map(|volume| volume.secret.as_ref()?.items.as_ref()).flatten();
@@ -108,8 +108,8 @@ pub(in crate::cluster) fn active_pods(facts: &Facts) -> impl Iterator<Item = (&O
 /// Whether the spec, the Deployment or a pod needs the registry's certificate.
 pub(in crate::cluster) fn uses_certificate(facts: &Facts) -> bool {
     facts.cluster.spec.registry_has_tls()
-        || deployment(facts).and_then(pod_template).is_some_and(|pod| Security::of(pod).tls)
-        || active_pods(facts).any(|(_, pod)| Security::of(pod).tls)
+        || deployment(facts).and_then(pod_template).is_some_and(|pod| Security::from_pod(pod).tls)
+        || active_pods(facts).any(|(_, pod)| Security::from_pod(pod).tls)
 }
 
 /// The replication factor of `_schemas` in a cluster with enough brokers.

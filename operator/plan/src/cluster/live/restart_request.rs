@@ -16,13 +16,13 @@ pub const CANCEL_RESTART: &str = "cancel";
 pub(in crate::cluster) fn value(facts: &Facts) -> Option<String> {
     match facts.cluster.metadata.annotations.get(RESTART) {
         Some(value) => (value != CANCEL_RESTART).then(|| value.clone()),
-        None => of_templates(facts).filter(|value| has_begun(facts, value)),
+        None => from_templates(facts).filter(|value| has_begun(facts, value)),
     }
 }
 
 /// Describes the restart that the pod templates still have, although it is no longer requested.
 pub fn cancelled_restart(facts: &Facts) -> Option<String> {
-    let cancelled = of_templates(facts).filter(|_| value(facts).is_none())?;
+    let cancelled = from_templates(facts).filter(|_| value(facts).is_none())?;
     let left = pods::all(facts).filter(|(_, pod)| !has_restarted(*pod, &cancelled));
     let left: Vec<&str> = left.map(|(id, _)| id.name.as_str()).collect();
     (!left.is_empty()).then(|| {
@@ -34,20 +34,20 @@ pub fn cancelled_restart(facts: &Facts) -> Option<String> {
 }
 
 /// The value on which the live StatefulSets agree.
-fn of_templates(facts: &Facts) -> Option<String> {
+fn from_templates(facts: &Facts) -> Option<String> {
     let pools = facts.cluster.spec.pools.iter().filter(|pool| pool.replicas > 0);
     let ids = pools.map(|pool| ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool)));
-    let mut values = ids.filter_map(|id| facts.own_as::<StatefulSet>(&id)?.template()).map(of_pod);
+    let mut values = ids.filter_map(|id| facts.own_as::<StatefulSet>(&id)?.template()).map(for_pod);
     let first = values.next()??;
     values.all(|value| value.as_ref() == Some(&first)).then_some(first)
 }
 
-fn of_pod(pod: &impl ObjectExt) -> Option<String> {
-    BrokerRequest::of(pod)?.restart
+fn for_pod(pod: &impl ObjectExt) -> Option<String> {
+    BrokerRequest::from_pod(pod)?.restart
 }
 
 fn has_restarted(pod: &impl ObjectExt, value: &str) -> bool {
-    pod.is_terminating() || of_pod(pod).as_deref() == Some(value)
+    pod.is_terminating() || for_pod(pod).as_deref() == Some(value)
 }
 
 fn has_begun(facts: &Facts, value: &str) -> bool {

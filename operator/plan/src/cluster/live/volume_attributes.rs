@@ -21,12 +21,12 @@ pub(super) fn has_other_class(pool: &Pool, pvc: &PersistentVolumeClaim) -> bool 
 /// The problem of a patch that the API server has accepted without storing its class. `stored` is its response.
 pub fn dropped_attributes_class(change: &ObjectChange, stored: &Object) -> Option<Problem> {
     let Patch::AttributesClass(desired) = &change.patch else { return None };
-    (class(PersistentVolumeClaim::of(stored)?) != Some(desired)).then(|| {
+    (class(PersistentVolumeClaim::from_object(stored)?) != Some(desired)).then(|| {
         let message = format!(
             "the API server does not store volumeAttributesClassName {desired} in PVCs: upgrade to Kubernetes 1.34, \
              enable the feature gate VolumeAttributesClass, or remove storage.volumeAttributesClassName"
         );
-        Problem::stalled(Reason::VolumeNotModified, message).of(Concern::Storage)
+        Problem::stalled(Reason::VolumeNotModified, message).concerning(Concern::Storage)
     })
 }
 
@@ -49,10 +49,11 @@ pub(super) fn problem(pool: &Pool, id: &ObjectId, pvc: &PersistentVolumeClaim) -
         ("Infeasible", None) => "the storage driver rejects its parameters",
         _ => {
             return Some(
-                Problem::transient(Reason::ModifyingVolume, format!("applying {what}")).of(Concern::Storage),
+                Problem::transient(Reason::ModifyingVolume, format!("applying {what}"))
+                    .concerning(Concern::Storage),
             );
         }
     };
     let message = format!("failed to apply {what}: {cause}; {VOLUME_RUNBOOK}");
-    Some(Problem::stalled(Reason::VolumeNotModified, message).of(Concern::Storage))
+    Some(Problem::stalled(Reason::VolumeNotModified, message).concerning(Concern::Storage))
 }

@@ -33,7 +33,7 @@ pub(in crate::cluster) fn pod_spec(facts: &Facts, pool: &Pool, start_seconds_max
     let image = facts.image();
     let mut agent = agent(pool, &image, start_seconds_max);
     let mut broker = broker(cluster, pool, &image);
-    let node_spec = NodeSpec::of_pool(cluster, pool);
+    let node_spec = NodeSpec::for_pool(cluster, pool);
     let mut volumes = volumes(cluster, node_spec.rack.is_some());
     if let Some(remote) = &node_spec.remote {
         add_bucket(remote, &mut volumes, &mut broker);
@@ -159,7 +159,7 @@ fn add_security(
     broker: &mut Container,
 ) {
     let name = &cluster.metadata.name;
-    let security = NodeSecurity::of(&cluster.spec, true);
+    let security = NodeSecurity::from_spec(&cluster.spec, true);
     if security.files().next().is_some() || security.delegation_tokens {
         volumes.push(Volume { secret: Some(secret_source(listener_files(name))), ..volume("listeners") });
         for container in [agent, &mut *broker] {

@@ -25,7 +25,7 @@ pub(in crate::cluster) fn status(facts: &Facts) -> Option<SchemaRegistryStatus> 
     let names = Names(&facts.cluster);
     facts.own(&id(&facts.cluster, Kind::Service))?;
     let spec = deployment(facts)?.spec.as_ref()?;
-    let tls = Security::of(&spec.template).tls;
+    let tls = Security::from_pod(&spec.template).tls;
     let stored = Files::stored(facts);
     let stored =
         stored.get(REGISTRY_LISTENER, ListenerFile::ServerCas).and_then(|cas| pki::certificates(cas).ok());
@@ -49,9 +49,9 @@ pub(in crate::cluster) fn for_users(facts: &Facts) -> Option<UserRegistry> {
         url,
         external_url,
         is_tls_terminated: is_tls_terminated(facts),
-        accepts_all_listeners: Identity::of(pod) == Identity::Own,
+        accepts_all_listeners: Identity::from_template(pod) == Identity::Own,
         certificates: certificates.iter().flat_map(|certificate| [certificate.trim_end(), "\n"]).collect(),
-        authentication: Security::of(pod).authentication,
+        authentication: Security::from_pod(pod).authentication,
     })
 }
 
@@ -64,7 +64,7 @@ pub(in crate::cluster) fn problem(facts: &Facts) -> Option<Problem> {
         return waiting(format!("the schema registry is waiting for {awaited}"));
     }
     let is_applied = |status: SchemaRegistryStatus| {
-        let security = deployment(facts).and_then(pod_template).map(Security::of);
+        let security = deployment(facts).and_then(pod_template).map(Security::from_pod);
         status.replicas == u32::from(desired) && security == Some(Security::desired(&facts.cluster))
     };
     if !status(facts).is_some_and(is_applied) {

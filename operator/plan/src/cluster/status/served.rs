@@ -21,7 +21,7 @@ use crate::{Kind, ObjectId};
 struct Settings(NodeSpec, Placement);
 
 impl Settings {
-    fn of(pod: &impl ObjectExt) -> Option<Self> {
+    fn from_pod(pod: &impl ObjectExt) -> Option<Self> {
         let spec = NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok()?;
         Some(Self(spec, Placement::from_json(pod.annotation(PLACEMENT)?).ok()?))
     }
@@ -57,11 +57,11 @@ fn brokers(facts: &Facts) -> Vec<Settings> {
     let mut all = Vec::new();
     for pool in broker_pools(&facts.cluster) {
         let set = facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));
-        let of_node = |id| match pods::find(facts, &names.pod(pool, id)) {
-            Some(pod) => Settings::of(pod),
-            None => Settings::of(set?.template()?),
+        let for_node = |id| match pods::find(facts, &names.pod(pool, id)) {
+            Some(pod) => Settings::from_pod(pod),
+            None => Settings::from_pod(set?.template()?),
         };
-        all.extend(node_ids(pool).filter_map(of_node));
+        all.extend(node_ids(pool).filter_map(for_node));
     }
     all
 }
@@ -125,7 +125,7 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
 pub fn grants(facts: &Facts) -> Grants {
     let mut grants = Grants::from(&facts.cluster.spec);
     grants.workloads = facts.workload_settings();
-    grants.tiering = crate::topics::Tiering::of(&facts.cluster.spec, remote::level(facts));
+    grants.tiering = crate::topics::Tiering::from_spec(&facts.cluster.spec, remote::level(facts));
     let restore = restore::status(facts);
     let allows_workers = facts.cluster.metadata.annotations.get(ALLOW_WORKERS).is_some_and(|it| it == "true");
     grants.recovery = Recovery {

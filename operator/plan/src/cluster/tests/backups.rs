@@ -29,7 +29,7 @@ pub(super) fn probe(world: &mut World, recovery: Option<ProbedRecovery>) -> Plan
     let partitions = Some(Vec::new());
     let buckets = [(0, ProbedBucket { has_owner, problem: None })].into();
     let probe = Probe { responding: [0].into(), voters, partitions, buckets, recovery, ..Probe::default() };
-    world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
+    world.facts.health = Some(Topology::from_facts(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile()
 }
 
@@ -252,7 +252,7 @@ fn the_settings_of_immutable_points_wait_for_an_image_that_has_them() {
         assert_eq!(needs_restart, keep_daily.is_none());
 
         let cluster = &world.facts.cluster;
-        let version = render::NodeSpec::of_pool(cluster, &cluster.spec.pools[0]).version;
+        let version = render::NodeSpec::for_pool(cluster, &cluster.spec.pools[0]).version;
         assert_eq!(version, if needs_restart { 7 } else { 6 });
     }
 }

@@ -29,7 +29,7 @@ fn mixed(counts: [u32; 3]) -> KafkaCluster {
 
 /// The names of the PDBs that select the pods of each pool.
 fn selecting(world: &World) -> Vec<Vec<&str>> {
-    let of_pool = |pool: &Pool| {
+    let for_pool = |pool: &Pool| {
         let labels = json!(names::pod_labels(&world.facts.cluster, pool));
         let budgets = world.facts.objects.iter().filter(|(id, _)| id.kind == Kind::PodDisruptionBudget);
         let selected = budgets.filter(|(_, budget)| {
@@ -43,7 +43,7 @@ fn selecting(world: &World) -> Vec<Vec<&str>> {
         });
         selected.map(|(id, _)| id.name.as_str()).collect()
     };
-    world.facts.cluster.spec.pools.iter().map(of_pool).collect()
+    world.facts.cluster.spec.pools.iter().map(for_pool).collect()
 }
 
 #[test]

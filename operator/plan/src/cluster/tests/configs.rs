@@ -10,7 +10,7 @@ fn a_config_is_changed_dynamically_or_by_an_announced_restart() {
     let voters = Some([0].into());
     let partitions = Some(Vec::new());
     let probe = Probe { responding: [0].into(), voters, partitions, ..Probe::default() };
-    world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
+    world.facts.health = Some(Topology::from_facts(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile();
 
     world.set_config("num.io.threads", Some("5"));

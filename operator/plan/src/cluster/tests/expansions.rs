@@ -112,7 +112,7 @@ fn the_preview_of_a_rebalance_lists_the_expansion_of_the_empty_broker() {
 }
 
 #[test]
-fn of_several_volumes_only_the_destination_is_expanded() {
+fn only_the_destination_of_several_volumes_is_expanded() {
     let world = running("100Gi", 2);
     let mut observed = observe(&world, [9, 0, 0], 10);
     let all: BTreeSet<TopicPartition> = observed.partitions.keys().cloned().collect();

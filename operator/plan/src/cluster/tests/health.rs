@@ -60,7 +60,7 @@ fn filled(used_percent: u64) -> Probe {
 }
 
 fn observe(world: &mut World, probe: &Probe, failing_for: Duration) {
-    world.facts.health = Some(Topology::of(&world.facts).assess(probe, failing_for));
+    world.facts.health = Some(Topology::from_facts(&world.facts).assess(probe, failing_for));
     world.reconcile();
 }
 
@@ -174,7 +174,7 @@ fn a_broker_that_only_lags_does_not_block_reassignments() {
 #[test]
 fn an_outage_corrects_the_status_without_a_reconciliation() {
     let world = spread_nodes();
-    let topology = Topology::of(&world.facts);
+    let topology = Topology::from_facts(&world.facts);
     let stored = &world.facts.status.conditions;
     assert_eq!(topology.assess(&healthy(), LONG).corrected(stored, 1, "now"), None);
     let corrected = topology.assess(&without(&[1]), LONG).corrected(stored, 1, "now").unwrap();
@@ -212,7 +212,7 @@ fn a_volume_grows_by_half_up_to_its_maximum() {
         world.facts.cluster.spec.pools[0].storage.auto_expand =
             Some(api::AutoExpand { max_size: maximum.parse().unwrap() });
         world.edit(Kind::PersistentVolumeClaim, PVC)["status"] = json!({"capacity": {"storage": "1Gi"}});
-        world.facts.health = Some(Topology::of(&world.facts).assess(&filled(90), Duration::ZERO));
+        world.facts.health = Some(Topology::from_facts(&world.facts).assess(&filled(90), Duration::ZERO));
         let sizes = expansions(&world.facts, &[]).into_iter().map(|change| {
             assert_eq!(change.id.name, PVC);
             text(&change.patch.to_json(), "/spec/resources/requests/storage").to_owned()

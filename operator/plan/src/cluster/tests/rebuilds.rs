@@ -43,7 +43,7 @@ fn report_foreign_bucket_and_topic(world: &mut World, topic: &str) {
         buckets: [(0, ProbedBucket { has_owner: true, problem })].into(),
         ..Probe::default()
     };
-    world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
+    world.facts.health = Some(Topology::from_facts(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile();
 }
 

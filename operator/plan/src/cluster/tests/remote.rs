@@ -38,7 +38,7 @@ fn probe(world: &mut World, buckets: BTreeMap<i32, ProbedBucket>) -> String {
     let voters = Some([0].into());
     let partitions = Some(Vec::new());
     let probe = Probe { responding: [0].into(), voters, partitions, buckets, ..Probe::default() };
-    world.facts.health = Some(Topology::of(&world.facts).assess(&probe, std::time::Duration::ZERO));
+    world.facts.health = Some(Topology::from_facts(&world.facts).assess(&probe, std::time::Duration::ZERO));
     world.reconcile();
     let condition = world.condition(REMOTE_STORAGE_READY).unwrap();
     format!("{} {}", condition.status, condition.reason)

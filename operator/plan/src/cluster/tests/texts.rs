@@ -64,7 +64,7 @@ fn rendered(mut cluster: KafkaCluster) -> Option<Rendered> {
         containers.flat_map(|one| ["command", "args", "env", "lifecycle"].map(|field| one[field].clone()));
     let spec = NodeSpec::from_json(annotation(template, names::NODE_SPEC).unwrap()).unwrap();
     let placement = Placement::from_json(annotation(template, names::PLACEMENT).unwrap()).unwrap();
-    let certificates = CertificateFiles::of_dir("/certificates");
+    let certificates = CertificateFiles::from_dir("/certificates");
     let pod = Pod { name: &name, host_ip: [10, 0, 0, 1].into(), log_dirs: &["/data"], certificates };
     let properties = server_properties(&spec, &placement.local_facts(&pod).unwrap()).unwrap();
     Some(Rendered { processes: processes.collect(), properties })

@@ -82,9 +82,9 @@ impl Namespace {
     /// All objects but the pods.
     fn objects(&self) -> Vec<&Object> {
         let link = &self.link_objects;
-        let of_link = [&link.secret, &link.network_policy, &link.deployment].into_iter().flatten();
+        let for_link = [&link.secret, &link.network_policy, &link.deployment].into_iter().flatten();
         let all =
-            self.cluster.facts.objects.values().chain(self.connect_objects.objects.values()).chain(of_link);
+            self.cluster.facts.objects.values().chain(self.connect_objects.objects.values()).chain(for_link);
         all.filter(|object| object.kind() != Kind::Pod).collect()
     }
 

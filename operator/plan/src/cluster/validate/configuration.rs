@@ -22,7 +22,7 @@ pub(in crate::cluster) fn image_too_old(facts: &Facts) -> Option<Problem> {
              remove spec.logLevel",
             facts.image()
         );
-        Problem::stalled(Reason::ImageTooOld, message).of(Concern::Configuration)
+        Problem::stalled(Reason::ImageTooOld, message).concerning(Concern::Configuration)
     })
 }
 
@@ -78,7 +78,7 @@ pub(in crate::cluster) fn waiting_keys(facts: &Facts) -> BTreeSet<String> {
     let mut keys = BTreeSet::new();
     // Controllers cannot be queried, and must not block the repair of brokers.
     for pool in broker_pools(cluster).filter(|_| facts.configs.is_none()) {
-        let desired = NodeSpec::of_pool(cluster, pool).config;
+        let desired = NodeSpec::for_pool(cluster, pool).config;
         for node_id in node_ids(pool) {
             let name = Names(cluster).pod(pool, node_id);
             let is_ready = pods::find(facts, &name).is_some_and(pods::is_ready);

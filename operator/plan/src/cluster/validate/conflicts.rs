@@ -101,7 +101,7 @@ impl Conflicts {
                 listed_pvcs(&of_strimzi)
             )
         });
-        let problem = |message| Problem::stalled(Reason::ForeignVolume, message).of(Concern::Storage);
+        let problem = |message| Problem::stalled(Reason::ForeignVolume, message).concerning(Concern::Storage);
         self.problems.extend(of_other_name.chain(of_other_id).chain(of_strimzi).map(problem));
     }
 
@@ -136,7 +136,7 @@ impl Conflicts {
              remove their label {CLUSTER}",
             listed_pvcs(&ids)
         );
-        self.problems.push(Problem::stalled(Reason::OrphanedVolume, message).of(Concern::Storage));
+        self.problems.push(Problem::stalled(Reason::OrphanedVolume, message).concerning(Concern::Storage));
     }
 }
 

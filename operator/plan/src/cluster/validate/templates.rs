@@ -13,7 +13,7 @@ use crate::pod_spec::template::{self, Target};
 const GRACE_SECONDS_MIN: i64 = 10;
 
 /// The violations in the pod specs of the pools' templates.
-pub(in crate::cluster) fn of_pools(facts: &Facts) -> Vec<Violation> {
+pub(in crate::cluster) fn for_pools(facts: &Facts) -> Vec<Violation> {
     let mut violations = Vec::new();
     for (index, pool) in facts.cluster.spec.pools.iter().enumerate() {
         let Some(template) = &pool.template else { continue };
@@ -32,7 +32,7 @@ pub(in crate::cluster) fn of_pools(facts: &Facts) -> Vec<Violation> {
 }
 
 /// The violations in the pod spec of `spec.schemaRegistry.template`.
-pub(in crate::cluster) fn of_registry(facts: &Facts) -> Vec<Violation> {
+pub(in crate::cluster) fn for_registry(facts: &Facts) -> Vec<Violation> {
     let Some(registry) = facts.cluster.spec.enabled_registry() else { return Vec::new() };
     let Some(template) = &registry.template else { return Vec::new() };
     let target = Target {

@@ -48,7 +48,7 @@ fn an_acl_covers_all_that_a_regular_expression_matches() {
         (".*", prefix("")),
         ("^$", prefix("")),
     ] {
-        assert_eq!(Names::of_regex(regex), names, "{regex}");
+        assert_eq!(Names::from_regex(regex), names, "{regex}");
     }
 }
 

@@ -219,9 +219,10 @@ fn a_tenant_that_has_used_its_share_keeps_and_revokes_its_certificates_but_gets_
 
 #[test]
 fn the_user_of_a_link_counts_for_the_links_namespace() {
-    let of_link = |namespace| format!("ottla-mirror-00000000-0000-0000-0000-000000000000-source.{namespace}");
-    assert_eq!(user("kafka", &of_link("shop"), TLS).tenant(), Some("shop"));
-    assert_eq!(user("kafka", &of_link("kafka"), TLS).tenant(), None);
-    assert_eq!(user("shop", &of_link("bank"), TLS).tenant(), Some("shop"));
+    let for_link =
+        |namespace| format!("ottla-mirror-00000000-0000-0000-0000-000000000000-source.{namespace}");
+    assert_eq!(user("kafka", &for_link("shop"), TLS).tenant(), Some("shop"));
+    assert_eq!(user("kafka", &for_link("kafka"), TLS).tenant(), None);
+    assert_eq!(user("shop", &for_link("bank"), TLS).tenant(), Some("shop"));
     assert_eq!(user("kafka", "app.shop", TLS).tenant(), None);
 }

@@ -75,14 +75,14 @@ fn no_user_takes_the_name_of_a_super_user() {
 fn a_cluster_can_allow_super_users_in_its_own_namespace_only() {
     let spec = CLUSTER.replace("type: simple,", "type: simple, allowSuperUserResources: true,");
     let mut grants = Grants::from(&serde_yaml::from_str::<KafkaClusterSpec>(&spec).unwrap());
-    let of_link = "ottla-mirror-00000000-0000-0000-0000-000000000000-source";
-    grants.super_users.push(of_link.to_owned());
+    let for_link = "ottla-mirror-00000000-0000-0000-0000-000000000000-source";
+    grants.super_users.push(for_link.to_owned());
     for (namespace, name, spec, is_reserved) in [
         ("kafka", "admin", SCRAM, false),
         ("kafka", "root", TLS, false),
         ("kafka", "other", "userName: ANONYMOUS", true),
         ("kafka", "other", "userName: '*'", true),
-        ("kafka", &format!("{of_link}.kafka"), &format!("userName: {of_link}"), true),
+        ("kafka", &format!("{for_link}.kafka"), &format!("userName: {for_link}"), true),
         ("shop", "shop.admin", SCRAM, true),
     ] {
         let reason = user(namespace, name, spec).denial(&grants).map(|verdict| verdict.reason.as_str());

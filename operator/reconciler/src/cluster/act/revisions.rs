@@ -11,7 +11,7 @@ use crate::apply::objects;
 use crate::catalog::Key;
 use crate::cluster::Worker;
 use crate::cluster::write::{merge, params};
-use crate::resources::of_kind;
+use crate::resources::for_kind;
 
 /// Labels the pods. The StatefulSet controller then counts them, which triggers the reconciliation that completes the
 /// StatefulSet's status.
@@ -19,7 +19,7 @@ pub(super) async fn record<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts)
     for change in plan::cluster::revised_pods(facts) {
         log(key, &change.id.name, merge(worker, key, facts, &change).await.err());
     }
-    let sets = objects(&worker.context, &key.namespace, &of_kind(Kind::StatefulSet));
+    let sets = objects(&worker.context, &key.namespace, &for_kind(Kind::StatefulSet));
     for (set, revision) in plan::cluster::rolled_out_sets(facts) {
         let patch = json!({
             "metadata": {"resourceVersion": set.resource_version()},

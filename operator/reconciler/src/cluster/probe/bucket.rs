@@ -13,7 +13,7 @@ pub(super) fn checked(bucket: BucketState) -> Option<ProbedBucket> {
 
 pub(super) fn recovery(buckets: &[&BucketState]) -> Option<ProbedRecovery> {
     let Recovery { backup, restore, is_drill, has_started_empty, .. } =
-        Recovery::of_buckets(buckets.iter().copied())?;
+        Recovery::from_buckets(buckets.iter().copied())?;
     let problem = |it: &RemoteProblem| RecoveryProblem::new(&it.reason, &it.message);
     let of_bucket = buckets.iter().find_map(|it| it.problem.as_ref());
     Some(ProbedRecovery {

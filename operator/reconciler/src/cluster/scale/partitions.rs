@@ -294,7 +294,7 @@ async fn relocate<E: Env>(
 
 /// The most bytes that any one broker has to copy between its log directories.
 fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
-    let of_broker = |broker: &NodeId| {
+    let for_broker = |broker: &NodeId| {
         let waiting = moves.relocations.get(broker).into_iter().flat_map(BTreeMap::keys);
         let running = layout
             .relocations
@@ -303,7 +303,7 @@ fn relocated_bytes_max(layout: &Layout, moves: &Moves) -> u64 {
             .map(|(_, left)| *left);
         waiting.map(|partition| layout.partitions[partition].bytes).chain(running).sum()
     };
-    layout.log_dirs.keys().map(of_broker).max().unwrap_or_default()
+    layout.log_dirs.keys().map(for_broker).max().unwrap_or_default()
 }
 
 /// The running and planned transfers, and whether a replica that is not throttled is out of sync.

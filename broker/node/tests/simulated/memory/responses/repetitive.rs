@@ -22,7 +22,7 @@ pub(super) enum Names {
 
 impl Names {
     /// Those that make a difference for this request.
-    pub(super) fn of(schema: &Schema) -> impl Iterator<Item = Self> {
+    pub(super) fn from_schema(schema: &Schema) -> impl Iterator<Item = Self> {
         let has_group = schema.fields.iter().any(|field| field.name == "GroupId");
         [Self::Repeated, Self::Distinct, Self::LongAround]
             .into_iter()

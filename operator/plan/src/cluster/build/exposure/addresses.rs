@@ -24,7 +24,7 @@ pub(super) fn node_address_type(listener: &Listener) -> Option<NodeAddressType> 
 
 /// The address that the operator assigns to a broker; `None` if the broker advertises its pod's name or its node's
 /// address, or while its load balancer or Route has no address.
-pub(super) fn of_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i32) -> Option<Address> {
+pub(super) fn for_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i32) -> Option<Address> {
     let names = Names(&facts.cluster);
     let pod = Names(&facts.cluster).pod(pool, id);
     let applied = || placement::applied(facts, pool)?.listeners.remove(&listener.name);
@@ -72,7 +72,7 @@ pub(in crate::cluster) fn broker_hosts(facts: &Facts, listener: &Listener) -> Ve
     let names = Names(&facts.cluster);
     let host = |(pool, id): (&Pool, i32)| {
         let name = names.pod(pool, id);
-        let assigned = of_broker(facts, listener, pool, id).map(|at| at.host);
+        let assigned = for_broker(facts, listener, pool, id).map(|at| at.host);
         assigned.or_else(|| listener.given_host(id, &name)).or_else(|| {
             match (listener.kind, node_address_type(listener)) {
                 (ListenerType::Internal, _) => Some(format!("{name}.{}", names.domain())),
@@ -88,7 +88,7 @@ pub(in crate::cluster) fn broker_hosts(facts: &Facts, listener: &Listener) -> Ve
 }
 
 /// The addresses for `bootstrap.servers`; none until they are known.
-pub(in crate::cluster) fn of_bootstrap(facts: &Facts, listener: &Listener) -> Vec<Address> {
+pub(in crate::cluster) fn for_bootstrap(facts: &Facts, listener: &Listener) -> Vec<Address> {
     let names = Names(&facts.cluster);
     let service = match listener.kind {
         ListenerType::Internal => names.bootstrap(),
@@ -135,7 +135,7 @@ pub(in crate::cluster) fn bootstrap(facts: &Facts, listener: &Listener) -> Optio
     {
         return Some(published.bootstrap.clone());
     }
-    let addresses: Vec<String> = of_bootstrap(facts, listener).iter().map(ToString::to_string).collect();
+    let addresses: Vec<String> = for_bootstrap(facts, listener).iter().map(ToString::to_string).collect();
     (!addresses.is_empty()).then(|| addresses.join(","))
 }
 

@@ -20,14 +20,14 @@ use crate::object::{ObjectExt, Patch, PodExt, StatefulSetExt, string_map};
 use crate::{Kind, ObjectId};
 
 /// The placement of a pod or a pod template.
-pub(super) fn of(pod: &impl ObjectExt) -> Option<Placement> {
+pub(super) fn from_pod(pod: &impl ObjectExt) -> Option<Placement> {
     Placement::from_json(pod.annotation(PLACEMENT)?).ok()
 }
 
 /// The placement in a pool's live StatefulSet.
 pub(super) fn applied(facts: &Facts, pool: &Pool) -> Option<Placement> {
     let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
-    of(facts.own_as::<StatefulSet>(&id)?.template()?)
+    from_pod(facts.own_as::<StatefulSet>(&id)?.template()?)
 }
 
 /// The listeners of a pool's placement; `None` until all node ports are allocated. A missing load balancer address is not
@@ -47,7 +47,7 @@ pub(in crate::cluster) fn listeners(
                     placement.node_ports.insert(id, addresses::node_port_of_broker(facts, listener, id)?);
                 }
                 let address =
-                    addresses::of_broker(facts, listener, pool, id).filter(|_| placement.source.is_some());
+                    addresses::for_broker(facts, listener, pool, id).filter(|_| placement.source.is_some());
                 placement.addresses.extend(address.map(|address| (id, address.to_string())));
             }
         }
@@ -86,10 +86,10 @@ pub(in crate::cluster) fn pending(facts: &Facts) -> Vec<String> {
 
 /// What a listener has in the pod templates and in the brokers' pods, each with the nodes that it applies to.
 pub(in crate::cluster) fn in_use(facts: &Facts, listener: &Listener) -> Vec<(ListenerPlacement, Vec<i32>)> {
-    let of_templates = broker_pools(&facts.cluster)
+    let from_templates = broker_pools(&facts.cluster)
         .filter_map(|pool| Some((applied(facts, pool)?, node_ids(pool).collect())));
-    let of_pods = broker_pods(facts).filter_map(|(_, id, _, pod)| Some((of(pod)?, vec![id])));
-    let all = of_templates.chain(of_pods);
+    let of_pods = broker_pods(facts).filter_map(|(_, id, _, pod)| Some((from_pod(pod)?, vec![id])));
+    let all = from_templates.chain(of_pods);
     all.filter_map(|(mut placement, ids): (Placement, Vec<i32>)| {
         Some((placement.listeners.remove(&listener.name)?, ids))
     })
@@ -109,7 +109,8 @@ pub fn nodes_with_addresses(facts: &Facts) -> BTreeSet<String> {
     let is_desired =
         facts.cluster.spec.listeners.iter().any(|listener| addresses::node_address_type(listener).is_some());
     let is_applied = |pod: &Pod| {
-        of(pod).is_some_and(|it| it.listeners.values().any(|placement| placement.node_address_type.is_some()))
+        from_pod(pod)
+            .is_some_and(|it| it.listeners.values().any(|placement| placement.node_address_type.is_some()))
     };
     let pods = broker_pods(facts).filter(|(.., pod)| is_desired || is_applied(pod));
     pods.filter_map(|(.., pod)| pod.node_name().map(str::to_owned)).collect()
@@ -156,7 +157,7 @@ pub(in crate::cluster) fn needs_restart(
 /// The patches that give running pods the addresses of their template, and those of their Kubernetes nodes.
 pub(in crate::cluster) fn pod_changes(facts: &Facts) -> Vec<ObjectChange> {
     let change = |(pool, id, name, pod): (&Pool, i32, String, &Pod)| {
-        let was = of(pod).filter(|_| !pod.is_terminating())?;
+        let was = from_pod(pod).filter(|_| !pod.is_terminating())?;
         let template = applied(facts, pool)?;
         let mut is = was.clone();
         for (name, placement) in &mut is.listeners {

@@ -47,8 +47,8 @@ fn meta_with(cluster: &KafkaCluster, mut all_labels: StringMap, annotations: Str
 
 /// The security settings of the pods that run, and of those that the Deployment would start.
 fn deployed(facts: &Facts) -> impl Iterator<Item = Security> {
-    let of_pods = active_pods(facts).map(|(_, pod)| Security::of(pod));
-    deployment(facts).and_then(pod_template).map(Security::of).into_iter().chain(of_pods)
+    let of_pods = active_pods(facts).map(|(_, pod)| Security::from_pod(pod));
+    deployment(facts).and_then(pod_template).map(Security::from_pod).into_iter().chain(of_pods)
 }
 
 fn live_type(facts: &Facts) -> Option<&str> {

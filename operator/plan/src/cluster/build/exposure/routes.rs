@@ -27,7 +27,7 @@ pub(super) const PASSTHROUGH: [(&str, &str); 4] = [
 const OPENSHIFT_TERMINATION: &str = "route.openshift.io/termination";
 
 pub(super) fn all(facts: &Facts) -> impl Iterator<Item = Object> {
-    facts.cluster.spec.listeners.iter().flat_map(|listener| of_listener(facts, listener))
+    facts.cluster.spec.listeners.iter().flat_map(|listener| for_listener(facts, listener))
 }
 
 /// The kind of a listener's routes; `None` if it has none, or the API server does not serve it.
@@ -43,20 +43,20 @@ fn kind(facts: &Facts, listener: &Listener) -> Option<Kind> {
     versions.iter().copied().find(|kind| !facts.exposure.missing_kinds.contains(kind))
 }
 
-fn of_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
+fn for_listener(facts: &Facts, listener: &Listener) -> Vec<Object> {
     let Some(kind) = kind(facts, listener) else { return Vec::new() };
     if kind == Kind::Route {
         return openshift::routes(facts, listener).into_iter().map(Object::from).collect();
     }
 
     let names = Names(&facts.cluster);
-    let bootstrap = addresses::of_bootstrap(facts, listener).into_iter();
+    let bootstrap = addresses::for_bootstrap(facts, listener).into_iter();
     let bootstrap =
         bootstrap.map(|address| (names.external_bootstrap(listener), address, listener.bootstrap.as_ref()));
     let of_brokers = brokers(&facts.cluster).filter_map(|(pool, id)| {
         Some((
             names.external(listener, id),
-            addresses::of_broker(facts, listener, pool, id)?,
+            addresses::for_broker(facts, listener, pool, id)?,
             listener.broker(id),
         ))
     });
@@ -165,7 +165,7 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
     }
     let mut waiting = Vec::new();
     let mut unresolved = None;
-    for id in of_listener(facts, listener).iter().map(Object::id) {
+    for id in for_listener(facts, listener).iter().map(Object::id) {
         // The failure to create one is reported separately.
         let Some(live) = facts.own(&id) else { continue };
         let generation = live.meta().generation;

@@ -70,7 +70,7 @@ fn shared(facts: &Facts, listener: &Listener) -> Service {
     let mut ports =
         vec![named(BOOTSTRAP_PORT.into(), listener.bootstrap_port(), bootstrap.and_then(|it| it.node_port))];
     for (pool, id) in brokers(&facts.cluster) {
-        let number = addresses::of_broker(facts, listener, pool, id)
+        let number = addresses::for_broker(facts, listener, pool, id)
             .map(|address| address.port)
             .or(listener.given_port(id));
         ports.extend(

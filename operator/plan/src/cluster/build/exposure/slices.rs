@@ -23,18 +23,18 @@ const ENDPOINT_COUNT_MAX: usize = 100;
 /// The slices of all Services of the cluster.
 pub(in crate::cluster) fn all(facts: &Facts) -> Vec<EndpointSlice> {
     let services = facts.objects_of::<Service>().filter(|(id, _)| facts.own(id).is_some());
-    services.flat_map(|(_, service)| of_service(facts, service)).collect()
+    services.flat_map(|(_, service)| for_service(facts, service)).collect()
 }
 
 /// A slice for each port and IP family of a shared load balancer; none for another Service.
-fn of_service(facts: &Facts, service: &Service) -> Vec<EndpointSlice> {
+fn for_service(facts: &Facts, service: &Service) -> Vec<EndpointSlice> {
     let spec = service.spec.as_ref().filter(|spec| spec.selector.is_none());
     let Some((listener, spec)) = service.label(LISTENER).zip(spec) else { return Vec::new() };
     // Each pod with the port that it listens on, which differs from the spec's until a rolling restart has ended.
     let running = brokers(&facts.cluster).filter_map(|(pool, id)| {
         let name = Names(&facts.cluster).pod(pool, id);
         let pod = pods::find(facts, &name)?;
-        let port = placement::of(pod)?.listeners.get(listener)?.port;
+        let port = placement::from_pod(pod)?.listeners.get(listener)?.port;
         Some((id, name, pod, port))
     });
     let running: Vec<(i32, String, &Pod, u16)> = running.collect();

@@ -100,7 +100,7 @@ impl Files {
                 Err(problem) => problems.push(problem),
             }
         }
-        match self.of_registry(facts, now) {
+        match self.for_registry(facts, now) {
             Ok(written) => files
                 .texts
                 .extend(written.into_iter().map(|(file, text)| (file.name(REGISTRY_LISTENER), text))),
@@ -127,11 +127,11 @@ impl Files {
     }
 
     /// The key store of the schema registry and its CAs; none if it has no TLS, or while the listener CA is not stored.
-    fn of_registry(&self, facts: &Facts, now: Timestamp) -> Result<Written, pki::PkiError> {
+    fn for_registry(&self, facts: &Facts, now: Timestamp) -> Result<Written, pki::PkiError> {
         let ca = stored_ca(facts, CaRole::Listener).filter(|_| facts.cluster.spec.registry_has_tls());
         let Some(ca) = ca else { return Ok(Vec::new()) };
         let stored = self.get(REGISTRY_LISTENER, ListenerFile::Keystore);
-        let hosts = |former: &[String]| hosts::of_registry(facts, former);
+        let hosts = |former: &[String]| hosts::for_registry(facts, former);
         let CertifiedKey { certificate, key } =
             self.issued(facts, (REGISTRY_LISTENER, stored), hosts, ca.signer(), now)?;
         Ok(vec![(ListenerFile::Keystore, key + &certificate), (ListenerFile::ServerCas, ca.bundle())])
@@ -150,7 +150,8 @@ impl Files {
         } else if certificate.is_some_and(|it| it.issuer_ref.is_some()) {
             let name = cert_manager_certificate(&facts.cluster.metadata.name, &listener.name);
             let is_requested = facts.own(&ObjectId::new(crate::Kind::Certificate, &name)).is_some();
-            let secret = facts.objects.get(&secret_id(&name)).and_then(Secret::of).filter(|_| is_requested);
+            let secret =
+                facts.objects.get(&secret_id(&name)).and_then(Secret::from_object).filter(|_| is_requested);
             if secret.is_none_or(|secret| entries(secret).get("tls.crt").is_none_or(String::is_empty)) {
                 return Err(cert_manager::not_issued(facts, listener));
             }
@@ -238,7 +239,7 @@ pub(in crate::cluster) fn pending_sources(facts: &Facts) -> Vec<String> {
 /// The files that brokers with the current spec read.
 fn needed(facts: &Facts) -> impl Iterator<Item = (&Listener, ListenerFile)> {
     let spec = &facts.cluster.spec;
-    let security = NodeSecurity::of(spec, true);
+    let security = NodeSecurity::from_spec(spec, true);
     let listener = |name: &str| spec.listeners.iter().find(|listener| listener.name == name);
     let files = security.files().filter_map(|(name, file)| Some((listener(name)?, file)));
     files.collect::<Vec<_>>().into_iter()
@@ -260,7 +261,9 @@ fn used_files(facts: &Facts) -> BTreeSet<String> {
             [ListenerFile::Keystore, ListenerFile::ServerCas].map(|file| file.name(REGISTRY_LISTENER)),
         );
     }
-    for security in running.map(|spec| spec.security).chain([NodeSecurity::of(&facts.cluster.spec, true)]) {
+    for security in
+        running.map(|spec| spec.security).chain([NodeSecurity::from_spec(&facts.cluster.spec, true)])
+    {
         names.extend(security.delegation_tokens.then(|| TokenKey::FILE.to_owned()));
         for (listener, file) in security.files() {
             names.extend(companions(file).iter().chain([&file]).map(|file| file.name(listener)));

@@ -17,7 +17,7 @@ const FORMER_ADDRESSES_MAX: usize = 64;
 
 /// The hosts that the status and the brokers are to advertise.
 pub(super) fn advertised(facts: &Facts, listener: &Listener) -> Vec<String> {
-    let bootstrap = addresses::of_bootstrap(facts, listener).into_iter().map(|address| address.host);
+    let bootstrap = addresses::for_bootstrap(facts, listener).into_iter().map(|address| address.host);
     let mut seen = BTreeSet::new();
     bootstrap
         .chain(addresses::broker_hosts(facts, listener))
@@ -65,21 +65,21 @@ pub(super) fn desired(facts: &Facts, listener: &Listener, former: &[String]) -> 
         hosts.extend(kept);
     }
     if had_pod_names || listener.kind == ListenerType::Internal {
-        hosts.extend(of_service(names, names.bootstrap()));
+        hosts.extend(for_service(names, names.bootstrap()));
         hosts.extend(qualified(names, &names.pods()));
         hosts.extend(qualified(names, &format!("*.{}", names.pods())));
     }
     // A public issuer refuses names inside the Kubernetes cluster, so the other types have them only for want of any name.
     if matches!(listener.kind, ListenerType::NodePort | ListenerType::ClusterIp) || hosts.is_empty() {
-        hosts.extend(of_service(names, names.external_bootstrap(listener)));
+        hosts.extend(for_service(names, names.external_bootstrap(listener)));
     }
     hosts.into_iter().collect()
 }
 
 /// The same for the schema registry.
-pub(super) fn of_registry(facts: &Facts, former: &[String]) -> Vec<String> {
+pub(super) fn for_registry(facts: &Facts, former: &[String]) -> Vec<String> {
     let names = Names(&facts.cluster);
-    let mut hosts = BTreeSet::from_iter(of_service(names, names.registry()));
+    let mut hosts = BTreeSet::from_iter(for_service(names, names.registry()));
     hosts.extend(registry::external_hosts(facts));
     if facts.cluster.spec.enabled_registry().is_some_and(|it| it.service_type() == api::ServiceType::NodePort)
     {
@@ -89,7 +89,7 @@ pub(super) fn of_registry(facts: &Facts, former: &[String]) -> Vec<String> {
 }
 
 /// The names of a Service in the cluster's namespace.
-fn of_service(names: Names<'_>, service: String) -> Vec<String> {
+fn for_service(names: Names<'_>, service: String) -> Vec<String> {
     qualified(names, &service).into_iter().chain([service]).collect()
 }
 

@@ -40,7 +40,7 @@ pub(super) fn principals(facts: &Facts, files: &Files, listener: &Listener) -> S
     }
     let hosts = hosts::advertised(facts, listener).into_iter().chain(hosts::assigned(facts, listener));
     let keytab = files.keytabs.get(&ListenerFile::Keytab.name(&listener.name));
-    ServicePrincipals::of(listener, hosts, keytab.map_or(&[], Vec::as_slice))
+    ServicePrincipals::for_listener(listener, hosts, keytab.map_or(&[], Vec::as_slice))
 }
 
 /// The condition `KeytabsComplete`, if the cluster has a Kerberos listener.
@@ -74,7 +74,7 @@ fn gap(facts: &Facts, files: &Files, listener: &Listener) -> Option<(Reason, Str
     if let Some(warning) = principals(facts, files, listener).warning(listener) {
         return Some((Reason::MissingPrincipals, warning));
     }
-    let is_pending = addresses::of_bootstrap(facts, listener).is_empty()
+    let is_pending = addresses::for_bootstrap(facts, listener).is_empty()
         || addresses::broker_hosts(facts, listener).len() < brokers(&facts.cluster).count();
     let message = format!(
         "listener {} does not have all its addresses yet, and may need more principals",

@@ -15,12 +15,12 @@ pub(super) fn writable<'a, T: TypedObject>(
     facts: &'a Facts,
     id: &ObjectId,
 ) -> Result<Option<&'a T>, Problem> {
-    ownership::conflict(facts, id).map_or_else(|| Ok(facts.objects.get(id).and_then(T::of)), Err)
+    ownership::conflict(facts, id).map_or_else(|| Ok(facts.objects.get(id).and_then(T::from_object)), Err)
 }
 
 /// A Secret that a listener names, and that the operator does not write.
 pub(super) fn named_by<'a>(facts: &'a Facts, listener: &Listener, name: &str) -> Result<&'a Secret, Problem> {
-    facts.objects.get(&secret_id(name)).and_then(Secret::of).ok_or_else(|| {
+    facts.objects.get(&secret_id(name)).and_then(Secret::from_object).ok_or_else(|| {
         let message = format!(
             "listener {} needs Secret {name}, which does not exist: create it in the cluster's namespace",
             listener.name

@@ -24,7 +24,9 @@ use crate::workload::Settings;
 /// the nodes' image or restart annotation, or when they are failing. The same goes for the namespace's policy, and for
 /// their identity.
 pub(in crate::cluster) fn template(facts: &Facts, registry: &SchemaRegistry) -> PodTemplateSpec {
-    let live = deployment(facts).and_then(pod_template).filter(|live| Identity::of(live) == Identity::Node);
+    let live = deployment(facts)
+        .and_then(pod_template)
+        .filter(|live| Identity::from_template(live) == Identity::Node);
     let kept = live.filter(|_| registry::failure(facts).is_none()).and_then(|live| {
         let kept = template_as(facts, registry, Identity::Node);
         let image = |pod: &PodTemplateSpec| pod.spec.as_ref()?.containers.first()?.image.clone();
@@ -80,20 +82,20 @@ pub(super) fn restart(facts: &Facts) -> Option<String> {
 /// The registry reads its topic at the replication listener. The headless Service has the addresses of all nodes.
 fn registry_facts(facts: &Facts, identity: Identity) -> RegistryFacts {
     let names = Names(&facts.cluster);
-    let paths = ListenerPaths::of_pod();
+    let paths = ListenerPaths::for_pod();
     let login_bootstrap = |listener: &Listener| {
         let own = Address::new(format!("{}.{}.svc", names.bootstrap(), names.namespace()), listener.port);
         // A certificate from a Secret may have only the name that clients use.
         let is_given = listener.certificate.as_ref().is_some_and(|it| it.secret_name.is_some());
-        addresses::of_bootstrap(facts, listener).pop().filter(|_| is_given).unwrap_or(own).to_string()
+        addresses::for_bootstrap(facts, listener).pop().filter(|_| is_given).unwrap_or(own).to_string()
     };
     RegistryFacts {
         bind: Address::new("", SchemaRegistry::PORT),
         keystore: paths.file(REGISTRY_LISTENER, ListenerFile::Keystore),
         bootstrap: Address::new(names.domain(), REPLICATION_PORT).to_string(),
         certificates: Some(match identity {
-            Identity::Own => CertificateFiles::of_registry(CERTIFICATES_DIR),
-            Identity::Node => CertificateFiles::of_dir(CERTIFICATES_DIR),
+            Identity::Own => CertificateFiles::for_registry(CERTIFICATES_DIR),
+            Identity::Node => CertificateFiles::from_dir(CERTIFICATES_DIR),
         }),
         accepts_all_listeners: identity == Identity::Own,
         login_bootstrap: facts

@@ -90,7 +90,7 @@ pub(in crate::cluster) fn bucket_condition(facts: &Facts) -> Option<Condition> {
     }
     let probed = facts.health.as_ref().map(|health| health.bucket.clone());
     let Report { mut finding, detail, .. } =
-        probed.unwrap_or_else(|| report(&Topology::of(facts), &Probe::default()));
+        probed.unwrap_or_else(|| report(&Topology::from_facts(facts), &Probe::default()));
     let is_foreign = finding.reason == Reason::BucketOwnedByOtherCluster;
     match restore::status(facts) {
         Some(restore) if restore.drill && finding.holds == Some(true) => {

@@ -55,11 +55,12 @@ impl RecoveryProblem {
 
 impl PartialEq for RecoveryProblem {
     fn eq(&self, other: &Self) -> bool {
-        self.reason == other.reason && (self.message == other.message || self.reason.is_some_and(is_of_store))
+        self.reason == other.reason
+            && (self.message == other.message || self.reason.is_some_and(affects_store))
     }
 }
 
-fn is_of_store(reason: Reason) -> bool {
+fn affects_store(reason: Reason) -> bool {
     matches!(
         reason,
         Reason::BucketUnreachable
@@ -84,7 +85,7 @@ fn failure(
     let Some(problem) = problem else { return Finding::new(false, reason, text) };
     let reason = problem.reason.unwrap_or(reason);
     let same = facts.status.conditions.iter().find(|it| {
-        is_of_store(reason)
+        affects_store(reason)
             && it.kind == kind
             && it.reason == reason.as_str()
             && it.message.starts_with(&text)

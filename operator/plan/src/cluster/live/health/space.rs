@@ -139,7 +139,7 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
 pub(in crate::cluster) fn full_volumes(facts: &Facts) -> Option<Problem> {
     let report = &facts.health.as_ref()?.space;
     let finding = report.finding.as_ref().filter(|finding| finding.reason == Reason::VolumeFull)?;
-    let problem = Problem::transient(Reason::VolumeFull, &finding.message).of(Concern::Storage);
+    let problem = Problem::transient(Reason::VolumeFull, &finding.message).concerning(Concern::Storage);
     Some(Problem { is_stalled: report.needs_person, ..problem })
 }
 
