@@ -91,7 +91,7 @@ struct Call {
     bytes_max: usize,
 }
 
-enum Outcome {
+enum RequestOutcome {
     Document(Vec<u8>),
     Redirect(String),
 }
@@ -102,9 +102,11 @@ async fn follow(mut uri: Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<
         match outcome.map_err(|error| {
             if count == 0 { error } else { format!("redirected to {uri}: {error}").into() }
         })? {
-            Outcome::Document(document) => return Ok(document),
-            Outcome::Redirect(location) if call.authorization.is_none() => uri = redirect(&uri, &location)?,
-            Outcome::Redirect(location) => {
+            RequestOutcome::Document(document) => return Ok(document),
+            RequestOutcome::Redirect(location) if call.authorization.is_none() => {
+                uri = redirect(&uri, &location)?
+            }
+            RequestOutcome::Redirect(location) => {
                 return Err(
                     format!("it redirects to {location:?}; configure that URL if you trust it").into()
                 );
@@ -152,7 +154,7 @@ fn without_dot_segments(reference: &str) -> String {
     format!("/{}{query}", segments.join("/"))
 }
 
-async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Outcome, BoxError> {
+async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<RequestOutcome, BoxError> {
     let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
     let request = Request::builder()
         .uri(format!("{}{query}", uri.path()))
@@ -171,13 +173,13 @@ async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Ou
     let response = connection.send(request, call.form.clone().unwrap_or_default(), call.bytes_max).await?;
     let is_redirect = response.status().is_redirection() && response.status() != StatusCode::NOT_MODIFIED;
     if let Some(location) = response.headers().get(LOCATION).filter(|_| is_redirect) {
-        return Ok(Outcome::Redirect(String::from_utf8_lossy(location.as_bytes()).into_owned()));
+        return Ok(RequestOutcome::Redirect(String::from_utf8_lossy(location.as_bytes()).into_owned()));
     }
     if !response.status().is_success() {
         let code = error_code(response.body()).map(|code| format!(" ({code})")).unwrap_or_default();
         return Err(format!("the response has the status {}{code}", response.status()).into());
     }
-    Ok(Outcome::Document(response.into_body()))
+    Ok(RequestOutcome::Document(response.into_body()))
 }
 
 /// OAuth's code for a refusal, such as `invalid_scope`. Its description is left out, because it may quote a secret.

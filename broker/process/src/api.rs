@@ -25,16 +25,16 @@ const DRAIN_LIMIT: Duration = Duration::from_secs(10);
 /// Serves until `stop`, and then finishes the requests in progress. With a `handshake`, connections use TLS, and
 /// what it returns about the client is an extension of each request. The future of a request is dropped when its
 /// client disconnects.
-pub async fn serve<Handshake, Stream, Peer, Failure, Reply, Content>(
+pub async fn serve<Handshake, Stream, Peer, ExitError, Reply, Content>(
     listener: TcpListener,
     handshake: Option<impl Fn(TcpStream) -> Handshake + Clone + Send + 'static>,
     respond: impl Fn(Request<Incoming>) -> Reply + Clone + Send + Sync + 'static,
     stop: impl Future<Output = ()>,
 ) where
-    Handshake: Future<Output = Result<(Stream, Peer), Failure>> + Send,
+    Handshake: Future<Output = Result<(Stream, Peer), ExitError>> + Send,
     Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     Peer: Clone + Send + Sync + 'static,
-    Failure: Display + Send,
+    ExitError: Display + Send,
     Reply: Future<Output = Response<Content>> + Send + 'static,
     Content: Body<Data: Send, Error: std::error::Error + Send + Sync> + Send + 'static,
 {

@@ -4,13 +4,13 @@ use std::fmt;
 
 /// The error that a process exits with. `Code` is the program's enum of exit codes.
 #[derive(Debug)]
-pub struct Failure<Code> {
+pub struct ExitError<Code> {
     /// The exit code.
     pub code: Code,
     message: String,
 }
 
-impl<Code> Failure<Code> {
+impl<Code> ExitError<Code> {
     /// A failure with this message; line breaks become spaces.
     pub fn new(code: Code, message: impl fmt::Display) -> Self {
         let message = message.to_string();
@@ -18,7 +18,7 @@ impl<Code> Failure<Code> {
     }
 }
 
-impl<Code> fmt::Display for Failure<Code> {
+impl<Code> fmt::Display for ExitError<Code> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)
     }

@@ -13,7 +13,7 @@ mod panic;
 mod signals;
 
 pub use cgroup::memory_limit_bytes;
-pub use failure::Failure;
+pub use failure::ExitError;
 pub use log::{LogFilter, LogOptions};
 pub use panic::abort_on_panic;
 pub use signals::Signals;

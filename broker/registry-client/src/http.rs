@@ -23,7 +23,7 @@ pub(crate) struct Transport {
 }
 
 #[derive(Deserialize)]
-struct Refusal {
+struct ErrorBody {
     error_code: u32,
     message: String,
 }
@@ -64,7 +64,7 @@ impl Transport {
                 .map_err(|error| Error::Malformed { url, reason: reason(error) });
         }
         let (code, message) = match serde_json::from_slice(bytes) {
-            Ok(Refusal { error_code, message }) => (error_code, printable(&message)),
+            Ok(ErrorBody { error_code, message }) => (error_code, printable(&message)),
             // A proxy in front of a registry refuses a login in its own words.
             Err(_) if [401, 403].contains(&status.as_u16()) => (status.as_u16().into(), status.to_string()),
             Err(_) if status.is_server_error() => {

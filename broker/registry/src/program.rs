@@ -46,7 +46,7 @@ enum Exit {
     CannotListen = 11,
 }
 
-type Failure = process::Failure<Exit>;
+type FatalError = process::ExitError<Exit>;
 
 /// Runs the program with this process's arguments.
 ///
@@ -60,16 +60,16 @@ pub fn main() -> ExitCode {
     ExitCode::from(failure.code as u8)
 }
 
-fn start(arguments: Arguments) -> Result<(), Failure> {
-    arguments.log.start().map_err(|error| Failure::new(Exit::Invalid, format_args!("{error:#}")))?;
-    let config = Config::read(&arguments.config).map_err(|error| Failure::new(Exit::Invalid, error))?;
+fn start(arguments: Arguments) -> Result<(), FatalError> {
+    arguments.log.start().map_err(|error| FatalError::new(Exit::Invalid, format_args!("{error:#}")))?;
+    let config = Config::read(&arguments.config).map_err(|error| FatalError::new(Exit::Invalid, error))?;
     env::machine::run(WORKER_THREADS, |env| run(env, arguments, config))
-        .map_err(|error| Failure::new(Exit::Other, format_args!("cannot start threads: {error}")))?
+        .map_err(|error| FatalError::new(Exit::Other, format_args!("cannot start threads: {error}")))?
 }
 
-async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), Failure> {
+async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), FatalError> {
     let invalid = |what: &str, error: &dyn std::fmt::Display| {
-        Failure::new(Exit::Invalid, format_args!("{}: {what}: {error}", arguments.config.display()))
+        FatalError::new(Exit::Invalid, format_args!("{}: {what}: {error}", arguments.config.display()))
     };
     let connect = |what: &str, properties: ClientProperties| {
         let mut config = ClientConfig {
@@ -96,7 +96,7 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
         tls
     });
     let mut signals = Signals::new(arguments.stop_on_stdin_eof).map_err(|error| {
-        Failure::new(Exit::Other, format_args!("cannot install signal handlers: {error}"))
+        FatalError::new(Exit::Other, format_args!("cannot install signal handlers: {error}"))
     })?;
     let listener = bind(&config.address).await?;
     if let Some(address) = &arguments.http {
@@ -115,10 +115,10 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
     Ok(())
 }
 
-async fn bind(HostAndPort { host, port }: &HostAndPort) -> Result<TcpListener, Failure> {
+async fn bind(HostAndPort { host, port }: &HostAndPort) -> Result<TcpListener, FatalError> {
     let bound = process::http::bind(host, *port).await;
     bound.map_err(|error| {
-        Failure::new(
+        FatalError::new(
             Exit::CannotListen,
             format_args!("cannot listen on {host}:{port}: {error}; use another port"),
         )

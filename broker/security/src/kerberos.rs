@@ -20,7 +20,7 @@ mod rules;
 mod tests;
 mod ticket;
 
-pub use acceptor::{Acceptor, AcceptorSettings, Refusal};
+pub use acceptor::{Acceptor, AcceptorSettings, KerberosLoginError};
 pub(crate) use acceptor::{Negotiation, Progress};
 pub use conf::{Include, Krb5Conf, kdc_address};
 pub use crypto::EncryptionType;

@@ -10,7 +10,7 @@ use std::fmt;
 use std::str::FromStr;
 
 pub use client::{ClientExchange, ClientStep};
-pub use server::{Failure, Login, ServerConfig, ServerContext, ServerExchange, ServerStep};
+pub use server::{Login, LoginError, ServerConfig, ServerContext, ServerExchange, ServerStep};
 
 use crate::scram::ScramMechanism;
 

@@ -36,11 +36,11 @@ pub enum ExitCode {
 }
 
 /// The error that the broker exits with.
-pub type Failure = process::Failure<ExitCode>;
+pub type FatalError = process::ExitError<ExitCode>;
 
 /// The failure for a node that could not start.
-pub fn start_failure(error: StartError) -> Failure {
-    Failure::new(code_of(&error), error)
+pub fn start_failure(error: StartError) -> FatalError {
+    FatalError::new(code_of(&error), error)
 }
 
 fn code_of(error: &StartError) -> ExitCode {

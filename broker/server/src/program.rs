@@ -7,7 +7,7 @@ use std::time::Instant;
 use clap::Parser;
 use process::LogOptions;
 
-use crate::exit::Failure;
+use crate::exit::FatalError;
 use crate::run::{Options, run};
 
 /// A Kafka-compatible broker and controller.
@@ -61,11 +61,11 @@ pub fn main() -> ExitCode {
     }
 }
 
-fn start(arguments: Arguments, started: Instant) -> Result<(), Failure> {
+fn start(arguments: Arguments, started: Instant) -> Result<(), FatalError> {
     let log_filter = arguments
         .log
         .start_adjustable()
-        .map_err(|error| Failure::new(crate::exit::ExitCode::Usage, format_args!("{error:#}")))?;
+        .map_err(|error| FatalError::new(crate::exit::ExitCode::Usage, format_args!("{error:#}")))?;
     run(Options {
         properties: arguments.properties,
         overrides: arguments.overrides,

@@ -17,7 +17,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::Notify;
 
 use crate::config::{Remark, SecuritySources, Settings};
-use crate::exit::{ExitCode, Failure, start_failure};
+use crate::exit::{ExitCode, FatalError, start_failure};
 use crate::http;
 use crate::observer::Observer;
 use crate::properties::{self, Place};
@@ -48,7 +48,7 @@ pub struct Options {
 ///
 /// # Errors
 /// If the node cannot start, fails, or does not shut down cleanly.
-pub fn run(options: Options) -> Result<(), Failure> {
+pub fn run(options: Options) -> Result<(), FatalError> {
     let mut settings = read_settings(&options)?;
     settings.node.budget_file_descriptors(raise_open_file_limit());
     settings.node.loggers = crate::logging::loggers(options.log_filter.clone(), &settings.node);
@@ -60,14 +60,14 @@ pub fn run(options: Options) -> Result<(), Failure> {
     machine::run(worker_count, |env| serve(env, settings, options)).map_err(thread_failure)?
 }
 
-fn thread_failure(error: std::io::Error) -> Failure {
-    Failure::new(ExitCode::Other, format_args!("cannot start threads: {error}"))
+fn thread_failure(error: std::io::Error) -> FatalError {
+    FatalError::new(ExitCode::Other, format_args!("cannot start threads: {error}"))
 }
 
-pub(crate) fn read_settings(options: &Options) -> Result<Settings, Failure> {
+pub(crate) fn read_settings(options: &Options) -> Result<Settings, FatalError> {
     let path = options.properties.display();
     let config_failure = |reason: &dyn std::fmt::Display| {
-        Failure::new(ExitCode::Configuration, format_args!("{path}: {reason}"))
+        FatalError::new(ExitCode::Configuration, format_args!("{path}: {reason}"))
     };
     let file = std::fs::File::open(&options.properties).map_err(|error| config_failure(&error))?;
     let mut entries = properties::read(file).map_err(|error| config_failure(&error))?;
@@ -89,7 +89,7 @@ fn raise_open_file_limit() -> usize {
     limit.and_then(|count| usize::try_from(count).ok()).unwrap_or(usize::MAX)
 }
 
-async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), Failure> {
+async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), FatalError> {
     let Settings {
         node: config,
         memory,
@@ -104,7 +104,7 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
     let env = env.for_node(config.log_dirs.iter().cloned().chain([metadata_dir])).map_err(thread_failure)?;
     let (env, certificates) = load_security(env, security, &config.security).await?;
     let mut triggers = ShutdownTriggers::new(options.stop_on_stdin_eof)
-        .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
+        .map_err(|error| FatalError::new(ExitCode::Other, format_args!("cannot handle signals: {error}")))?;
     let observer = Arc::new(Observer::new(&config));
     let report_memory = crate::memory::report(memory, &config);
     let node_id = config.node_id;
@@ -113,7 +113,7 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
     if let Some(listener) = http_listener {
         let listen_failure = |error: std::io::Error| {
             let message = format!("ottla.http.listener cannot listen on {listener}: {error}");
-            Failure::new(ExitCode::Listen, message)
+            FatalError::new(ExitCode::Listen, message)
         };
         let socket = http::bind(&listener.host, listener.port).await.map_err(listen_failure)?;
         http_port = Some(socket.local_addr().map_err(listen_failure)?.port());
@@ -180,8 +180,8 @@ async fn load_security(
     env: Machine,
     sources: SecuritySources,
     config: &node::SecurityConfig,
-) -> Result<(Machine, Vec<SharedTls>), Failure> {
-    let config_failure = |message: String| Failure::new(ExitCode::Configuration, message);
+) -> Result<(Machine, Vec<SharedTls>), FatalError> {
+    let config_failure = |message: String| FatalError::new(ExitCode::Configuration, message);
     let mut listeners = std::collections::BTreeMap::new();
     let mut certificates = Vec::new();
     for (name, settings) in sources.tls {
@@ -220,11 +220,12 @@ fn start_http(socket: TcpListener, observer: &Arc<Observer<Machine>>) {
     tokio::spawn(http::serve(socket, Arc::clone(observer)));
 }
 
-async fn stop(env: &Machine, node: Arc<Node<Machine>>, failure: Option<String>) -> Result<(), Failure> {
+async fn stop(env: &Machine, node: Arc<Node<Machine>>, failure: Option<String>) -> Result<(), FatalError> {
     let began = Instant::now();
     // The observer has dropped its reference, and never clones it.
-    let node = Arc::into_inner(node)
-        .ok_or_else(|| Failure::new(ExitCode::Running, "the node is still in use and cannot be stopped"))?;
+    let node = Arc::into_inner(node).ok_or_else(|| {
+        FatalError::new(ExitCode::Running, "the node is still in use and cannot be stopped")
+    })?;
     let is_clean = match &failure {
         None => node.stop().await,
         Some(_) => tokio::select! {
@@ -235,9 +236,9 @@ async fn stop(env: &Machine, node: Arc<Node<Machine>>, failure: Option<String>) 
     };
     tracing::info!(is_clean, stop_ms = began.elapsed().as_millis() as u64, "stopped");
     match failure {
-        Some(reason) => Err(Failure::new(ExitCode::Running, format_args!("the node failed: {reason}"))),
+        Some(reason) => Err(FatalError::new(ExitCode::Running, format_args!("the node failed: {reason}"))),
         None if is_clean => Ok(()),
-        None => Err(Failure::new(
+        None => Err(FatalError::new(
             ExitCode::Running,
             "the shutdown was not clean because some logs could not be closed; they are recovered at the next start",
         )),

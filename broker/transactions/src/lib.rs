@@ -23,4 +23,4 @@ pub use config::TransactionConfig;
 pub use coordinator::{Decision, Markers, TransactionCoordinator};
 pub use metadata::{Producer, TransactionVersion};
 pub use record::TransactionRecord;
-pub use request::{Context, Outcome, Request, Response};
+pub use request::{Context, Request, RequestOutcome, Response};

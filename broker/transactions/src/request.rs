@@ -61,13 +61,13 @@ pub struct Context {
     pub now: TimestampMs,
     /// The finalized level of `transaction.version`.
     pub cluster_version: TransactionVersion,
-    /// A producer id that was never used; needed only after [`Outcome::NeedsProducerId`].
+    /// A producer id that was never used; needed only after [`RequestOutcome::NeedsProducerId`].
     pub unused_producer_id: Option<ProducerId>,
 }
 
 /// What a request leads to.
 #[derive(Debug)]
-pub enum Outcome {
+pub enum RequestOutcome {
     /// Append and accept the decision, and respond once the log is committed up to its end.
     Decided(Decision, Result<Response, ErrorCode>),
     /// Decide again with [`Context::unused_producer_id`].
@@ -78,12 +78,12 @@ pub enum Outcome {
 type Step = (Option<TransactionMetadata>, Result<Response, ErrorCode>);
 
 /// Why a request changes nothing.
-enum Refusal {
+enum RequestRefusal {
     Error(ErrorCode),
     NeedsProducerId,
 }
 
-impl From<ErrorCode> for Refusal {
+impl From<ErrorCode> for RequestRefusal {
     fn from(error: ErrorCode) -> Self {
         Self::Error(error)
     }
@@ -107,7 +107,7 @@ impl Request<'_> {
 
 impl TransactionCoordinator {
     /// Decides a request that has passed [`Request::validate`].
-    pub fn decide(&self, transactional_id: &str, request: Request<'_>, context: &Context) -> Outcome {
+    pub fn decide(&self, transactional_id: &str, request: Request<'_>, context: &Context) -> RequestOutcome {
         let step = match (request, self.ids.get(transactional_id)) {
             (Request::Init { timeout_ms, current }, known) => init(known, timeout_ms, current, context),
             (_, None) => Err(ErrorCode::InvalidProducerIdMapping.into()),
@@ -125,20 +125,22 @@ impl TransactionCoordinator {
             }
         };
         match step {
-            Ok((Some(next), response)) => Outcome::Decided(self.change(transactional_id, next), response),
-            Ok((None, response)) => Outcome::Decided(Decision::default(), response),
-            Err(Refusal::Error(error)) => Outcome::Decided(Decision::default(), Err(error)),
-            Err(Refusal::NeedsProducerId) => Outcome::NeedsProducerId,
+            Ok((Some(next), response)) => {
+                RequestOutcome::Decided(self.change(transactional_id, next), response)
+            }
+            Ok((None, response)) => RequestOutcome::Decided(Decision::default(), response),
+            Err(RequestRefusal::Error(error)) => RequestOutcome::Decided(Decision::default(), Err(error)),
+            Err(RequestRefusal::NeedsProducerId) => RequestOutcome::NeedsProducerId,
         }
     }
 }
 
-fn success(next: Option<TransactionMetadata>, producer: Producer) -> Result<Step, Refusal> {
+fn success(next: Option<TransactionMetadata>, producer: Producer) -> Result<Step, RequestRefusal> {
     Ok((next, Ok(Response { producer, unverified: BTreeSet::new() })))
 }
 
-fn unused_producer_id(context: &Context) -> Result<ProducerId, Refusal> {
-    context.unused_producer_id.ok_or(Refusal::NeedsProducerId)
+fn unused_producer_id(context: &Context) -> Result<ProducerId, RequestRefusal> {
+    context.unused_producer_id.ok_or(RequestRefusal::NeedsProducerId)
 }
 
 fn init(
@@ -146,7 +148,7 @@ fn init(
     timeout_ms: i32,
     current: Option<Producer>,
     context: &Context,
-) -> Result<Step, Refusal> {
+) -> Result<Step, RequestRefusal> {
     let Some(known) = known else {
         // Also for a client whose transactional id has expired.
         let producer = Producer::new(unused_producer_id(context)?.0, 0);
@@ -215,7 +217,7 @@ fn add_partitions(
     partitions: &[TopicPartition],
     version: TransactionVersion,
     now: TimestampMs,
-) -> Result<Step, Refusal> {
+) -> Result<Step, RequestRefusal> {
     check_writer(known, producer)?;
     let has_all = known.state == State::Ongoing
         && partitions.iter().all(|partition| known.partitions.contains(partition));
@@ -226,7 +228,7 @@ fn verify_partitions(
     known: &TransactionMetadata,
     producer: Producer,
     partitions: &[TopicPartition],
-) -> Result<Step, Refusal> {
+) -> Result<Step, RequestRefusal> {
     check_writer(known, producer)?;
     let unverified =
         partitions.iter().filter(|partition| !known.partitions.contains(partition)).cloned().collect();
@@ -234,7 +236,7 @@ fn verify_partitions(
 }
 
 /// The response to an EndTxn for a transaction that already has a result.
-fn repeat_end(known: &TransactionMetadata, is_commit: bool) -> Result<Step, Refusal> {
+fn repeat_end(known: &TransactionMetadata, is_commit: bool) -> Result<Step, RequestRefusal> {
     if known.state.is_commit() != Some(is_commit) {
         Err(ErrorCode::InvalidTxnState.into())
     } else if known.state.is_prepared() {
@@ -250,7 +252,7 @@ fn end(
     producer: Producer,
     is_commit: bool,
     now: TimestampMs,
-) -> Result<Step, Refusal> {
+) -> Result<Step, RequestRefusal> {
     check_producer(known, producer)?;
     match known.state {
         State::Ongoing => success(Some(known.prepared(is_commit, TransactionVersion::V0, now)), producer),
@@ -264,7 +266,7 @@ fn end_with_epoch_bump(
     producer: Producer,
     is_commit: bool,
     context: &Context,
-) -> Result<Step, Refusal> {
+) -> Result<Step, RequestRefusal> {
     let is_rotated = Some(producer.id) == known.previous_producer_id
         && producer.is_exhausted()
         && known.producer.epoch.0 == 0;

@@ -77,7 +77,8 @@ impl World {
         let mut context =
             Context { now: self.wall_clock(), cluster_version: self.version, unused_producer_id: None };
         loop {
-            if let Outcome::Decided(decision, response) = self.coordinator.decide(&self.id, request, &context)
+            if let RequestOutcome::Decided(decision, response) =
+                self.coordinator.decide(&self.id, request, &context)
             {
                 self.accept(decision);
                 return response;

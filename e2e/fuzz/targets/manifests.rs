@@ -25,7 +25,7 @@ fuzz_target!(init: seeds::manifests(), |input: &[u8]| {
     let lines = 1 + input.iter().filter(|byte| matches!(byte, b'\n' | b'\r')).count() as u64;
     let file = ManifestFile { name: "f.yaml".to_owned(), bytes: input.to_vec() };
     if let Ok(import) = import::strimzi(std::slice::from_ref(&file), &Lenient) {
-        let is_complete = import.notes.iter().all(|note| note.outcome != import::Outcome::NeedsEdit);
+        let is_complete = import.notes.iter().all(|note| note.outcome != import::FieldOutcome::NeedsEdit);
         if is_complete && import.resources > 0 {
             assert_eq!(api::read_documents("", &import.manifest).map(|all| all.len()), Ok(import.resources));
         }

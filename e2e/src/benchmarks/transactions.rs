@@ -55,7 +55,7 @@ const WARM_UP: [Plan; 3] = [
 
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Outcome {
+struct DriverReport {
     commits: f64,
     seconds: f64,
     commit_ms: Percentiles,
@@ -82,7 +82,7 @@ pub fn run(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
         "recordBytes": RECORD_BYTES,
     });
     clients.call::<()>("open-producers", &broker.bootstrap(), producers)?;
-    let mut transact = |plan: Plan, divisor: u64| -> Result<(Outcome, Cpu)> {
+    let mut transact = |plan: Plan, divisor: u64| -> Result<(DriverReport, Cpu)> {
         let plan = Plan { millis: plan.millis / divisor, commits: plan.commits / divisor, ..plan };
         let before = broker.cpu()?;
         let outcome = clients.call("transact", &broker.bootstrap(), json!({"plan": plan}))?;
@@ -101,7 +101,7 @@ pub fn run(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
     drop(clients);
     broker.kill()?.remove()?;
 
-    let micros = |time: Duration, outcome: &Outcome| time.as_secs_f64() * 1e6 / outcome.commits;
+    let micros = |time: Duration, outcome: &DriverReport| time.as_secs_f64() * 1e6 / outcome.commits;
     Ok(vec![
         reading(CPU, "µs", micros(small_cpu.total(), &small)),
         reading("broker user CPU per commit", "µs", micros(small_cpu.user, &small)),

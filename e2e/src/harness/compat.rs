@@ -118,11 +118,11 @@ impl List {
 #[derive(Debug, Deserialize, Serialize)]
 struct Case {
     name: String,
-    outcome: Outcome,
+    outcome: TestOutcome,
 }
 
 #[derive(Debug, PartialEq, Eq, Deserialize, Serialize)]
-enum Outcome {
+enum TestOutcome {
     Passed,
     /// It passed after it had failed in an earlier call with the same `--results`.
     Unstable,
@@ -134,19 +134,19 @@ enum Outcome {
 
 impl Case {
     fn passed(name: impl Into<String>) -> Case {
-        Case { name: name.into(), outcome: Outcome::Passed }
+        Case { name: name.into(), outcome: TestOutcome::Passed }
     }
 
     fn failed(name: impl Into<String>, why: impl Into<String>) -> Case {
-        Case { name: name.into(), outcome: Outcome::Failed(why.into()) }
+        Case { name: name.into(), outcome: TestOutcome::Failed(why.into()) }
     }
 
     fn skipped(name: impl Into<String>, why: impl Into<String>) -> Case {
-        Case { name: name.into(), outcome: Outcome::Skipped(why.into()) }
+        Case { name: name.into(), outcome: TestOutcome::Skipped(why.into()) }
     }
 
     fn is_failed(&self) -> bool {
-        matches!(self.outcome, Outcome::Failed(_))
+        matches!(self.outcome, TestOutcome::Failed(_))
     }
 }
 
@@ -252,14 +252,14 @@ fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -
             continue;
         }
         let result = match outcome {
-            Outcome::Passed => Ok(()),
-            Outcome::Unstable => {
+            TestOutcome::Passed => Ok(()),
+            TestOutcome::Unstable => {
                 println!("  unstable {name}");
                 score.unstable.push(name);
                 continue;
             }
-            Outcome::Failed(why) => Err(anyhow::anyhow!("{why}")),
-            Outcome::Skipped(why) => Err(anyhow::anyhow!("it skipped itself and is not excluded: {why}")),
+            TestOutcome::Failed(why) => Err(anyhow::anyhow!("{why}")),
+            TestOutcome::Skipped(why) => Err(anyhow::anyhow!("it skipped itself and is not excluded: {why}")),
         };
         if checks.check(name, result) {
             score.passed += 1;

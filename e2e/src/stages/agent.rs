@@ -386,7 +386,7 @@ fn pre_stop_alone(context: &Context) -> Result<()> {
 }
 
 /// A reason for the agent to refuse to start the broker.
-struct Refusal {
+struct RefusalCase {
     what: &'static str,
     code: i32,
     /// Texts that the error must contain.
@@ -394,26 +394,26 @@ struct Refusal {
     prepare: fn(&Context, &Pod) -> Result<()>,
 }
 
-const REFUSALS: &[Refusal] = &[
-    Refusal {
+const REFUSALS: &[RefusalCase] = &[
+    RefusalCase {
         what: "the volume of another cluster",
         code: 12,
         says: &["data-demo-nodes-3", "node 3 of cluster b3R0bGEtZTJlLW90aGVyMQ", CLUSTER, "bind the PVC"],
         prepare: |context, pod| format(context, pod, OTHER_CLUSTER, 3),
     },
-    Refusal {
+    RefusalCase {
         what: "the volume of another node",
         code: 12,
         says: &["belongs to node 7", "this is node 3"],
         prepare: |context, pod| format(context, pod, CLUSTER, 7),
     },
-    Refusal {
+    RefusalCase {
         what: "an empty volume of a cluster that was already formed",
         code: 21,
         says: &["data-demo-nodes-3 is empty", CLUSTER, "replace-a-volume.md"],
         prepare: |_, pod| pod.annotate("placement", &json!({"formedNodes": [3]})),
     },
-    Refusal {
+    RefusalCase {
         what: "foreign files",
         code: 22,
         says: &["'PG_VERSION'", "an empty one"],
@@ -422,13 +422,13 @@ const REFUSALS: &[Refusal] = &[
             Ok(std::fs::write(pod.data().join("PG_VERSION"), "17\n")?)
         },
     },
-    Refusal {
+    RefusalCase {
         what: "foreign files at the volume's root",
         code: 22,
         says: &["'base'", "an empty one"],
         prepare: |_, pod| Ok(std::fs::create_dir(pod.dir.join("volume/base"))?),
     },
-    Refusal {
+    RefusalCase {
         what: "a damaged volume",
         code: 15,
         says: &["meta.properties is damaged: "],
@@ -437,19 +437,19 @@ const REFUSALS: &[Refusal] = &[
             Ok(std::fs::write(pod.data().join("meta.properties"), "version=1\n")?)
         },
     },
-    Refusal {
+    RefusalCase {
         what: "no volume",
         code: 15,
         says: &["no volume is mounted"],
         prepare: |_, pod| Ok(std::fs::remove_dir(pod.dir.join("volume"))?),
     },
-    Refusal {
+    RefusalCase {
         what: "a pod without the annotation",
         code: 10,
         says: &["/node-spec: the pod lacks this annotation"],
         prepare: |_, pod| Ok(std::fs::write(pod.dir.join("node-spec"), "")?),
     },
-    Refusal {
+    RefusalCase {
         what: "a truncated annotation",
         code: 10,
         says: &["/placement: not a placement: EOF"],
@@ -459,13 +459,13 @@ const REFUSALS: &[Refusal] = &[
             Ok(std::fs::write(&path, &text[..text.len() / 2])?)
         },
     },
-    Refusal {
+    RefusalCase {
         what: "an annotation of a newer operator",
         code: 10,
         says: &["/placement: placement version 9 is newer than 4"],
         prepare: |_, pod| pod.annotate("placement", &json!({"version": 9})),
     },
-    Refusal {
+    RefusalCase {
         what: "a node port that is missing",
         code: 10,
         says: &["listeners.external.nodePorts has no port for node 3"],
@@ -478,7 +478,7 @@ const REFUSALS: &[Refusal] = &[
 
 /// The agent must print one line, which is also the termination message, exit with the refusal's code, write no
 /// configuration, and leave the volume unchanged.
-fn refuse(context: &Context, refusal: &Refusal) -> Result<()> {
+fn refuse(context: &Context, refusal: &RefusalCase) -> Result<()> {
     let pod = Pod::new(context)?;
     (refusal.prepare)(context, &pod)?;
     let before = files(&pod.dir.join("volume"))?;

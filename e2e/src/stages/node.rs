@@ -29,7 +29,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 }
 
 /// A startup error: how to cause it, and a text that the message must contain.
-struct Refusal {
+struct RefusalCase {
     what: &'static str,
     says: &'static str,
     /// Refusals of the same kind have the same exit code.
@@ -39,38 +39,38 @@ struct Refusal {
 
 const UNKNOWN_KEY: &str = "a typo in the configuration";
 
-const REFUSALS: [Refusal; 6] = [
-    Refusal {
+const REFUSALS: [RefusalCase; 6] = [
+    RefusalCase {
         what: UNKNOWN_KEY,
         group: "configuration",
         says: "log.retention.hours",
         prepare: |volume| volume.configure(&[("log.retention.hour", "1")]).map(|()| None),
     },
-    Refusal {
+    RefusalCase {
         what: "a bad value in the configuration",
         group: "configuration",
         says: "num.partitions",
         prepare: |volume| volume.configure(&[("num.partitions", "many")]).map(|()| None),
     },
-    Refusal {
+    RefusalCase {
         what: "a port in use",
         group: "port",
         says: "in use",
         prepare: |volume| Ok(Some(TcpListener::bind(volume.address())?)),
     },
-    Refusal {
+    RefusalCase {
         what: "another node's directory",
         group: "identity",
         says: "node",
         prepare: |volume| replace(volume, "node.id=1", "node.id=77").map(|()| None),
     },
-    Refusal {
+    RefusalCase {
         what: "a directory that is not formatted",
         group: "not formatted",
         says: "format",
         prepare: |volume| Ok(std::fs::remove_dir_all(volume.log_dir()).map(|()| None)?),
     },
-    Refusal {
+    RefusalCase {
         what: "a directory that cannot be written",
         group: "not writable",
         says: "data",
@@ -88,7 +88,7 @@ const REFUSALS: [Refusal; 6] = [
 fn refusals(context: &Context, checks: &mut Checks) -> Result<()> {
     let ours = context.broker_kind() == Kind::Ottla;
     let mut groups: BTreeMap<i32, &str> = BTreeMap::new();
-    for Refusal { what, says, group, prepare } in &REFUSALS {
+    for RefusalCase { what, says, group, prepare } in &REFUSALS {
         if !ours && *what == UNKNOWN_KEY {
             continue;
         }

@@ -203,7 +203,7 @@ fn follows_features(context: &Context) -> Result<()> {
 }
 
 /// An error in a manifest.
-struct Refusal {
+struct RefusalCase {
     what: &'static str,
     /// A text in the quickstart, and its replacement.
     replace: (&'static str, &'static str),
@@ -211,34 +211,38 @@ struct Refusal {
     says: &'static str,
 }
 
-const REFUSALS: &[Refusal] = &[
-    Refusal {
+const REFUSALS: &[RefusalCase] = &[
+    RefusalCase {
         what: "an unknown field",
         replace: ("port: 9092,", "port: 9092, prot: 1,"),
         says: ": spec.listeners[0].prot: unknown field: did you mean 'port'?",
     },
-    Refusal { what: "invalid YAML", replace: ("  partitions: 3", "  partitions: ]"), says: "cluster.yaml:" },
-    Refusal {
+    RefusalCase {
+        what: "invalid YAML",
+        replace: ("  partitions: 3", "  partitions: ]"),
+        says: "cluster.yaml:",
+    },
+    RefusalCase {
         what: "a string for a number",
         replace: ("  partitions: 3", "  partitions: three"),
         says: ": spec.partitions: ",
     },
-    Refusal {
+    RefusalCase {
         what: "two voters",
         replace: ("replicas: 1", "replicas: 2"),
         says: ": spec.pools: the KRaft quorum needs 1, 3 or 5 nodes with the controller role",
     },
-    Refusal {
+    RefusalCase {
         what: "client certificates without TLS",
         replace: ("type: internal}", "type: internal, authentication: {type: tls}}"),
         says: ": spec.listeners[0].authentication: client certificates need TLS",
     },
-    Refusal {
+    RefusalCase {
         what: "a key that Ottla sets",
         replace: ("  pools: ", "  config: {node.id: 7}\n  pools: "),
         says: ": spec.config.node.id: this key is set by Ottla",
     },
-    Refusal {
+    RefusalCase {
         what: "another cluster's topic",
         replace: ("cluster: quickstart", "cluster: elsewhere"),
         says: ": spec.cluster: there is no KafkaCluster 'elsewhere'",
@@ -246,7 +250,7 @@ const REFUSALS: &[Refusal] = &[
 ];
 
 /// The error is one line with exit code 1, and no data directory is created.
-fn refuse(context: &Context, refusal: &Refusal) -> Result<()> {
+fn refuse(context: &Context, refusal: &RefusalCase) -> Result<()> {
     let dir = context.scratch("refuse")?;
     let file = dir.join("cluster.yaml");
     let text = quickstart(context)?;

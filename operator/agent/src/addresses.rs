@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use render::Placement;
 
 use crate::configuration::{self, Configuration};
-use crate::exit::Failure;
+use crate::exit::FatalError;
 use crate::listeners;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -36,7 +36,7 @@ pub fn awaited(configuration: &Configuration) -> Option<&str> {
 
 impl AddressSource {
     /// Waits until no listener is [`awaited`], or until `timeout` has passed.
-    pub async fn wait(&self, configuration: &mut Configuration, timeout: Duration) -> Result<(), Failure> {
+    pub async fn wait(&self, configuration: &mut Configuration, timeout: Duration) -> Result<(), FatalError> {
         let started = Instant::now();
         while let Some(listener) = awaited(configuration) {
             if started.elapsed() >= timeout {
@@ -75,7 +75,7 @@ impl AddressSource {
     }
 
     /// Takes the addresses that are ready into `configuration`, and returns whether any has changed.
-    fn update(&self, configuration: &mut Configuration, needs_certificate: bool) -> Result<bool, Failure> {
+    fn update(&self, configuration: &mut Configuration, needs_certificate: bool) -> Result<bool, FatalError> {
         let placement: Placement = configuration::read_placement(&self.placement)?;
         let node_id = configuration.facts.node_id;
         let mut has_changed = false;

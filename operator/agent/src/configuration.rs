@@ -4,7 +4,7 @@ use std::path::Path;
 
 use render::{Address, LocalFacts, NodeSpec, Placement, Pod, TokenKey, server_properties};
 
-use crate::exit::{ExitCode, Failure};
+use crate::exit::{ExitCode, FatalError};
 
 /// The node's configuration, derived from the pod's annotations.
 #[derive(Debug)]
@@ -32,9 +32,9 @@ pub enum Written {
 
 impl Configuration {
     /// Reads the projected annotations and renders. Writes nothing.
-    pub fn read(node_spec: &Path, placement: &Path, pod: &Pod<'_>) -> Result<Self, Failure> {
+    pub fn read(node_spec: &Path, placement: &Path, pod: &Pod<'_>) -> Result<Self, FatalError> {
         let invalid = |path: &Path, reason: &dyn std::fmt::Display| {
-            Failure::new(ExitCode::Configuration, format_args!("{}: {reason}", path.display()))
+            FatalError::new(ExitCode::Configuration, format_args!("{}: {reason}", path.display()))
         };
         let spec_text = read_annotation(node_spec)?;
         let spec = NodeSpec::from_json(&spec_text).map_err(|error| invalid(node_spec, &error))?;
@@ -52,35 +52,36 @@ impl Configuration {
     }
 
     /// Sets `broker.rack`, and renders the properties again.
-    pub fn set_rack(&mut self, rack: String) -> Result<(), Failure> {
+    pub fn set_rack(&mut self, rack: String) -> Result<(), FatalError> {
         self.facts.rack = Some(rack);
         self.render()
     }
 
     /// Sets the advertised address of a listener, and renders the properties again.
-    pub fn set_advertised(&mut self, listener: &str, address: Address) -> Result<(), Failure> {
+    pub fn set_advertised(&mut self, listener: &str, address: Address) -> Result<(), FatalError> {
         if let Some(listener) = self.facts.listeners.get_mut(listener) {
             listener.advertised = address;
         }
         self.render()
     }
 
-    fn render(&mut self) -> Result<(), Failure> {
+    fn render(&mut self) -> Result<(), FatalError> {
         self.properties = server_properties(&self.spec, &self.facts)
-            .map_err(|error| Failure::new(ExitCode::Configuration, error))?;
+            .map_err(|error| FatalError::new(ExitCode::Configuration, error))?;
         Ok(())
     }
 }
 
 /// Reads the projected placement annotation.
-pub fn read_placement(path: &Path) -> Result<Placement, Failure> {
-    Placement::from_json(&read_annotation(path)?)
-        .map_err(|error| Failure::new(ExitCode::Configuration, format_args!("{}: {error}", path.display())))
+pub fn read_placement(path: &Path) -> Result<Placement, FatalError> {
+    Placement::from_json(&read_annotation(path)?).map_err(|error| {
+        FatalError::new(ExitCode::Configuration, format_args!("{}: {error}", path.display()))
+    })
 }
 
-fn read_annotation(path: &Path) -> Result<String, Failure> {
+fn read_annotation(path: &Path) -> Result<String, FatalError> {
     let invalid = |reason: &dyn std::fmt::Display| {
-        Failure::new(ExitCode::Configuration, format_args!("{}: {reason}", path.display()))
+        FatalError::new(ExitCode::Configuration, format_args!("{}: {reason}", path.display()))
     };
     let text = std::fs::read_to_string(path).map_err(|error| invalid(&error))?;
     // An annotation that a pod does not have is projected as an empty file.
@@ -93,7 +94,7 @@ fn read_annotation(path: &Path) -> Result<String, Failure> {
 }
 
 /// Replaces the file atomically, unless it already has this content.
-pub fn write(path: &Path, text: &str) -> Result<Written, Failure> {
+pub fn write(path: &Path, text: &str) -> Result<Written, FatalError> {
     let written = match std::fs::read(path) {
         Ok(old) if old == text.as_bytes() => return Ok(Written::Same),
         Ok(_) => Written::Changed,
@@ -101,7 +102,7 @@ pub fn write(path: &Path, text: &str) -> Result<Written, Failure> {
     };
     let new = path.with_extension("properties.new");
     std::fs::write(&new, text).and_then(|()| std::fs::rename(&new, path)).map_err(|error| {
-        Failure::new(ExitCode::Other, format_args!("cannot write {}: {error}", path.display()))
+        FatalError::new(ExitCode::Other, format_args!("cannot write {}: {error}", path.display()))
     })?;
     Ok(written)
 }
@@ -115,7 +116,7 @@ mod tests {
     const SPEC: &str = r#"{"version":1,"clusterName":"demo","roles":["broker","controller"],"listeners":["a"],"interBrokerListener":"a","brokerCount":1}"#;
     const PLACEMENT: &str = r#"{"version":3,"clusterId":"c","domain":"d","controllerPort":9090,"replicationPort":9091,"httpPort":9404,"listeners":{"a":{"port":9092}},"controllers":["demo-0.d:9090"]}"#;
 
-    fn read(spec: &str, placement: &str, pod: &str) -> Result<Configuration, Failure> {
+    fn read(spec: &str, placement: &str, pod: &str) -> Result<Configuration, FatalError> {
         let dir = tempfile::tempdir().unwrap();
         let spec_file = dir.path().join("node-spec");
         let placement_file = dir.path().join("placement");

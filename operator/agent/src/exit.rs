@@ -26,4 +26,4 @@ pub enum ExitCode {
 }
 
 /// An exit code with its one-line message.
-pub type Failure = process::Failure<ExitCode>;
+pub type FatalError = process::ExitError<ExitCode>;

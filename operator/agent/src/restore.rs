@@ -6,7 +6,7 @@ use std::fs;
 use render::{Placement, UNKNOWN_CLUSTER_ID, VolumeContents, VolumeReport};
 use serde_json::Value;
 
-use crate::exit::{ExitCode, Failure};
+use crate::exit::{ExitCode, FatalError};
 use crate::volume::{Contents, Owner, Volume};
 
 /// The limits of a reported file name and image. Kubernetes truncates a termination message at 4 KiB.
@@ -30,7 +30,7 @@ impl Origin {
     ///
     /// # Errors
     /// The broker must not start. If the operator only wants to know the contents of the volumes, the failure reports them.
-    pub async fn check(&self, placement: &Placement, volumes: &[Volume]) -> Result<(), Failure> {
+    pub async fn check(&self, placement: &Placement, volumes: &[Volume]) -> Result<(), FatalError> {
         self.check_namespace(&placement.domain)?;
         if placement.cluster_id != UNKNOWN_CLUSTER_ID {
             return Ok(());
@@ -39,13 +39,13 @@ impl Origin {
         for volume in volumes {
             report.volumes.push(reported(volume.contents().await?));
         }
-        Err(Failure::new(ExitCode::Inspected, report.to_message()))
+        Err(FatalError::new(ExitCode::Inspected, report.to_message()))
     }
 
     /// A copied pod has the addresses of the original's controllers, and may have its certificate too.
-    fn check_namespace(&self, domain: &str) -> Result<(), Failure> {
+    fn check_namespace(&self, domain: &str) -> Result<(), FatalError> {
         match (self.namespace.as_deref(), domain.split('.').nth(1)) {
-            (Some(own), Some(original)) if own != original => Err(Failure::new(
+            (Some(own), Some(original)) if own != original => Err(FatalError::new(
                 ExitCode::Configuration,
                 format_args!(
                     "this pod was copied from namespace {original}, and would join the cluster there: create the \

@@ -21,7 +21,7 @@ use crate::addresses::{self, AddressSource};
 use crate::broker::Broker;
 use crate::configuration::{self, Configuration, Written};
 use crate::endpoint::Endpoint;
-use crate::exit::{ExitCode, Failure};
+use crate::exit::{ExitCode, FatalError};
 use crate::listeners;
 use crate::rack::{self, RackSource};
 use crate::restore::Origin;
@@ -112,10 +112,10 @@ impl Run {
         ProcessExitCode::from(failure.code as u8)
     }
 
-    fn run(self) -> Result<(), Failure> {
-        self.log.start().map_err(|error| Failure::new(ExitCode::Usage, format_args!("{error:#}")))?;
+    fn run(self) -> Result<(), FatalError> {
+        self.log.start().map_err(|error| FatalError::new(ExitCode::Usage, format_args!("{error:#}")))?;
         let other =
-            |error: std::io::Error| Failure::new(ExitCode::Other, format_args!("cannot start: {error}"));
+            |error: std::io::Error| FatalError::new(ExitCode::Other, format_args!("cannot start: {error}"));
         let result = env::machine::run(1, |machine| async move {
             let mut terminate = signal(SignalKind::terminate()).map_err(other)?;
             let mut interrupt = signal(SignalKind::interrupt()).map_err(other)?;
@@ -133,18 +133,18 @@ impl Run {
     }
 
     /// Prepares the node and serves probes. Returns only on a failure.
-    async fn serve(&self, machine: Machine) -> Failure {
+    async fn serve(&self, machine: Machine) -> FatalError {
         match self.prepare(machine).await {
             Err(failure) => failure,
             Ok((endpoint, listener)) => {
                 Arc::new(endpoint).serve(listener).await;
-                Failure::new(ExitCode::Other, "the HTTP endpoint stopped unexpectedly")
+                FatalError::new(ExitCode::Other, "the HTTP endpoint stopped unexpectedly")
             }
         }
     }
 
     /// Does everything that is needed before the broker may start. All checks run before anything is written.
-    async fn prepare(&self, machine: Machine) -> Result<(Endpoint, TcpListener), Failure> {
+    async fn prepare(&self, machine: Machine) -> Result<(Endpoint, TcpListener), FatalError> {
         let started = Instant::now();
         let log_dirs = self.data_dir.iter().map(|dir| utf8(dir)).collect::<Result<Vec<_>, _>>()?;
         let pod = Pod {
@@ -254,7 +254,7 @@ impl Run {
     }
 
     /// Adds the node's certificate to `machine`, so that the other nodes accept its connections.
-    fn with_node_certificate(&self, machine: Machine, facts: &LocalFacts) -> Result<Machine, Failure> {
+    fn with_node_certificate(&self, machine: Machine, facts: &LocalFacts) -> Result<Machine, FatalError> {
         let Some(files) = &facts.certificates else { return Ok(machine) };
         let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
         let settings = TlsSettings::from_files(
@@ -263,35 +263,42 @@ impl Run {
             policy,
         );
         let certificates =
-            ReloadingTls::open(settings).map_err(|error| Failure::new(ExitCode::Configuration, error))?;
+            ReloadingTls::open(settings).map_err(|error| FatalError::new(ExitCode::Configuration, error))?;
         let machine = machine.with_tls(certificates.tls());
         tokio::spawn(certificates.follow());
         Ok(machine)
     }
 
     /// Keeps the broker from starting until `until` completes. Meanwhile, probes fail with `reason`.
-    async fn block_startup<T>(&self, reason: String, until: impl Future<Output = T>) -> Result<T, Failure> {
+    async fn block_startup<T>(
+        &self,
+        reason: String,
+        until: impl Future<Output = T>,
+    ) -> Result<T, FatalError> {
         let listener = self.bind().await?;
         let respond = move |_, _| std::future::ready(probe(Some(reason.clone())));
         tokio::select! {
             biased;
             awaited = until => Ok(awaited),
             () = process::http::serve(listener, respond) => {
-                Err(Failure::new(ExitCode::Other, "the HTTP endpoint stopped unexpectedly"))
+                Err(FatalError::new(ExitCode::Other, "the HTTP endpoint stopped unexpectedly"))
             }
         }
     }
 
-    async fn bind(&self) -> Result<TcpListener, Failure> {
+    async fn bind(&self) -> Result<TcpListener, FatalError> {
         process::http::bind_all(self.port).await.map_err(|error| {
-            Failure::new(ExitCode::Listen, format_args!("cannot listen on port {}: {error}", self.port))
+            FatalError::new(ExitCode::Listen, format_args!("cannot listen on port {}: {error}", self.port))
         })
     }
 }
 
-fn utf8(path: &Path) -> Result<&str, Failure> {
+fn utf8(path: &Path) -> Result<&str, FatalError> {
     let invalid = || {
-        Failure::new(ExitCode::Configuration, format_args!("{}: the path is not valid UTF-8", path.display()))
+        FatalError::new(
+            ExitCode::Configuration,
+            format_args!("{}: the path is not valid UTF-8", path.display()),
+        )
     };
     path.to_str().ok_or_else(invalid)
 }

@@ -126,8 +126,8 @@ impl SafetyChecks {
         };
         let blocker = self.stop.result(async move {
             match gate::may_stop(Some(&client), &stop).await {
-                Err(gate::Refusal::Obstacle(obstacle)) => Some(obstacle.to_string()),
-                Ok(_) | Err(gate::Refusal::Unknown(_)) => None,
+                Err(gate::StopRefusal::Obstacle(obstacle)) => Some(obstacle.to_string()),
+                Ok(_) | Err(gate::StopRefusal::Unknown(_)) => None,
             }
         });
         blocker.await

@@ -8,17 +8,17 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use crate::configuration;
-use crate::exit::{ExitCode, Failure};
+use crate::exit::{ExitCode, FatalError};
 
 /// The HTTP header that carries the token.
 pub const HEADER: &str = "ottla-stop-token";
 
 /// Generates a token, and stores it beside `properties`.
-pub fn create(properties: &Path) -> Result<String, Failure> {
+pub fn create(properties: &Path) -> Result<String, FatalError> {
     let mut bytes = [0; 16];
-    File::open("/dev/urandom")
-        .and_then(|mut random| random.read_exact(&mut bytes))
-        .map_err(|error| Failure::new(ExitCode::Other, format_args!("cannot read /dev/urandom: {error}")))?;
+    File::open("/dev/urandom").and_then(|mut random| random.read_exact(&mut bytes)).map_err(|error| {
+        FatalError::new(ExitCode::Other, format_args!("cannot read /dev/urandom: {error}"))
+    })?;
     let token = format!("{:032x}", u128::from_be_bytes(bytes));
     configuration::write(&path(properties), &token)?;
     Ok(token)

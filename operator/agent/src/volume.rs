@@ -12,7 +12,7 @@ use std::process::{Output, Stdio};
 use serde::Deserialize;
 use tokio::process::Command;
 
-use crate::exit::{ExitCode, Failure};
+use crate::exit::{ExitCode, FatalError};
 
 /// The exit code of `ottla storage info` for an unformatted directory.
 const NOT_FORMATTED: i32 = 3;
@@ -62,13 +62,13 @@ impl ExpectedOwner<'_> {
     ///
     /// # Errors
     /// The volume is rejected. The message says what to do.
-    pub fn decide(&self, number: u8, contents: &Contents) -> Result<Decision, Failure> {
+    pub fn decide(&self, number: u8, contents: &Contents) -> Result<Decision, FatalError> {
         let pvc = format!("{}-{}", render::volume_name(number), self.pod_name);
         let Owner { cluster_id, node_id } = &self.owner;
         match contents {
             Contents::Logs(owner) if *owner == self.owner => Ok(Decision::Use),
             Contents::Nothing if !self.is_formed => Ok(Decision::Format),
-            Contents::Nothing => Err(Failure::new(
+            Contents::Nothing => Err(FatalError::new(
                 ExitCode::DataMissing,
                 format_args!(
                     "the volume of PVC {pvc} is empty, but cluster {cluster_id} has been in use, so the data of \
@@ -76,7 +76,7 @@ impl ExpectedOwner<'_> {
                      is left, see docs/operations/replace-a-volume.md"
                 ),
             )),
-            Contents::Logs(found) => Err(Failure::new(
+            Contents::Logs(found) => Err(FatalError::new(
                 ExitCode::Identity,
                 format_args!(
                     "the volume of PVC {pvc} belongs to node {} of cluster {}, but this is node {node_id} of \
@@ -85,7 +85,7 @@ impl ExpectedOwner<'_> {
                     found.node_id, found.cluster_id
                 ),
             )),
-            Contents::Foreign(file) => Err(Failure::new(
+            Contents::Foreign(file) => Err(FatalError::new(
                 ExitCode::ForeignFiles,
                 format_args!(
                     "the volume of PVC {pvc} has files that do not belong to a broker, such as '{file}'; nothing was \
@@ -117,15 +117,15 @@ pub struct Space {
 
 impl Volume {
     /// The volume with the log directory `dir`. `ottla` is expected in the same directory as this program.
-    pub fn new(number: u8, dir: &Path) -> Result<Self, Failure> {
+    pub fn new(number: u8, dir: &Path) -> Result<Self, FatalError> {
         let here = std::env::current_exe().map_err(|error| {
-            Failure::new(ExitCode::Other, format_args!("cannot find the path of this program: {error}"))
+            FatalError::new(ExitCode::Other, format_args!("cannot find the path of this program: {error}"))
         })?;
         Ok(Self { number, dir: dir.to_owned(), ottla: here.with_file_name("ottla") })
     }
 
     /// Inspects the volume without changing it.
-    pub async fn contents(&self) -> Result<Contents, Failure> {
+    pub async fn contents(&self) -> Result<Contents, FatalError> {
         /// A line of `ottla storage info -o jsonl`.
         #[derive(Deserialize)]
         #[serde(rename_all = "camelCase")]
@@ -191,7 +191,7 @@ impl Volume {
         owner: &Owner,
         initial_controllers: &[String],
         has_bucket: bool,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), FatalError> {
         let parent = self.dir.parent().filter(|parent| parent.is_dir());
         let Some(parent) = parent else { return Err(self.failure("no volume is mounted there")) };
         let staging_dir = self.staging_dir();
@@ -227,10 +227,10 @@ impl Volume {
         })
     }
 
-    async fn run(&self, mut command: Command, accepted_codes: &[i32]) -> Result<Output, Failure> {
+    async fn run(&self, mut command: Command, accepted_codes: &[i32]) -> Result<Output, FatalError> {
         let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await.map_err(|error| {
             let program = self.ottla.display();
-            Failure::new(ExitCode::Other, format_args!("cannot run {program}: {error}"))
+            FatalError::new(ExitCode::Other, format_args!("cannot run {program}: {error}"))
         })?;
         if output.status.code().is_some_and(|code| accepted_codes.contains(&code)) {
             return Ok(output);
@@ -244,8 +244,8 @@ impl Volume {
         Err(self.failure(line.split("; try: ").next().unwrap_or(line)))
     }
 
-    fn failure(&self, reason: impl std::fmt::Display) -> Failure {
-        Failure::new(ExitCode::Volume, format_args!("cannot use {}: {reason}", self.dir.display()))
+    fn failure(&self, reason: impl std::fmt::Display) -> FatalError {
+        FatalError::new(ExitCode::Volume, format_args!("cannot use {}: {reason}", self.dir.display()))
     }
 }
 

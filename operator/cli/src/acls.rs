@@ -12,7 +12,7 @@ use security::{Principal, Requester};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View};
 
 /// Add, remove and list ACLs.
@@ -213,9 +213,9 @@ impl Change {
     }
 }
 
-pub async fn run(env: Machine, command: Acls) -> Outcome {
+pub async fn run(env: Machine, command: Acls) -> CommandResult {
     let verb = if matches!(command, Acls::Remove(_)) { "remove" } else { "add" };
-    let usage = |message: String| Failure::usage(message, format!("ottla acls {verb} --help"));
+    let usage = |message: String| CommandError::usage(message, format!("ottla acls {verb} --help"));
     match command {
         Acls::Add(change) => {
             let acls = change.acls().map_err(usage)?;
@@ -233,7 +233,7 @@ pub async fn run(env: Machine, command: Acls) -> Outcome {
                     1 => "the ACL to remove does not exist".to_owned(),
                     count => format!("found none of the {count} ACLs to remove"),
                 };
-                return Err(Failure::new(message, "ottla acls list"));
+                return Err(CommandError::new(message, "ottla acls list"));
             }
         }
         Acls::List(args) => list(env, args).await?,
@@ -241,7 +241,7 @@ pub async fn run(env: Machine, command: Acls) -> Outcome {
     Ok(0)
 }
 
-async fn list(env: Machine, args: List) -> Result<(), Failure> {
+async fn list(env: Machine, args: List) -> Result<(), CommandError> {
     let filter = AclFilter { principal: args.principal, ..Default::default() };
     let resources = args.resources.named();
     let applies = |acl: &Acl| {

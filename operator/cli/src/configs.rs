@@ -11,7 +11,7 @@ use model::NodeId;
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome};
+use crate::failure::{CommandError, CommandResult};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::topics::{key_value, report_outcomes, risks};
 
@@ -104,10 +104,10 @@ pub struct Delete {
 }
 
 impl Target {
-    fn resource(&self) -> Result<ConfigResource, Failure> {
+    fn resource(&self) -> Result<ConfigResource, CommandError> {
         let node = || match self.name.parse() {
             Ok(id) => Ok(NodeId(id)),
-            Err(_) => Err(Failure::usage(
+            Err(_) => Err(CommandError::usage(
                 format!("'{}' is not a broker id, or 'default' for all brokers", self.name),
                 "ottla nodes list",
             )),
@@ -128,7 +128,7 @@ impl Target {
 }
 
 /// Fails immediately if the resource is a broker that is not alive, because only that broker can serve its configs.
-async fn check_alive(client: &Client<Machine>, resource: &ConfigResource) -> Result<(), Failure> {
+async fn check_alive(client: &Client<Machine>, resource: &ConfigResource) -> Result<(), CommandError> {
     if !matches!(resource.kind, ConfigResourceType::Broker | ConfigResourceType::BrokerLogger)
         || resource.name.is_empty()
     {
@@ -140,10 +140,10 @@ async fn check_alive(client: &Client<Machine>, resource: &ConfigResource) -> Res
     }
     let message =
         format!("there is no broker {}; the live brokers are {}", resource.name, join(brokers.keys()));
-    Err(Failure::new(message, "ottla nodes list"))
+    Err(CommandError::new(message, "ottla nodes list"))
 }
 
-pub async fn run(env: Machine, command: Configs) -> Outcome {
+pub async fn run(env: Machine, command: Configs) -> CommandResult {
     match command {
         Configs::Describe(args) => describe(env, args).await,
         Configs::Set(args) => {
@@ -170,7 +170,7 @@ async fn alter(
     target: &Target,
     changes: Vec<AlterConfig>,
     validate_only: bool,
-) -> Outcome {
+) -> CommandResult {
     let resource = target.resource()?;
     let client = connect.client(env)?;
     check_alive(&client, &resource).await?;
@@ -188,7 +188,7 @@ pub async fn apply(
     resource: &ConfigResource,
     changes: &[AlterConfig],
     validate_only: bool,
-) -> Outcome {
+) -> CommandResult {
     crate::topics::internal::warn_of_ended_compaction(client, resource, changes).await;
 
     let request = BTreeMap::from([(resource.clone(), changes.to_vec())]);
@@ -222,7 +222,7 @@ async fn warn_of_unusable_queue(client: &Client<Machine>, changes: &[AlterConfig
     }
 }
 
-async fn describe(env: Machine, args: Describe) -> Outcome {
+async fn describe(env: Machine, args: Describe) -> CommandResult {
     let client = args.connect.client(env)?;
     let mut entries: Vec<ConfigEntry> = Vec::new();
     let resource = args.target.resource()?;

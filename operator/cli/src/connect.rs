@@ -10,7 +10,7 @@ use env::Env;
 use env::machine::Machine;
 use model::properties::Properties;
 
-use crate::failure::{Failure, WITH_PROPERTIES, note};
+use crate::failure::{CommandError, WITH_PROPERTIES, note};
 use crate::time::parse_duration;
 
 const DEFAULT_BOOTSTRAP: &str = "127.0.0.1:9092";
@@ -44,7 +44,7 @@ impl Connect {
     }
 
     /// Creates the client, which connects on first use.
-    pub fn client(&self, env: Machine) -> Result<Client<Machine>, Failure> {
+    pub fn client(&self, env: Machine) -> Result<Client<Machine>, CommandError> {
         self.client_with(env, |_| {})
     }
 
@@ -53,7 +53,7 @@ impl Connect {
         &self,
         env: Machine,
         change: impl FnOnce(&mut ClientConfig),
-    ) -> Result<Client<Machine>, Failure> {
+    ) -> Result<Client<Machine>, CommandError> {
         self.client_of(env, self.properties()?, change)
     }
 
@@ -63,7 +63,7 @@ impl Connect {
         env: Machine,
         properties: ClientProperties,
         change: impl FnOnce(&mut ClientConfig),
-    ) -> Result<Client<Machine>, Failure> {
+    ) -> Result<Client<Machine>, CommandError> {
         let mut config = ClientConfig {
             bootstrap: self.bootstrap(&properties)?,
             request_timeout: self.request_timeout,
@@ -79,18 +79,18 @@ impl Connect {
         let env = properties.apply(env, &mut config).map_err(|error| self.invalid_properties(&error))?;
         change(&mut config);
         let client = Client::new(env.clone(), config).map_err(|error| {
-            Failure::usage(error.to_string(), "ottla topics list --bootstrap-server 127.0.0.1:9092")
+            CommandError::usage(error.to_string(), "ottla topics list --bootstrap-server 127.0.0.1:9092")
         })?;
         env.spawn("report-slow-bootstrap", report_slow_bootstrap(client.clone()));
         Ok(client)
     }
 
-    fn properties(&self) -> Result<ClientProperties, Failure> {
+    fn properties(&self) -> Result<ClientProperties, CommandError> {
         ClientProperties::read(&self.file()?).map_err(|error| self.invalid_properties(&error))
     }
 
     /// The entries of `--command-config`; none without it.
-    pub fn file(&self) -> Result<Properties, Failure> {
+    pub fn file(&self) -> Result<Properties, CommandError> {
         let Some(path) = &self.command_config else { return Ok(Properties::default()) };
         let file = std::fs::File::open(path).map_err(|error| self.invalid_properties(&error))?;
         model::properties::read(file).map_err(|error| self.invalid_properties(&error))
@@ -102,13 +102,13 @@ impl Connect {
         self.request_timeout
     }
 
-    fn invalid_properties(&self, reason: &dyn std::fmt::Display) -> Failure {
+    fn invalid_properties(&self, reason: &dyn std::fmt::Display) -> CommandError {
         let path = self.command_config.as_deref().unwrap_or(Path::new("")).display();
-        Failure::usage(format!("--command-config {path}: {reason}"), "")
+        CommandError::usage(format!("--command-config {path}: {reason}"), "")
     }
 
     /// An address such as `SSL://host:port` is never contacted in plaintext.
-    fn bootstrap(&self, properties: &ClientProperties) -> Result<Vec<String>, Failure> {
+    fn bootstrap(&self, properties: &ClientProperties) -> Result<Vec<String>, CommandError> {
         let mut addresses = self.bootstrap_server.clone();
         if addresses.is_empty() {
             addresses.push(properties.bootstrap_servers.as_deref().unwrap_or(DEFAULT_BOOTSTRAP).to_owned());
@@ -120,7 +120,7 @@ impl Connect {
             ["SSL", "TLS", "SASL"].iter().any(|protocol| listener.contains(protocol))
         };
         match addresses.iter().find(names_protocol).filter(|_| self.command_config.is_none() && !is_secured) {
-            Some(address) => Err(Failure::usage(
+            Some(address) => Err(CommandError::usage(
                 format!("bootstrap address '{address}' needs TLS or SASL, but --command-config is not given"),
                 WITH_PROPERTIES,
             )),

@@ -6,7 +6,7 @@ mod target;
 
 use clap::{Args, Subcommand};
 
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::OutputArgs;
 use target::Target;
 
@@ -73,7 +73,7 @@ pub struct Restart {
     target: Target,
 }
 
-pub async fn run(command: Connectors) -> Outcome {
+pub async fn run(command: Connectors) -> CommandResult {
     match command {
         Connectors::List(query) => show::list(&query).await,
         Connectors::Describe { name, trace, query } => show::describe(&name, trace, &query).await,
@@ -83,17 +83,17 @@ pub async fn run(command: Connectors) -> Outcome {
     }
 }
 
-async fn restart(Restart { name, only_failed, task, target }: Restart) -> Outcome {
+async fn restart(Restart { name, only_failed, task, target }: Restart) -> CommandResult {
     let (session, live) = target.find(&name).await?;
     let describe = target.command(&["describe", &name]);
     if live.state() == "STOPPED" {
-        return Err(Failure::new(
+        return Err(CommandError::new(
             format!("connector '{name}' is stopped: {}", session.how_to_set(&live, "Running")),
             "",
         ));
     }
     if let Some(id) = task.filter(|id| !live.tasks().iter().any(|task| task.id == *id)) {
-        return Err(Failure::new(format!("connector '{name}' has no task {id}"), describe));
+        return Err(CommandError::new(format!("connector '{name}' has no task {id}"), describe));
     }
     if only_failed && !live.has("FAILED") {
         note(&format!("nothing of connector '{name}' has failed, so nothing was restarted"));

@@ -19,7 +19,7 @@ use process::{LogOptions, Signals};
 use serde_json::json;
 use tokio::net::TcpListener;
 
-use crate::failure::{Failure, Outcome};
+use crate::failure::{CommandError, CommandResult};
 use crate::output;
 use crate::up::SummaryFormat;
 
@@ -74,14 +74,14 @@ pub struct Console {
     stop_on_stdin_eof: bool,
 }
 
-pub async fn run(env: Machine, args: Console) -> Outcome {
+pub async fn run(env: Machine, args: Console) -> CommandResult {
     // A panic fails only its request.
     drop(std::panic::take_hook());
-    args.log.start().map_err(|error| Failure::usage(format!("{error:#}"), ""))?;
+    args.log.start().map_err(|error| CommandError::usage(format!("{error:#}"), ""))?;
     let listener = args.bind().await?;
     let tls = args.tls()?;
     let address =
-        listener.local_addr().map_err(|error| Failure::new(format!("cannot listen: {error}"), ""))?;
+        listener.local_addr().map_err(|error| CommandError::new(format!("cannot listen: {error}"), ""))?;
     let is_private = address.ip().is_loopback();
     let allows_anonymous = is_private || args.allow_anonymous;
     if args.clusters.shares_credentials() && !allows_anonymous {
@@ -89,7 +89,7 @@ pub async fn run(env: Machine, args: Console) -> Outcome {
             "anyone who reaches {address} would have this command's rights in the cluster; add --login, or \
              --allow-anonymous"
         );
-        return Err(Failure::usage(message, ""));
+        return Err(CommandError::usage(message, ""));
     }
     let settings = Settings {
         allows_anonymous,
@@ -97,9 +97,9 @@ pub async fn run(env: Machine, args: Console) -> Outcome {
         hosts: args.allowed_host.clone(),
         ..args.clusters.settings(&env).await?
     };
-    let console = console::Console::new(env, settings).map_err(|error| Failure::usage(error, ""))?;
+    let console = console::Console::new(env, settings).map_err(|error| CommandError::usage(error, ""))?;
     let mut signals = Signals::new(args.stop_on_stdin_eof)
-        .map_err(|error| Failure::new(format!("cannot catch signals: {error}"), ""))?;
+        .map_err(|error| CommandError::new(format!("cannot catch signals: {error}"), ""))?;
     if !args.listen_on_stdout {
         args.announce(address, tls.is_some())?;
     }
@@ -112,7 +112,7 @@ pub async fn run(env: Machine, args: Console) -> Outcome {
 }
 
 impl Console {
-    async fn bind(&self) -> Result<TcpListener, Failure> {
+    async fn bind(&self) -> Result<TcpListener, CommandError> {
         let bound = match &self.listen {
             None if self.listen_on_stdout => std::io::stdout().as_fd().try_clone_to_owned(),
             None => local::bind_console(Ipv4Addr::LOCALHOST.into(), false).map(Into::into),
@@ -122,7 +122,7 @@ impl Console {
                     host => TcpListener::bind((host, *port)).await,
                 };
                 return bound.map_err(|error| {
-                    Failure::new(
+                    CommandError::new(
                         format!("cannot listen on {host}:{port}: {error}"),
                         "ottla console --listen 127.0.0.1:0",
                     )
@@ -130,10 +130,10 @@ impl Console {
             }
         };
         let listener = bound.and_then(|socket| TcpListener::from_std(socket.into()));
-        listener.map_err(|error| Failure::new(format!("cannot listen on 127.0.0.1: {error}"), "ss -ltn"))
+        listener.map_err(|error| CommandError::new(format!("cannot listen on 127.0.0.1: {error}"), "ss -ltn"))
     }
 
-    fn tls(&self) -> Result<Option<Arc<Tls>>, Failure> {
+    fn tls(&self) -> Result<Option<Arc<Tls>>, CommandError> {
         let Some(certificate) = &self.tls_certificate else { return Ok(None) };
         let lookup = |key: &str| match key {
             "ssl.keystore.location" => Some(certificate.display().to_string()),
@@ -143,7 +143,7 @@ impl Console {
         let settings = TlsSettings::read(&lookup, ClientAuth::None).map_err(|error| error.reason);
         let reloading = settings.and_then(ReloadingTls::open);
         let reloading = reloading.map_err(|error| {
-            Failure::usage(
+            CommandError::usage(
                 error
                     .replace("ssl.keystore.location", "--tls-certificate")
                     .replace(credentials::KEY_LOCATION, "--tls-key"),
@@ -156,7 +156,7 @@ impl Console {
     }
 
     /// Prints the URL, and opens it if a person is watching.
-    fn announce(&self, mut address: SocketAddr, has_tls: bool) -> Result<(), Failure> {
+    fn announce(&self, mut address: SocketAddr, has_tls: bool) -> Result<(), CommandError> {
         if address.ip().is_unspecified() {
             address.set_ip(Ipv4Addr::LOCALHOST.into());
         }

@@ -23,7 +23,7 @@ use model::{Instant, Offset, PartitionIndex, TimestampMs, TopicPartition};
 use records::Record;
 
 use crate::connect::Connect;
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 #[cfg(feature = "schemas")]
 use crate::registry::RegistryUrl;
 use crate::time::{self, format_time, parse_duration};
@@ -150,11 +150,11 @@ impl std::str::FromStr for Start {
     }
 }
 
-pub async fn run(env: Machine, args: Consume) -> Outcome {
+pub async fn run(env: Machine, args: Consume) -> CommandResult {
     consume(env, &args).await.map_err(|failure| args.explain_denial(failure))
 }
 
-async fn consume(env: Machine, args: &Consume) -> Outcome {
+async fn consume(env: Machine, args: &Consume) -> CommandResult {
     share::check(args)?;
     let read_time = |text| time::read_option("ottla consume", "--from-time", text, env.wall_clock());
     let from_time = args.from_time.as_deref().map(read_time).transpose()?;
@@ -202,7 +202,7 @@ async fn open(
     client: &Client<Machine>,
     args: &Consume,
     from_time: Option<TimestampMs>,
-) -> Result<(Reader, Option<BTreeMap<TopicPartition, Offset>>), Failure> {
+) -> Result<(Reader, Option<BTreeMap<TopicPartition, Offset>>), CommandError> {
     let mut partitions = Vec::new();
     for topic in &args.topics {
         let known = client.topic(topic).await?;
@@ -210,7 +210,7 @@ async fn open(
         let missing = args.partition.iter().find(|index| known.partition(PartitionIndex(**index)).is_none());
         if let Some(missing) = missing {
             let next = format!("ottla topics describe {topic}");
-            return Err(Failure::usage(format!("topic {topic} has no partition {missing}"), next));
+            return Err(CommandError::usage(format!("topic {topic} has no partition {missing}"), next));
         }
         let indexes =
             known.partitions.iter().map(|partition| partition.index).filter(|index| desired(*index));
@@ -234,7 +234,7 @@ async fn consumer(
     args: &Consume,
     from_time: Option<TimestampMs>,
     partitions: &[TopicPartition],
-) -> Result<Consumer<Machine>, Failure> {
+) -> Result<Consumer<Machine>, CommandError> {
     let start = if args.from_beginning { OffsetSpec::Earliest } else { OffsetSpec::Latest };
     let isolation =
         if args.read_committed { IsolationLevel::ReadCommitted } else { IsolationLevel::ReadUncommitted };
@@ -275,9 +275,9 @@ impl ConsumeLoop<'_> {
         env: &Machine,
         client: Client<Machine>,
         mut consumer: Consumer<Machine>,
-    ) -> Outcome {
+    ) -> CommandResult {
         let mut signals = Signals::catch()
-            .map_err(|error| Failure::new(format!("cannot install signal handlers: {error}"), ""))?;
+            .map_err(|error| CommandError::new(format!("cannot install signal handlers: {error}"), ""))?;
         let mut last_record = env.now();
         let mut resets = start::Resets::default();
         let outcome = loop {
@@ -349,7 +349,7 @@ impl ConsumeLoop<'_> {
 
     /// Whether all partitions have been read to the end offsets seen at startup. In a group, any member may have read
     /// them.
-    async fn is_all_read(&self, client: &Client<Machine>) -> Result<bool, Failure> {
+    async fn is_all_read(&self, client: &Client<Machine>) -> Result<bool, CommandError> {
         let (Some(ends), Some(group)) = (&self.ends, &self.args.group) else { return Ok(true) };
         let committed = client.fetch_offsets(group, None).await?;
         let is_read = |(partition, end): (&TopicPartition, &Offset)| {
@@ -365,7 +365,7 @@ impl ConsumeLoop<'_> {
         fetched: &FetchedPartition,
         consumer: &mut Consumer<Machine>,
         signals: &mut Signals,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), CommandError> {
         let end = self.ends.as_ref().and_then(|ends| ends.get(&fetched.partition)).copied();
         let mut text = Vec::new();
         let mut next = fetched.next_offset;
@@ -401,13 +401,13 @@ impl ConsumeLoop<'_> {
         record: &mut Record,
         signals: &mut Signals,
         out: &mut Vec<u8>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), CommandError> {
         #[cfg(feature = "schemas")]
         if let Some(decoding) = &mut self.decoding {
             let decoded = tokio::select! {
                 biased;
                 decoded = decoding.decode(partition, record) => decoded?,
-                () = signals.next() => return Err(Failure::new("interrupted while waiting for the schema registry", "")),
+                () = signals.next() => return Err(CommandError::new("interrupted while waiting for the schema registry", "")),
             };
             if self.args.output != RecordFormat::Text
                 && let Some(json) = decoded.json(partition, record, self.args.output == RecordFormat::Json)
@@ -423,19 +423,23 @@ impl ConsumeLoop<'_> {
 }
 
 /// Commits the printed records and leaves the group. A second signal aborts this.
-async fn close(env: &Machine, consumer: Consumer<Machine>, signals: &mut Signals) -> Result<(), Failure> {
+async fn close(
+    env: &Machine,
+    consumer: Consumer<Machine>,
+    signals: &mut Signals,
+) -> Result<(), CommandError> {
     tokio::select! {
         biased;
         closed = consumer.close() => Ok(closed?),
         () = signals.next_distinct(env) => {
-            Err(Failure::new("interrupted before leaving the group; the last offsets may not be committed", "ottla groups list"))
+            Err(CommandError::new("interrupted before leaving the group; the last offsets may not be committed", "ottla groups list"))
         }
     }
 }
 
 impl Consume {
     /// Names the rights that a consumer needs, if the cluster has denied one.
-    fn explain_denial(&self, failure: Failure) -> Failure {
+    fn explain_denial(&self, failure: CommandError) -> CommandError {
         let topics = self.topics.iter().flat_map(|topic| ["--topic", topic]);
         let group = self.group.as_ref().or(self.share_group.as_ref());
         let resources = shell::join(topics.chain(group.into_iter().flat_map(|group| ["--group", group])));

@@ -11,7 +11,7 @@ use env::machine::Machine;
 use local::{Event, Ready, UpOptions};
 use tokio::sync::mpsc;
 
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::omitted::INSTALL;
 use crate::shell::quote;
 use crate::{output, up};
@@ -34,9 +34,9 @@ pub struct Demo {
     records: u32,
 }
 
-pub async fn run(env: Machine, args: Demo) -> Outcome {
+pub async fn run(env: Machine, args: Demo) -> CommandResult {
     let scratch = tempfile::Builder::new().prefix("ottla-demo-").tempdir().map_err(|error| {
-        Failure::new(
+        CommandError::new(
             format!("cannot create the demo's data directory: {error}; set TMPDIR to a writable directory"),
             "",
         )
@@ -56,7 +56,7 @@ pub async fn run(env: Machine, args: Demo) -> Outcome {
         Event::Ready(ready) => sender.send(ready).expect("the receiver outlives `up`"),
         Event::Log(_) | Event::Stopping => {}
     };
-    let mut outcome = Err(Failure::new("the demo was interrupted", ""));
+    let mut outcome = Err(CommandError::new("the demo was interrupted", ""));
     let demo = async {
         let ready = became_ready.recv().await.expect("the sender outlives `up`");
         outcome = report(&env, &ready, &args).await;
@@ -65,12 +65,12 @@ pub async fn run(env: Machine, args: Demo) -> Outcome {
         }
     };
     // The hint would name a file of the scratch directory, which is removed.
-    let failed = |error| Failure::new(up::failed(error).message, "ottla up --verbose");
+    let failed = |error| CommandError::new(up::failed(error).message, "ottla up --verbose");
     local::up(env.clone(), options, Box::pin(demo), &on_event).await.map_err(failed)?;
     outcome
 }
 
-async fn report(env: &Machine, ready: &Ready, args: &Demo) -> Outcome {
+async fn report(env: &Machine, ready: &Ready, args: &Demo) -> CommandResult {
     let line = |name: &str, value: &str| output::write(&format!("{name:<18} {value}\n"));
     let topic = &ready.topics[0];
     let count = args.records;

@@ -17,7 +17,7 @@ use env::{Disk, Env};
 use serde_json::{Value, json};
 use storage::ProducerState;
 
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output;
 use crate::time::format_time;
 use decode::Decoder;
@@ -64,7 +64,7 @@ enum DumpFormat {
     Jsonl,
 }
 
-pub async fn run(env: Machine, args: DumpLog) -> Outcome {
+pub async fn run(env: Machine, args: DumpLog) -> CommandResult {
     let mut problem_count = 0u64;
     for path in &args.paths {
         let metadata = std::fs::metadata(path).map_err(|error| unreadable(path, &error))?;
@@ -82,7 +82,7 @@ pub async fn run(env: Machine, args: DumpLog) -> Outcome {
             if !dump.file(&env).await? {
                 let message = format!("{}: not a recognized log file", file.display());
                 if !metadata.is_dir() {
-                    return Err(Failure::usage(message, "ottla dump-log --help"));
+                    return Err(CommandError::usage(message, "ottla dump-log --help"));
                 }
                 note(&format!("{message}, skipped"));
             }
@@ -96,9 +96,9 @@ pub async fn run(env: Machine, args: DumpLog) -> Outcome {
     Ok(failure::DIFFERENT)
 }
 
-fn unreadable(path: &Path, error: &dyn std::fmt::Display) -> Failure {
+fn unreadable(path: &Path, error: &dyn std::fmt::Display) -> CommandError {
     let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    Failure::new(
+    CommandError::new(
         format!("{}: {error}", path.display()),
         format!("ls -la {}", crate::shell::quote(&parent.to_string_lossy())),
     )
@@ -114,7 +114,7 @@ struct Dump<'a> {
 
 impl Dump<'_> {
     /// Prints the file. Returns `false` if its type is not recognized.
-    async fn file(&mut self, env: &Machine) -> Result<bool, Failure> {
+    async fn file(&mut self, env: &Machine) -> Result<bool, CommandError> {
         let name = self.file.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
         // A pipe or a device may block, or never end.
         if std::fs::metadata(self.file).is_ok_and(|metadata| !metadata.is_file()) {
@@ -138,7 +138,7 @@ impl Dump<'_> {
         Ok(true)
     }
 
-    async fn read(&self, env: &Machine) -> Result<Bytes, Failure> {
+    async fn read(&self, env: &Machine) -> Result<Bytes, CommandError> {
         let size_bytes = std::fs::metadata(self.file).map_err(|error| unreadable(self.file, &error))?.len();
         if size_bytes > WHOLE_FILE_BYTES_MAX {
             let limit = WHOLE_FILE_BYTES_MAX >> 20;
@@ -151,7 +151,7 @@ impl Dump<'_> {
     }
 
     /// Prints one entry as text, or as JSON with the file name. Returns `false` once `--max-entries` is reached.
-    fn entry(&mut self, kind: &str, text: &str, mut json: Value) -> Result<bool, Failure> {
+    fn entry(&mut self, kind: &str, text: &str, mut json: Value) -> Result<bool, CommandError> {
         if self.remaining == Some(0) {
             return Ok(false);
         }
@@ -160,7 +160,7 @@ impl Dump<'_> {
         Ok(true)
     }
 
-    fn print(&self, kind: &str, text: &str, json: &mut Value) -> Result<(), Failure> {
+    fn print(&self, kind: &str, text: &str, json: &mut Value) -> Result<(), CommandError> {
         json["kind"] = json!(kind);
         json["file"] = json!(self.file.display().to_string());
         match self.args.output {
@@ -171,14 +171,14 @@ impl Dump<'_> {
     }
 
     /// Reports corruption.
-    fn problem(&mut self, text: &str) -> Result<(), Failure> {
+    fn problem(&mut self, text: &str) -> Result<(), CommandError> {
         self.problem_count += 1;
         let line = format!("{}: PROBLEM: {text}", self.file.display());
         self.print("problem", &line, &mut json!({"problem": text}))
     }
 
     /// Prints the file name, in text format only.
-    fn heading(&self) -> Result<(), Failure> {
+    fn heading(&self) -> Result<(), CommandError> {
         match self.args.output {
             DumpFormat::Text => output::write(&format!("{}\n", self.file.display())),
             DumpFormat::Json | DumpFormat::Jsonl => Ok(()),
@@ -186,7 +186,7 @@ impl Dump<'_> {
     }
 
     /// Dumps a producer snapshot.
-    fn producers(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+    fn producers(&mut self, bytes: &[u8]) -> Result<(), CommandError> {
         self.heading()?;
         let state = match ProducerState::from_snapshot(bytes) {
             Ok(state) => state,
@@ -223,7 +223,7 @@ impl Dump<'_> {
     }
 
     /// Dumps a small text file verbatim.
-    fn text(&mut self, bytes: &[u8]) -> Result<(), Failure> {
+    fn text(&mut self, bytes: &[u8]) -> Result<(), CommandError> {
         self.heading()?;
         for line in String::from_utf8_lossy(bytes).lines() {
             if !self.entry("line", &format!("  {line}"), json!({"line": line}))? {

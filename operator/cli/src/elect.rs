@@ -11,7 +11,7 @@ use model::{ErrorCode, NodeId, TopicPartition};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View};
 use crate::topics::named_partitions;
 
@@ -50,7 +50,7 @@ pub struct Elect {
     accept_data_loss: bool,
 }
 
-pub async fn run(env: Machine, args: Elect) -> Outcome {
+pub async fn run(env: Machine, args: Elect) -> CommandResult {
     let client = args.connect.client(env)?;
     let named: Option<BTreeSet<TopicPartition>> = if args.all_topics {
         None
@@ -101,7 +101,9 @@ fn leader_text(leader: Option<NodeId>) -> String {
     leader.filter(|id| *id != NodeId::NONE).map_or_else(|| "none".to_owned(), |id| id.to_string())
 }
 
-async fn all_partitions(client: &Client<Machine>) -> Result<BTreeMap<TopicPartition, Partition>, Failure> {
+async fn all_partitions(
+    client: &Client<Machine>,
+) -> Result<BTreeMap<TopicPartition, Partition>, CommandError> {
     let metadata = client.all_topics().await?;
     let for_topic = |topic: &std::sync::Arc<client::Topic>| {
         let partitions = topic.partitions.iter();
@@ -115,7 +117,7 @@ async fn wait_for_leaders(
     client: &Client<Machine>,
     elected: &BTreeSet<TopicPartition>,
     election: ElectionType,
-) -> Result<BTreeMap<TopicPartition, Partition>, Failure> {
+) -> Result<BTreeMap<TopicPartition, Partition>, CommandError> {
     let deadline = client.env().now() + PROPAGATION_TIMEOUT;
     loop {
         let partitions = all_partitions(client).await?;
@@ -136,7 +138,7 @@ async fn show_leaderless(
     client: &Client<Machine>,
     args: &Elect,
     named: Option<&BTreeSet<TopicPartition>>,
-) -> Outcome {
+) -> CommandResult {
     let mut partitions = all_partitions(client).await?;
     partitions.retain(|tp, partition| {
         partition.leader == NodeId::NONE && named.is_none_or(|named| named.contains(tp))

@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::failure::Outcome;
+use crate::failure::CommandResult;
 use crate::output;
 
 /// Print an example manifest for `ottla up` or kubectl, or list the examples.
@@ -81,7 +81,7 @@ impl Manifest {
     }
 }
 
-pub fn run(args: &Example) -> Outcome {
+pub fn run(args: &Example) -> CommandResult {
     match args.name {
         Some(manifest) => output::write(manifest.text())?,
         None => output::write(&list())?,

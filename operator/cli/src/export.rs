@@ -8,7 +8,7 @@ use env::machine::Machine;
 use serde_json::{Value, json};
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome};
+use crate::failure::{CommandError, CommandResult};
 use crate::output;
 
 /// Print topics as KafkaTopic resources. Applying them adopts the topics unchanged.
@@ -38,10 +38,10 @@ enum ManifestFormat {
     Json,
 }
 
-pub async fn run(client: Client<Machine>, args: Export) -> Outcome {
+pub async fn run(client: Client<Machine>, args: Export) -> CommandResult {
     let metadata = client.all_topics().await?;
     if let Some(unknown) = args.names.iter().find(|name| !metadata.topics.contains_key(*name)) {
-        return Err(Failure::new(format!("there is no topic {unknown}"), "ottla topics list"));
+        return Err(CommandError::new(format!("there is no topic {unknown}"), "ottla topics list"));
     }
     let is_needed = |name: &String, is_internal: bool| {
         if args.names.is_empty() { !is_internal } else { args.names.contains(name) }

@@ -22,11 +22,11 @@ pub const TIMEOUT: u8 = 124;
 pub const WITH_PROPERTIES: &str = "ottla topics list --command-config FILE";
 
 /// A command's exit code, or why it failed.
-pub type Outcome = Result<u8, Failure>;
+pub type CommandResult = Result<u8, CommandError>;
 
 /// Why a command failed.
 #[derive(Debug)]
-pub struct Failure {
+pub struct CommandError {
     /// The error message, on one line.
     pub message: String,
     /// A command to try; empty if none would help.
@@ -35,7 +35,7 @@ pub struct Failure {
     pub exit: u8,
 }
 
-impl Failure {
+impl CommandError {
     /// An error.
     pub fn new(message: impl Into<String>, next: impl Into<String>) -> Self {
         Self { message: message.into(), next: next.into(), exit: ERROR }
@@ -88,7 +88,7 @@ impl Failure {
     }
 }
 
-impl From<ClientError> for Failure {
+impl From<ClientError> for CommandError {
     fn from(error: ClientError) -> Self {
         let exit = if error.is_timeout() { TIMEOUT } else { ERROR };
         Self { message: error.to_string(), next: hints::after(&error), exit }
@@ -96,7 +96,7 @@ impl From<ClientError> for Failure {
 }
 
 /// Converts clap's error text for `command` to a one-line usage error.
-pub fn from_usage(text: &str, command: &str) -> Failure {
+pub fn from_usage(text: &str, command: &str) -> CommandError {
     let details = text.lines().map(str::trim).take_while(|line| !line.starts_with("Usage:"));
     let details = details.filter(|line| !line.is_empty() && !line.starts_with("For more information"));
     // Following clap's tip to write `-- --flag` would create a topic of that name.
@@ -106,18 +106,18 @@ pub fn from_usage(text: &str, command: &str) -> Failure {
     if unexpected.is_some_and(|rest| rest.starts_with(|first: char| first.is_ascii_digit())) {
         message += "; a negative value is not accepted here";
     }
-    Failure::usage(message.trim_start_matches("error: "), format!("{command} --help"))
+    CommandError::usage(message.trim_start_matches("error: "), format!("{command} --help"))
 }
 
 /// Prints the failure as one line on standard error.
-pub fn print(failure: &Failure) {
+pub fn print(failure: &CommandError) {
     if failure.exit == 0 {
         return;
     }
     note(&line(failure));
 }
 
-fn line(failure: &Failure) -> String {
+fn line(failure: &CommandError) -> String {
     let message = failure.message.replace('\n', " ");
     if failure.next.is_empty() {
         return format!("ottla: {message}");
@@ -158,15 +158,15 @@ mod tests {
 
     #[test]
     fn a_failure_without_a_next_step_has_no_hint() {
-        assert_eq!(line(&Failure::new("a\nb", "")), "ottla: a b");
-        assert_eq!(line(&Failure::new("it failed.", "df -h")), "ottla: it failed; try: df -h");
+        assert_eq!(line(&CommandError::new("a\nb", "")), "ottla: a b");
+        assert_eq!(line(&CommandError::new("it failed.", "df -h")), "ottla: it failed; try: df -h");
     }
 
     #[test]
     fn only_a_denial_names_the_needed_right() {
         let explained = |code| {
             let error = client::BrokerError { subject: "producer id".to_owned(), code, message: None };
-            Failure::from(ClientError::Broker(error))
+            CommandError::from(ClientError::Broker(error))
                 .with_needed_right("it needs WRITE", "--producer --topic t")
         };
         let denied = explained(model::ErrorCode::ClusterAuthorizationFailed);

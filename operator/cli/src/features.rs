@@ -8,7 +8,7 @@ use env::machine::Machine;
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View};
 use crate::precheck;
 
@@ -83,7 +83,7 @@ fn release(feature: &str, level: i16) -> Option<&'static str> {
         .map(|(_, name)| name)
 }
 
-pub async fn run(env: Machine, command: Features) -> Outcome {
+pub async fn run(env: Machine, command: Features) -> CommandResult {
     match command {
         Features::Describe(args) => describe(env, args).await,
         Features::Upgrade(args) => update(env, args, UpgradeType::Upgrade).await,
@@ -91,7 +91,7 @@ pub async fn run(env: Machine, command: Features) -> Outcome {
     }
 }
 
-async fn describe(env: Machine, args: Describe) -> Outcome {
+async fn describe(env: Machine, args: Describe) -> CommandResult {
     let row = |(name, feature): (String, Feature)| {
         let Feature { finalized, supported_min, supported_max } = feature;
         let release = release(&name, finalized);
@@ -114,7 +114,7 @@ async fn describe(env: Machine, args: Describe) -> Outcome {
     Ok(0)
 }
 
-async fn update(env: Machine, args: Update, direction: UpgradeType) -> Outcome {
+async fn update(env: Machine, args: Update, direction: UpgradeType) -> CommandResult {
     let client = args.connect.client(env)?;
     let current = client.describe_features().await?;
     let levels: BTreeMap<_, _> =
@@ -126,7 +126,7 @@ async fn update(env: Machine, args: Update, direction: UpgradeType) -> Outcome {
             } else {
                 ""
             };
-            return Some(Failure::new(format!("there is no feature {name}{hint}"), DESCRIBE));
+            return Some(CommandError::new(format!("there is no feature {name}{hint}"), DESCRIBE));
         };
         let verb = match direction {
             UpgradeType::Upgrade if *to < from => "downgrade",
@@ -134,7 +134,10 @@ async fn update(env: Machine, args: Update, direction: UpgradeType) -> Outcome {
             _ => return None,
         };
         let next = format!("ottla features {verb} {name}={to} --validate-only");
-        Some(Failure::new(format!("{name} is at level {from}, so level {to} needs 'features {verb}'"), next))
+        Some(CommandError::new(
+            format!("{name} is at level {from}, so level {to} needs 'features {verb}'"),
+            next,
+        ))
     };
     precheck::fail_on(levels.iter().filter_map(problem), "no feature was changed")?;
     if args.validate_only {

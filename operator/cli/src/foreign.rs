@@ -19,7 +19,7 @@ use std::collections::VecDeque;
 use clap::error::ErrorKind;
 use clap::{Command, CommandFactory};
 
-use crate::failure::{self, Failure};
+use crate::failure::{self, CommandError};
 use crate::shell;
 use line::Line;
 
@@ -28,7 +28,7 @@ const CONNECTION_FLAGS: &str = "--bootstrap-server -b --broker-list --brokers --
     --command-config --request-timeout -X";
 
 /// The error for `arguments` that clap has refused, without the program's name. `None` if they are not another tool's.
-pub fn explain(arguments: &[String]) -> Option<Failure> {
+pub fn explain(arguments: &[String]) -> Option<CommandError> {
     let mut root = crate::Cli::command();
     root.build();
     let mut words = with_connection_last(arguments);
@@ -51,7 +51,7 @@ pub fn explain(arguments: &[String]) -> Option<Failure> {
         let names: Vec<&str> =
             command.get_subcommands().map(Command::get_name).filter(|name| *name != "help").collect();
         let message = format!("'{name}' needs one of these commands first: {}", names.join(", "));
-        return (!path.is_empty() && (is_routed || has_flag)).then(|| Failure::usage(message, help));
+        return (!path.is_empty() && (is_routed || has_flag)).then(|| CommandError::usage(message, help));
     }
     let mut line = Line::new(&path, command, is_rpk);
     let is_converted = flags::convert(words, &mut line) || is_routed;
@@ -70,11 +70,11 @@ pub fn explain(arguments: &[String]) -> Option<Failure> {
     let remarks = line.remarks.iter().flat_map(|remark| ["; ", remark]).collect::<String>();
     let refused = |message: String, script: Option<&str>| match script {
         Some(script) => links::with_link(&format!("{message}; {script} takes Kafka's flags"), script),
-        None => Failure::usage(message, &help),
+        None => CommandError::usage(message, &help),
     };
     // A command that would do something else than the one that was typed is not offered for pasting.
     Some(match (&line.unsupported[..], refusal) {
-        ([], None) => Failure::usage(format!("Ottla writes this command differently{remarks}"), form),
+        ([], None) => CommandError::usage(format!("Ottla writes this command differently{remarks}"), form),
         ([], Some(error)) => {
             let reason = failure::from_usage(&error.render().to_string(), &name).message;
             let message = format!("Ottla's form is `{form}`, but: {reason}{remarks}");

@@ -14,7 +14,7 @@ use model::{ErrorCode, Offset, TopicPartition};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::precheck;
 use crate::reset_offsets::{self, ResetOffsets};
@@ -92,7 +92,7 @@ pub struct Delete {
     groups: Vec<String>,
 }
 
-pub async fn run(env: Machine, command: Groups) -> Outcome {
+pub async fn run(env: Machine, command: Groups) -> CommandResult {
     match command {
         Groups::List(args) => list(args.connect.client(env)?, args).await,
         Groups::Describe(args) => describe(args.connect.client(env)?, args).await,
@@ -116,15 +116,15 @@ pub async fn offset_kind(client: &Client<Machine>, id: &str) -> Result<Option<Of
     }
 }
 
-async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
+async fn delete(client: Client<Machine>, args: Delete) -> CommandResult {
     let ids = precheck::distinct(&args.groups);
     if ids.len() > 1 {
         let problem = |(id, outcome): (String, Result<DescribedGroup, ClientError>)| match outcome {
-            Err(error) => Some(Failure::from(error)),
+            Err(error) => Some(CommandError::from(error)),
             Ok(group) if group.state == "Dead" => {
-                Some(Failure::new(format!("group {id} does not exist"), "ottla groups list"))
+                Some(CommandError::new(format!("group {id} does not exist"), "ottla groups list"))
             }
-            Ok(group) if !group.members.is_empty() => Some(Failure::new(
+            Ok(group) if !group.members.is_empty() => Some(CommandError::new(
                 format!("group {id} has members; stop them first"),
                 format!("ottla groups describe {} --members", quote(&id)),
             )),
@@ -136,7 +136,7 @@ async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
     report_outcomes(client.delete_groups(&ids).await, |id| format!("group {id} deleted"), |_, _| None)
 }
 
-async fn list(client: Client<Machine>, args: List) -> Outcome {
+async fn list(client: Client<Machine>, args: List) -> CommandResult {
     let groups = client.list_groups(&args.state, &[]).await?;
     let rows = groups.into_iter().map(|group| Row {
         cells: vec![
@@ -174,7 +174,7 @@ struct Position {
     offset_lag: Option<i64>,
 }
 
-async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
+async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
     let ids = if args.groups.is_empty() {
         client.list_groups(&[], &[]).await?.into_iter().map(|group| group.id).collect()
     } else {

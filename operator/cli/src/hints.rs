@@ -141,7 +141,7 @@ fn after_code(error: &BrokerError) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::failure::{ERROR, Failure, TIMEOUT};
+    use crate::failure::{CommandError, ERROR, TIMEOUT};
 
     #[test]
     fn errors_of_the_cluster_suggest_a_command_that_inspects_it() {
@@ -169,7 +169,7 @@ mod tests {
             (ClientError::NotAvailable("no controller".to_owned()), "ottla nodes list", ERROR),
             (corrupt, "ottla dump-log LOG-DIR/t-0", ERROR),
         ] {
-            let failure = Failure::from(error);
+            let failure = CommandError::from(error);
             assert_eq!((failure.next.as_str(), failure.exit), (next, exit), "{}", failure.message);
         }
     }

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output::{self, counted};
 use crate::up::file_failure;
 
@@ -37,7 +37,7 @@ Examples:
     },
 }
 
-pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> Outcome {
+pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> CommandResult {
     let input = files::Input::read(paths, *recursive)?;
     for line in &input.notes {
         note(&import::one_line(line));
@@ -47,7 +47,7 @@ pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> Outcome {
         let message = format!("{first} has no .yaml, .yml or .json file with Kubernetes objects");
         let next =
             if *recursive { format!("ls -R {first}") } else { format!("ottla import strimzi -R -f {first}") };
-        return Err(Failure::new(message, next));
+        return Err(CommandError::new(message, next));
     }
     let import = import::strimzi(&input.files, &checks::Ottla)
         .map_err(|errors| file_failure(&errors, "ottla import strimzi --help"))?;
@@ -56,12 +56,12 @@ pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> Outcome {
         note(&line.to_string());
     }
     let count = |outcome| import.notes.iter().filter(|line| line.outcome == outcome).count();
-    let edits = count(import::Outcome::NeedsEdit);
+    let edits = count(import::FieldOutcome::NeedsEdit);
     note(&format!(
         "converted to {}: {} dropped, {} changed, {edits} to edit",
         counted(import.resources, "resource"),
-        count(import::Outcome::Dropped),
-        count(import::Outcome::Changed),
+        count(import::FieldOutcome::Dropped),
+        count(import::FieldOutcome::Changed),
     ));
     Ok(if edits == 0 { 0 } else { failure::DIFFERENT })
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use tokio::process::Command;
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::time::parse_duration;
 
 /// The Kubernetes context and namespace to use.
@@ -30,12 +30,12 @@ impl Kubectl {
     }
 
     /// Runs `kubectl` and returns its standard output. If it fails, its standard error becomes the error message.
-    pub async fn run(&self, arguments: &[&str]) -> Result<String, Failure> {
+    pub async fn run(&self, arguments: &[&str]) -> Result<String, CommandError> {
         self.run_with_stdin(arguments, std::process::Stdio::null()).await
     }
 
     /// Sets an annotation, given as `KEY=VALUE`. Flux would remove it if kubectl were its field manager.
-    pub async fn annotate(&self, resource: &str, annotation: &str) -> Result<(), Failure> {
+    pub async fn annotate(&self, resource: &str, annotation: &str) -> Result<(), CommandError> {
         self.run(&["annotate", "--overwrite", resource, annotation, ::plan::FIELD_MANAGER_FLAG])
             .await
             .map(drop)
@@ -52,10 +52,10 @@ impl Kubectl {
     }
 
     /// Runs `kubectl get` and returns its JSON.
-    pub async fn get(&self, what: &[&str]) -> Result<serde_json::Value, Failure> {
+    pub async fn get(&self, what: &[&str]) -> Result<serde_json::Value, CommandError> {
         let output = self.run(&[&["get", "--output=json"], what].concat()).await?;
         serde_json::from_str(&output).map_err(|error| {
-            Failure::new(
+            CommandError::new(
                 format!("kubectl get {} did not print JSON: {error}", what.join(" ")),
                 "kubectl version",
             )
@@ -67,23 +67,26 @@ impl Kubectl {
         &self,
         arguments: &[&str],
         stdin: std::process::Stdio,
-    ) -> Result<String, Failure> {
+    ) -> Result<String, CommandError> {
         let mut kubectl = self.command(arguments);
         kubectl.stdin(stdin);
         let output = tokio::time::timeout(self.request_timeout, kubectl.output()).await.map_err(|_| {
             let verb = arguments.first().unwrap_or(&"");
             let limit = self.request_timeout;
             let message = format!("kubectl {verb} did not finish within --request-timeout {limit:?}");
-            Failure::timeout(message, "kubectl cluster-info")
+            CommandError::timeout(message, "kubectl cluster-info")
         })?;
         let output = output.map_err(|error| {
-            Failure::new(format!("cannot run kubectl: {error}; install it, or add its directory to PATH"), "")
+            CommandError::new(
+                format!("cannot run kubectl: {error}; install it, or add its directory to PATH"),
+                "",
+            )
         })?;
         if output.status.success() {
             Ok(String::from_utf8_lossy(&output.stdout).into_owned())
         } else {
             let stderr = String::from_utf8_lossy(&output.stderr).trim().to_owned();
-            Err(Failure::new(format!("kubectl: {stderr}"), hint_after(&stderr)))
+            Err(CommandError::new(format!("kubectl: {stderr}"), hint_after(&stderr)))
         }
     }
 }

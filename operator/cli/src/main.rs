@@ -72,7 +72,7 @@ use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use env::machine::Machine;
 use local::shell;
 
-use failure::{Failure, Outcome};
+use failure::{CommandError, CommandResult};
 
 /// One thread for the network, and one for other work.
 const WORKER_THREADS: usize = 2;
@@ -193,8 +193,9 @@ fn main() -> ExitCode {
             Err(error) => return usage(&error),
         };
     let result = env::machine::run(WORKER_THREADS, |env| run(env, cli.command));
-    let outcome = result
-        .unwrap_or_else(|error| Err(Failure::new(format!("cannot start the runtime: {error}"), "ulimit -u")));
+    let outcome = result.unwrap_or_else(|error| {
+        Err(CommandError::new(format!("cannot start the runtime: {error}"), "ulimit -u"))
+    });
     match outcome {
         Ok(code) => ExitCode::from(code),
         Err(failure) => {
@@ -204,7 +205,7 @@ fn main() -> ExitCode {
     }
 }
 
-async fn run(env: Machine, command: Command) -> Outcome {
+async fn run(env: Machine, command: Command) -> CommandResult {
     match command {
         Command::Topics(command) => topics::run(env, command).await,
         Command::Produce(command) => produce::run(env, command).await,

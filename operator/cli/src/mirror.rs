@@ -18,7 +18,7 @@ use env::Env;
 use env::machine::Machine;
 
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, Format, OutputArgs, Row, View};
 
 /// The command that lists the links of a cluster.
@@ -58,7 +58,7 @@ pub struct Status {
     output: OutputArgs,
 }
 
-pub async fn run(env: Machine, command: Mirror) -> Outcome {
+pub async fn run(env: Machine, command: Mirror) -> CommandResult {
     match command {
         Mirror::Status(args) => status(&args.connect.client(env)?, &args).await,
         Mirror::FailOver(args) => switch::fail_over(env, args).await,
@@ -68,7 +68,7 @@ pub async fn run(env: Machine, command: Mirror) -> Outcome {
     }
 }
 
-async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
+async fn status(client: &Client<Machine>, args: &Status) -> CommandResult {
     let mut links = read_links(client, args.link.as_deref()).await?;
     if !args.watch {
         print(&links, args.output)?;
@@ -91,7 +91,7 @@ async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
     }
 }
 
-async fn read_links(client: &Client<Machine>, desired: Option<&str>) -> Result<Vec<Link>, Failure> {
+async fn read_links(client: &Client<Machine>, desired: Option<&str>) -> Result<Vec<Link>, CommandError> {
     let with_state = ::mirror::links(client).await?;
     let ids = match desired {
         Some(id) if with_state.iter().any(|other| other == id) => vec![id.to_owned()],
@@ -109,7 +109,7 @@ async fn read_links(client: &Client<Machine>, desired: Option<&str>) -> Result<V
     Ok(links)
 }
 
-fn print(links: &[Link], args: OutputArgs) -> Result<(), Failure> {
+fn print(links: &[Link], args: OutputArgs) -> Result<(), CommandError> {
     if links.is_empty() {
         note("this cluster is not the target of any mirror link");
     }

@@ -10,7 +10,7 @@ use model::{NodeId, TopicPartition};
 use serde_json::{Value, json};
 
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, Format, OutputArgs, Row, View, counted, join};
 use crate::size::format_bytes;
 
@@ -70,7 +70,7 @@ pub struct Unregister {
     force: bool,
 }
 
-pub async fn run(env: Machine, command: Nodes) -> Outcome {
+pub async fn run(env: Machine, command: Nodes) -> CommandResult {
     match command {
         Nodes::List(args) => list(&args.connect.client(env)?, &args).await,
         Nodes::Describe(args) => describe(&args.connect.client(env)?, &args).await,
@@ -119,7 +119,7 @@ pub async fn unresponsive(client: &Client<Machine>) -> BTreeSet<NodeId> {
     client.unresponsive_brokers(client.config().request_timeout.min(PROBE_TIME_MAX)).await
 }
 
-async fn nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, Failure> {
+async fn nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, CommandError> {
     let mut nodes: BTreeMap<NodeId, Node> = BTreeMap::new();
     for (broker, is_fenced) in client.describe_cluster().await?.brokers {
         let node = nodes.entry(broker.id).or_default();
@@ -134,7 +134,7 @@ async fn nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, Failu
 }
 
 /// [`nodes`], with whether each broker responds.
-async fn probed_nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, Failure> {
+async fn probed_nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>, CommandError> {
     let mut nodes = nodes(client).await?;
     client.refresh().await?;
     for id in unresponsive(client).await {
@@ -143,8 +143,11 @@ async fn probed_nodes(client: &Client<Machine>) -> Result<BTreeMap<NodeId, Node>
     Ok(nodes)
 }
 
-fn unknown(id: i32, nodes: &BTreeMap<NodeId, Node>) -> Failure {
-    Failure::new(format!("there is no node {id}; the nodes are {}", join(nodes.keys())), "ottla nodes list")
+fn unknown(id: i32, nodes: &BTreeMap<NodeId, Node>) -> CommandError {
+    CommandError::new(
+        format!("there is no node {id}; the nodes are {}", join(nodes.keys())),
+        "ottla nodes list",
+    )
 }
 
 /// A node's leader and replica counts for some topics.
@@ -197,7 +200,7 @@ fn bytes(dir: &LogDir) -> i64 {
     dir.replicas.iter().map(|replica| replica.size_bytes).sum()
 }
 
-async fn list(client: &Client<Machine>, args: &List) -> Outcome {
+async fn list(client: &Client<Machine>, args: &List) -> CommandResult {
     let nodes = probed_nodes(client).await?;
     let metadata = client.all_topics().await?;
     let log_dirs = log_dirs(client, &nodes).await;
@@ -251,7 +254,7 @@ fn node_json(id: NodeId, node: &Node) -> Value {
     })
 }
 
-async fn describe(client: &Client<Machine>, args: &Describe) -> Outcome {
+async fn describe(client: &Client<Machine>, args: &Describe) -> CommandResult {
     let id = NodeId(args.id);
     let mut nodes = probed_nodes(client).await?;
     let Some(node) = nodes.remove(&id) else { return Err(unknown(args.id, &nodes)) };
@@ -347,7 +350,7 @@ fn dir_row(dir: &LogDir) -> Row {
     }
 }
 
-async fn unregister(client: &Client<Machine>, args: &Unregister) -> Outcome {
+async fn unregister(client: &Client<Machine>, args: &Unregister) -> CommandResult {
     let id = NodeId(args.id);
     let nodes = nodes(client).await?;
     let Some(Node { broker: Some((_, is_fenced)), .. }) = nodes.get(&id) else {
@@ -403,7 +406,7 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> Outcome {
                 format!("ottla nodes describe {id}"),
             ),
         };
-        return Err(Failure { exit: DIFFERENT, ..Failure::new(message, next) });
+        return Err(CommandError { exit: DIFFERENT, ..CommandError::new(message, next) });
     }
     client.unregister_broker(id).await?;
     note(&format!("broker {id} unregistered; {replicas} still assigned to it"));

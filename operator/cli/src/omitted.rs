@@ -2,7 +2,7 @@
 
 use clap::error::ContextKind;
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 /// The README's command that installs the whole program.
 pub const INSTALL: &str = "cargo install --locked --profile local --path operator/cli";
@@ -29,10 +29,10 @@ const FEATURES: [(bool, &[&str]); 6] = [
 ];
 
 /// Explains a usage error that is caused by a missing feature.
-pub fn explain(error: &clap::Error) -> Option<Failure> {
+pub fn explain(error: &clap::Error) -> Option<CommandError> {
     let word = error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg))?.to_string();
     FEATURES.iter().any(|(is_built, words)| !is_built && words.contains(&word.as_str())).then(|| {
-        Failure::usage(
+        CommandError::usage(
             format!("'{word}' is not part of this build, which omits it to compile sooner"),
             INSTALL,
         )

@@ -6,7 +6,7 @@ pub use admin::counted;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 /// The `apiVersion` of JSON and YAML output, whose fields are a stable interface.
 pub const API_VERSION: &str = "cli.ottla.dev/v1alpha1";
@@ -63,12 +63,12 @@ pub struct Row {
 }
 
 /// Prints a view to standard output.
-pub fn print(view: &View, args: OutputArgs) -> Result<(), Failure> {
+pub fn print(view: &View, args: OutputArgs) -> Result<(), CommandError> {
     print_with(view, args, &json!({}))
 }
 
 /// The same; a JSON or YAML document also gets the fields of `more`.
-pub fn print_with(view: &View, args: OutputArgs, more: &Value) -> Result<(), Failure> {
+pub fn print_with(view: &View, args: OutputArgs, more: &Value) -> Result<(), CommandError> {
     let list = || {
         let items = Vec::from_iter(view.rows.iter().map(|row| &row.json));
         let mut list =
@@ -86,8 +86,9 @@ pub fn print_with(view: &View, args: OutputArgs, more: &Value) -> Result<(), Fai
         Format::Yaml => {
             let text = serde_yaml::to_string(&list());
             write(
-                &text
-                    .map_err(|error| Failure::new(format!("cannot print YAML: {error}; use -o json"), ""))?,
+                &text.map_err(|error| {
+                    CommandError::new(format!("cannot print YAML: {error}; use -o json"), "")
+                })?,
             )
         }
         Format::Name => {
@@ -119,19 +120,19 @@ pub fn table(columns: &[&str], rows: &[Row], no_headers: bool) -> String {
 }
 
 /// Writes to standard output. A closed pipe ends the command silently, as with other Unix filters.
-pub fn write(text: &str) -> Result<(), Failure> {
+pub fn write(text: &str) -> Result<(), CommandError> {
     write_bytes(text.as_bytes())
 }
 
 /// Like [`write`], for bytes.
-pub fn write_bytes(bytes: &[u8]) -> Result<(), Failure> {
+pub fn write_bytes(bytes: &[u8]) -> Result<(), CommandError> {
     let mut stdout = std::io::stdout().lock();
     let written = stdout.write_all(bytes).and_then(|()| stdout.flush());
     written.map_err(|error| match error.kind() {
-        std::io::ErrorKind::BrokenPipe => Failure::broken_pipe(),
+        std::io::ErrorKind::BrokenPipe => CommandError::broken_pipe(),
         kind => {
             let next = if kind == std::io::ErrorKind::StorageFull { "df -h" } else { "" };
-            Failure::new(format!("cannot write to standard output: {error}"), next)
+            CommandError::new(format!("cannot write to standard output: {error}"), next)
         }
     })
 }

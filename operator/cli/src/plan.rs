@@ -10,7 +10,7 @@ use api::{AnyResource, KafkaCluster, Manifest, ManifestFile, PreviewStatus};
 use clap::Args;
 use serde_json::Value;
 
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::kubectl::Kubectl;
 use crate::output::{self, counted};
 use crate::up::{SummaryFormat, manifest_failure};
@@ -36,8 +36,8 @@ pub struct Plan {
     output: SummaryFormat,
 }
 
-pub async fn run(args: Plan) -> Outcome {
-    let file = ManifestFile::read(&args.file).map_err(|error| Failure::new(error.to_string(), ""))?;
+pub async fn run(args: Plan) -> CommandResult {
+    let file = ManifestFile::read(&args.file).map_err(|error| CommandError::new(error.to_string(), ""))?;
     let Manifest { documents, skipped, .. } = file.parse().map_err(|errors| manifest_failure(&errors))?;
     skipped.iter().for_each(|skipped| note(&skipped.to_string()));
     dry_run(&args.kubectl, file).await?;
@@ -76,9 +76,10 @@ pub async fn run(args: Plan) -> Outcome {
 
 /// Runs a server-side dry run, which finds the changes that only the API server can reject. kubectl gets the bytes that
 /// were already read, because a pipe cannot be read twice.
-async fn dry_run(kubectl: &Kubectl, file: ManifestFile) -> Result<(), Failure> {
-    let (reader, mut writer) = std::io::pipe()
-        .map_err(|error| Failure::new(format!("cannot create a pipe to kubectl: {error}"), "ulimit -n"))?;
+async fn dry_run(kubectl: &Kubectl, file: ManifestFile) -> Result<(), CommandError> {
+    let (reader, mut writer) = std::io::pipe().map_err(|error| {
+        CommandError::new(format!("cannot create a pipe to kubectl: {error}"), "ulimit -n")
+    })?;
     // The write fails only if kubectl exits early, and then its own error is reported.
     std::thread::spawn(move || writer.write_all(&file.bytes));
     kubectl.run_with_stdin(&["apply", "--dry-run=server", "-f", "-"], reader.into()).await.map(drop)
@@ -88,7 +89,7 @@ async fn dry_run(kubectl: &Kubectl, file: ManifestFile) -> Result<(), Failure> {
 async fn request_preview(
     kubectl: &Kubectl,
     cluster: &KafkaCluster,
-) -> Result<Option<PreviewStatus>, Failure> {
+) -> Result<Option<PreviewStatus>, CommandError> {
     let mut kubectl = kubectl.clone();
     kubectl.namespace = cluster.metadata.namespace.clone().or(kubectl.namespace);
     let name = format!("kafkaclusters.ottla.dev/{}", cluster.metadata.name);
@@ -106,9 +107,9 @@ async fn request_preview(
     waited.map_err(|failure| {
         let message =
             format!("the operator did not return a preview ({}); check that it is running", failure.message);
-        Failure::new(message, "kubectl get pods -A -l app.kubernetes.io/name=ottla")
+        CommandError::new(message, "kubectl get pods -A -l app.kubernetes.io/name=ottla")
     })?;
-    let unreadable = |error| Failure::new(format!("{name}: {error}"), "ottla --version");
+    let unreadable = |error| CommandError::new(format!("{name}: {error}"), "ottla --version");
     let mut resource: Value = serde_json::from_str(&resource?).map_err(unreadable)?;
     serde_json::from_value(resource["status"]["preview"].take()).map(Some).map_err(unreadable)
 }

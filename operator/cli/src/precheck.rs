@@ -3,7 +3,7 @@
 
 use client::ClientError;
 
-use crate::failure::{self, Failure};
+use crate::failure::{self, CommandError};
 use crate::output::counted;
 
 /// The most problems that are printed; the others are counted.
@@ -16,11 +16,11 @@ pub fn errors<K, V>(outcomes: Vec<(K, Result<V, ClientError>)>) -> impl Iterator
 
 /// Fails if there are any `problems`, and reports all of them. The last becomes the command's error, followed by
 /// `consequence`.
-pub fn fail_on<P: Into<Failure>>(
+pub fn fail_on<P: Into<CommandError>>(
     problems: impl IntoIterator<Item = P>,
     consequence: &str,
-) -> Result<(), Failure> {
-    let mut problems: Vec<Failure> = problems.into_iter().map(Into::into).collect();
+) -> Result<(), CommandError> {
+    let mut problems: Vec<CommandError> = problems.into_iter().map(Into::into).collect();
     // A cluster that cannot be reached gives the same error for everything.
     problems.dedup_by(|a, b| a.message == b.message);
     let Some(last) = problems.pop() else { return Ok(()) };
@@ -28,7 +28,7 @@ pub fn fail_on<P: Into<Failure>>(
     if problems.len() >= PRINTED_MAX {
         failure::note(&format!("{} not shown", counted(problems.len() + 1 - PRINTED_MAX, "more problem")));
     }
-    Err(Failure { message: format!("{}; {consequence}", last.message.trim_end_matches('.')), ..last })
+    Err(CommandError { message: format!("{}; {consequence}", last.message.trim_end_matches('.')), ..last })
 }
 
 /// `names` without duplicates, in their original order.

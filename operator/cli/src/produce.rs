@@ -20,7 +20,7 @@ use records::{Compression, Header};
 use serde_json::Value;
 
 use crate::connect::{Connect, GRACE};
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output::counted;
 use crate::shell::quote;
 use crate::topics::key_value;
@@ -143,7 +143,7 @@ enum Report {
     Jsonl,
 }
 
-pub async fn run(env: Machine, args: Produce) -> Outcome {
+pub async fn run(env: Machine, args: Produce) -> CommandResult {
     // A user who may write to no topic is denied a producer id, with an error about the cluster.
     produce(env, &args).await.map_err(|failure| {
         let right = format!("a producer needs WRITE on topic {}", args.topic);
@@ -151,7 +151,7 @@ pub async fn run(env: Machine, args: Produce) -> Outcome {
     })
 }
 
-async fn produce(env: Machine, args: &Produce) -> Outcome {
+async fn produce(env: Machine, args: &Produce) -> CommandResult {
     // A schema that is missing must not leave an automatically created topic behind.
     let encoders = args.schemas.encoders(&args.connect, &args.topic).await?;
     let client = args.connect.client_with(env.clone(), |config| config.auto_create_topics = true)?;
@@ -166,11 +166,11 @@ async fn produce_with(
     args: &Produce,
     encoders: Encoders,
     client: client::Client<Machine>,
-) -> Outcome {
+) -> CommandResult {
     let topic = client.topic(&args.topic).await?;
     if let Some(missing) = args.partition.filter(|index| topic.partition(PartitionIndex(*index)).is_none()) {
         let message = format!("topic {} has no partition {missing}; no record was written", args.topic);
-        return Err(Failure::new(message, format!("ottla topics describe {}", quote(&args.topic))));
+        return Err(CommandError::new(message, format!("ottla topics describe {}", quote(&args.topic))));
     }
     let config = ProducerConfig {
         acks: match args.acks {
@@ -202,7 +202,7 @@ async fn produce_with(
         while !sent.deliveries.is_empty() {
             sent.complete_one(args.output).await?;
         }
-        Ok::<(), Failure>(())
+        Ok::<(), CommandError>(())
     };
     env::timeout(&env, GRACE, rest).await.transpose()?;
     let mut written = format!("{} written to {}", counted(sent.written_count as usize, "record"), args.topic);
@@ -211,10 +211,10 @@ async fn produce_with(
     }
     let failed_count = sent.failed_count + sent.deliveries.len() as u64;
     let undelivered = sent.error.map(|error| {
-        let failure = Failure::from(error);
+        let failure = CommandError::from(error);
         let total = counted((failed_count + sent.written_count) as usize, "record");
         let message = format!("{failed_count} of {total} not written: {}", failure.message);
-        Failure { message, ..failure }
+        CommandError { message, ..failure }
     });
     let Some(stopped) = stopped else {
         note(&written);
@@ -224,7 +224,7 @@ async fn produce_with(
         failure::print(undelivered);
     }
     let message = format!("line {}: {}; {written}", read.line_number, stopped.message);
-    Err(Failure { message, ..stopped })
+    Err(CommandError { message, ..stopped })
 }
 
 /// Progress through the input.
@@ -242,7 +242,7 @@ async fn send_all(
     producer: &Producer<Machine>,
     sent: &mut Sent,
     read: &mut InputProgress,
-) -> Result<Option<Failure>, Failure> {
+) -> Result<Option<CommandError>, CommandError> {
     let mut reads = read_lines(args.line_bytes_max());
     let mut lines = VecDeque::new();
     while !sent.has_timed_out() {
@@ -277,11 +277,13 @@ async fn send_all(
         let mut record = match args.record(content, encoders) {
             Ok(record) => record,
             // The help describes the fields of JSON input.
-            Err(reason) if matches!(args.input, Input::Json) => return Ok(Some(Failure::new(reason, HELP))),
-            Err(reason) => return Ok(Some(Failure::new(reason, ""))),
+            Err(reason) if matches!(args.input, Input::Json) => {
+                return Ok(Some(CommandError::new(reason, HELP)));
+            }
+            Err(reason) => return Ok(Some(CommandError::new(reason, ""))),
         };
         if let Err(reason) = encoders.encode(&mut record) {
-            return Ok(Some(Failure::new(reason, "")));
+            return Ok(Some(CommandError::new(reason, "")));
         }
         match producer.send(record).await {
             Ok(delivery) => sent.deliveries.push_back(delivery),
@@ -301,7 +303,7 @@ impl Produce {
         }
     }
 
-    fn unreadable(&self, error: &LineError) -> Failure {
+    fn unreadable(&self, error: &LineError) -> CommandError {
         let message = match error {
             LineError::Io(error) => format!("cannot read standard input: {error}"),
             LineError::TooLong => format!(
@@ -309,14 +311,17 @@ impl Produce {
                 counted(self.max_record_bytes as usize, "byte")
             ),
         };
-        Failure::new(message, "")
+        CommandError::new(message, "")
     }
 
     /// Handles a byte order mark. Plain lines keep a UTF-8 BOM, as in Kafka's console producer.
-    fn first_line<'a>(&self, line: &'a [u8]) -> Result<&'a [u8], Failure> {
+    fn first_line<'a>(&self, line: &'a [u8]) -> Result<&'a [u8], CommandError> {
         if line.starts_with(b"\xFF\xFE") || line.starts_with(b"\xFE\xFF") {
             let next = format!("iconv -f UTF-16 -t UTF-8 FILE | ottla produce {}", self.topic);
-            return Err(Failure::new("the input is UTF-16, which cannot be split into lines as bytes", next));
+            return Err(CommandError::new(
+                "the input is UTF-16, which cannot be split into lines as bytes",
+                next,
+            ));
         }
         match (line.strip_prefix(UTF8_BOM), self.input) {
             (None, _) => Ok(line),

@@ -8,7 +8,7 @@ use model::{NodeId, TimestampMs};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 
 /// The command to suggest when the quorum is not in the expected state.
@@ -73,7 +73,7 @@ fn listener(text: &str) -> Result<ControllerListener, String> {
     parts().ok_or_else(|| "write it as NAME://host:port, as in CONTROLLER://node-4:9093".to_owned())
 }
 
-pub async fn run(env: Machine, command: Quorum) -> Outcome {
+pub async fn run(env: Machine, command: Quorum) -> CommandResult {
     match command {
         Quorum::Describe(args) => {
             let now = env.wall_clock();
@@ -90,7 +90,7 @@ pub async fn run(env: Machine, command: Quorum) -> Outcome {
     }
 }
 
-async fn describe(client: &Client<Machine>, output: OutputArgs, now: TimestampMs) -> Outcome {
+async fn describe(client: &Client<Machine>, output: OutputArgs, now: TimestampMs) -> CommandResult {
     let quorum = client.describe_quorum().await?;
     let leader_end = quorum.voters.iter().find(|voter| voter.id == quorum.leader);
     let leader_end = leader_end.map_or(quorum.high_watermark, |leader| leader.log_end_offset);
@@ -140,13 +140,13 @@ async fn describe(client: &Client<Machine>, output: OutputArgs, now: TimestampMs
     Ok(0)
 }
 
-async fn add(client: &Client<Machine>, id: NodeId, listeners: Vec<ControllerListener>) -> Outcome {
+async fn add(client: &Client<Machine>, id: NodeId, listeners: Vec<ControllerListener>) -> CommandResult {
     let quorum = client.describe_quorum().await?;
     if quorum.voters.iter().any(|voter| voter.id == id) {
-        return Err(Failure::new(format!("node {id} is already a voter"), DESCRIBE));
+        return Err(CommandError::new(format!("node {id} is already a voter"), DESCRIBE));
     }
     let Some(observer) = current_observer(&quorum.observers, id) else {
-        return Err(Failure::new(
+        return Err(CommandError::new(
             format!("node {id} is not an observer of the quorum; start it first"),
             DESCRIBE,
         ));
@@ -157,7 +157,7 @@ async fn add(client: &Client<Machine>, id: NodeId, listeners: Vec<ControllerList
         (true, None) => {
             let message = format!("the cluster does not report a controller listener for node {id}");
             let next = format!("ottla quorum add-controller {id} --listener CONTROLLER://HOST:PORT");
-            return Err(Failure::new(message, next));
+            return Err(CommandError::new(message, next));
         }
     };
     client.add_voter(id, observer.directory_id, &listeners).await?;
@@ -171,14 +171,14 @@ fn current_observer(observers: &[QuorumReplica], id: NodeId) -> Option<&QuorumRe
     observers.iter().filter(|observer| observer.id == id).max_by_key(|observer| observer.last_fetch)
 }
 
-async fn remove(client: &Client<Machine>, id: NodeId) -> Outcome {
+async fn remove(client: &Client<Machine>, id: NodeId) -> CommandResult {
     let quorum = client.describe_quorum().await?;
     let Some(voter) = quorum.voters.iter().find(|voter| voter.id == id) else {
-        return Err(Failure::new(format!("node {id} is not a voter"), DESCRIBE));
+        return Err(CommandError::new(format!("node {id} is not a voter"), DESCRIBE));
     };
     if quorum.voters.len() == 1 {
         let message = format!("node {id} is the only voter; add another one first");
-        return Err(Failure::new(message, "ottla quorum add-controller --help"));
+        return Err(CommandError::new(message, "ottla quorum add-controller --help"));
     }
     client.remove_voter(id, voter.directory_id).await?;
     note(&format!("controller {id} removed from the voters"));

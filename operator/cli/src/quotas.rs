@@ -10,7 +10,7 @@ use security::quota::{CLIENT_ID, IP, QuotaKind, USER};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 
 /// Set, remove and list client quotas. Quotas are enforced per broker.
@@ -117,7 +117,7 @@ impl From<Entity> for QuotaEntity {
     }
 }
 
-pub async fn run(env: Machine, command: Quotas) -> Outcome {
+pub async fn run(env: Machine, command: Quotas) -> CommandResult {
     let (connect, entity, changes): (_, QuotaEntity, BTreeMap<_, _>) = match command {
         Quotas::List(args) => return list(env, args).await,
         Quotas::Set(Set { connect, entity, quotas }) => {
@@ -136,7 +136,7 @@ pub async fn run(env: Machine, command: Quotas) -> Outcome {
     for (entity, outcome) in connect.client(env)?.alter_client_quotas(&[(entity, changes)].into()).await {
         outcome.map_err(|error| match error.code() {
             Some(model::ErrorCode::InvalidRequest) => {
-                Failure::new(error.to_string(), "ottla quotas set --help")
+                CommandError::new(error.to_string(), "ottla quotas set --help")
             }
             _ => error.into(),
         })?;
@@ -145,7 +145,7 @@ pub async fn run(env: Machine, command: Quotas) -> Outcome {
     Ok(0)
 }
 
-async fn list(env: Machine, args: List) -> Outcome {
+async fn list(env: Machine, args: List) -> CommandResult {
     let rows =
         args.connect.client(env)?.describe_client_quotas().await?.into_iter().map(|(entity, quotas)| Row {
             name: entity.to_string(),

@@ -18,7 +18,7 @@ use env::machine::Machine;
 use model::TopicPartition;
 
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs};
 use crate::precheck;
 use crate::size::parse_bytes;
@@ -83,7 +83,7 @@ fn parse_measuring_time(text: &str) -> Result<Duration, String> {
 
 impl PlanOptions {
     /// The topics that are named, by flags or in a file.
-    fn topics(&self) -> Result<Vec<String>, Failure> {
+    fn topics(&self) -> Result<Vec<String>, CommandError> {
         self.topics_file.as_deref().map_or_else(|| Ok(self.topic.clone()), file::topics)
     }
 }
@@ -199,7 +199,7 @@ pub struct Cancel {
     all_topics: bool,
 }
 
-pub async fn run(env: Machine, command: Reassign) -> Outcome {
+pub async fn run(env: Machine, command: Reassign) -> CommandResult {
     match command {
         Reassign::Plan(args) => generate::run(&args.connect.client(env)?, &args).await,
         Reassign::Execute(args) => execute::run(&args.connect.client(env)?, &args).await,
@@ -210,7 +210,7 @@ pub async fn run(env: Machine, command: Reassign) -> Outcome {
 }
 
 /// The assignment of all partitions. A partition that is being reassigned has its target replicas.
-async fn current(client: &Client<Machine>) -> Result<Assignment, Failure> {
+async fn current(client: &Client<Machine>) -> Result<Assignment, CommandError> {
     let metadata = client.all_topics().await?;
     let moving = client.list_partition_reassignments().await?;
     let mut current = Assignment::new();
@@ -239,7 +239,7 @@ async fn unknown_topics(
 }
 
 /// Removes the throttles of the brokers and of the topics of `partitions`, unless a reassignment is still ongoing.
-async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> Result<(), Failure> {
+async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> Result<(), CommandError> {
     if !client.list_partition_reassignments().await?.is_empty() {
         return Ok(());
     }
@@ -250,7 +250,7 @@ async fn remove_throttles(client: &Client<Machine>, partitions: &Assignment) -> 
     Ok(())
 }
 
-async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
+async fn status(client: &Client<Machine>, args: &Status) -> CommandResult {
     let moving = client.list_partition_reassignments().await?;
     let replicas = moving.into_iter().map(|(tp, moving)| (tp, moving.target())).collect();
     let progress = progress::measure(client, &Target { replicas, ..Target::default() }).await?;
@@ -259,7 +259,7 @@ async fn status(client: &Client<Machine>, args: &Status) -> Outcome {
     Ok(0)
 }
 
-async fn verify(client: &Client<Machine>, args: &Verify) -> Outcome {
+async fn verify(client: &Client<Machine>, args: &Verify) -> CommandResult {
     let desired = file::plan(&args.plan, file::read_valid(&args.plan)?)?;
     let progress = progress::measure(client, &desired).await?;
     output::print(&progress::view(&progress), args.output)?;
@@ -269,7 +269,7 @@ async fn verify(client: &Client<Machine>, args: &Verify) -> Outcome {
     Ok(if progress.iter().all(|progress| progress.state == State::Done) { 0 } else { DIFFERENT })
 }
 
-async fn cancel(client: &Client<Machine>, args: &Cancel) -> Outcome {
+async fn cancel(client: &Client<Machine>, args: &Cancel) -> CommandResult {
     let (plan, topics) = match args.plan.as_deref().map(file::read_valid).transpose()? {
         Some(Content::Plan(plan)) => (plan, Vec::new()),
         Some(Content::Topics(topics)) => (Target::default(), topics),

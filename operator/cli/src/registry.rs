@@ -7,7 +7,7 @@ use clap::Args;
 use registry_client::{Config, Error, Registry, Version, code};
 
 use crate::connect::Connect;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::shell::quote;
 use crate::time::parse_duration;
 
@@ -23,7 +23,7 @@ pub struct RegistryUrl {
 
 impl RegistryUrl {
     /// Creates the client, with the properties and the timeout of `connect`.
-    pub fn client(&self, connect: &Connect) -> Result<Registry, Failure> {
+    pub fn client(&self, connect: &Connect) -> Result<Registry, CommandError> {
         let properties = connect.file()?;
         let lookup = |key: &str| properties.get(key).map(|property| property.value.clone());
         let url = self.schema_registry.as_deref().filter(|url| !url.is_empty());
@@ -46,12 +46,12 @@ pub struct RegistryConnect {
 
 impl RegistryConnect {
     /// Creates the client, which connects with each call.
-    pub fn client(&self) -> Result<Registry, Failure> {
+    pub fn client(&self) -> Result<Registry, CommandError> {
         self.url.client(&Connect::new(Vec::new(), self.command_config.clone(), self.request_timeout))
     }
 }
 
-impl From<Error> for Failure {
+impl From<Error> for CommandError {
     fn from(error: Error) -> Self {
         let message = error.to_string();
         match error {
@@ -70,10 +70,10 @@ impl From<Error> for Failure {
 }
 
 /// Converts the error of a call about `subject`, with a hint if it or its version does not exist.
-pub fn about(subject: &str) -> impl Fn(Error) -> Failure {
+pub fn about(subject: &str) -> impl Fn(Error) -> CommandError {
     move |error| match error.code() {
-        Some(code::SUBJECT_NOT_FOUND) => Failure::new(error.to_string(), "ottla schemas list --deleted"),
-        Some(code::VERSION_NOT_FOUND) => Failure::new(
+        Some(code::SUBJECT_NOT_FOUND) => CommandError::new(error.to_string(), "ottla schemas list --deleted"),
+        Some(code::VERSION_NOT_FOUND) => CommandError::new(
             format!("subject {subject}: {error}"),
             format!("ottla schemas versions {} --deleted", quote(subject)),
         ),

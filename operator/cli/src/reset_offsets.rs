@@ -12,7 +12,7 @@ use model::{ErrorCode, TopicPartition};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::log_range;
 use crate::output::{self, OutputArgs, Row, View, counted};
 use crate::shell::quote;
@@ -64,7 +64,7 @@ pub struct ResetOffsets {
     execute: bool,
 }
 
-pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
+pub async fn run(env: Machine, args: ResetOffsets) -> CommandResult {
     let now = env.wall_clock();
     let client = args.connect.client(env)?;
     let to = match (&args.to_datetime, args.to_offset, args.shift_by) {
@@ -80,7 +80,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
         Some(OffsetKind::Committed) if args.share => {
             let message =
                 format!("group {} is not a share group; omit --share, or use another id", args.group_id);
-            return Err(Failure::new(message, "ottla groups list"));
+            return Err(CommandError::new(message, "ottla groups list"));
         }
         None if args.share => OffsetKind::Share,
         kind => kind.unwrap_or(OffsetKind::Committed),
@@ -96,7 +96,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
             "group {} has no committed offsets; check its id, or name topics with --topic",
             args.group_id
         );
-        return Err(Failure::new(message, "ottla groups list"));
+        return Err(CommandError::new(message, "ottla groups list"));
     }
     let bounds = bounds(&client, &partitions, &current.offsets, to).await?;
     let positions =
@@ -164,13 +164,13 @@ pub async fn run(env: Machine, args: ResetOffsets) -> Outcome {
 }
 
 /// Explains the error codes with which the coordinator rejects a commit for a group that has members.
-fn explain_commit_failure(failure: Failure, group: &str) -> Failure {
+fn explain_commit_failure(failure: CommandError, group: &str) -> CommandError {
     let codes = ["UNKNOWN_MEMBER_ID", "ILLEGAL_GENERATION", "REBALANCE_IN_PROGRESS", "NON_EMPTY_GROUP"];
     if !codes.iter().any(|code| failure.message.contains(code)) {
         return failure;
     }
     let message = format!("group {group} has members; stop them first ({})", failure.message);
-    Failure { message, next: format!("ottla groups describe {} --members", quote(group)), ..failure }
+    CommandError { message, next: format!("ottla groups describe {} --members", quote(group)), ..failure }
 }
 
 /// The partitions in scope.
@@ -178,7 +178,7 @@ async fn partitions(
     client: &Client<Machine>,
     args: &ResetOffsets,
     committed: impl Iterator<Item = &TopicPartition>,
-) -> Result<Vec<TopicPartition>, Failure> {
+) -> Result<Vec<TopicPartition>, CommandError> {
     if args.all_topics {
         return Ok(committed.cloned().collect());
     }

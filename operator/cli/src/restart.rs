@@ -5,7 +5,7 @@ use std::time::SystemTime;
 use clap::Args;
 use plan::cluster::{CANCEL_RESTART, RESTART};
 
-use crate::failure::{Outcome, note};
+use crate::failure::{CommandResult, note};
 use crate::kubectl::Kubectl;
 
 /// Restart the nodes of a cluster on Kubernetes one at a time, waiting before each until it is safe for its partitions.
@@ -28,7 +28,7 @@ pub struct Restart {
     kubectl: Kubectl,
 }
 
-pub async fn run(args: Restart) -> Outcome {
+pub async fn run(args: Restart) -> CommandResult {
     let Restart { cluster, pod, cancel, kubectl } = args;
     let resource = match pod {
         Some(pod) => format!("pod/{pod}"),

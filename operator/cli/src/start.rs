@@ -19,7 +19,7 @@ use local::{BROKER, Program};
 use model::properties::{Place, Properties, escape_value};
 use server::config::Settings;
 
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::programs;
 use variables::Configuration;
 
@@ -47,8 +47,8 @@ fn name_and_value(text: &str) -> Result<(String, String), &'static str> {
     pair.map(|(name, value)| (name.to_owned(), value.to_owned())).ok_or("write it as NAME=VALUE")
 }
 
-pub async fn run(env: Machine, args: Start) -> Outcome {
-    let invalid = |message: String| Failure::new(message, "");
+pub async fn run(env: Machine, args: Start) -> CommandResult {
+    let invalid = |message: String| CommandError::new(message, "");
     // The JAAS reader and the broker take some variables from the environment themselves.
     if !args.variables.is_empty() {
         let again = |own| Command::new(own).arg0("ottla").arg("start").envs(args.variables).exec();

@@ -15,7 +15,7 @@ use env::machine::Machine;
 use serde_json::{Value, json};
 
 use crate::connect::Connect;
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::kubectl::Kubectl;
 use crate::{invocation, output};
 
@@ -65,9 +65,10 @@ enum Format {
     Json,
 }
 
-pub async fn run(env: Machine, args: Status) -> Outcome {
+pub async fn run(env: Machine, args: Status) -> CommandResult {
     // An error may quote a resource or a broker.
-    let printable = |failure: Failure| Failure { message: screen::printable(&failure.message), ..failure };
+    let printable =
+        |failure: CommandError| CommandError { message: screen::printable(&failure.message), ..failure };
     let clusters = match args.brokers().await {
         Some(connect) => vec![brokers::summary(&connect.client(env)?).await.map_err(printable)?],
         None => {

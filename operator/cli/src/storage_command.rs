@@ -17,7 +17,7 @@ use serde_json::json;
 use storage::MetaProperties;
 use wire::MetadataRecord;
 
-use crate::failure::{self, Failure, Outcome};
+use crate::failure::{self, CommandError, CommandResult};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::shell;
 use config::Config;
@@ -59,7 +59,7 @@ pub struct Info {
   ottla storage random-uuid")]
 pub struct RandomUuid {}
 
-pub async fn run(env: Machine, command: Storage) -> Outcome {
+pub async fn run(env: Machine, command: Storage) -> CommandResult {
     match command {
         Storage::Format(args) => format::run(env, args).await,
         Storage::Info(args) => info(env, args).await,
@@ -70,14 +70,14 @@ pub async fn run(env: Machine, command: Storage) -> Outcome {
     }
 }
 
-async fn info(env: Machine, args: Info) -> Outcome {
+async fn info(env: Machine, args: Info) -> CommandResult {
     let dirs = Config::read(args.config.as_deref())?.directories(&args.log_dir)?.all;
     let mut rows = Vec::new();
     let mut owners = Vec::new();
     let mut is_healthy = true;
     for dir in dirs {
         let unreadable = |error: &dyn std::fmt::Display| {
-            Failure::new(error.to_string(), format!("ls -la {}", shell::path(&dir)))
+            CommandError::new(error.to_string(), format!("ls -la {}", shell::path(&dir)))
         };
         let path = dir.display().to_string();
         let Some(meta) = MetaProperties::read(&env, &dir).await.map_err(|error| unreadable(&error))? else {

@@ -13,7 +13,7 @@ use registry_client::{StoredSchema, Version};
 use schemas::SchemaId;
 use serde_json::json;
 
-use crate::failure::{Failure, Outcome};
+use crate::failure::{CommandError, CommandResult};
 use crate::output::{self, Format, OutputArgs, Row, View, join};
 use crate::registry::{RegistryConnect, about};
 
@@ -96,7 +96,7 @@ pub struct Get {
     output: OutputArgs,
 }
 
-pub async fn run(command: Schemas) -> Outcome {
+pub async fn run(command: Schemas) -> CommandResult {
     match command {
         Schemas::List(args) => list(args).await,
         Schemas::Versions(args) => versions(args).await,
@@ -109,7 +109,7 @@ pub async fn run(command: Schemas) -> Outcome {
     }
 }
 
-async fn list(args: List) -> Outcome {
+async fn list(args: List) -> CommandResult {
     let registry = args.connect.client()?;
     let prefix = args.prefix.as_deref();
     let mut live = registry.subjects(prefix, false).await?;
@@ -129,7 +129,7 @@ async fn list(args: List) -> Outcome {
     Ok(0)
 }
 
-async fn versions(args: Versions) -> Outcome {
+async fn versions(args: Versions) -> CommandResult {
     let registry = args.connect.client()?;
     let subject = args.subject.as_str();
     let all = registry.versions(subject, args.deleted).await.map_err(about(subject))?;
@@ -157,7 +157,7 @@ async fn versions(args: Versions) -> Outcome {
     Ok(0)
 }
 
-async fn get(args: Get) -> Outcome {
+async fn get(args: Get) -> CommandResult {
     let registry = args.connect.client()?;
     let subject = args.subject.unwrap_or_default();
     let stored = match args.id {
@@ -174,7 +174,7 @@ async fn get(args: Get) -> Outcome {
 /// Only `versions --deleted` has the last column.
 const COLUMNS: [&str; 6] = ["SUBJECT", "VERSION", "ID", "TYPE", "REFERENCES", "DELETED"];
 
-fn print(stored: &StoredSchema, args: OutputArgs) -> Result<(), Failure> {
+fn print(stored: &StoredSchema, args: OutputArgs) -> Result<(), CommandError> {
     let columns = &COLUMNS[..COLUMNS.len() - 1];
     output::print(&View { kind: "Schema", columns, wide_columns: &[], rows: vec![row(stored)] }, args)
 }

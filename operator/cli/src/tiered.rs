@@ -11,7 +11,7 @@ mod walk;
 use clap::Subcommand;
 use env::machine::Machine;
 
-use crate::failure::Outcome;
+use crate::failure::CommandResult;
 
 /// Show the state of tiered storage, verify a bucket, and export its topics.
 #[derive(Debug, Subcommand)]
@@ -25,7 +25,7 @@ pub enum Remote {
     Export(export::Export),
 }
 
-pub async fn run(env: Machine, command: Remote) -> Outcome {
+pub async fn run(env: Machine, command: Remote) -> CommandResult {
     match command {
         Remote::Status(args) => status::run(env, args).await,
         Remote::Verify(args) => verify::run(args).await,

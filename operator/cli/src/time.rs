@@ -9,7 +9,7 @@ use jiff::civil::{self, DateTime};
 use jiff::fmt::friendly::SpanParser;
 use model::TimestampMs;
 
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 use crate::output::counted;
 pub use parse::parse_time;
 
@@ -37,9 +37,9 @@ pub fn read_option(
     option: &str,
     text: &str,
     now: TimestampMs,
-) -> Result<TimestampMs, Failure> {
+) -> Result<TimestampMs, CommandError> {
     let time = parse_time(text, now).map_err(|reason| {
-        Failure::usage(format!("{option} '{text}': {reason}"), format!("{command} --help"))
+        CommandError::usage(format!("{option} '{text}': {reason}"), format!("{command} --help"))
     })?;
     note(&format!("{option} {text} is {} ({})", format_time(time), relative(time, now)));
     Ok(time)

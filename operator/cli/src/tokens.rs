@@ -11,7 +11,7 @@ use security::{Principal, Secret};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::shell::quote;
 use crate::time::{format_time, parse_duration};
@@ -107,7 +107,7 @@ fn period(text: &str) -> Result<Duration, String> {
         .ok_or_else(|| "it must be at least 1ms".to_owned())
 }
 
-pub async fn run(env: Machine, command: Tokens) -> Outcome {
+pub async fn run(env: Machine, command: Tokens) -> CommandResult {
     let now = env.wall_clock();
     match command {
         Tokens::Create(Create { connect, owner, renewer, max_lifetime, output }) => {
@@ -116,9 +116,9 @@ pub async fn run(env: Machine, command: Tokens) -> Outcome {
             let token = created.map_err(|error| match (error.code(), &owner) {
                 (Some(model::ErrorCode::DelegationTokenAuthorizationFailed), Some(owner)) => {
                     let grant = "ottla acls add --allow USER --operation create-tokens --user-principal";
-                    Failure::new(error.to_string(), format!("{grant} {}", quote(owner.as_str())))
+                    CommandError::new(error.to_string(), format!("{grant} {}", quote(owner.as_str())))
                 }
-                (Some(model::ErrorCode::InvalidPrincipalType), None) => Failure::new(
+                (Some(model::ErrorCode::InvalidPrincipalType), None) => CommandError::new(
                     "this login is the cluster's own and not a user, so it cannot own a token; add --owner",
                     "ottla tokens create --owner USER",
                 ),
@@ -149,7 +149,7 @@ pub async fn run(env: Machine, command: Tokens) -> Outcome {
 }
 
 /// A principal that may change a token may describe it, so its secret need not be on the command line.
-async fn hmac_of(client: &Client<Machine>, id: &str) -> Result<Secret, Failure> {
+async fn hmac_of(client: &Client<Machine>, id: &str) -> Result<Secret, CommandError> {
     let token = client.describe_delegation_tokens(None).await?.into_iter().find(|token| token.id == id);
     token.map(|token| token.hmac).ok_or_else(|| {
         let message = if id.ends_with("==") {
@@ -157,7 +157,7 @@ async fn hmac_of(client: &Client<Machine>, id: &str) -> Result<Secret, Failure> 
         } else {
             format!("token {} does not exist, or you are neither its owner nor a renewer", quote(id))
         };
-        Failure::new(message, "ottla tokens list")
+        CommandError::new(message, "ottla tokens list")
     })
 }
 

@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 use crate::configs::{self, values};
 use crate::connect::Connect;
 use crate::export::{self, Export};
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output::{self, Format, OutputArgs, Row, View, counted, join};
 use crate::partition_health::HealthFilter;
 use crate::{precheck, shell};
@@ -166,7 +166,7 @@ pub fn key_value(text: &str) -> Result<(String, String), String> {
 pub async fn named_partitions(
     client: &Client<Machine>,
     names: &[String],
-) -> Result<Vec<TopicPartition>, Failure> {
+) -> Result<Vec<TopicPartition>, CommandError> {
     let mut partitions = Vec::new();
     for name in names {
         let (topic, indexes) =
@@ -181,7 +181,7 @@ pub async fn named_partitions(
                 index.parse().map(PartitionIndex).ok().filter(|index| known.partition(*index).is_some());
             let index = index.ok_or_else(|| {
                 let next = format!("ottla topics describe {topic}");
-                Failure::usage(format!("'{name}' does not name existing partitions of {topic}"), next)
+                CommandError::usage(format!("'{name}' does not name existing partitions of {topic}"), next)
             })?;
             partitions.push(TopicPartition::new(topic, index));
         }
@@ -189,7 +189,7 @@ pub async fn named_partitions(
     Ok(partitions)
 }
 
-pub async fn run(env: Machine, command: Topics) -> Outcome {
+pub async fn run(env: Machine, command: Topics) -> CommandResult {
     match command {
         Topics::Create(args) => create(args.connect.client(env)?, args).await,
         Topics::List(args) => list(args.connect.client(env)?, args).await,
@@ -202,14 +202,14 @@ pub async fn run(env: Machine, command: Topics) -> Outcome {
     }
 }
 
-async fn create(client: Client<Machine>, args: Create) -> Outcome {
+async fn create(client: Client<Machine>, args: Create) -> CommandResult {
     let assignments = args
         .replica_assignment
         .iter()
         .map(|replicas| replicas.split(':').map(|id| id.parse().map(NodeId)).collect::<Result<Vec<_>, _>>())
         .collect::<Result<Vec<_>, _>>()
         .map_err(|_| {
-            Failure::usage(
+            CommandError::usage(
                 "--replica-assignment expects node ids such as 1:2,2:3",
                 "ottla topics create --help",
             )
@@ -254,7 +254,7 @@ pub fn report_outcomes<K: std::fmt::Display, V>(
     outcomes: Vec<(K, Result<V, ClientError>)>,
     done: impl Fn(&K) -> String,
     tolerate: impl Fn(&K, &ClientError) -> Option<String>,
-) -> Outcome {
+) -> CommandResult {
     let mut failed: Vec<ClientError> = Vec::new();
     for (key, outcome) in outcomes {
         match outcome {
@@ -273,7 +273,7 @@ pub fn report_outcomes<K: std::fmt::Display, V>(
     Err(last.into())
 }
 
-async fn list(client: Client<Machine>, args: List) -> Outcome {
+async fn list(client: Client<Machine>, args: List) -> CommandResult {
     let metadata = client.all_topics().await?;
     let topics = metadata.topics.values().filter(|topic| args.internal || !topic.is_internal);
     let rows = topics.map(|topic| {
@@ -317,7 +317,7 @@ async fn warn_of_unresponsive(client: &Client<Machine>) {
     }
 }
 
-async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
+async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
     let names = if args.names.is_empty() {
         client.all_topics().await?.topics.keys().cloned().collect()
     } else {
@@ -453,11 +453,11 @@ fn partitions_view(topic: &DescribedTopic) -> View {
     }
 }
 
-async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
+async fn alter(client: Client<Machine>, args: Alter) -> CommandResult {
     if args.partitions.is_some() {
         let question = (!args.yes && !args.validate_only).then_some("Add partitions?");
         if internal::is_growth_declined(&client, [args.name.as_str()], question).await {
-            return Err(Failure::new("the topic was not altered", ""));
+            return Err(CommandError::new("the topic was not altered", ""));
         }
     }
 
@@ -498,7 +498,7 @@ async fn alter(client: Client<Machine>, args: Alter) -> Outcome {
     Ok(0)
 }
 
-async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
+async fn delete(client: Client<Machine>, args: Delete) -> CommandResult {
     let names = precheck::distinct(&args.names);
     if names.len() > 1 && !args.if_exists {
         precheck::fail_on(precheck::errors(client.describe_topics(&names).await), "no topic was deleted")?;
@@ -511,7 +511,7 @@ async fn delete(client: Client<Machine>, args: Delete) -> Outcome {
     )
     .await
     {
-        return Err(Failure::new(
+        return Err(CommandError::new(
             "no topic was deleted",
             format!("ottla topics delete {} --yes", shell::join(&names)),
         ));

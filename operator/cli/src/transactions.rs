@@ -11,7 +11,7 @@ use model::{Offset, ProducerId, TopicPartition};
 use serde_json::{Value, json};
 
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::hints;
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::precheck;
@@ -135,7 +135,7 @@ pub struct Abort {
     yes: bool,
 }
 
-pub async fn run(env: Machine, command: Transactions) -> Outcome {
+pub async fn run(env: Machine, command: Transactions) -> CommandResult {
     match command {
         Transactions::List(args) => list(args.connect.client(env)?, args).await,
         Transactions::Describe(args) => describe(args.connect.client(env)?, args).await,
@@ -148,7 +148,7 @@ pub async fn run(env: Machine, command: Transactions) -> Outcome {
                 (None, Some(name), Some(start)) => {
                     abort_hanging(&client, name, Offset(start), args.yes).await
                 }
-                _ => Err(Failure::usage(
+                _ => Err(CommandError::usage(
                     "name a partition and --start-offset",
                     "ottla transactions abort --help",
                 )),
@@ -157,7 +157,7 @@ pub async fn run(env: Machine, command: Transactions) -> Outcome {
     }
 }
 
-async fn list(client: Client<Machine>, args: List) -> Outcome {
+async fn list(client: Client<Machine>, args: List) -> CommandResult {
     if let Some(age) = args.older_than {
         let time = format_time(time::before(client.env().wall_clock(), age));
         note(&format!("--older-than selects the transactions that began before {time}"));
@@ -187,7 +187,7 @@ async fn list(client: Client<Machine>, args: List) -> Outcome {
     Ok(0)
 }
 
-async fn describe(client: Client<Machine>, args: Describe) -> Outcome {
+async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
     let mut rows = Vec::new();
     for id in precheck::distinct(&args.ids) {
         rows.push(transaction_row(client.describe_transaction(&id).await?));
@@ -254,7 +254,7 @@ fn producer_row(partition: &TopicPartition, producer: &ActiveProducer) -> Row {
     }
 }
 
-async fn producers(client: Client<Machine>, args: Producers) -> Outcome {
+async fn producers(client: Client<Machine>, args: Producers) -> CommandResult {
     let mut rows = Vec::new();
     for (partition, producers) in client.describe_producers(&selected(&client, &args.partitions).await?).await
     {
@@ -266,7 +266,7 @@ async fn producers(client: Client<Machine>, args: Producers) -> Outcome {
 }
 
 /// The named partitions, or all, in order.
-async fn selected(client: &Client<Machine>, names: &[String]) -> Result<Vec<TopicPartition>, Failure> {
+async fn selected(client: &Client<Machine>, names: &[String]) -> Result<Vec<TopicPartition>, CommandError> {
     let mut partitions = named_partitions(client, names).await?;
     if names.is_empty() {
         for topic in client.all_topics().await?.topics.values() {
@@ -280,7 +280,7 @@ async fn selected(client: &Client<Machine>, names: &[String]) -> Result<Vec<Topi
     Ok(partitions)
 }
 
-async fn find_hanging(client: Client<Machine>, args: FindHanging) -> Outcome {
+async fn find_hanging(client: Client<Machine>, args: FindHanging) -> CommandResult {
     let mut hanging = client.find_hanging_transactions(&selected(&client, &args.partitions).await?).await?;
     if let Some(idle_for) = args.idle_for {
         let now = client.env().wall_clock();
@@ -309,23 +309,28 @@ async fn find_hanging(client: Client<Machine>, args: FindHanging) -> Outcome {
     Ok(DIFFERENT)
 }
 
-async fn abort_hanging(client: &Client<Machine>, name: &str, start: Offset, is_confirmed: bool) -> Outcome {
+async fn abort_hanging(
+    client: &Client<Machine>,
+    name: &str,
+    start: Offset,
+    is_confirmed: bool,
+) -> CommandResult {
     let partitions = named_partitions(client, &[name.to_owned()]).await?;
     let [partition] = &partitions[..] else {
         let message = format!("'{name}' names several partitions; name one as TOPIC:PARTITION");
-        return Err(Failure::usage(message, format!("ottla transactions find-hanging {name}")));
+        return Err(CommandError::usage(message, format!("ottla transactions find-hanging {name}")));
     };
     let all = client.find_hanging_transactions(&partitions).await?;
     let Some(hanging) = all.iter().find(|found| found.producer.transaction_start == Some(start)) else {
         let open = client.open_transactions(partition).await?;
         return Err(match open.iter().find(|open| open.first_offset == start) {
-            Some(open) => Failure::new(
+            Some(open) => CommandError::new(
                 format!(
                     "the transaction at offset {start} of {partition} is not hanging: its coordinator will end it. To abort it in all its partitions, use --transactional-id"
                 ),
                 format!("ottla transactions list --producer-id {}", open.producer_id),
             ),
-            None => Failure::new(
+            None => CommandError::new(
                 format!("no open transaction starts at offset {start} of {partition}"),
                 format!("ottla transactions producers {name}"),
             ),
@@ -335,7 +340,7 @@ async fn abort_hanging(client: &Client<Machine>, name: &str, start: Offset, is_c
         format!("the transaction of producer {} at offset {start} of {partition}", hanging.producer.id);
     if !is_confirmed {
         let next = format!("ottla transactions abort {name} --start-offset {start} --yes");
-        return Err(Failure::usage(
+        return Err(CommandError::usage(
             format!("nothing was changed: aborting {what} discards its records"),
             next,
         ));
@@ -345,19 +350,19 @@ async fn abort_hanging(client: &Client<Machine>, name: &str, start: Offset, is_c
     Ok(0)
 }
 
-async fn abort_by_id(client: &Client<Machine>, id: &str, is_confirmed: bool) -> Outcome {
+async fn abort_by_id(client: &Client<Machine>, id: &str, is_confirmed: bool) -> CommandResult {
     let transaction = client.describe_transaction(id).await?;
     if transaction.state != "Ongoing" {
         let message =
             format!("transactional id {id} has no ongoing transaction: its state is {}", transaction.state);
-        return Err(Failure::new(message, format!("ottla transactions describe {}", quote(id))));
+        return Err(CommandError::new(message, format!("ottla transactions describe {}", quote(id))));
     }
     if !is_confirmed {
         let partitions = output::counted(transaction.partitions.len(), "partition");
         let message = format!(
             "nothing was changed: aborting {id} discards its records in {partitions} and fences its producer"
         );
-        return Err(Failure::usage(
+        return Err(CommandError::usage(
             message,
             format!("ottla transactions abort --transactional-id {} --yes", quote(id)),
         ));

@@ -14,7 +14,7 @@ use local::{ConnectRuntime, Event, Input, Network, Ready, UpError, UpOptions};
 use serde_json::json;
 
 use crate::example::Manifest;
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output;
 use crate::shell::quote;
 use crate::time::parse_duration;
@@ -99,7 +99,7 @@ pub fn quickstart(ready_timeout: Duration) -> UpOptions {
     }
 }
 
-pub async fn run(env: Machine, args: Up) -> Outcome {
+pub async fn run(env: Machine, args: Up) -> CommandResult {
     let quickstart = quickstart(args.ready_timeout);
     let restore = args.restore.options(env::Env::wall_clock(&env))?;
     let bare = || local::bare_restore(restore.is_some(), args.data_dir.as_deref());
@@ -221,21 +221,21 @@ fn cluster_text(ready: &Ready) -> String {
 }
 
 /// Prints the errors of a manifest, one per line, except the last, which is returned as the failure.
-pub fn file_failure(errors: &[FileError], next: &str) -> Failure {
+pub fn file_failure(errors: &[FileError], next: &str) -> CommandError {
     let mut lines: Vec<String> = errors.iter().take(FILE_ERRORS_MAX).map(ToString::to_string).collect();
     if errors.len() > FILE_ERRORS_MAX {
         lines.push(format!("the first {FILE_ERRORS_MAX} of {} errors are shown", errors.len()));
     }
     let last = lines.pop().unwrap_or_default();
     for line in lines {
-        failure::print(&Failure::new(line, next));
+        failure::print(&CommandError::new(line, next));
     }
-    Failure::new(last, next)
+    CommandError::new(last, next)
 }
 
 /// [`file_failure`] for a file that should have Ottla's resources. Each error says what to change, so only a file of
 /// Strimzi's has a hint.
-pub fn manifest_failure(errors: &[FileError]) -> Failure {
+pub fn manifest_failure(errors: &[FileError]) -> CommandError {
     let lacks_resources = |error: &&FileError| {
         ["there is no resource of", "there is no KafkaCluster"]
             .iter()
@@ -256,21 +256,21 @@ pub fn manifest_failure(errors: &[FileError]) -> Failure {
         "{}:{}: the file has Strimzi's resources, which must be converted first",
         error.file, error.line
     );
-    Failure::new(message, format!("ottla import strimzi -f {}", quote(file)))
+    CommandError::new(message, format!("ottla import strimzi -f {}", quote(file)))
 }
 
 /// Converts an error of `up`, and prints the last log lines of a broker that has exited.
-pub fn failed(error: UpError) -> Failure {
+pub fn failed(error: UpError) -> CommandError {
     let message = error.to_string();
     match error {
         UpError::File(errors) => manifest_failure(&errors),
         UpError::BrokerExited { log, last_lines, .. } => {
             last_lines.iter().for_each(|line| note(line));
-            Failure::new(message, format!("less {}", quote(&log.to_string_lossy())))
+            CommandError::new(message, format!("less {}", quote(&log.to_string_lossy())))
         }
         UpError::Timeout(_) => {
-            Failure { exit: failure::TIMEOUT, ..Failure::new(message, "ottla up --verbose") }
+            CommandError { exit: failure::TIMEOUT, ..CommandError::new(message, "ottla up --verbose") }
         }
-        UpError::Other { next, .. } => Failure::new(message, next),
+        UpError::Other { next, .. } => CommandError::new(message, next),
     }
 }

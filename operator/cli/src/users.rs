@@ -15,7 +15,7 @@ use serde_json::json;
 
 use crate::confirm::is_declined;
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::shell::quote;
 
@@ -83,10 +83,10 @@ fn mechanism(name: &str) -> Result<ScramMechanism, String> {
     ScramMechanism::from_name(name).ok_or_else(|| "use scram-sha-512 or scram-sha-256".to_owned())
 }
 
-pub async fn run(env: Machine, command: Users) -> Outcome {
+pub async fn run(env: Machine, command: Users) -> CommandResult {
     match command {
         Users::Set(Set { connect, name, password_file, mechanism, iterations }) => {
-            let usage = |message: String| Failure::usage(message, "ottla users set --help");
+            let usage = |message: String| CommandError::usage(message, "ottla users set --help");
             if name.starts_with("User:") {
                 return Err(usage("give the user's name without the User: prefix".to_owned()));
             }
@@ -101,7 +101,7 @@ pub async fn run(env: Machine, command: Users) -> Outcome {
             if !warnings.is_empty() && !yes && is_declined(&format!("Delete the password of user {name}?")) {
                 let only = mechanism.map(|only| format!(" --mechanism {only}")).unwrap_or_default();
                 let next = format!("ottla users delete {}{only} --yes", quote(&name));
-                return Err(Failure::new(format!("user {name} was not deleted"), next));
+                return Err(CommandError::new(format!("user {name} was not deleted"), next));
             }
             let mut is_found = false;
             for mechanism in
@@ -115,7 +115,10 @@ pub async fn run(env: Machine, command: Users) -> Outcome {
                 note(&format!("deleted the {mechanism} password of user {name}"));
             }
             if !is_found {
-                return Err(Failure::new(format!("user {name} has no such password"), "ottla users list"));
+                return Err(CommandError::new(
+                    format!("user {name} has no such password"),
+                    "ottla users list",
+                ));
             }
         }
         Users::List(List { connect, output }) => {

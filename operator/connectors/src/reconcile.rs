@@ -1,17 +1,21 @@
 //! Carries out the plan of one `KafkaConnector`.
 
 use jiff::Timestamp;
-use plan::connectors::{Config, Failure, KafkaConnector, Live, Outcome, Plan, RestartScope, Step, Workers};
+use plan::connectors::{
+    Config, ConnectorError, ConnectorOutcome, KafkaConnector, Live, Plan, RestartScope, Step, Workers,
+};
 
 use crate::{Connect, Error};
 
-impl From<Error> for Failure {
+impl From<Error> for ConnectorError {
     fn from(error: Error) -> Self {
         match error {
-            Error::Refused { status: 404 | 409, .. } => Failure::Busy,
-            Error::Refused { status: 400..500, message } => Failure::Refused(message),
-            Error::Refused { message, .. } if message.contains("rebalance is expected") => Failure::Busy,
-            error => Failure::Unavailable(error.to_string()),
+            Error::Refused { status: 404 | 409, .. } => ConnectorError::Busy,
+            Error::Refused { status: 400..500, message } => ConnectorError::Refused(message),
+            Error::Refused { message, .. } if message.contains("rebalance is expected") => {
+                ConnectorError::Busy
+            }
+            error => ConnectorError::Unavailable(error.to_string()),
         }
     }
 }
@@ -24,7 +28,7 @@ impl Connect {
         listed: Option<&Live>,
         workers: &Workers,
         clock: impl Fn() -> Timestamp,
-    ) -> Outcome {
+    ) -> ConnectorOutcome {
         let mut connector = connector.clone();
         let observed_at = clock();
         let live = match self.observe(&mut connector, listed).await {
@@ -67,7 +71,7 @@ impl Connect {
         connector: &KafkaConnector,
         plan: &Plan,
         config: &Config,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), ConnectorError> {
         let name = &connector.name;
         for step in &plan.steps {
             if matches!(step, Step::Create | Step::Configure) {
@@ -86,13 +90,13 @@ impl Connect {
         Ok(())
     }
 
-    async fn check(&self, class: &str, config: &Config) -> Result<(), Failure> {
+    async fn check(&self, class: &str, config: &Config) -> Result<(), ConnectorError> {
         let failure = match self.validate(class, config).await {
             Ok(errors) if errors.is_empty() => return Ok(()),
-            Ok(errors) => Failure::Invalid(errors),
+            Ok(errors) => ConnectorError::Invalid(errors),
             // A plugin whose validation throws an exception causes a 500, as a timeout does.
             Err(Error::Refused { status: 400 | 404 | 500, message }) if !message.contains("timed out") => {
-                Failure::Refused(message)
+                ConnectorError::Refused(message)
             }
             Err(error) => return Err(error.into()),
         };
@@ -103,6 +107,6 @@ impl Connect {
             let simple = full.rsplit(['.', '$']).next().unwrap_or_default();
             [full, simple, simple.trim_end_matches("Connector")].contains(&class)
         };
-        Err(if installed.iter().any(is_named) { failure } else { Failure::UnknownClass(installed) })
+        Err(if installed.iter().any(is_named) { failure } else { ConnectorError::UnknownClass(installed) })
     }
 }

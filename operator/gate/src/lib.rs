@@ -25,7 +25,7 @@ pub use reassignment::{
     replication_factor, set_throttles, start_reassignments, validate_throttles,
 };
 pub use stop::{
-    MayShutDown, MayStartEmpty, MayStop, Obstacle, Refusal, Stop, may_shut_down, may_start_empty, may_stop,
-    unavailable_partitions,
+    MayShutDown, MayStartEmpty, MayStop, Obstacle, Stop, StopRefusal, may_shut_down, may_start_empty,
+    may_stop, unavailable_partitions,
 };
 pub use voters::{VoterChange, change_voters};

@@ -39,7 +39,7 @@ impl MayStop {
 
 /// Why nodes may not stop now.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub enum StopRefusal {
     /// Stopping them is unsafe.
     Obstacle(Obstacle),
     /// The brokers could not be queried.
@@ -143,11 +143,11 @@ fn wait_for(f: &mut fmt::Formatter<'_>, role: &str, missing: &BTreeSet<NodeId>) 
     write!(f, ": {role} {ids} has to catch up first")
 }
 
-impl fmt::Display for Refusal {
+impl fmt::Display for StopRefusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Refusal::Obstacle(obstacle) => obstacle.fmt(f),
-            Refusal::Unknown(error) => write!(f, "failed to query the brokers: {error}"),
+            StopRefusal::Obstacle(obstacle) => obstacle.fmt(f),
+            StopRefusal::Unknown(error) => write!(f, "failed to query the brokers: {error}"),
         }
     }
 }
@@ -156,7 +156,7 @@ impl fmt::Display for Refusal {
 /// the metadata quorum a caught-up majority. `client` is `None` if there is no address to connect to.
 ///
 /// If no node is ready and none can be reached, the cluster is already down, and any node may stop.
-pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result<MayStop, Refusal> {
+pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result<MayStop, StopRefusal> {
     let proof = MayStop { nodes: stop.nodes.clone() };
     if !stop.are_running {
         return Ok(proof);
@@ -168,11 +168,11 @@ pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result
     };
     match view {
         Ok(view) => match view.obstacle(stop) {
-            Some(obstacle) => Err(Refusal::Obstacle(obstacle)),
+            Some(obstacle) => Err(StopRefusal::Obstacle(obstacle)),
             None => Ok(proof),
         },
         Err(error) if !stop.is_any_ready && (client.is_none() || is_unreachable(&error)) => Ok(proof),
-        Err(error) => Err(Refusal::Unknown(error)),
+        Err(error) => Err(StopRefusal::Unknown(error)),
     }
 }
 
@@ -186,14 +186,14 @@ pub async fn may_shut_down<E: Env>(
     client: Option<&Client<E>>,
     nodes: &BTreeSet<NodeId>,
     allows_unavailable: bool,
-) -> Result<MayShutDown, Refusal> {
+) -> Result<MayShutDown, StopRefusal> {
     if let Some(client) = client.filter(|_| !allows_unavailable) {
-        let partitions = view::partitions(client, nodes).await.map_err(Refusal::Unknown)?;
+        let partitions = view::partitions(client, nodes).await.map_err(StopRefusal::Unknown)?;
         for partition in partitions {
             let missing = partition.replicas.difference(&partition.in_sync);
             let missing: BTreeSet<NodeId> = missing.filter(|id| nodes.contains(id)).copied().collect();
             if !missing.is_empty() {
-                return Err(Refusal::Obstacle(Obstacle::OutOfSync {
+                return Err(StopRefusal::Obstacle(Obstacle::OutOfSync {
                     topic_partition: partition.topic_partition,
                     missing,
                 }));
@@ -209,15 +209,15 @@ pub struct MayStartEmpty(());
 
 /// Checks whether a node that lost its volume may start with an empty one: each of its partitions must have another
 /// leader, and the quorum must have a majority without it.
-pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result<MayStartEmpty, Refusal> {
-    let metadata = client.all_topics().await.map_err(Refusal::Unknown)?;
+pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result<MayStartEmpty, StopRefusal> {
+    let metadata = client.all_topics().await.map_err(StopRefusal::Unknown)?;
     for (name, topic) in &metadata.topics {
         let hosted = topic.partitions.iter().filter(|partition| partition.replicas.contains(&node));
         if let Some(lost) =
             hosted.into_iter().find(|partition| [node, NodeId::NONE].contains(&partition.leader))
         {
             let topic_partition = TopicPartition::new(name.clone(), lost.index);
-            return Err(Refusal::Obstacle(Obstacle::NoOtherLeader { topic_partition }));
+            return Err(StopRefusal::Obstacle(Obstacle::NoOtherLeader { topic_partition }));
         }
     }
     let stop = Stop {

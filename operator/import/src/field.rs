@@ -7,7 +7,7 @@ use api::{FileError, Place};
 use serde_json::{Map, Value};
 
 use crate::hints::{self, Hint};
-use crate::{Note, Outcome};
+use crate::{FieldOutcome, Note};
 
 /// The most keys of one mapping. Finding the line of a key takes time for each other key.
 const KEYS_MAX: usize = 5000;
@@ -84,7 +84,7 @@ impl Source {
         self.place.error_at(path, message)
     }
 
-    pub(crate) fn note(&self, outcome: Outcome, path: &str, message: impl Into<String>) {
+    pub(crate) fn note(&self, outcome: FieldOutcome, path: &str, message: impl Into<String>) {
         self.notes.borrow_mut().push(Note { outcome, at: self.error_at(path, message) });
     }
 
@@ -210,7 +210,7 @@ impl<'a> Field<'a> {
     pub(crate) fn dropped(&self, reason: impl Into<String>) {
         if self.exists() {
             self.mark();
-            self.source.note(Outcome::Dropped, &self.path, reason);
+            self.source.note(FieldOutcome::Dropped, &self.path, reason);
         }
     }
 
@@ -230,13 +230,13 @@ impl<'a> Field<'a> {
 
     /// Notes a difference. The field's own fields must still be converted.
     pub(crate) fn changed(&self, message: impl Into<String>) {
-        self.source.note(Outcome::Changed, &self.path, message);
+        self.source.note(FieldOutcome::Changed, &self.path, message);
     }
 
     /// Notes that the field is not converted, and that the result is incomplete without it.
     pub(crate) fn needs_edit(&self, message: impl Into<String>) {
         self.mark();
-        self.source.note(Outcome::NeedsEdit, &self.path, message);
+        self.source.note(FieldOutcome::NeedsEdit, &self.path, message);
     }
 
     fn report_unused(&self) {

@@ -37,7 +37,7 @@ pub use yaml::one_line;
 
 /// What became of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum FieldOutcome {
     /// It is not in the result.
     Dropped,
     /// It is in the result with another meaning or value.
@@ -50,7 +50,7 @@ pub enum Outcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Note {
     /// What became of it.
-    pub outcome: Outcome,
+    pub outcome: FieldOutcome,
     /// Its place in the input, and the explanation.
     pub at: FileError,
 }
@@ -58,9 +58,9 @@ pub struct Note {
 impl fmt::Display for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let outcome = match self.outcome {
-            Outcome::Dropped => "dropped",
-            Outcome::Changed => "changed",
-            Outcome::NeedsEdit => "needs an edit",
+            FieldOutcome::Dropped => "dropped",
+            FieldOutcome::Changed => "changed",
+            FieldOutcome::NeedsEdit => "needs an edit",
         };
         let line = FileError { message: format!("{outcome}: {}", self.at.message), ..self.at.clone() };
         f.write_str(&yaml::one_line(&line.to_string()))
@@ -201,7 +201,7 @@ fn note_refusal(source: &Source, resource: &Value, Violation { path, message }: 
     };
     let field = if path.is_empty() || !place.is_empty() { String::new() } else { format!("{path} of ") };
     source.note(
-        Outcome::NeedsEdit,
+        FieldOutcome::NeedsEdit,
         &place,
         format!("Ottla would refuse {field}the {kind} {name}: {message}"),
     );

@@ -191,7 +191,7 @@ impl Pod {
             allows_unavailable: true,
         };
         while self.is_broker
-            && matches!(gate::may_stop(Some(client), &stop).await, Err(gate::Refusal::Obstacle(_)))
+            && matches!(gate::may_stop(Some(client), &stop).await, Err(gate::StopRefusal::Obstacle(_)))
         {
             self.harness.pause(200..300).await;
         }

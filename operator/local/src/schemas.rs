@@ -6,7 +6,7 @@ mod register;
 use std::collections::BTreeSet;
 
 use api::{FileError, KafkaCluster, Place};
-use plan::schemas::{Failure, KafkaSchema, references_first};
+use plan::schemas::{KafkaSchema, SchemaError, references_first};
 #[cfg(feature = "schemas")]
 pub(crate) use register::register;
 use serde::Serialize;
@@ -51,7 +51,7 @@ pub(crate) fn declared(
     let schemas = ordered_schemas(schemas)?;
     match schemas.first() {
         Some((schema, place)) if cluster.spec.enabled_registry().is_none() => {
-            Err(place.error_at("spec.cluster", schema.failed(&Failure::NoRegistry).message))
+            Err(place.error_at("spec.cluster", schema.failed(&SchemaError::NoRegistry).message))
         }
         Some((_, place)) if cfg!(not(feature = "schemas")) => Err(place.error_at(
             "kind",

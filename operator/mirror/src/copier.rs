@@ -35,7 +35,7 @@ use crate::problem::Side;
 use crate::route::{Route, Routes};
 use crate::tombstones::{self, History};
 use crate::transaction::Writer;
-use commit::{Outcome, Stored, Transactions};
+use commit::{Stored, Transactions, WriterOutcome};
 pub(crate) use compare::differing;
 use convert::Contents;
 pub(crate) use convert::fuzz;
@@ -104,7 +104,7 @@ type Attempt = (TopicPartition, u64);
 enum Done<E: Env> {
     Started(Vec<(Attempt, Result<Started, Problem>)>),
     Stored(Vec<Attempt>, Result<(), ClientError>),
-    Transacted(Writer<E>, Outcome),
+    Transacted(Writer<E>, WriterOutcome),
 }
 
 struct Copier<'a, E: Env> {

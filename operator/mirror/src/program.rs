@@ -35,12 +35,12 @@ enum Exit {
 
 /// Why the process exits.
 #[derive(Debug)]
-struct Failure {
+struct FatalError {
     exit: Exit,
     lines: Vec<String>,
 }
 
-impl Failure {
+impl FatalError {
     fn new(exit: Exit, line: String) -> Self {
         Self { exit, lines: vec![line] }
     }
@@ -51,10 +51,10 @@ impl Failure {
 }
 
 /// Validates the file, and prints it with its defaults.
-fn check(env: &Machine, path: &Path) -> Result<(), Failure> {
-    let link = Link::load(env, path, &mut Files::default()).map_err(Failure::invalid)?;
+fn check(env: &Machine, path: &Path) -> Result<(), FatalError> {
+    let link = Link::load(env, path, &mut Files::default()).map_err(FatalError::invalid)?;
     writeln!(std::io::stdout(), "{:#}", serde_json::json!(link.config))
-        .map_err(|error| Failure::new(Exit::Other, format!("cannot write to standard output: {error}")))
+        .map_err(|error| FatalError::new(Exit::Other, format!("cannot write to standard output: {error}")))
 }
 
 /// Runs the worker until a signal stops it, and restarts it whenever its files change.
@@ -63,10 +63,10 @@ async fn run(
     path: PathBuf,
     http: Option<HttpAddress>,
     stop_on_stdin_eof: bool,
-) -> Result<(), Failure> {
+) -> Result<(), FatalError> {
     let mut signals = Signals::new(stop_on_stdin_eof)
-        .map_err(|error| Failure::new(Exit::Other, format!("cannot handle signals: {error}")))?;
-    let (mut reloader, mut link) = Reloader::open(env.clone(), path).map_err(Failure::invalid)?;
+        .map_err(|error| FatalError::new(Exit::Other, format!("cannot handle signals: {error}")))?;
+    let (mut reloader, mut link) = Reloader::open(env.clone(), path).map_err(FatalError::invalid)?;
     let status = Arc::new(Status::default());
     let mut listener = match http {
         Some(address) => Some(address.bind().await?),
@@ -106,7 +106,7 @@ async fn run(
                 Some(next)
             }
             () = &mut worker => {
-                return Err(Failure::new(Exit::Other, "the worker stopped unexpectedly; see its log".to_owned()));
+                return Err(FatalError::new(Exit::Other, "the worker stopped unexpectedly; see its log".to_owned()));
             }
             never = follow_certificates => never,
         };
@@ -116,7 +116,7 @@ async fn run(
                 biased;
                 () = &mut worker => break,
                 signal = signals.next() => if next.take().is_none() {
-                    return Err(Failure::new(Exit::Other, format!("{signal} ended the worker before it had stored its progress")));
+                    return Err(FatalError::new(Exit::Other, format!("{signal} ended the worker before it had stored its progress")));
                 },
             }
         }

@@ -193,7 +193,7 @@ impl Promotion {
         let mut health = None;
         let delay = self.held_since.map(|(since, is_transaction)| {
             let time = link.env().now().saturating_since(since);
-            if is_transaction { Delay::Transaction(time) } else { Delay::Failure(time) }
+            if is_transaction { Delay::Transaction(time) } else { Delay::FailedRequest(time) }
         });
         let candidate = |copy: &MirrorTopic| {
             let name = &copy.name;

@@ -71,13 +71,13 @@ fn translated_from(metadata: &str) -> Option<i64> {
 }
 
 /// A failed request, and the right that it needs.
-struct Failure {
+struct FailedRequest {
     right: String,
     error: ClientError,
 }
 
-fn needs(right: String) -> impl FnOnce(ClientError) -> Failure {
-    |error| Failure { right, error }
+fn needs(right: String) -> impl FnOnce(ClientError) -> FailedRequest {
+    |error| FailedRequest { right, error }
 }
 
 /// How far one of the opposite link's topics was read.
@@ -94,7 +94,7 @@ impl Cursor {
         (client, side): (&Client<E>, &str),
         topic: String,
         visit: impl FnMut(&[u8], &[u8]) + Send,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), FailedRequest> {
         let failed = needs(format!("Read on topic {topic} on the {side}"));
         match client.describe_topics(std::slice::from_ref(&topic)).await.pop().map(|(_, found)| found) {
             Some(Ok(found)) if found.id == self.topic_id => {}
@@ -127,7 +127,7 @@ impl Opposite {
         &mut self,
         link: &Link<E>,
         names: &MirrorMaker2Names,
-    ) -> Result<Checkpoints, Failure> {
+    ) -> Result<Checkpoints, FailedRequest> {
         let source = (&link.source, "source");
         let target = (&link.target, "target");
         let opposite = MirrorMaker2Names {
@@ -197,7 +197,7 @@ async fn round<E: Env>(
     names: &MirrorMaker2Names,
     originals: &BTreeMap<String, String>,
     opposite: &mut Opposite,
-) -> Result<Vec<Failure>, Failure> {
+) -> Result<Vec<FailedRequest>, FailedRequest> {
     if originals.is_empty() {
         return Ok(Vec::new());
     }
@@ -245,7 +245,7 @@ async fn round<E: Env>(
 async fn logs<E: Env>(
     link: &Link<E>,
     originals: BTreeSet<TopicPartition>,
-    failures: &mut Vec<Failure>,
+    failures: &mut Vec<FailedRequest>,
 ) -> BTreeMap<TopicPartition, Range<i64>> {
     let originals = Vec::from_iter(originals);
     let starts = lag::offsets(&link.target, &originals, OffsetSpec::Earliest).await;
@@ -255,7 +255,7 @@ async fn logs<E: Env>(
         let Some(end) = ends.remove(&partition) else { continue };
         match start.and_then(|start| Ok(start..end?)) {
             Ok(log) => drop(logs.insert(partition, log)),
-            Err(error) => failures.push(Failure { right: reading(&partition), error }),
+            Err(error) => failures.push(FailedRequest { right: reading(&partition), error }),
         }
     }
     logs
@@ -270,11 +270,11 @@ async fn commit<E: Env>(
     target: &Client<E>,
     group: &str,
     partitions: BTreeMap<TopicPartition, Facts>,
-) -> Vec<Failure> {
+) -> Vec<FailedRequest> {
     let group_right = || format!("Read on group {group} on the target");
     let current = match offsets_of(target, group).await {
         Ok(current) => current,
-        Err(error) => return vec![Failure { right: group_right(), error }],
+        Err(error) => return vec![FailedRequest { right: group_right(), error }],
     };
     let mut commits = BTreeMap::new();
     for (original, mut facts) in partitions {
@@ -288,7 +288,7 @@ async fn commit<E: Env>(
     let failure = |(original, outcome): (TopicPartition, Result<(), ClientError>)| {
         let error = outcome.err()?;
         let is_topic = error.code() == Some(ErrorCode::TopicAuthorizationFailed);
-        Some(Failure { right: if is_topic { reading(&original) } else { group_right() }, error })
+        Some(FailedRequest { right: if is_topic { reading(&original) } else { group_right() }, error })
     };
     target.commit_offsets(group, &commits).await.into_iter().filter_map(failure).collect()
 }

@@ -48,7 +48,7 @@ pub(crate) struct Piece {
 }
 
 /// Why a transaction was not committed, or may not have been.
-pub(crate) enum Failure {
+pub(crate) enum TransactionError {
     /// These partitions of the source could not be written. Nothing was committed.
     Partitions(BTreeMap<TopicPartition, ClientError>),
     /// Nothing was committed.
@@ -99,7 +99,7 @@ impl<E: Env> Writer<E> {
     }
 
     /// Starts a new epoch, which aborts a transaction that has failed and rejects its delayed requests.
-    pub(crate) async fn prepare(&mut self, session: &Session<'_, E>) -> Result<(), Failure> {
+    pub(crate) async fn prepare(&mut self, session: &Session<'_, E>) -> Result<(), TransactionError> {
         // Otherwise this would fence the successor.
         check_claim(session, Offset::UNKNOWN).await?;
         let producer = fence(session.link, &session.store, session.rank)
@@ -115,7 +115,7 @@ impl<E: Env> Writer<E> {
         &mut self,
         session: &Session<'_, E>,
         mut shares: Vec<Share>,
-    ) -> Result<Vec<Vec<Offset>>, Failure> {
+    ) -> Result<Vec<Vec<Offset>>, TransactionError> {
         let target = &session.link.target;
         let Some(mut current) = self.epoch.take() else {
             let error = ClientError::NotAvailable("the producer has no epoch".to_owned());
@@ -133,7 +133,8 @@ impl<E: Env> Writer<E> {
             }
             return Err(failure);
         }
-        if target.end_transaction(&current.producer, true).await.map_err(Failure::InDoubt)? == Epoch::Reusable
+        if target.end_transaction(&current.producer, true).await.map_err(TransactionError::InDoubt)?
+            == Epoch::Reusable
         {
             self.epoch = Some(current);
         }
@@ -144,7 +145,7 @@ impl<E: Env> Writer<E> {
 
 impl<E: Env> Current<E> {
     /// Adds the state topic and the partitions that get records to a new transaction.
-    async fn begin(&mut self, session: &Session<'_, E>, shares: &[Share]) -> Result<(), Failure> {
+    async fn begin(&mut self, session: &Session<'_, E>, shares: &[Share]) -> Result<(), TransactionError> {
         let target = &session.link.target;
         let state = session.store.partition();
         let failed = |error: &ClientError| aborted("begin a transaction", error);
@@ -171,7 +172,7 @@ impl<E: Env> Current<E> {
         &mut self,
         session: &Session<'_, E>,
         shares: &mut [Share],
-    ) -> Result<Vec<Vec<Offset>>, Failure> {
+    ) -> Result<Vec<Vec<Offset>>, TransactionError> {
         let mut remaining = 0;
         for (index, share) in shares.iter_mut().enumerate() {
             let partition = share.route.target_of(&share.source);
@@ -205,7 +206,7 @@ impl<E: Env> Current<E> {
                     finding(MirrorMode::MirrorMaker2, &share.source, Difference::TargetTruncated(from, to));
                 let problem = found.reported(&share.source.topic);
                 session.raise(&share.route.copy_id, &Finding { is_final: true, ..found });
-                return Err(Failure::Aborted(problem));
+                return Err(TransactionError::Aborted(problem));
             }
             for (piece, offset) in share.batches.iter().zip(offsets) {
                 share.progress.add_batch(&piece.runs, offset.0);
@@ -221,7 +222,7 @@ impl<E: Env> Current<E> {
         &mut self,
         session: &Session<'_, E>,
         records: &[Pair],
-    ) -> Result<Offset, Failure> {
+    ) -> Result<Offset, TransactionError> {
         let batches = to_batches(session.link.env(), records);
         let mut remaining = batches.len();
         let mut offset = Offset::UNKNOWN;
@@ -238,10 +239,10 @@ impl<E: Env> Current<E> {
     }
 }
 
-async fn check_claim<E: Env>(session: &Session<'_, E>, until: Offset) -> Result<(), Failure> {
+async fn check_claim<E: Env>(session: &Session<'_, E>, until: Offset) -> Result<(), TransactionError> {
     match session.store.is_superseded(until).await {
         Ok(false) => Ok(()),
-        Ok(true) => Err(Failure::Superseded),
+        Ok(true) => Err(TransactionError::Superseded),
         Err(error) => Err(aborted("read the state topic", &error)),
     }
 }
@@ -266,7 +267,7 @@ fn concerns_transaction(error: &ClientError) -> bool {
 }
 
 /// The failure for errors by target partition.
-fn blame(refused: BTreeMap<TopicPartition, ClientError>, shares: &[Share], action: &str) -> Failure {
+fn blame(refused: BTreeMap<TopicPartition, ClientError>, shares: &[Share], action: &str) -> TransactionError {
     let sources: BTreeMap<TopicPartition, &TopicPartition> =
         shares.iter().map(|share| (share.route.target_of(&share.source), &share.source)).collect();
     let mut partitions = BTreeMap::new();
@@ -276,10 +277,10 @@ fn blame(refused: BTreeMap<TopicPartition, ClientError>, shares: &[Share], actio
             None => return aborted(action, &error),
         }
     }
-    Failure::Partitions(partitions)
+    TransactionError::Partitions(partitions)
 }
 
-fn aborted(action: &str, error: &ClientError) -> Failure {
+fn aborted(action: &str, error: &ClientError) -> TransactionError {
     const OR_GO_WITHOUT: &str = "or remove mirrorMaker2.exactlyOnce to copy at least once";
     let (reason, advice) = match error.code() {
         _ if is_unsupported(error) => (
@@ -308,9 +309,9 @@ fn aborted(action: &str, error: &ClientError) -> Failure {
         _ if concerns_transaction(error) && !is_denied(error) => {
             (Reason::TargetUnavailable, "the worker retries with a new transaction".to_owned())
         }
-        _ => return Failure::Aborted(Side::Target.failed(action, error)),
+        _ => return TransactionError::Aborted(Side::Target.failed(action, error)),
     };
-    Failure::Aborted(for_link(
+    TransactionError::Aborted(for_link(
         reason,
         format!("failed to {action} on the target: {}; {advice}", cause(error)),
     ))

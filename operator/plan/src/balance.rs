@@ -22,7 +22,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::RebalanceStrategy;
 use model::{NodeId, TopicPartition, VolumeSpace};
 
-pub use self::balancer::{Balancer, Observed, Occasion, Policy};
+pub use self::balancer::{Balancer, Observed, Policy, Trigger};
 use self::draft::Draft;
 pub use self::explain::{Cause, loads, warnings};
 use self::level::Measure;

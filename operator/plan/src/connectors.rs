@@ -17,11 +17,11 @@ use api::{Condition, KafkaConnectorSpec, KafkaConnectorStatus};
 
 use crate::managed::{Managed, ManagedSpec, ManagedStatus};
 pub use config::{Config, OWNER_KEY, with_secrets_in};
-pub use failure::Failure;
+pub use failure::ConnectorError;
 pub use live::{Instance, Live, LiveInfo, LiveStatus};
 pub use redact::Redactor;
 pub use restart::RestartScope;
-pub use status::Outcome;
+pub use status::ConnectorOutcome;
 pub use steps::{Plan, Step};
 pub use trace::summary;
 

@@ -24,7 +24,7 @@ pub use access::Access;
 pub(crate) use access::link_preference;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
 pub use restore::HOME_NAMESPACE;
-pub use status::{Observed, Outcome, Stored};
+pub use status::{LinkOutcome, Observed, Stored};
 pub use user::{LINK_UID, LinkUser, UserStep};
 pub(crate) use user::{is_link_principal, link_namespace, user_denial};
 pub use workers::{HTTP_PORT, LINK, Runtime, WorkerObjects, revision};

@@ -15,7 +15,7 @@ mod update;
 use api::{Condition, KafkaSchemaSpec, KafkaSchemaStatus};
 
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
-pub use failure::Failure;
+pub use failure::SchemaError;
 pub use lost_id::CheckedVersion;
 pub use order::references_first;
 pub use update::{LevelChange, LiveSubject, Registered, makes_standby};

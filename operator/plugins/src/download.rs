@@ -21,7 +21,7 @@ const IDLE_LIMIT: Duration = Duration::from_secs(60);
 const ATTEMPT_LIMIT: Duration = Duration::from_secs(30 * 60);
 const REDIRECTS_MAX: u32 = 10;
 
-enum Failure {
+enum DownloadError {
     Transient(String),
     Permanent(String),
     NotFound,
@@ -46,9 +46,9 @@ pub(crate) fn fetch_if_present(
     let digests = loop {
         match (attempt(agent, source, file, bytes_max), backoffs.next()) {
             (Ok(digests), _) => break digests,
-            (Err(Failure::NotFound), _) => return Ok(false),
-            (Err(Failure::Transient(_)), Some(backoff)) => std::thread::sleep(backoff),
-            (Err(Failure::Transient(reason) | Failure::Permanent(reason)), _) => {
+            (Err(DownloadError::NotFound), _) => return Ok(false),
+            (Err(DownloadError::Transient(_)), Some(backoff)) => std::thread::sleep(backoff),
+            (Err(DownloadError::Transient(reason) | DownloadError::Permanent(reason)), _) => {
                 return Err(format!("cannot download {}: {reason}", source.shown));
             }
         }
@@ -100,12 +100,18 @@ pub(crate) fn wants_proxy(uri: &Uri, is_set: impl Fn(&str) -> bool) -> bool {
         && variables.iter().any(|name| is_set(name) || is_set(&name.to_uppercase()))
 }
 
-fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> Result<Vec<Context>, Failure> {
+fn attempt(
+    agent: &Agent,
+    source: &Source,
+    file: &mut File,
+    bytes_max: u64,
+) -> Result<Vec<Context>, DownloadError> {
     let field = source.field;
-    let unwritable =
-        |error: io::Error| Failure::Permanent(format!("cannot store it: {error}; free some disk space"));
+    let unwritable = |error: io::Error| {
+        DownloadError::Permanent(format!("cannot store it: {error}; free some disk space"))
+    };
     let too_large = || {
-        Failure::Permanent(format!(
+        DownloadError::Permanent(format!(
             "it is larger than {} MiB; put the plugin into the workers' image",
             bytes_max >> 20
         ))
@@ -119,11 +125,15 @@ fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> R
     match response.status().as_u16() {
         200..300 => {}
         401 | 403 => {
-            return Err(Failure::Permanent(status(&format!("check {field} and the credentials in it"))));
+            return Err(DownloadError::Permanent(status(&format!(
+                "check {field} and the credentials in it"
+            ))));
         }
-        404 => return Err(Failure::NotFound),
-        408 | 429 | 500.. => return Err(Failure::Transient(status("check the server, or use a mirror"))),
-        _ => return Err(Failure::Permanent(status(&format!("correct {field}")))),
+        404 => return Err(DownloadError::NotFound),
+        408 | 429 | 500.. => {
+            return Err(DownloadError::Transient(status("check the server, or use a mirror")));
+        }
+        _ => return Err(DownloadError::Permanent(status(&format!("correct {field}")))),
     }
     if response.body().content_length().is_some_and(|length| length > bytes_max) {
         return Err(too_large());
@@ -144,22 +154,22 @@ fn attempt(agent: &Agent, source: &Source, file: &mut File, bytes_max: u64) -> R
     }
 }
 
-fn explain(error: ureq::Error, field: &str) -> Failure {
+fn explain(error: ureq::Error, field: &str) -> DownloadError {
     use ureq::Error::{
         ConnectProxyFailed, ConnectionFailed, HostNotFound, Io, Rustls, Timeout, TooManyRedirects,
     };
     let network = |cause: String| {
-        Failure::Transient(format!(
+        DownloadError::Transient(format!(
             "{cause}; check {field}, and that the network or HTTPS_PROXY lets the worker reach it"
         ))
     };
     let tls = |cause: String| {
-        Failure::Permanent(format!(
+        DownloadError::Permanent(format!(
             "TLS failed: {cause}; check {field}, or name the server's CA in SSL_CERT_FILE"
         ))
     };
     match error {
-        Io(_) | Rustls(_) if error.to_string().contains("CaUsedAsEndEntity") => Failure::Permanent(
+        Io(_) | Rustls(_) if error.to_string().contains("CaUsedAsEndEntity") => DownloadError::Permanent(
             "the server presents a CA's certificate as its own; give it one with basicConstraints=CA:FALSE"
                 .to_owned(),
         ),
@@ -169,11 +179,11 @@ fn explain(error: ureq::Error, field: &str) -> Failure {
         Rustls(error) => tls(error.to_string()),
         Io(error) => network(error.to_string()),
         Timeout(_) | HostNotFound | ConnectionFailed | ConnectProxyFailed(_) => network(error.to_string()),
-        TooManyRedirects => {
-            Failure::Permanent(format!("it redirects more than {REDIRECTS_MAX} times; use the final URL"))
-        }
+        TooManyRedirects => DownloadError::Permanent(format!(
+            "it redirects more than {REDIRECTS_MAX} times; use the final URL"
+        )),
         // The other errors can quote a URL with its query.
-        _ => Failure::Transient(format!(
+        _ => DownloadError::Transient(format!(
             "the response or its redirect is not valid HTTP; check the scheme and port in {field}"
         )),
     }

@@ -7,7 +7,7 @@ mod observe;
 use std::time::Duration;
 
 pub use observe::{Observed, observe};
-use plan::schemas::{Failure, KafkaSchema, LevelChange, Registered};
+use plan::schemas::{KafkaSchema, LevelChange, Registered, SchemaError};
 use plan::users::UserRegistry;
 use registry_client::{Config, Error, Registry, Setting, code};
 
@@ -27,7 +27,7 @@ impl Registrar {
         registry: &UserRegistry,
         keystore: Option<&str>,
         link: Option<String>,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, SchemaError> {
         let lookup = |key: &str| match key {
             "schema.registry.ssl.keystore.key" => keystore.map(str::to_owned),
             "schema.registry.ssl.truststore.certificates" => Some(registry.certificates.clone()),
@@ -38,7 +38,7 @@ impl Registrar {
     }
 
     /// Gives the subject the resource's level and text, unless it has them.
-    pub async fn update(&self, schema: &KafkaSchema) -> Result<Registered, Failure> {
+    pub async fn update(&self, schema: &KafkaSchema) -> Result<Registered, SchemaError> {
         let registry = &self.registry;
         let subject = schema.subject();
         let observed = observe(registry, schema, &[]).await.map_err(failure)?;
@@ -64,12 +64,12 @@ impl Registrar {
     }
 
     /// Soft-deletes the subject, if it exists.
-    pub async fn delete_subject(&self, schema: &KafkaSchema) -> Result<(), Failure> {
+    pub async fn delete_subject(&self, schema: &KafkaSchema) -> Result<(), SchemaError> {
         if let Some(link) = &self.link {
-            return Err(Failure::Standby(link.clone()));
+            return Err(SchemaError::Standby(link.clone()));
         }
         if let Some(alias) = self.registry.subject_config(schema.subject()).await.map_err(failure)?.alias() {
-            return Err(Failure::Alias(alias));
+            return Err(SchemaError::Alias(alias));
         }
         match self.registry.delete(schema.subject(), None, false).await {
             Err(error) if !error.is_not_found() => Err(failure(error)),
@@ -79,19 +79,19 @@ impl Registrar {
 }
 
 /// What an error of the registry means for a resource.
-pub fn failure(error: Error) -> Failure {
+pub fn failure(error: Error) -> SchemaError {
     let text = error.to_string();
     match error {
-        Error::Refused { status: 401, .. } => Failure::Unauthorized,
+        Error::Refused { status: 401, .. } => SchemaError::Unauthorized,
         // The `error_code` is 409 or 40901, depending on the registry's release.
-        Error::Refused { status: 409, message, .. } => Failure::Incompatible(message),
-        Error::Refused { code: code::INVALID_SCHEMA, message, .. } => Failure::Invalid(message),
-        Error::Refused { code: code::NOT_PERMITTED, message, .. } => Failure::ReadOnly(message),
-        Error::Refused { code: code::REFERENCED, .. } => Failure::Referenced,
-        Error::Refused { status: 404 | 408 | 429 | 500.., .. } => Failure::Transient(text),
-        Error::Refused { .. } | Error::Unusable(_) => Failure::Refused(text),
+        Error::Refused { status: 409, message, .. } => SchemaError::Incompatible(message),
+        Error::Refused { code: code::INVALID_SCHEMA, message, .. } => SchemaError::Invalid(message),
+        Error::Refused { code: code::NOT_PERMITTED, message, .. } => SchemaError::ReadOnly(message),
+        Error::Refused { code: code::REFERENCED, .. } => SchemaError::Referenced,
+        Error::Refused { status: 404 | 408 | 429 | 500.., .. } => SchemaError::Transient(text),
+        Error::Refused { .. } | Error::Unusable(_) => SchemaError::Refused(text),
         Error::Config(_) | Error::Unreachable { .. } | Error::Timeout { .. } | Error::Malformed { .. } => {
-            Failure::Unreachable(text)
+            SchemaError::Unreachable(text)
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use plan::schemas::{Failure, KafkaSchema, LiveSubject, Registered, referenced_subject};
+use plan::schemas::{KafkaSchema, LiveSubject, Registered, SchemaError, referenced_subject};
 use registry_client::{Error, NewSchema, Reference, Registry, StoredSchema, Version};
 
 /// A resource as the registry sees it.
@@ -20,7 +20,7 @@ pub async fn observe(
     registry: &Registry,
     schema: &KafkaSchema,
     planned: &[StoredSchema],
-) -> Result<Result<Observed, Failure>, Error> {
+) -> Result<Result<Observed, SchemaError>, Error> {
     let spec = &schema.spec;
     let subject = schema.subject();
     let mut references = Vec::new();
@@ -31,7 +31,7 @@ pub async fn observe(
         uses_planned |= planned.iter().any(|it| it.is(&full_name, desired));
         let Some(version) = find(registry, planned, &full_name, desired).await?.and_then(|it| it.version)
         else {
-            return Ok(Err(Failure::MissingReference(index)));
+            return Ok(Err(SchemaError::MissingReference(index)));
         };
         references.push(Reference { name: used.name.clone(), subject: used.subject.clone(), version });
         followed.extend(used.version.is_none().then_some((index, (full_name, version))));
@@ -45,7 +45,7 @@ pub async fn observe(
     let config = registry.subject_config(subject).await?;
     let mut live = LiveSubject { alias: config.alias(), level: config.level, registered: None };
     if let Some(index) = first_cycle(registry, planned, subject, followed).await? {
-        return Ok(Err(Failure::Cycle(index)));
+        return Ok(Err(SchemaError::Cycle(index)));
     }
     if !uses_planned && let Some(stored) = registry.lookup(subject, &request).await? {
         live.registered = Some(registered(registry, subject, stored).await?);

@@ -44,24 +44,24 @@ pub(super) type BoxError = Box<dyn Error + Send + Sync>;
 
 /// A response without success.
 #[derive(Debug)]
-pub(super) struct Refusal {
+pub(super) struct ErrorResponse {
     status: StatusCode,
     error: BucketError,
 }
 
-impl fmt::Display for Refusal {
+impl fmt::Display for ErrorResponse {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.error.fmt(f)
     }
 }
 
-impl Error for Refusal {}
+impl Error for ErrorResponse {}
 
 fn between<'a>(text: &'a str, start: &str, end: &[char]) -> Option<&'a str> {
     text.split_once(start)?.1.split(end).next()
 }
 
-impl Refusal {
+impl ErrorResponse {
     pub(super) fn from_store(response: &Parts, body: &str) -> Self {
         let header = |name| response.headers.get(name).and_then(|value| value.to_str().ok());
         let code = between(body, "<Code>", &['<']).or(header("x-ms-error-code")).unwrap_or_default();
@@ -141,7 +141,7 @@ fn root_cause<'a>(error: &'a (dyn Error + 'static)) -> &'a (dyn Error + 'static)
 
 pub(super) fn classify(error: &(dyn Error + 'static)) -> BucketError {
     let cause = root_cause(error);
-    if let Some(refusal) = cause.downcast_ref::<Refusal>() {
+    if let Some(refusal) = cause.downcast_ref::<ErrorResponse>() {
         return refusal.error.clone();
     }
     cause.downcast_ref::<BucketError>().cloned().unwrap_or_else(|| unavailable(cause))
@@ -149,7 +149,7 @@ pub(super) fn classify(error: &(dyn Error + 'static)) -> BucketError {
 
 /// Whether the store refused the request as it would refuse a header that it does not support.
 pub(super) fn may_be_unsupported(error: &(dyn Error + 'static)) -> bool {
-    root_cause(error).downcast_ref::<Refusal>().is_some_and(|refusal| {
+    root_cause(error).downcast_ref::<ErrorResponse>().is_some_and(|refusal| {
         matches!(refusal.status, StatusCode::BAD_REQUEST | StatusCode::NOT_IMPLEMENTED)
             && refusal.error.kind == BucketErrorKind::Unavailable
     })
@@ -157,7 +157,7 @@ pub(super) fn may_be_unsupported(error: &(dyn Error + 'static)) -> bool {
 
 pub(super) fn is_past_the_end(error: &object_store::Error) -> bool {
     root_cause(error)
-        .downcast_ref::<Refusal>()
+        .downcast_ref::<ErrorResponse>()
         .is_some_and(|it| it.status == StatusCode::RANGE_NOT_SATISFIABLE)
 }
 

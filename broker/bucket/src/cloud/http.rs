@@ -24,7 +24,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 
-use super::error::{BoxError, Refusal, classify, unavailable};
+use super::error::{BoxError, ErrorResponse, classify, unavailable};
 use super::progress::{self, SocketMeter};
 use super::proxy::Proxy;
 use super::upload::{CrcConfirmed, UploadHeaders};
@@ -246,9 +246,9 @@ impl HttpService for Http {
         }
         let body = String::from_utf8_lossy(&body);
         let refusal = if is_store {
-            Refusal::from_store(&parts, &body)
+            ErrorResponse::from_store(&parts, &body)
         } else {
-            Refusal::for_identity(&origin, parts.status, &body)
+            ErrorResponse::for_identity(&origin, parts.status, &body)
         };
         Err(HttpError::new(HttpErrorKind::Unknown, refusal))
     }

@@ -59,7 +59,7 @@ pub(super) struct Acked {
 
 /// The outcome of one attempt to send a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(super) enum SendOutcome {
     Acked(Acked),
     /// The batch is not in the log.
     Rejected(BrokerError),
@@ -283,7 +283,7 @@ impl Accumulator {
         &mut self,
         partition: &TopicPartition,
         id: u64,
-        outcome: Outcome,
+        outcome: SendOutcome,
         now: Instant,
         random: u64,
     ) {
@@ -292,12 +292,12 @@ impl Accumulator {
         let Some(mut batch) = queue.in_flight.remove(index) else { return };
         let is_first = index == 0 && queue.waiting.front().is_none_or(|waiting| waiting.id > id);
         let action = match outcome {
-            Outcome::Acked(acked) => Action::Acked(acked),
-            Outcome::Unknown(error) => {
+            SendOutcome::Acked(acked) => Action::Acked(acked),
+            SendOutcome::Unknown(error) => {
                 batch.maybe_written = true;
                 Action::Retry(error)
             }
-            Outcome::Rejected(error) => match error.code {
+            SendOutcome::Rejected(error) => match error.code {
                 // An earlier batch is not written yet, or never will be, so the broker could not accept this one.
                 ErrorCode::OutOfOrderSequenceNumber
                     if !is_first || queue.gap.is_some_and(|from_id| from_id <= id) =>

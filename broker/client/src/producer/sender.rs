@@ -15,7 +15,7 @@ use wire::init_producer_id_request::InitProducerIdRequest;
 use wire::produce_request::{PartitionProduceData, ProduceRequest, TopicProduceData};
 use wire::produce_response::{PartitionProduceResponse, ProduceResponse};
 
-use super::accumulator::{Acked, IN_FLIGHT_MAX, Outcome, Outgoing};
+use super::accumulator::{Acked, IN_FLIGHT_MAX, Outgoing, SendOutcome};
 use super::{Acks, Shared};
 use crate::client::{Lane, Route};
 use crate::{BrokerError, ClientError, Connection, RetryClass};
@@ -196,15 +196,15 @@ impl<E: Env> Sender<E> {
                 let mut state = shared.state.lock();
                 for (partition, id) in &sent.batches {
                     let missing = || {
-                        Outcome::Unknown(ClientError::NotAvailable(format!(
+                        SendOutcome::Unknown(ClientError::NotAvailable(format!(
                             "the response is missing partition {partition}"
                         )))
                     };
                     let outcome = outcomes.remove(partition).unwrap_or_else(missing);
                     let class = match &outcome {
-                        Outcome::Acked(_) => RetryClass::Never,
-                        Outcome::Rejected(error) => ClientError::Broker(error.clone()).retry_class(),
-                        Outcome::Unknown(error) => error.retry_class(),
+                        SendOutcome::Acked(_) => RetryClass::Never,
+                        SendOutcome::Rejected(error) => ClientError::Broker(error.clone()).retry_class(),
+                        SendOutcome::Unknown(error) => error.retry_class(),
                     };
                     if class == RetryClass::AfterRefresh {
                         shared.client.invalidate_leader(partition);
@@ -325,16 +325,16 @@ fn outcomes<E: Env>(
     shared: &Shared<E>,
     sent: &Sent,
     response: Result<ProduceResponse, ClientError>,
-) -> BTreeMap<TopicPartition, Outcome> {
-    let all = |outcome: &Outcome| {
+) -> BTreeMap<TopicPartition, SendOutcome> {
+    let all = |outcome: &SendOutcome| {
         sent.batches.iter().map(|(partition, _)| (partition.clone(), outcome.clone())).collect()
     };
     let response = match response {
         Ok(_) if shared.config.acks == Acks::None => {
-            return all(&Outcome::Acked(Acked { base_offset: None, append_time: None }));
+            return all(&SendOutcome::Acked(Acked { base_offset: None, append_time: None }));
         }
         Ok(response) => response,
-        Err(error) => return all(&Outcome::Unknown(error)),
+        Err(error) => return all(&SendOutcome::Unknown(error)),
     };
     let mut outcomes = BTreeMap::new();
     for topic in response.responses {
@@ -353,20 +353,22 @@ fn outcomes<E: Env>(
     outcomes
 }
 
-fn outcome(partition: &TopicPartition, response: PartitionProduceResponse) -> Outcome {
+fn outcome(partition: &TopicPartition, response: PartitionProduceResponse) -> SendOutcome {
     let code = ErrorCode::from_code(response.error_code);
     let base_offset = (response.base_offset >= 0).then_some(Offset(response.base_offset));
     let append_time = (response.log_append_time_ms >= 0).then_some(TimestampMs(response.log_append_time_ms));
     let error =
         BrokerError { subject: format!("partition {partition}"), code, message: response.error_message };
     match code {
-        ErrorCode::None => Outcome::Acked(Acked { base_offset, append_time }),
+        ErrorCode::None => SendOutcome::Acked(Acked { base_offset, append_time }),
         // An earlier attempt wrote the batch so long ago that the broker no longer has its offset.
-        ErrorCode::DuplicateSequenceNumber => Outcome::Acked(Acked { base_offset: None, append_time: None }),
+        ErrorCode::DuplicateSequenceNumber => {
+            SendOutcome::Acked(Acked { base_offset: None, append_time: None })
+        }
         ErrorCode::RequestTimedOut
         | ErrorCode::NotEnoughReplicasAfterAppend
         | ErrorCode::NetworkException
-        | ErrorCode::KafkaStorageError => Outcome::Unknown(ClientError::Broker(error)),
-        _ => Outcome::Rejected(error),
+        | ErrorCode::KafkaStorageError => SendOutcome::Unknown(ClientError::Broker(error)),
+        _ => SendOutcome::Rejected(error),
     }
 }

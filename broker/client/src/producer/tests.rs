@@ -13,7 +13,9 @@ use proptest::prelude::*;
 use records::{BatchHeader, Compression, RecordIter, increment_sequence};
 use tokio::sync::watch;
 
-use super::accumulator::{Accumulator, AccumulatorConfig, Acked, BatchResult, Outcome, Outgoing, result_of};
+use super::accumulator::{
+    Accumulator, AccumulatorConfig, Acked, BatchResult, Outgoing, SendOutcome, result_of,
+};
 use crate::{BrokerError, ClientError, ProducerRecord};
 
 const DELIVERY_TIMEOUT: Duration = Duration::from_secs(30);
@@ -189,10 +191,11 @@ impl World {
         let index = self.in_flight.iter().position(|outgoing| outgoing.partition == chosen).unwrap();
         let outgoing = self.in_flight.remove(index).unwrap();
         let log = self.logs.entry(outgoing.partition.clone()).or_default();
-        let rejected = |code| Outcome::Rejected(BrokerError { subject: String::new(), code, message: None });
-        let unknown = || Outcome::Unknown(ClientError::ShutDown);
+        let rejected =
+            |code| SendOutcome::Rejected(BrokerError { subject: String::new(), code, message: None });
+        let unknown = || SendOutcome::Unknown(ClientError::ShutDown);
         let mut append = || match log.append(&outgoing.bytes) {
-            Ok(base) => Outcome::Acked(Acked { base_offset: Some(Offset(base)), append_time: None }),
+            Ok(base) => SendOutcome::Acked(Acked { base_offset: Some(Offset(base)), append_time: None }),
             Err(code) => rejected(code),
         };
         let outcome = match fault {

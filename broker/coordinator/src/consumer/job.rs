@@ -49,11 +49,11 @@ pub struct JobResult {
     group_id: Arc<str>,
     started: Instant,
     topics: TopicsImage,
-    outcome: Outcome,
+    outcome: JobOutcome,
 }
 
 #[derive(Debug)]
-enum Outcome {
+enum JobOutcome {
     Assigned { epoch: i32, targets: Vec<(Member, Partitions)> },
     Resolved { regex: Arc<str>, matched: BTreeSet<Arc<str>> },
 }
@@ -63,7 +63,7 @@ impl Job {
     pub fn run(self, may_describe: impl Fn(&str) -> bool) -> JobResult {
         let outcome = match self.work {
             Work::Assign(assignor, group) => {
-                Outcome::Assigned { epoch: group.epoch, targets: assign(assignor, &group, &self.topics) }
+                JobOutcome::Assigned { epoch: group.epoch, targets: assign(assignor, &group, &self.topics) }
             }
             Work::Resolve(regex) => {
                 let names = &self.topics.by_name;
@@ -84,7 +84,7 @@ impl Job {
                         BTreeSet::new()
                     }
                 };
-                Outcome::Resolved { regex, matched }
+                JobOutcome::Resolved { regex, matched }
             }
         };
         JobResult { group_id: self.group_id, started: self.started, topics: self.topics, outcome }
@@ -199,13 +199,13 @@ impl ConsumerTransition<'_> {
 
     fn apply_result(&mut self, result: &JobResult) {
         match &result.outcome {
-            Outcome::Assigned { epoch, targets } => {
+            JobOutcome::Assigned { epoch, targets } => {
                 let is_awaited = self.group.soft.assigning_since == Some(result.started);
                 if is_awaited && (self.group.assignment_epoch + 1..=self.group.epoch).contains(epoch) {
                     self.set_targets(*epoch, targets);
                 }
             }
-            Outcome::Resolved { regex, matched } => {
+            JobOutcome::Resolved { regex, matched } => {
                 let check = self.group.soft.regex_checks.get_mut(regex);
                 // A slow result may be the only one so far, but it must not replace that of a later job.
                 let Some(check) = check else { return };

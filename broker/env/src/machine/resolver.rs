@@ -23,13 +23,13 @@ const LOOKUP_THREADS_MAX: usize = 256;
 type Lookup = dyn Fn(&str) -> io::Result<Vec<SocketAddr>> + Send + Sync;
 
 /// The result of a lookup; `None` while it is in flight.
-type Outcome = Option<io::Result<Vec<SocketAddr>>>;
+type LookupOutcome = Option<io::Result<Vec<SocketAddr>>>;
 
 /// Resolves host names without blocking the caller's thread or any thread of the runtime.
 pub(super) struct Resolver {
     lookup: Box<Lookup>,
     threads: Arc<Semaphore>,
-    in_flight: Mutex<HashMap<String, watch::Receiver<Outcome>>>,
+    in_flight: Mutex<HashMap<String, watch::Receiver<LookupOutcome>>>,
 }
 
 impl Default for Resolver {
@@ -67,7 +67,7 @@ impl Resolver {
     }
 
     /// The lookup of `name` that is in flight, or a new one.
-    async fn join_or_start(self: &Arc<Self>, name: &str) -> io::Result<watch::Receiver<Outcome>> {
+    async fn join_or_start(self: &Arc<Self>, name: &str) -> io::Result<watch::Receiver<LookupOutcome>> {
         if let Some(outcome) = self.in_flight().get(name) {
             return Ok(outcome.clone());
         }
@@ -91,7 +91,7 @@ impl Resolver {
         Ok(outcome)
     }
 
-    fn in_flight(&self) -> MutexGuard<'_, HashMap<String, watch::Receiver<Outcome>>> {
+    fn in_flight(&self) -> MutexGuard<'_, HashMap<String, watch::Receiver<LookupOutcome>>> {
         self.in_flight.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -12,7 +12,7 @@ use image::MetadataImage;
 use model::{ErrorCode, PartitionIndex};
 use parking_lot::Mutex;
 use tokio::sync::mpsc;
-use transactions::{Context, ListFilter, Outcome, Request, Response, TransactionCounts};
+use transactions::{Context, ListFilter, Request, RequestOutcome, Response, TransactionCounts};
 use wire::add_partitions_to_txn_request::AddPartitionsToTxnTransaction;
 use wire::write_txn_markers_request::WritableTxnMarker;
 use wire::{describe_transactions_response, list_transactions_response};
@@ -74,7 +74,8 @@ impl<E: Env> Transactions<E> {
             let written = self.runtime.write(&shard, |state, token, now| {
                 let cluster_version = state.cluster_version();
                 let context = Context { now: now.wall, cluster_version, unused_producer_id };
-                let Outcome::Decided(decision, response) = state.coordinator.decide(id, request, &context)
+                let RequestOutcome::Decided(decision, response) =
+                    state.coordinator.decide(id, request, &context)
                 else {
                     needs_producer_id = true;
                     return state.decision(Default::default(), None, now);

@@ -12,7 +12,7 @@ use super::forwarding::requester_of;
 use super::{Call, Router};
 use crate::network::EncodedResponse;
 
-use crate::network::dispatch::{Outcome, RequestContext};
+use crate::network::dispatch::{HandlerOutcome, RequestContext};
 
 /// The APIs that brokers forward to the controller.
 const FORWARDABLE: &[ApiKey] = &[
@@ -76,7 +76,7 @@ async fn handle_enclosed<E: Env>(
         return Err(ErrorCode::UnsupportedVersion);
     }
     let outcome = router.route(context, body);
-    if let Outcome::Malformed(reason) = &outcome {
+    if let HandlerOutcome::Malformed(reason) = &outcome {
         tracing::info!(%peer, reason, "refused a request that a broker forwarded");
         return Err(ErrorCode::InvalidRequest);
     }

@@ -17,7 +17,7 @@ use super::authorization::Access;
 use super::reply::Reply;
 use super::{Call, current_leader};
 use crate::metrics::Traffic;
-use crate::network::dispatch::{self, Outcome, RequestContext};
+use crate::network::dispatch::{self, HandlerOutcome, RequestContext};
 use crate::network::{EncodedResponse, PeerKind, names_other_broker};
 use crate::replicas::{
     ANY_REPLICA, Activity, FetchContext, FetchParams, PartitionFetch, PartitionRead, PartitionResult,
@@ -39,7 +39,7 @@ pub(crate) fn handle<E: Env>(
     call: Call<E>,
     request: FetchRequest,
     reply: Reply<FetchRequest, E>,
-) -> Outcome<E> {
+) -> HandlerOutcome<E> {
     dispatch::start(async move { fetch(&replicas, &call, request, reply).await })
 }
 

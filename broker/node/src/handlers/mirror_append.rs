@@ -22,7 +22,7 @@ use super::Call;
 use super::reply::Reply;
 use super::response_size::RESULT_BYTES;
 use crate::metrics::Traffic;
-use crate::network::dispatch::{self, Outcome};
+use crate::network::dispatch::{self, HandlerOutcome};
 use crate::replicas::{Partition, PartitionError, ReplicaManager, TopicKey};
 
 /// An offset field that is not set.
@@ -42,7 +42,7 @@ pub(crate) fn handle<E: Env>(
     call: Call<E>,
     mut request: MirrorAppendRequest,
     mut reply: Reply<MirrorAppendRequest, E>,
-) -> Outcome<E> {
+) -> HandlerOutcome<E> {
     let records = request.topics.iter().flat_map(|topic| &topic.partitions).flat_map(|data| &data.records);
     reply.charge(QuotaKind::Produce, records.map(|records| records.size_bytes() as u64).sum());
     let deadline = replicas.node.env.now() + Duration::from_millis(request.timeout_ms.max(0) as u64);
@@ -83,7 +83,9 @@ pub(crate) fn handle<E: Env>(
         reply.encode(MirrorAppendResponse { topics, ..Default::default() }, &[])
     });
     match outcome {
-        Outcome::Later(response) if !all_appended.load(Ordering::Relaxed) => Outcome::Blocked(response),
+        HandlerOutcome::Later(response) if !all_appended.load(Ordering::Relaxed) => {
+            HandlerOutcome::Blocked(response)
+        }
         outcome => outcome,
     }
 }

@@ -26,7 +26,7 @@ use super::reply::Reply;
 use super::{Call, current_leader};
 use crate::coordinators::Coordinators;
 use crate::metrics::Traffic;
-use crate::network::dispatch::{self, Outcome, RequestContext};
+use crate::network::dispatch::{self, HandlerOutcome, RequestContext};
 use crate::replicas::{LeaderAppend, Partition, PartitionError, ReplicaManager, TopicKey};
 use transaction::Transaction;
 
@@ -71,7 +71,7 @@ pub(crate) fn handle<E: Env>(
     call: Call<E>,
     request: ProduceRequest,
     mut reply: Reply<ProduceRequest, E>,
-) -> Outcome<E> {
+) -> HandlerOutcome<E> {
     let access = call.access();
     let denial = access.as_ref().and_then(|access| access.check_transaction(&request).err());
     let (transaction, denial) = match Transaction::from_request(coordinators, &request, call.version()) {
@@ -156,7 +156,7 @@ pub(crate) fn handle<E: Env>(
         respond(reply, acks, response)
     };
     match dispatch::start(response) {
-        Outcome::Later(response) if !all_appended => Outcome::Blocked(response),
+        HandlerOutcome::Later(response) if !all_appended => HandlerOutcome::Blocked(response),
         outcome => outcome,
     }
 }

@@ -17,7 +17,7 @@ use wire::{
 use super::Call;
 use crate::config::ControllerAddress;
 use crate::network::EncodedResponse;
-use crate::network::dispatch::{self, Outcome};
+use crate::network::dispatch::{self, HandlerOutcome};
 use crate::raft::{Leader, METADATA_TOPIC};
 
 /// The most of a snapshot that is sent at once.
@@ -189,7 +189,7 @@ pub(crate) fn fetch<E: Env>(
     call: Call<E>,
     request: FetchRequest,
     _: super::reply::Reply<FetchRequest, E>,
-) -> Outcome<E> {
+) -> HandlerOutcome<E> {
     dispatch::start(fetch_metadata(call, request))
 }
 

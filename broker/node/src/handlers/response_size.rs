@@ -36,7 +36,7 @@ const SMALL_BYTES_MAX: usize = 64 << 10;
 
 /// Why a request is refused.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Refusal {
+pub(super) enum SizeError {
     #[error(transparent)]
     Malformed(DecodeError),
     #[error(
@@ -59,12 +59,12 @@ pub(super) fn decode<R: Request>(
     body: &mut Decoder,
     version: i16,
     bytes_max: usize,
-) -> Result<(R, Demand), Refusal> {
-    let too_large = || Refusal::TooLarge { api: R::API_KEY, bytes_max };
+) -> Result<(R, Demand), SizeError> {
+    let too_large = || SizeError::TooLarge { api: R::API_KEY, bytes_max };
     body.limit_elements(bytes_max / SMALL_RESULT_BYTES);
     let request = R::decode(body, version).map_err(|error| match error {
         DecodeError::TooManyElements { count, .. } if count as usize <= ELEMENTS_MAX => too_large(),
-        error => Refusal::Malformed(error),
+        error => SizeError::Malformed(error),
     })?;
     Ok((request, demand(R::API_KEY, body.take_shape(), bytes_max).ok_or_else(too_large)?))
 }

@@ -13,7 +13,7 @@ use crate::config::ListenerRole;
 use crate::coordinators::Coordinators;
 use crate::handlers as h;
 use crate::network::Demand;
-use crate::network::dispatch::{Outcome, RequestContext, start};
+use crate::network::dispatch::{HandlerOutcome, RequestContext, start};
 use crate::replicas::ReplicaManager;
 use crate::shares::Shares;
 
@@ -41,17 +41,17 @@ struct Deferred {
     demand: Demand,
 }
 
-type Routed<E> = Result<Outcome<E>, Box<Deferred>>;
+type Routed<E> = Result<HandlerOutcome<E>, Box<Deferred>>;
 
 impl<E: Env> Router<E> {
     pub(crate) fn new(common: CommonParts<E>, broker: Option<BrokerParts<E>>) -> Self {
         Self { common: Arc::new(common), broker }
     }
 
-    pub(crate) fn route(self: &Arc<Self>, context: RequestContext, body: Decoder) -> Outcome<E> {
+    pub(crate) fn route(self: &Arc<Self>, context: RequestContext, body: Decoder) -> HandlerOutcome<E> {
         self.try_route(Call::new(&self.common, context), body).unwrap_or_else(|deferred| {
             let router = Arc::clone(self);
-            Outcome::Blocked(Box::pin(async move {
+            HandlerOutcome::Blocked(Box::pin(async move {
                 let Deferred { mut context, body, demand } = *deferred;
                 context.admit(&router.common.node.env, demand).await;
                 router.route(context, body).response().await
@@ -61,7 +61,7 @@ impl<E: Env> Router<E> {
 
     fn try_route(self: &Arc<Self>, call: Call<E>, body: Decoder) -> Routed<E> {
         match call.head.api_key {
-            _ if h::backup::must_await_restore(&call) => Ok(Outcome::Close),
+            _ if h::backup::must_await_restore(&call) => Ok(HandlerOutcome::Close),
             ApiKey::Fetch if call.peer.listener.role == ListenerRole::Controller => {
                 authorize(call, body, h::quorum::fetch)
             }
@@ -117,7 +117,7 @@ impl<E: Env> Router<E> {
             ApiKey::AlterBackupState => respond(call, body, h::backup::alter_state),
             ApiKey::DescribeResourceOwners => respond(call, body, h::backup::describe_owners),
             ApiKey::AlterResourceOwners => respond(call, body, h::backup::alter_owners),
-            _ => self.broker.as_ref().map_or(Ok(Outcome::Close), |broker| broker.route(call, body)),
+            _ => self.broker.as_ref().map_or(Ok(HandlerOutcome::Close), |broker| broker.route(call, body)),
         }
     }
 }
@@ -255,7 +255,7 @@ impl<E: Env> BrokerParts<E> {
                 body,
                 h::share_groups::state::<E, wire::ReadShareGroupStateSummaryRequest>,
             ),
-            _ => Ok(Outcome::Close),
+            _ => Ok(HandlerOutcome::Close),
         }
     }
 }
@@ -266,13 +266,13 @@ impl<E: Env> BrokerParts<E> {
 fn authorize<R: RequiredRights, E: Env>(
     mut call: Call<E>,
     mut body: Decoder,
-    handler: impl FnOnce(Call<E>, R, Reply<R, E>) -> Outcome<E>,
+    handler: impl FnOnce(Call<E>, R, Reply<R, E>) -> HandlerOutcome<E>,
 ) -> Routed<E> {
     let body_start = body.position();
     let bytes_max = call.node().config.memory.response_bytes_max;
     let (mut request, demand) = match response_size::decode::<R>(&mut body, call.version(), bytes_max) {
         Ok(decoded) => decoded,
-        Err(refusal) => return Ok(Outcome::Malformed(refusal.to_string())),
+        Err(refusal) => return Ok(HandlerOutcome::Malformed(refusal.to_string())),
     };
     if !call.context.try_admit(demand) {
         let body = body.restart(body_start, Limits::REQUEST);
@@ -283,7 +283,7 @@ fn authorize<R: RequiredRights, E: Env>(
         match request.authorize(&access) {
             Verdict::Allow => {}
             Verdict::Deny(response) => {
-                return Ok(reply.encode(response, &[]).map_or(Outcome::Close, Outcome::Ready));
+                return Ok(reply.encode(response, &[]).map_or(HandlerOutcome::Close, HandlerOutcome::Ready));
             }
             Verdict::Amend(amendment) => reply.amend(amendment, access),
         }

@@ -39,7 +39,7 @@ pub(super) struct Cleaner<E: Env, P> {
     visits: Visits,
     due: BTreeMap<PartitionKey, Due>,
     running: BTreeMap<PartitionKey, Running>,
-    ended: FuturesUnordered<BoxFuture<'static, (PartitionKey, Outcome)>>,
+    ended: FuturesUnordered<BoxFuture<'static, (PartitionKey, CleaningOutcome)>>,
 }
 
 /// A log that needs a pass, until one has completed.
@@ -55,7 +55,7 @@ struct Running {
     progress: (u64, Instant),
 }
 
-enum Outcome {
+enum CleaningOutcome {
     Cleaned,
     /// It is tried again after `log.cleaner.backoff.ms`.
     Interrupted,
@@ -97,13 +97,13 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
             self.running.remove(&key);
             self.visits.repeat(key);
             let backoff = match outcome {
-                Outcome::Cleaned => {
+                CleaningOutcome::Cleaned => {
                     self.due.remove(&key);
                     has_cleaned = true;
                     continue;
                 }
-                Outcome::Interrupted => interval.min(RETRY_BACKOFF),
-                Outcome::Failed { backoff } => backoff,
+                CleaningOutcome::Interrupted => interval.min(RETRY_BACKOFF),
+                CleaningOutcome::Failed { backoff } => backoff,
             };
             self.due.entry(key).and_modify(|due| due.backoff_end = env.now() + backoff);
         }
@@ -210,7 +210,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         partition: Arc<P>,
         key_bytes_max: u64,
         pace: Arc<CleanerPace>,
-    ) -> Outcome {
+    ) -> CleaningOutcome {
         let replicated_end = replicated_end(&raft, &*partition);
         let cleaned =
             storage::clean_at_pace(&self.node.env, &*partition, key_bytes_max, pace, replicated_end).await;
@@ -219,25 +219,25 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 for dir in partition.with(|log| self.dirs.checkpoint_dirs(log)) {
                     self.checkpoint(&self.dirs.all[dir], OffsetCheckpoint::Cleaner).await;
                 }
-                Outcome::Cleaned
+                CleaningOutcome::Cleaned
             }
             // The log has changed or was deleted meanwhile.
-            Ok(false) | Err(ReadError::NotLeader) => Outcome::Interrupted,
+            Ok(false) | Err(ReadError::NotLeader) => CleaningOutcome::Interrupted,
             // Another log may fit, and free the space for this one.
             Err(ReadError::Storage(error)) if error.is_transient() && error.is_disk_full() => {
                 tracing::warn!(partition = %partition.topic_partition(), %error,
                     "failed to compact the log for lack of disk space; it keeps all its records, retrying later");
-                Outcome::Failed { backoff: DISK_FULL_BACKOFF }
+                CleaningOutcome::Failed { backoff: DISK_FULL_BACKOFF }
             }
             Err(ReadError::Storage(error)) => {
                 self.failures.storage_failed(partition.topic_partition(), &error);
-                Outcome::Interrupted
+                CleaningOutcome::Interrupted
             }
             Err(error) => {
                 tracing::error!(partition = %partition.topic_partition(), %error,
                     "failed to compact the log; it keeps all its records, retrying in an hour");
                 self.failures.read_failed(partition.topic_partition(), &error);
-                Outcome::Failed { backoff: RETRY_BACKOFF }
+                CleaningOutcome::Failed { backoff: RETRY_BACKOFF }
             }
         };
         self.apply_retention(partition).await;

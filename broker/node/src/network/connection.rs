@@ -22,7 +22,7 @@ use model::Instant;
 use tokio::sync::oneshot;
 
 use super::client_quotas::ExcessConnection;
-use super::dispatch::{self, Outcome};
+use super::dispatch::{self, HandlerOutcome};
 use super::frame_reader::{BudgetOf, Frame, FrameError, FrameReader};
 use super::memory::{Budget, RequestMemoryShare, UnsentCharge};
 use super::peer::Peer;
@@ -403,15 +403,15 @@ impl<E: Env> Connection<E> {
                     (outcome, timeline) =
                         dispatch::handle(&self.server, &self.peer, &self.session.requester, frame);
                     match outcome {
-                        Outcome::Ready(response) => (ResponseState::Ready(response), false),
-                        Outcome::Later(response) => {
+                        HandlerOutcome::Ready(response) => (ResponseState::Ready(response), false),
+                        HandlerOutcome::Later(response) => {
                             (ResponseState::Later { response, _memory: share }, false)
                         }
-                        Outcome::Blocked(response) => {
+                        HandlerOutcome::Blocked(response) => {
                             (ResponseState::Later { response, _memory: share }, true)
                         }
-                        Outcome::Close => closes(CloseReason::ByHandler),
-                        Outcome::Malformed(reason) => closes(CloseReason::Malformed(reason)),
+                        HandlerOutcome::Close => closes(CloseReason::ByHandler),
+                        HandlerOutcome::Malformed(reason) => closes(CloseReason::Malformed(reason)),
                     }
                 }
                 Admission::Respond(response) => {

@@ -27,10 +27,10 @@ use crate::config::ListenerRole;
 const REPLICA_DELAY_MAX: Duration = Duration::from_millis(500);
 
 /// Handles a request whose header is decoded, and whose API and version are served.
-pub(crate) type RequestHandler<E> = Box<dyn Fn(RequestContext, Decoder) -> Outcome<E> + Send + Sync>;
+pub(crate) type RequestHandler<E> = Box<dyn Fn(RequestContext, Decoder) -> HandlerOutcome<E> + Send + Sync>;
 
 /// The result of handling a request.
-pub(crate) enum Outcome<E: Env> {
+pub(crate) enum HandlerOutcome<E: Env> {
     /// The response is ready; empty if the client expects none.
     Ready(EncodedResponse<E>),
     /// The response is pending; the next request may start.
@@ -43,13 +43,13 @@ pub(crate) enum Outcome<E: Env> {
     Malformed(String),
 }
 
-impl<E: Env> Outcome<E> {
+impl<E: Env> HandlerOutcome<E> {
     /// Waits for the response; `None` closes the connection.
     pub(crate) async fn response(self) -> Option<EncodedResponse<E>> {
         match self {
-            Outcome::Ready(response) => Some(response),
-            Outcome::Later(response) | Outcome::Blocked(response) => response.await,
-            Outcome::Close | Outcome::Malformed(_) => None,
+            HandlerOutcome::Ready(response) => Some(response),
+            HandlerOutcome::Later(response) | HandlerOutcome::Blocked(response) => response.await,
+            HandlerOutcome::Close | HandlerOutcome::Malformed(_) => None,
         }
     }
 }
@@ -248,11 +248,11 @@ pub(super) fn handle<E: Env>(
     peer: &Arc<Peer>,
     requester: &Arc<Requester>,
     Frame { bytes, budget, share: memory, received }: Frame,
-) -> (Outcome<E>, Option<Timeline>) {
+) -> (HandlerOutcome<E>, Option<Timeline>) {
     let started = server.node.env.now();
     let (head, body) = match frame::decode_request(bytes) {
         Ok(request) => request,
-        Err(error) => return (Outcome::Malformed(error.to_string()), None),
+        Err(error) => return (HandlerOutcome::Malformed(error.to_string()), None),
     };
     let key = head.api_key;
     let version = head.api_version;
@@ -278,7 +278,7 @@ pub(super) fn handle<E: Env>(
         is_admitted: false,
     };
     if !request.is_served() {
-        return (Outcome::Malformed(format!("{key} version {version} is not served")), None);
+        return (HandlerOutcome::Malformed(format!("{key} version {version} is not served")), None);
     }
     let charged = server.client_quotas.is_active().then(|| request.clone());
     let outcome = (server.handler)(request, body);
@@ -296,20 +296,20 @@ pub(super) fn handle<E: Env>(
 /// Polls a response once, so that one that is ready needs no further scheduling.
 pub(crate) fn start<E: Env>(
     response: impl Future<Output = Option<EncodedResponse<E>>> + Send + 'static,
-) -> Outcome<E> {
+) -> HandlerOutcome<E> {
     let mut response: PendingResponse<E> = Box::pin(response);
     // The connection's task polls it again immediately, which registers the real waker.
     match response.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
-        Poll::Ready(Some(response)) => Outcome::Ready(response),
-        Poll::Ready(None) => Outcome::Close,
-        Poll::Pending => Outcome::Later(response),
+        Poll::Ready(Some(response)) => HandlerOutcome::Ready(response),
+        Poll::Ready(None) => HandlerOutcome::Close,
+        Poll::Pending => HandlerOutcome::Later(response),
     }
 }
 
-fn finish<R: Request, E: Env>(version: i16, correlation_id: i32, response: R::Response) -> Outcome<E> {
+fn finish<R: Request, E: Env>(version: i16, correlation_id: i32, response: R::Response) -> HandlerOutcome<E> {
     match encode::<R, E>(version, correlation_id, &response, &[]) {
-        Some(response) => Outcome::Ready(response),
-        None => Outcome::Close,
+        Some(response) => HandlerOutcome::Ready(response),
+        None => HandlerOutcome::Close,
     }
 }
 

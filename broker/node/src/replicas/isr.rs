@@ -23,9 +23,9 @@ use crate::raft::{ControllerChannel, MetadataCache, RecordError};
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Tells a leader what became of its request.
-type Outcome = Box<dyn Fn(&mut LeaderView) + Send>;
+type ResponseCallback = Box<dyn Fn(&mut LeaderView) + Send>;
 /// The outcomes for stalled partitions, which make no further request meanwhile.
-type Undelivered<E> = BTreeMap<PartitionKey, (Arc<Partition<E>>, Outcome)>;
+type Undelivered<E> = BTreeMap<PartitionKey, (Arc<Partition<E>>, ResponseCallback)>;
 
 /// Sends the ISR changes of all partitions that this broker leads.
 pub(super) struct IsrUpdater<E: Env> {
@@ -79,7 +79,7 @@ impl<E: Env> IsrUpdater<E> {
             });
             let results: HashMap<(Uuid, i32), (ErrorCode, i32)> = results.collect();
             for IsrChange { partition, partition_epoch, isr, .. } in &changes {
-                let mut deliver = |outcome: Outcome| {
+                let mut deliver = |outcome: ResponseCallback| {
                     if !partition.isr_not_changed(&*outcome) {
                         undelivered.insert(partition.key(), (Arc::clone(partition), outcome));
                     }

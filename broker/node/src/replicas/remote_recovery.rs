@@ -28,7 +28,7 @@ const CONCURRENT_TOPIC_RESTORES: usize = 4;
 /// How long a partition that is only backed up, and has records, stays offline for the bucket.
 const BACKUP_WAIT_MAX: Duration = Duration::from_secs(10);
 
-type Failure = Box<dyn std::error::Error + Send + Sync>;
+type RecoveryError = Box<dyn std::error::Error + Send + Sync>;
 
 /// Why and how one leadership waits.
 #[derive(Clone, Copy)]
@@ -217,13 +217,13 @@ impl<E: Env> RemoteRecovery<E> {
         self: &Arc<Self>,
         partition: &Arc<Partition<E>>,
         election: Election,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RecoveryError> {
         let env = &self.node.env;
         // The steps are boxed, because most of the tasks only wait for their turn.
         let claiming = async {
             let turn = self.turns.acquire().await;
             if !Self::is_settled(partition) {
-                return Err(Failure::from("the replica still has a role, or is being truncated"));
+                return Err(RecoveryError::from("the replica still has a role, or is being truncated"));
             }
             let is_partial = election.restore.is_some() || partition.with(|log| is_downloading(log));
             let extent = if is_partial { LogExtent::Partial } else { LogExtent::Whole };
@@ -250,7 +250,7 @@ impl<E: Env> RemoteRecovery<E> {
         partition: &Arc<Partition<E>>,
         election: Election,
         adoption: Adoption,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RecoveryError> {
         let env = &self.node.env;
         let epoch = election.epoch;
         let (from, has_epochs) =
@@ -290,7 +290,7 @@ impl<E: Env> RemoteRecovery<E> {
         partition: &Arc<Partition<E>>,
         epoch: LeaderEpoch,
         restart: Restart,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RecoveryError> {
         let truncation = Truncation::begin(partition);
         let this = Arc::clone(self);
         let own = Arc::clone(partition);
@@ -312,7 +312,7 @@ impl<E: Env> RemoteRecovery<E> {
     }
 
     /// Durably, because a log with the marker waits for the bucket.
-    async fn remove_marker(&self, partition: &Arc<Partition<E>>) -> Result<(), Failure> {
+    async fn remove_marker(&self, partition: &Arc<Partition<E>>) -> Result<(), RecoveryError> {
         if let Some((marker, dir)) =
             partition.with(|log| is_downloading(log).then(|| (log.download_marker(), log.dir().to_owned())))
         {
@@ -329,7 +329,7 @@ impl<E: Env> RemoteRecovery<E> {
         election: Election,
         recovery: Recovery,
         tail: Option<Tail>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RecoveryError> {
         let env = &self.node.env;
         let failures = &self.logs.failures;
         let epoch = election.epoch;

@@ -20,7 +20,7 @@ const TOPICS_PER_REQUEST_MAX: usize = 1_000;
 
 /// What a request does to a subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Right {
+pub enum Permission {
     Read,
     Register,
     Delete,
@@ -28,15 +28,15 @@ pub enum Right {
     Configure,
 }
 
-impl Right {
+impl Permission {
     /// The operations on the subject's topic, any of which gives it.
     fn operations(self) -> &'static [Operation] {
         match self {
-            Right::Read => &[Operation::Read, Operation::Write],
-            Right::Register => &[Operation::Write],
-            Right::Delete => &[Operation::Delete],
-            Right::ReadSettings => &[Operation::Read, Operation::Write, Operation::DescribeConfigs],
-            Right::Configure => &[Operation::AlterConfigs],
+            Permission::Read => &[Operation::Read, Operation::Write],
+            Permission::Register => &[Operation::Write],
+            Permission::Delete => &[Operation::Delete],
+            Permission::ReadSettings => &[Operation::Read, Operation::Write, Operation::DescribeConfigs],
+            Permission::Configure => &[Operation::AlterConfigs],
         }
     }
 }
@@ -54,12 +54,18 @@ impl Caller {
     }
 
     /// Subjects that belong to no topic, and the registry itself, have the rights of `own_topic`.
-    pub(super) async fn require(&self, own_topic: &str, right: Right, subject: Option<&str>) -> Result<()> {
+    pub(super) async fn require(
+        &self,
+        own_topic: &str,
+        permission: Permission,
+        subject: Option<&str>,
+    ) -> Result<()> {
         let topic = subject.and_then(subject::topic).unwrap_or(own_topic);
-        if self.allowed(right, BTreeSet::from([topic])).await?.contains(topic) {
+        if self.allowed(permission, BTreeSet::from([topic])).await?.contains(topic) {
             return Ok(());
         }
-        let operations: Vec<&str> = right.operations().iter().map(|operation| operation.name()).collect();
+        let operations: Vec<&str> =
+            permission.operations().iter().map(|operation| operation.name()).collect();
         let what = subject.map_or_else(
             || "the registry's global settings".to_owned(),
             |subject| format!("subject '{subject}'"),
@@ -82,14 +88,14 @@ impl Caller {
         if self.0.is_some() {
             let topics =
                 items.iter().map(|item| subject::topic(subject(item)).unwrap_or(own_topic)).collect();
-            let allowed = self.allowed(Right::Read, topics).await?;
+            let allowed = self.allowed(Permission::Read, topics).await?;
             items.retain(|item| allowed.contains(subject::topic(subject(item)).unwrap_or(own_topic)));
         }
         Ok(items)
     }
 
-    /// Those of `topics` on which the caller has `right`. They need not exist.
-    async fn allowed(&self, right: Right, topics: BTreeSet<&str>) -> Result<BTreeSet<String>> {
+    /// Those of `topics` on which the caller has `permission`. They need not exist.
+    async fn allowed(&self, permission: Permission, topics: BTreeSet<&str>) -> Result<BTreeSet<String>> {
         let topics: Vec<String> = topics.into_iter().map(str::to_owned).collect();
         let Some(identity) = &self.0 else { return Ok(topics.into_iter().collect()) };
         let has = |operations: i32, operation: &Operation| operations & 1 << operation.code() != 0;
@@ -97,7 +103,7 @@ impl Caller {
         for topics in topics.chunks(TOPICS_PER_REQUEST_MAX) {
             for (topic, operations) in identity.operations(topics).await? {
                 if has(operations, &Operation::Describe)
-                    && right.operations().iter().any(|it| has(operations, it))
+                    && permission.operations().iter().any(|it| has(operations, it))
                 {
                     allowed.insert(topic);
                 }

@@ -15,7 +15,7 @@ use serde_json::json;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::App;
-use super::access::{Caller, Right};
+use super::access::{Caller, Permission};
 use crate::error::{ApiError, Result, code};
 use crate::log::View;
 use crate::rules::VersionId;
@@ -173,17 +173,17 @@ impl Call {
         subject::qualify(self.context.as_deref().unwrap_or(DEFAULT_CONTEXT), subject)
     }
 
-    /// The latest state, and the path's subject or what it is an alias of, if the caller has `right` on that.
-    pub async fn subject(&self, right: Right) -> Result<(Arc<View>, String)> {
+    /// The latest state, and the path's subject or what it is an alias of, if the caller has `permission` on that.
+    pub async fn subject(&self, permission: Permission) -> Result<(Arc<View>, String)> {
         let view = self.app.log.read().await?;
         let subject = resolve_alias(&view.state, self.qualified(self.path("subject").unwrap_or_default()));
-        self.require(right, Some(&subject)).await?;
+        self.require(permission, Some(&subject)).await?;
         Ok((view, subject))
     }
 
-    /// Fails unless the caller has `right` on a subject, or with `None` on the registry.
-    pub async fn require(&self, right: Right, subject: Option<&str>) -> Result<()> {
-        self.caller.require(self.app.log.topic(), right, subject).await
+    /// Fails unless the caller has `permission` on a subject, or with `None` on the registry.
+    pub async fn require(&self, permission: Permission, subject: Option<&str>) -> Result<()> {
+        self.caller.require(self.app.log.topic(), permission, subject).await
     }
 
     /// Those of `items` whose subjects the caller may read.

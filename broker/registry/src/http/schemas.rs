@@ -7,7 +7,7 @@ use std::time::Duration;
 use axum::response::IntoResponse;
 use serde_json::json;
 
-use super::access::Right;
+use super::access::Permission;
 use super::call::{Call, Reply, reply};
 use crate::error::{ApiError, Result, code};
 use crate::log::View;
@@ -97,7 +97,9 @@ async fn content(call: &Call, found: &Found) -> Reply {
         .as_deref()
         .filter(|hint| subject::split(hint).0 == found.context && version_in(hint).is_some())
     {
-        Some(hint) if hint == &*found.subject || call.require(Right::Read, Some(hint)).await.is_ok() => hint,
+        Some(hint) if hint == &*found.subject || call.require(Permission::Read, Some(hint)).await.is_ok() => {
+            hint
+        }
         _ => &found.subject,
     };
     let version = version_in(subject).ok_or_else(|| not_found(&found.id.to_string()))?;
@@ -213,7 +215,7 @@ pub async fn types(_: Call) -> Reply {
 
 pub async fn contexts(call: Call) -> Reply {
     let view = call.app.log.read().await?;
-    let sees_all = call.require(Right::Read, None).await.is_ok();
+    let sees_all = call.require(Permission::Read, None).await.is_ok();
     let others = view.state.max_ids().map(|(context, _)| context).filter(|_| sees_all);
     let prefix = call.query("contextPrefix").unwrap_or_default();
     let contexts = others.chain([DEFAULT_CONTEXT]).filter(|context| context.starts_with(prefix));

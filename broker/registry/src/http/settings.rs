@@ -4,23 +4,23 @@ use std::sync::Arc;
 
 use serde_json::json;
 
-use super::access::Right;
+use super::access::Permission;
 use super::call::{Call, Reply, reply};
 use crate::error::Result;
 use crate::rules::Decision;
 use crate::rules::settings::{self, Settings};
 use crate::store::{Config, Mode, Scope, State};
 
-/// The subject or context in the path, if the caller has `right` on it.
-async fn scope(call: &Call, right: Right) -> Result<Scope> {
+/// The subject or context in the path, if the caller has `permission` on it.
+async fn scope(call: &Call, permission: Permission) -> Result<Scope> {
     let scope =
         Some(call.qualified(call.path("subject").unwrap_or_default())).filter(|scope| !scope.is_empty());
-    call.require(right, scope.as_deref()).await?;
+    call.require(permission, scope.as_deref()).await?;
     Ok(scope)
 }
 
 async fn read<T>(call: &Call, get: fn(&State, &Settings, &Scope, bool) -> Result<T>) -> Result<T> {
-    let scope = scope(call, Right::ReadSettings).await?;
+    let scope = scope(call, Permission::ReadSettings).await?;
     let view = call.app.log.read().await?;
     get(&view.state, &call.app.settings(&view.state, scope.as_deref()), &scope, call.flag("defaultToGlobal"))
 }
@@ -29,7 +29,7 @@ async fn write<T: Send + 'static>(
     call: &Call,
     decide: impl Fn(&State, &Settings, &Scope) -> Decision<T> + Send + Sync + 'static,
 ) -> Result<T> {
-    let scope = scope(call, Right::Configure).await?;
+    let scope = scope(call, Permission::Configure).await?;
     let app = Arc::clone(&call.app);
     call.app.log.write(move |state| decide(state, &app.settings(state, scope.as_deref()), &scope)).await
 }
@@ -68,10 +68,10 @@ pub async fn set_mode(call: Call) -> Reply {
 pub async fn delete_mode(call: Call) -> Reply {
     let mut below = None;
     if call.flag("recursive") {
-        let scope = scope(&call, Right::Configure).await?;
+        let scope = scope(&call, Permission::Configure).await?;
         let view = call.app.log.read().await?;
         for subject in below.insert(settings::modes_below(&view.state, &scope)) {
-            call.require(Right::Configure, subject.as_deref()).await?;
+            call.require(Permission::Configure, subject.as_deref()).await?;
         }
     }
     let mode = write(&call, move |state, current, scope| {

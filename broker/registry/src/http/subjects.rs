@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::response::IntoResponse;
 use serde_json::json;
 
-use super::access::Right;
+use super::access::Permission;
 use super::call::{Call, Reply, reply};
 use crate::error::{Result, code};
 use crate::log::View;
@@ -38,7 +38,7 @@ pub async fn list(call: Call) -> Reply {
 }
 
 pub async fn versions(call: Call) -> Reply {
-    let (view, subject) = call.subject(Right::Read).await?;
+    let (view, subject) = call.subject(Permission::Read).await?;
     let only_deleted = call.flag("deletedOnly");
     let as_negative = call.flag("deletedAsNegative");
     let mut versions = rules::versions(&view.state, &subject, only_deleted || call.flag("deleted"))?;
@@ -64,7 +64,7 @@ async fn version_reply(call: &Call, view: &Arc<View>, subject: &str, version: &V
 }
 
 pub async fn version(call: Call) -> Reply {
-    let (view, subject) = call.subject(Right::Read).await?;
+    let (view, subject) = call.subject(Permission::Read).await?;
     version_reply(
         &call,
         &view,
@@ -75,7 +75,7 @@ pub async fn version(call: Call) -> Reply {
 }
 
 pub async fn text(call: Call) -> Reply {
-    let (view, subject) = call.subject(Right::Read).await?;
+    let (view, subject) = call.subject(Permission::Read).await?;
     let content = &rules::version(&view.state, &subject, call.version()?, call.flag("deleted"))?.content;
     Ok(call
         .formatted(&view, &subject, content)
@@ -85,7 +85,7 @@ pub async fn text(call: Call) -> Reply {
 }
 
 pub async fn referenced_by(call: Call) -> Reply {
-    let (view, subject) = call.subject(Right::Read).await?;
+    let (view, subject) = call.subject(Permission::Read).await?;
     let id = call.version()?;
     let number = rules::version(&view.state, &subject, id, id != VersionId::Latest)?.number;
     let ids: BTreeSet<i32> = view
@@ -98,7 +98,7 @@ pub async fn referenced_by(call: Call) -> Reply {
 }
 
 pub async fn by_metadata(call: Call) -> Reply {
-    let (view, subject) = call.subject(Right::Read).await?;
+    let (view, subject) = call.subject(Permission::Read).await?;
     let properties: Vec<(&str, &str)> = call.queries("key").zip(call.queries("value")).collect();
     version_reply(
         &call,
@@ -117,13 +117,13 @@ async fn schema_request(call: &Call, subject: &str) -> Result<SchemaRequest> {
         references.map(|reference| reference.key(subject::split(subject).0).0).collect();
     let readable = call.readable(referenced.iter().collect(), |subject| subject).await?;
     if let Some(denied) = referenced.iter().find(|subject| readable.binary_search(subject).is_err()) {
-        call.require(Right::Read, Some(denied)).await?;
+        call.require(Permission::Read, Some(denied)).await?;
     }
     Ok(request)
 }
 
 pub async fn look_up(call: Call) -> Reply {
-    let (view, subject) = call.subject(Right::Read).await?;
+    let (view, subject) = call.subject(Permission::Read).await?;
     let request = schema_request(&call, &subject).await?;
     let settings = call.app.settings(&view.state, Some(&subject));
     let name = subject.clone();
@@ -140,11 +140,11 @@ pub async fn look_up(call: Call) -> Reply {
 }
 
 pub async fn register(call: Call) -> Reply {
-    let (view, subject) = call.subject(Right::Register).await?;
+    let (view, subject) = call.subject(Permission::Register).await?;
     let request = schema_request(&call, &subject).await?;
     // Ids belong to the whole registry.
     if request.id.is_some_and(|id| id >= 0) {
-        call.require(Right::Register, None).await?;
+        call.require(Permission::Register, None).await?;
     }
     // A client may cache the response in place of the descriptor that it sent.
     let format = call.query("format").or(request.is_descriptor().then_some("serialized"));
@@ -168,7 +168,7 @@ pub async fn register(call: Call) -> Reply {
 }
 
 pub async fn compatibility(call: Call) -> Reply {
-    let (view, subject) = call.subject(Right::Read).await?;
+    let (view, subject) = call.subject(Permission::Read).await?;
     let against = call.path("version").map(VersionId::parse).transpose()?;
     let request = schema_request(&call, &subject).await?;
     let settings = call.app.settings(&view.state, Some(&subject));
@@ -187,7 +187,7 @@ pub async fn compatibility(call: Call) -> Reply {
 }
 
 pub async fn delete(call: Call) -> Reply {
-    let (_, subject) = call.subject(Right::Delete).await?;
+    let (_, subject) = call.subject(Permission::Delete).await?;
     let app = Arc::clone(&call.app);
     let is_permanent = call.flag("permanent");
     reply(
@@ -202,7 +202,7 @@ pub async fn delete(call: Call) -> Reply {
 }
 
 pub async fn delete_version(call: Call) -> Reply {
-    let (_, subject) = call.subject(Right::Delete).await?;
+    let (_, subject) = call.subject(Permission::Delete).await?;
     let app = Arc::clone(&call.app);
     let id = call.version()?;
     let is_permanent = call.flag("permanent");

@@ -41,14 +41,14 @@ pub struct Acceptor {
 
 /// Why a login failed. It contains no secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refusal {
+pub struct KerberosLoginError {
     /// The cause, and what to do.
     pub reason: String,
     /// Whether another attempt may succeed. Clients retry only if the connection is closed without an error.
     pub is_retriable: bool,
 }
 
-impl<T: Into<String>> From<T> for Refusal {
+impl<T: Into<String>> From<T> for KerberosLoginError {
     fn from(reason: T) -> Self {
         Self { reason: reason.into(), is_retriable: false }
     }
@@ -108,7 +108,7 @@ impl Acceptor {
         token: &[u8],
         now: TimestampMs,
         random: Random<'_>,
-    ) -> Result<Progress, Refusal> {
+    ) -> Result<Progress, KerberosLoginError> {
         if token.len() > MESSAGE_BYTES_MAX {
             return Err(format!("the Kerberos ticket is larger than {MESSAGE_BYTES_MAX} bytes").into());
         }
@@ -135,7 +135,7 @@ impl Acceptor {
         if !self.replays.admit(&client, request.authenticator.cipher.as_bytes(), time, oldest_valid) {
             let reason =
                 format!("the request of {client} is a replay; a client that connects again sends a new one");
-            return Err(Refusal { reason, is_retriable: true });
+            return Err(KerberosLoginError { reason, is_retriable: true });
         }
         let context = Context { key, sequence: authenticator.sequence.unwrap_or(0) as u32 };
         let negotiation = Box::new(Negotiation { context, user, has_offered: false });
@@ -209,11 +209,11 @@ impl Acceptor {
         ticket: &TicketPart,
         client_time: TimestampMs,
         now: TimestampMs,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), KerberosLoginError> {
         let skew = self.settings.conf.clock_skew_ms();
         let difference = (client_time.0 - now.0).abs();
         if difference > skew {
-            return Err(Refusal::from(format!(
+            return Err(KerberosLoginError::from(format!(
                 "clock skew: the clocks of {client} and of the broker differ by {} s, and {} s are allowed; \
                  synchronize them",
                 difference / 1000,
@@ -225,7 +225,7 @@ impl Acceptor {
             let reason = format!(
                 "the ticket of {client} is not yet valid; check for clock skew between KDC and broker"
             );
-            return Err(Refusal { reason, is_retriable: true });
+            return Err(KerberosLoginError { reason, is_retriable: true });
         }
         match now.0 - messages::timestamp(ticket.end).0 {
             age if age > skew => {
@@ -249,7 +249,7 @@ fn reply(authenticator: &Authenticator, session_key: &Key, random: Random<'_>) -
 
 impl Negotiation {
     /// Evaluates a client's later token.
-    pub(crate) fn step(mut self: Box<Self>, token: &[u8]) -> Result<Progress, Refusal> {
+    pub(crate) fn step(mut self: Box<Self>, token: &[u8]) -> Result<Progress, KerberosLoginError> {
         if !self.has_offered && token.is_empty() {
             self.has_offered = true;
             return Ok(Progress::Challenge(self.context.wrap_no_layer(Side::Acceptor), self));

@@ -46,14 +46,16 @@ fn ticket(issuer: &Issuer, client: &str) -> Ticket {
     issuer.issue(&name(client), NOW..after(3600), &mut random)
 }
 
-fn challenge(progress: Result<Progress, Refusal>) -> Result<(Vec<u8>, Box<Negotiation>), Refusal> {
+fn challenge(
+    progress: Result<Progress, KerberosLoginError>,
+) -> Result<(Vec<u8>, Box<Negotiation>), KerberosLoginError> {
     match progress? {
         Progress::Challenge(token, next) => Ok((token, next)),
         Progress::Authenticated(user) => panic!("{user} is authenticated too early"),
     }
 }
 
-fn log_in(acceptor: &Acceptor, ticket: &Ticket, clock: TimestampMs) -> Result<String, Refusal> {
+fn log_in(acceptor: &Acceptor, ticket: &Ticket, clock: TimestampMs) -> Result<String, KerberosLoginError> {
     let (initiator, token) = Initiator::start(ticket, clock, &mut random);
     let (offer, next) = challenge(acceptor.accept(&token, NOW, &mut random))?;
     match next.step(&initiator.finish(&offer).unwrap())? {
@@ -63,7 +65,7 @@ fn log_in(acceptor: &Acceptor, ticket: &Ticket, clock: TimestampMs) -> Result<St
 }
 
 #[track_caller]
-fn refused(outcome: Result<String, Refusal>, cause: &str) -> Refusal {
+fn refused(outcome: Result<String, KerberosLoginError>, cause: &str) -> KerberosLoginError {
     let refusal = outcome.unwrap_err();
     assert!(refusal.reason.contains(cause), "{refusal:?}");
     refusal

@@ -11,7 +11,7 @@ use super::Mechanism;
 use super::messages::{SEPARATOR, split_gs2_header};
 use crate::Secret;
 use crate::delegation::TokenLookup;
-use crate::kerberos::{Acceptor, Negotiation, Progress, Refusal};
+use crate::kerberos::{Acceptor, KerberosLoginError, Negotiation, Progress};
 use crate::oauth::{KeySet, TokenError, Validator};
 use crate::scram::{Credential, ScramMechanism};
 use scram::ScramState;
@@ -76,9 +76,9 @@ impl ServerContext<'_> {
         mechanism: Mechanism,
         user: &str,
         password: &str,
-    ) -> Result<Login, Failure> {
+    ) -> Result<Login, LoginError> {
         if user.is_empty() || password.is_empty() || user.len().max(password.len()) > FIELD_BYTES_MAX {
-            return Err(Failure::public(format_args!(
+            return Err(LoginError::public(format_args!(
                 "the user name and the password must have 1 to {FIELD_BYTES_MAX} bytes"
             )));
         }
@@ -100,7 +100,7 @@ impl ServerContext<'_> {
         if is_known && is_valid {
             Ok(Login { credential, ..Login::for_user(user) })
         } else {
-            Err(Failure::invalid_credentials(user, is_known))
+            Err(LoginError::invalid_credentials(user, is_known))
         }
     }
 
@@ -131,7 +131,7 @@ impl Login {
 
 /// A failed login.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Failure {
+pub struct LoginError {
     /// For the client. It is the same for an unknown user and a wrong password.
     pub message: String,
     /// For the broker's log. It contains no secret.
@@ -148,9 +148,9 @@ pub enum ServerStep {
     /// Send this; the client is authenticated.
     Success(Vec<u8>, Login),
     /// Close the connection.
-    Failure(Failure),
+    LoginError(LoginError),
     /// Close the connection without a response, so that the client tries again.
-    Retry(Failure),
+    Retry(LoginError),
 }
 
 /// One login in progress.
@@ -166,11 +166,11 @@ enum State {
     AwaitsProof(Box<ScramState>),
     NegotiatesGssapi(Box<Negotiation>),
     /// OAUTHBEARER reports an error as a challenge first.
-    AwaitsAcknowledgement(Failure),
+    AwaitsAcknowledgement(LoginError),
     Ended,
 }
 
-impl Failure {
+impl LoginError {
     fn public(reason: impl std::fmt::Display) -> Self {
         Self { message: format!("Authentication failed: {reason}"), reason: reason.to_string() }
     }
@@ -192,11 +192,11 @@ impl Failure {
     }
 }
 
-fn check_authorization_id(authorization_id: Option<&str>, user: &str) -> Result<(), Failure> {
+fn check_authorization_id(authorization_id: Option<&str>, user: &str) -> Result<(), LoginError> {
     if authorization_id.is_none_or(|id| id == user) {
         Ok(())
     } else {
-        Err(Failure::public("the authorization id differs from the user name"))
+        Err(LoginError::public("the authorization id differs from the user name"))
     }
 }
 
@@ -218,7 +218,7 @@ impl ServerExchange {
             (State::AwaitsAcknowledgement(failure), ..) => Err(failure),
             (State::Start, Mechanism::Gssapi, _) => match &context.config.kerberos {
                 Some(acceptor) => self.gssapi(acceptor.accept(token, context.now, context.random)),
-                None => Err(Failure::public("the listener has no keytab")),
+                None => Err(LoginError::public("the listener has no keytab")),
             },
             (State::NegotiatesGssapi(negotiation), ..) => self.gssapi(negotiation.step(token)),
             (State::Start, Mechanism::Plain, Ok(message)) => plain(message, context),
@@ -232,25 +232,27 @@ impl ServerExchange {
             (State::AwaitsProof(state), Mechanism::Scram(mechanism), Ok(message)) => {
                 scram::verify(mechanism, message, *state, context)
             }
-            _ => Err(Failure::malformed(self.mechanism)),
+            _ => Err(LoginError::malformed(self.mechanism)),
         };
-        step.unwrap_or_else(ServerStep::Failure)
+        step.unwrap_or_else(ServerStep::LoginError)
     }
 
-    fn gssapi(&mut self, progress: Result<Progress, Refusal>) -> Result<ServerStep, Failure> {
+    fn gssapi(&mut self, progress: Result<Progress, KerberosLoginError>) -> Result<ServerStep, LoginError> {
         match progress {
             Ok(Progress::Challenge(token, negotiation)) => {
                 self.state = State::NegotiatesGssapi(negotiation);
                 Ok(ServerStep::Challenge(token))
             }
             Ok(Progress::Authenticated(user)) => Ok(ServerStep::Success(Vec::new(), Login::for_user(user))),
-            Err(Refusal { reason, is_retriable: true }) => Ok(ServerStep::Retry(Failure::public(reason))),
-            Err(Refusal { reason, .. }) => Err(Failure::public(reason)),
+            Err(KerberosLoginError { reason, is_retriable: true }) => {
+                Ok(ServerStep::Retry(LoginError::public(reason)))
+            }
+            Err(KerberosLoginError { reason, .. }) => Err(LoginError::public(reason)),
         }
     }
 
-    fn bearer(&mut self, message: &str, context: &ServerContext<'_>) -> Result<ServerStep, Failure> {
-        let malformed = || Failure::malformed(Mechanism::OAuthBearer);
+    fn bearer(&mut self, message: &str, context: &ServerContext<'_>) -> Result<ServerStep, LoginError> {
+        let malformed = || LoginError::malformed(Mechanism::OAuthBearer);
         let (header, rest) = split_gs2_header(message).ok_or_else(malformed)?;
         let fields = rest
             .strip_prefix(SEPARATOR)
@@ -273,7 +275,7 @@ impl ServerExchange {
                 ))
             }
             Err(error) => {
-                self.state = State::AwaitsAcknowledgement(Failure {
+                self.state = State::AwaitsAcknowledgement(LoginError {
                     message: INVALID_TOKEN.to_owned(),
                     reason: error.to_string(),
                 });
@@ -286,9 +288,9 @@ impl ServerExchange {
     }
 }
 
-fn plain(message: &str, context: &ServerContext<'_>) -> Result<ServerStep, Failure> {
+fn plain(message: &str, context: &ServerContext<'_>) -> Result<ServerStep, LoginError> {
     let [authorization_id, user, password] = message.splitn(4, '\0').collect::<Vec<_>>()[..] else {
-        return Err(Failure::malformed(Mechanism::Plain));
+        return Err(LoginError::malformed(Mechanism::Plain));
     };
     check_authorization_id(Some(authorization_id).filter(|id| !id.is_empty()), user)?;
     Ok(ServerStep::Success(Vec::new(), context.verify_password(Mechanism::Plain, user, password)?))

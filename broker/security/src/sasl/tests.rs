@@ -59,7 +59,7 @@ fn step(exchange: &mut ServerExchange, token: impl AsRef<[u8]>) -> ServerStep {
 fn run(
     mechanism: Mechanism,
     (mut client, mut token): (ClientExchange, Vec<u8>),
-) -> (Result<Login, Failure>, usize) {
+) -> (Result<Login, LoginError>, usize) {
     let mut server = ServerExchange::new(mechanism);
     for count in 1.. {
         match step(&mut server, &token) {
@@ -73,17 +73,17 @@ fn run(
                 assert_eq!(client.step(&last), Ok(ClientStep::Done));
                 return (Ok(login), count);
             }
-            ServerStep::Failure(failure) | ServerStep::Retry(failure) => return (Err(failure), count),
+            ServerStep::LoginError(failure) | ServerStep::Retry(failure) => return (Err(failure), count),
         }
     }
     unreachable!()
 }
 
-fn scram(mechanism: ScramMechanism, user: &str, password: &str) -> (Result<Login, Failure>, usize) {
+fn scram(mechanism: ScramMechanism, user: &str, password: &str) -> (Result<Login, LoginError>, usize) {
     run(Mechanism::Scram(mechanism), ClientExchange::scram(mechanism, user, &password.into(), || 1))
 }
 
-fn plain(user: &str, password: &str) -> Result<Login, Failure> {
+fn plain(user: &str, password: &str) -> Result<Login, LoginError> {
     run(Mechanism::Plain, ClientExchange::plain(user, &password.into())).0
 }
 
@@ -153,7 +153,7 @@ fn a_delegation_token_logs_in_as_its_owner_until_it_expires() {
 
 #[test]
 fn an_unknown_user_looks_like_a_wrong_password() {
-    let seen = |(result, count): (Result<Login, Failure>, usize)| (result.unwrap_err().message, count);
+    let seen = |(result, count): (Result<Login, LoginError>, usize)| (result.unwrap_err().message, count);
     assert_eq!(seen(scram(SHA256, "nobody", "pencil")), seen(scram(SHA256, "user", "pen")));
     for (user, password) in [("nobody", "pencil"), ("admin", "pencil")] {
         assert_eq!(plain(user, password).unwrap_err().message, plain("user", "pen").unwrap_err().message);
@@ -192,7 +192,7 @@ fn invalid_first_messages_are_refused() {
         (scram, "n,,n=no-key,r=abc,tokenauth=true", "set delegation.token.secret.key"),
         (Mechanism::OAuthBearer, "n,,\u{1}auth=Basic a\u{1}\u{1}", "malformed"),
     ] {
-        let ServerStep::Failure(failure) = step(&mut ServerExchange::new(mechanism), token) else {
+        let ServerStep::LoginError(failure) = step(&mut ServerExchange::new(mechanism), token) else {
             panic!("{token:?}")
         };
         assert!(failure.message.contains(expected), "{token:?}: {failure:?}");

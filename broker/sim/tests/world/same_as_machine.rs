@@ -11,7 +11,7 @@ use ottla_sim::{Rng, World};
 
 /// The result of a call.
 #[derive(Debug, PartialEq, Eq)]
-enum Outcome {
+enum CallOutcome {
     Failed(io::ErrorKind),
     Size(u64),
     Bytes(Bytes),
@@ -19,8 +19,8 @@ enum Outcome {
     Done,
 }
 
-fn outcome<T>(result: io::Result<T>, to_outcome: impl FnOnce(T) -> Outcome) -> Outcome {
-    result.map_or_else(|error| Outcome::Failed(error.kind()), to_outcome)
+fn outcome<T>(result: io::Result<T>, to_outcome: impl FnOnce(T) -> CallOutcome) -> CallOutcome {
+    result.map_or_else(|error| CallOutcome::Failed(error.kind()), to_outcome)
 }
 
 fn any_path(rng: &mut Rng, root: &Path) -> PathBuf {
@@ -33,7 +33,7 @@ fn any_path(rng: &mut Rng, root: &Path) -> PathBuf {
 }
 
 /// Makes the random calls of `seed` in the directory `root`.
-async fn use_disk<E: Env>(env: E, seed: u64, root: PathBuf) -> Vec<(String, Outcome)> {
+async fn use_disk<E: Env>(env: E, seed: u64, root: PathBuf) -> Vec<(String, CallOutcome)> {
     let mut rng = Rng::new(seed);
     let mut outcomes = Vec::new();
     let mut files: Vec<FileOf<E>> = Vec::new();
@@ -57,44 +57,44 @@ async fn use_disk<E: Env>(env: E, seed: u64, root: PathBuf) -> Vec<(String, Outc
                     "open",
                     outcome(opened, |file| {
                         files.push(file);
-                        Outcome::Done
+                        CallOutcome::Done
                     }),
                 )
             }
-            (2, _) => ("create_dir_all", outcome(disk.create_dir_all(&path).await, |()| Outcome::Done)),
-            (3, _) => ("remove_file", outcome(disk.remove_file(&path).await, |()| Outcome::Done)),
+            (2, _) => ("create_dir_all", outcome(disk.create_dir_all(&path).await, |()| CallOutcome::Done)),
+            (3, _) => ("remove_file", outcome(disk.remove_file(&path).await, |()| CallOutcome::Done)),
             (4, _) if rng.one_in(3) => {
-                ("remove_dir_all", outcome(disk.remove_dir_all(&path).await, |()| Outcome::Done))
+                ("remove_dir_all", outcome(disk.remove_dir_all(&path).await, |()| CallOutcome::Done))
             }
-            (5, _) => ("rename", outcome(disk.rename(&path, &other).await, |()| Outcome::Done)),
+            (5, _) => ("rename", outcome(disk.rename(&path, &other).await, |()| CallOutcome::Done)),
             (6, _) => {
                 let contents = Bytes::from(vec![7; size as usize]);
-                ("write_atomic", outcome(disk.write_atomic(&path, contents).await, |()| Outcome::Done))
+                ("write_atomic", outcome(disk.write_atomic(&path, contents).await, |()| CallOutcome::Done))
             }
-            (7, _) => ("read", outcome(disk.read(&path).await, Outcome::Bytes)),
+            (7, _) => ("read", outcome(disk.read(&path).await, CallOutcome::Bytes)),
             (8, Some(index)) => {
                 let bytes = vec![rng.next_u64() as u8; size as usize];
                 let mut slices = [IoSlice::new(&bytes), IoSlice::new(b"tail")];
-                ("write_at", outcome(files[index].write_at(&mut slices, position), |()| Outcome::Done))
+                ("write_at", outcome(files[index].write_at(&mut slices, position), |()| CallOutcome::Done))
             }
             (9, Some(index)) => {
-                ("read_at", outcome(files[index].read_at(position, size as usize).await, Outcome::Bytes))
+                ("read_at", outcome(files[index].read_at(position, size as usize).await, CallOutcome::Bytes))
             }
-            (10, Some(index)) => ("set_size", outcome(files[index].set_size(size), |()| Outcome::Done)),
+            (10, Some(index)) => ("set_size", outcome(files[index].set_size(size), |()| CallOutcome::Done)),
             (11, Some(index)) => {
                 files[index].reserve(1 << 16);
-                ("size", outcome(files[index].size_bytes(), Outcome::Size))
+                ("size", outcome(files[index].size_bytes(), CallOutcome::Size))
             }
             (12, Some(index)) if files.len() > 5 => {
                 files.swap_remove(index);
-                ("close", Outcome::Done)
+                ("close", CallOutcome::Done)
             }
             _ => (
                 "list",
                 outcome(disk.list(&path).await, |entries| {
                     let entries =
                         entries.into_iter().map(|entry| (entry.name, entry.is_dir, entry.size_bytes));
-                    Outcome::Names(entries.collect())
+                    CallOutcome::Names(entries.collect())
                 }),
             ),
         };

@@ -11,7 +11,7 @@ use anyhow::Result;
 use serde::Deserialize;
 
 use super::brokers::{Brokers, Options};
-use super::{Case, Exclusion, List, Outcome, Selection, Suite, covers, distinct};
+use super::{Case, Exclusion, List, Selection, Suite, TestOutcome, covers, distinct};
 use crate::harness::context::Context;
 use crate::harness::tally::Checks;
 
@@ -177,10 +177,10 @@ impl<'a> Runner<'a> {
 
 /// Marks the cases that have passed now, but not at their first try.
 fn mark_unstable(cases: &mut [Case], earlier: &[Case]) {
-    let has_failed = |case: &&Case| case.is_failed() || case.outcome == Outcome::Unstable;
-    for case in cases.iter_mut().filter(|case| case.outcome == Outcome::Passed) {
+    let has_failed = |case: &&Case| case.is_failed() || case.outcome == TestOutcome::Unstable;
+    for case in cases.iter_mut().filter(|case| case.outcome == TestOutcome::Passed) {
         if earlier.iter().filter(has_failed).any(|failed| failed.name == case.name) {
-            case.outcome = Outcome::Unstable;
+            case.outcome = TestOutcome::Unstable;
         }
     }
 }
@@ -190,12 +190,12 @@ fn mark_unstable(cases: &mut [Case], earlier: &[Case]) {
 fn merge(cases: Vec<(&str, Case)>, exclusions: &[Exclusion]) -> Vec<Case> {
     let passed: Vec<String> = cases
         .iter()
-        .filter(|(_, case)| matches!(case.outcome, Outcome::Passed | Outcome::Unstable))
+        .filter(|(_, case)| matches!(case.outcome, TestOutcome::Passed | TestOutcome::Unstable))
         .map(|(_, case)| case.name.clone())
         .collect();
     let mut merged: Vec<Case> = cases
         .into_iter()
-        .filter(|(_, case)| !(matches!(case.outcome, Outcome::Skipped(_)) && passed.contains(&case.name)))
+        .filter(|(_, case)| !(matches!(case.outcome, TestOutcome::Skipped(_)) && passed.contains(&case.name)))
         .filter(|(run, case)| !is_excluded(run, case, exclusions))
         .map(|(run, case)| Case { name: format!("{run}: {}", case.name), ..case })
         .collect();
@@ -229,7 +229,7 @@ mod tests {
     fn a_pass_on_a_second_try_is_unstable() {
         let mut cases = [Case::passed("a"), Case::passed("b")];
         mark_unstable(&mut cases, &[Case::passed("a"), Case::failed("b", "broken")]);
-        assert_eq!(cases.map(|case| case.outcome), [Outcome::Passed, Outcome::Unstable]);
+        assert_eq!(cases.map(|case| case.outcome), [TestOutcome::Passed, TestOutcome::Unstable]);
     }
 
     #[test]

@@ -87,7 +87,7 @@ fn parse(output: &str) -> Vec<Case> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Outcome;
+    use super::super::TestOutcome;
     use super::*;
 
     #[test]
@@ -98,6 +98,6 @@ mod tests {
         );
         let names: Vec<&str> = cases.iter().map(|case| case.name.as_str()).collect();
         assert_eq!(names, ["TestA", "TestA/sub one", "TestB", "TestC"]);
-        assert!(matches!(&cases[2].outcome, Outcome::Failed(why) if why.contains("broken")));
+        assert!(matches!(&cases[2].outcome, TestOutcome::Failed(why) if why.contains("broken")));
     }
 }

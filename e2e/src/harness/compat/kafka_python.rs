@@ -142,7 +142,7 @@ fn parse(output: &str) -> Vec<Case> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Outcome;
+    use super::super::TestOutcome;
     use super::*;
 
     #[test]
@@ -153,6 +153,6 @@ mod tests {
         );
         assert_eq!(cases.len(), 3);
         assert_eq!(cases[0].name, "test/a.py::one[None]");
-        assert_eq!(cases[1].outcome, Outcome::Failed("AssertionError: x".to_owned()));
+        assert_eq!(cases[1].outcome, TestOutcome::Failed("AssertionError: x".to_owned()));
     }
 }

@@ -287,7 +287,7 @@ fn without_colours(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::Outcome;
+    use super::super::TestOutcome;
     use super::*;
 
     #[test]
@@ -300,7 +300,7 @@ mod tests {
                       | 0031_x  |   FAILED |  0.0s | broken\n";
         let cases = parse(output, false);
         let outcomes: Vec<(&str, bool)> =
-            cases.iter().map(|case| (case.name.as_str(), case.outcome == Outcome::Passed)).collect();
+            cases.iter().map(|case| (case.name.as_str(), case.outcome == TestOutcome::Passed)).collect();
         assert_eq!(
             outcomes,
             [

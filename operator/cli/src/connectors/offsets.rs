@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::Query;
 use super::show::printable;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, Row, View};
 
 const FILE_BYTES_MAX: u64 = 16 << 20;
@@ -33,11 +33,11 @@ pub struct Offsets {
     query: Query,
 }
 
-pub async fn run(Offsets { name, set, reset, query }: Offsets) -> Outcome {
+pub async fn run(Offsets { name, set, reset, query }: Offsets) -> CommandResult {
     let desired = set.map(|path| {
         let next = query.target.command(&["offsets", &name, "-o", "json"]);
         parse(&read_limited(&path)?)
-            .map_err(|error| Failure::new(format!("{}: {error}", path.display()), next))
+            .map_err(|error| CommandError::new(format!("{}: {error}", path.display()), next))
     });
     let desired = desired.transpose()?;
     let (session, live) = query.target.find(&name).await?;
@@ -45,7 +45,7 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> Outcome {
         if live.state() != "STOPPED" {
             let state = live.state();
             let how = session.how_to_set(&live, "Stopped");
-            return Err(Failure::new(
+            return Err(CommandError::new(
                 format!(
                     "connector '{name}' is {state}, and its offsets can change only while it is STOPPED: {how}"
                 ),
@@ -57,7 +57,7 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> Outcome {
                 "Delete all offsets of connector '{name}', so that it starts over?"
             ))
         {
-            return Err(Failure::new("no offset was changed", ""));
+            return Err(CommandError::new("no offset was changed", ""));
         }
         let changed = session.call(|| session.client.set_offsets(&name, desired.clone())).await;
         let message = changed.map_err(|mut failure| {
@@ -89,7 +89,7 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> Outcome {
 }
 
 /// Reads a file, or standard input for `-`.
-pub fn read_limited(path: &Path) -> Result<Vec<u8>, Failure> {
+pub fn read_limited(path: &Path) -> Result<Vec<u8>, CommandError> {
     let read = || {
         let input: Box<dyn Read> =
             if path == "-" { Box::new(std::io::stdin()) } else { Box::new(std::fs::File::open(path)?) };
@@ -99,7 +99,7 @@ pub fn read_limited(path: &Path) -> Result<Vec<u8>, Failure> {
             _ => Err(std::io::Error::other(format!("it is larger than {} MiB", FILE_BYTES_MAX >> 20))),
         }
     };
-    read().map_err(|error| Failure::new(format!("cannot read {}: {error}", path.display()), ""))
+    read().map_err(|error| CommandError::new(format!("cannot read {}: {error}", path.display()), ""))
 }
 
 /// The body of a request, from this command's JSON or from that of the REST API.

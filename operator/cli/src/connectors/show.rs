@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::Query;
 use super::target::Session;
-use crate::failure::{self, Failure, Outcome};
+use crate::failure::{self, CommandError, CommandResult};
 use crate::output::{self, Format, Row, View};
 
 /// Text from the workers on one line, safe for a terminal.
@@ -47,7 +47,7 @@ fn row(session: &Session, live: &Live) -> Row {
 }
 
 /// Prints the rows of the workers that responded, and then fails if any did not.
-fn print_all(mut view: View, results: Vec<Result<Vec<Row>, Failure>>, query: &Query) -> Outcome {
+fn print_all(mut view: View, results: Vec<Result<Vec<Row>, CommandError>>, query: &Query) -> CommandResult {
     let count = results.len();
     let mut failures = Vec::new();
     for result in results {
@@ -61,7 +61,7 @@ fn print_all(mut view: View, results: Vec<Result<Vec<Row>, Failure>>, query: &Qu
     last.map_or(Ok(0), Err)
 }
 
-pub async fn list(query: &Query) -> Outcome {
+pub async fn list(query: &Query) -> CommandResult {
     let mut results = Vec::new();
     for session in query.target.sessions().await? {
         results.push(async { connector_rows(&session?).await }.await);
@@ -69,7 +69,7 @@ pub async fn list(query: &Query) -> Outcome {
     print_all(view(Vec::new()), results, query)
 }
 
-async fn connector_rows(session: &Session) -> Result<Vec<Row>, Failure> {
+async fn connector_rows(session: &Session) -> Result<Vec<Row>, CommandError> {
     let mut listed = session.call(|| session.client.list()).await?;
     for name in session.call(|| session.client.names()).await? {
         if !listed.contains_key(&name) {
@@ -80,7 +80,7 @@ async fn connector_rows(session: &Session) -> Result<Vec<Row>, Failure> {
     Ok(listed.values().map(|live| row(session, live)).collect())
 }
 
-pub async fn describe(name: &str, has_traces: bool, query: &Query) -> Outcome {
+pub async fn describe(name: &str, has_traces: bool, query: &Query) -> CommandResult {
     let (session, mut live) = query.target.find(name).await?;
     session.mark_lost(&mut live);
     let described = |it: &Instance| {
@@ -122,7 +122,7 @@ pub async fn describe(name: &str, has_traces: bool, query: &Query) -> Outcome {
     Ok(if live.has("FAILED") { failure::DIFFERENT } else { 0 })
 }
 
-pub async fn plugins(all: bool, query: &Query) -> Outcome {
+pub async fn plugins(all: bool, query: &Query) -> CommandResult {
     let mut results = Vec::new();
     for session in query.target.sessions().await? {
         results.push(async { plugin_rows(&session?, all).await }.await);
@@ -131,7 +131,7 @@ pub async fn plugins(all: bool, query: &Query) -> Outcome {
     print_all(View { kind: "ConnectPlugin", columns, wide_columns: &[], rows: Vec::new() }, results, query)
 }
 
-async fn plugin_rows(session: &Session, all: bool) -> Result<Vec<Row>, Failure> {
+async fn plugin_rows(session: &Session, all: bool) -> Result<Vec<Row>, CommandError> {
     let plugins = session.call(|| session.client.plugins(all)).await?;
     let rows = plugins.iter().map(|it| Row {
         name: printable(&it.class),

@@ -13,7 +13,7 @@ use plan::users::Secret;
 use serde_json::Value;
 
 use crate::console::port_forwards::PortForwards;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::kubectl::Kubectl;
 use crate::shell;
 
@@ -47,8 +47,8 @@ pub struct Session {
     pods: Option<(Vec<String>, PortForwards)>,
 }
 
-fn unusable(error: Error) -> Failure {
-    Failure::new(error.to_string(), "")
+fn unusable(error: Error) -> CommandError {
+    CommandError::new(error.to_string(), "")
 }
 
 impl Target {
@@ -70,7 +70,7 @@ impl Target {
     }
 
     /// Each selected group of workers, or why it cannot be reached.
-    pub async fn sessions(&self) -> Result<Vec<Result<Session, Failure>>, Failure> {
+    pub async fn sessions(&self) -> Result<Vec<Result<Session, CommandError>>, CommandError> {
         if let Some(url) = self.url() {
             return Ok(vec![Ok(self.at_url(url)?)]);
         }
@@ -82,7 +82,7 @@ impl Target {
     }
 
     /// A connector and its workers, whose redactor then knows its passwords.
-    pub async fn find(&self, name: &str) -> Result<(Session, Live), Failure> {
+    pub async fn find(&self, name: &str) -> Result<(Session, Live), CommandError> {
         let mut session = match self.url() {
             Some(url) => self.at_url(url)?,
             None => self.on_kubernetes(&self.connect_of(name).await?).await?,
@@ -91,7 +91,7 @@ impl Target {
         let exists = session.call(|| session.client.names()).await?.iter().any(|known| known == name);
         let live = if exists { session.call(|| session.client.get(name)).await? } else { None };
         let live = live.ok_or_else(|| {
-            Failure::new(
+            CommandError::new(
                 format!(
                     "{} has no connector '{name}'; if it has a KafkaConnector, its status says why",
                     session.name
@@ -112,15 +112,15 @@ impl Target {
         Ok((session, live))
     }
 
-    fn at_url(&self, url: &str) -> Result<Session, Failure> {
+    fn at_url(&self, url: &str) -> Result<Session, CommandError> {
         if self.connect.is_some() || self.kubectl.namespace.is_some() || self.kubectl.context.is_some() {
             let message = "--connect, --namespace and --context are for Kubernetes: remove them, or --connect-url and OTTLA_CONNECT_URL";
-            return Err(Failure::usage(message, ""));
+            return Err(CommandError::usage(message, ""));
         }
         let properties = self.connect_config.as_ref().map(|path| {
             let bytes = super::offsets::read_limited(path)?;
             model::properties::parse(&bytes)
-                .map_err(|error| Failure::new(format!("{}: {error}", path.display()), ""))
+                .map_err(|error| CommandError::new(format!("{}: {error}", path.display()), ""))
         });
         let properties = properties.transpose()?.unwrap_or_default();
         let lookup = |key: &str| properties.get(key).map(|it| it.untrimmed.trim().to_owned());
@@ -129,19 +129,20 @@ impl Target {
     }
 
     /// The selected `KafkaConnect`s; at least one.
-    async fn connects(&self) -> Result<Vec<Value>, Failure> {
-        let listed = self.kubectl.get(&["kafkaconnects.ottla.dev"]).await.map_err(|failure| Failure {
-            message: format!(
-                "{}; without Kubernetes, add --connect-url http://127.0.0.1:8083",
-                failure.message
-            ),
-            ..failure
-        })?;
+    async fn connects(&self) -> Result<Vec<Value>, CommandError> {
+        let listed =
+            self.kubectl.get(&["kafkaconnects.ottla.dev"]).await.map_err(|failure| CommandError {
+                message: format!(
+                    "{}; without Kubernetes, add --connect-url http://127.0.0.1:8083",
+                    failure.message
+                ),
+                ..failure
+            })?;
         let mut connects = items(&listed["items"]).to_vec();
         connects.retain(|it| self.connect.as_ref().is_none_or(|name| it["metadata"]["name"] == *name));
         if connects.is_empty() {
             let name = self.connect.as_ref().map(|name| format!(" '{name}'")).unwrap_or_default();
-            return Err(Failure::new(
+            return Err(CommandError::new(
                 format!("there is no KafkaConnect{name} in this namespace"),
                 "kubectl get kafkaconnects.ottla.dev --all-namespaces",
             ));
@@ -149,7 +150,7 @@ impl Target {
         Ok(connects)
     }
 
-    async fn connect_of(&self, name: &str) -> Result<Value, Failure> {
+    async fn connect_of(&self, name: &str) -> Result<Value, CommandError> {
         let mut connects = self.connects().await?;
         if connects.len() > 1 {
             let listed = self.kubectl.get(&["kafkaconnectors.ottla.dev"]).await?;
@@ -159,14 +160,14 @@ impl Target {
             });
         }
         connects.pop().ok_or_else(|| {
-            Failure::new(
+            CommandError::new(
                 format!("no KafkaConnector says which KafkaConnect has '{name}': add --connect NAME"),
                 self.command(&["list"]),
             )
         })
     }
 
-    async fn on_kubernetes(&self, connect: &Value) -> Result<Session, Failure> {
+    async fn on_kubernetes(&self, connect: &Value) -> Result<Session, CommandError> {
         let name = text(&connect["metadata"]["name"]);
         let limit = self.kubectl.request_timeout;
         let next = format!(
@@ -183,19 +184,19 @@ impl Target {
         });
         let ready: Vec<&Value> = ready.collect();
         let (Some(pod), Some(rest)) = (ready.first(), connect["status"]["restSecret"].as_str()) else {
-            return Err(Failure::new(format!("KafkaConnect '{name}' has no ready worker"), next));
+            return Err(CommandError::new(format!("KafkaConnect '{name}' has no ready worker"), next));
         };
         let secret = Secret::from_json(&self.kubectl.get(&["secret", rest]).await?);
         let redactor = self.redactor(connect, pod).await;
         let forwards = PortForwards::new(self.kubectl.clone());
         let port = forwards.local_port(format!("pod/{}", text(&pod["metadata"]["name"])), REST_PORT);
         let port = tokio::time::timeout(limit, port).await.map_err(|_| {
-            Failure::timeout(
+            CommandError::timeout(
                 format!("kubectl port-forward did not start within --request-timeout {limit:?}"),
                 &next,
             )
         })?;
-        let address = (Ipv4Addr::LOCALHOST, port.map_err(|error| Failure::new(error, &next))?).into();
+        let address = (Ipv4Addr::LOCALHOST, port.map_err(|error| CommandError::new(error, &next))?).into();
         let client = Connect::at_pods(&[address], &secret, limit).map_err(unusable)?;
         let ready = ready.iter().map(|pod| text(&pod["metadata"]["name"]).to_owned()).collect();
         Ok(Session { name: name.to_owned(), client, redactor, pods: Some((ready, forwards)) })
@@ -234,7 +235,7 @@ impl Session {
     pub async fn call<T, F: Future<Output = Result<T, Error>>>(
         &self,
         request: impl Fn() -> F,
-    ) -> Result<T, Failure> {
+    ) -> Result<T, CommandError> {
         let mut retries = 0;
         loop {
             match request().await {
@@ -244,12 +245,12 @@ impl Session {
                     let message = super::show::printable(&self.redactor.redact(&error.to_string()));
                     return Err(match error {
                         Error::Timeout { .. } => {
-                            Failure::timeout(format!("{message}: raise --request-timeout"), "")
+                            CommandError::timeout(format!("{message}: raise --request-timeout"), "")
                         }
                         Error::Refused { .. } => {
-                            Failure::new(format!("{} refused the request: {message}", self.name), "")
+                            CommandError::new(format!("{} refused the request: {message}", self.name), "")
                         }
-                        _ => Failure::new(
+                        _ => CommandError::new(
                             format!("{message}; check that the workers of {} run", self.name),
                             "",
                         ),

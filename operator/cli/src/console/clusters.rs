@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::port_forwards::PortForwards;
 use crate::connect::Connect;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::kubectl::Kubectl;
 
 #[derive(Debug, Args)]
@@ -59,7 +59,7 @@ impl Clusters {
     }
 
     /// Settings that allow nothing. The cluster must respond, if the console has credentials to ask it.
-    pub async fn settings(&self, env: &Machine) -> Result<Settings, Failure> {
+    pub async fn settings(&self, env: &Machine) -> Result<Settings, CommandError> {
         let mut cluster = Value::Null;
         let resources: Option<Box<dyn Source>> = match (&self.objects, &self.cluster) {
             (Some(path), _) => Some(Box::new(read_objects(path)?)),
@@ -70,13 +70,18 @@ impl Clusters {
             }
             _ if self.in_cluster => {
                 let source = ApiServer::new(&self.watch_namespace);
-                Some(Box::new(source.map_err(|error| Failure::usage(format!("--in-cluster: {error}"), ""))?))
+                Some(Box::new(
+                    source.map_err(|error| CommandError::usage(format!("--in-cluster: {error}"), ""))?,
+                ))
             }
             _ if self.kubectl.namespace.is_some()
                 || self.kubectl.context.is_some()
                 || crate::invocation::is_plugin() =>
             {
-                return Err(Failure::usage("name the KafkaCluster to show", "ottla status --all-namespaces"));
+                return Err(CommandError::usage(
+                    "name the KafkaCluster to show",
+                    "ottla status --all-namespaces",
+                ));
             }
             _ => None,
         };
@@ -93,7 +98,7 @@ impl Clusters {
         })
     }
 
-    async fn properties(&self, env: &Machine, cluster: &Value) -> Result<Properties, Failure> {
+    async fn properties(&self, env: &Machine, cluster: &Value) -> Result<Properties, CommandError> {
         let timeout = self.kubectl.request_timeout;
         let connect = Connect::new(self.bootstrap_server.clone(), self.command_config.clone(), timeout);
         let mut properties = connect.file()?;
@@ -107,7 +112,7 @@ impl Clusters {
                 let message = format!(
                     "the brokers are of cluster {found}, but KafkaCluster {name} has the id '{expected}'"
                 );
-                return Err(Failure::new(message, format!("ottla status {name}")));
+                return Err(CommandError::new(message, format!("ottla status {name}")));
             }
             bootstrap = client.config().bootstrap.join(",");
         }
@@ -122,12 +127,12 @@ impl Clusters {
     }
 }
 
-fn read_objects(path: &Path) -> Result<Manifest, Failure> {
+fn read_objects(path: &Path) -> Result<Manifest, CommandError> {
     let bytes = std::fs::read(path).map_err(|error| error.to_string());
     let objects = bytes.and_then(|bytes| serde_json::from_slice(&bytes).map_err(|error| error.to_string()));
     objects
         .map(Manifest)
-        .map_err(|error| Failure::new(format!("cannot read {}: {error}", path.display()), "ottla up"))
+        .map_err(|error| CommandError::new(format!("cannot read {}: {error}", path.display()), "ottla up"))
 }
 
 /// One `KafkaCluster` and what may belong to it.
@@ -137,11 +142,11 @@ struct ThroughKubectl {
 }
 
 impl ThroughKubectl {
-    async fn cluster(&self) -> Result<Value, Failure> {
+    async fn cluster(&self) -> Result<Value, CommandError> {
         self.kubectl.get(&[&format!("kafkaclusters.ottla.dev/{}", self.cluster)]).await
     }
 
-    async fn objects(&self, kind: ObjectKind) -> Result<Value, Failure> {
+    async fn objects(&self, kind: ObjectKind) -> Result<Value, CommandError> {
         let (name, grant) = match kind {
             ObjectKind::Cluster => return Ok(serde_json::json!({"items": [self.cluster().await?]})),
             ObjectKind::Pod => return self.kubectl.get(&["pods", "--selector", POD_SELECTOR]).await,

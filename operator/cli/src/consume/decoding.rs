@@ -11,7 +11,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
 
 use super::record_json;
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 
 const WARNINGS_MAX: usize = 10;
 /// The most ids that are remembered as unusable.
@@ -44,7 +44,7 @@ impl Decoding {
         &mut self,
         partition: &TopicPartition,
         record: &mut Record,
-    ) -> Result<Decoded, Failure> {
+    ) -> Result<Decoded, CommandError> {
         let mut decoded = Decoded::default();
         let parts =
             [(&mut record.key, "key", KEY_SCHEMA_HEADER), (&mut record.value, "value", VALUE_SCHEMA_HEADER)];
@@ -71,8 +71,8 @@ impl Decoding {
                     self.warn(&format!("cannot decode {}, so it is printed as it is: {reason}", place()))
                 }
                 Err(error) => {
-                    let failure = Failure::from(error);
-                    return Err(Failure {
+                    let failure = CommandError::from(error);
+                    return Err(CommandError {
                         message: format!("cannot decode {}: {}", place(), failure.message),
                         ..failure
                     });

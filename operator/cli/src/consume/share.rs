@@ -7,14 +7,14 @@ use local::Signals;
 use model::{ErrorCode, Offset};
 
 use super::{CLOSE_LIMIT, Consume, ConsumeLoop, OUTPUT_BUFFER_BYTES, watchdog};
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::{output, shell};
 
 /// The most records that are locked at a time.
 const RECORDS_MAX: u64 = 500;
 
 /// Refuses the options that are configs of a share group.
-pub(super) fn check(args: &Consume) -> Result<(), Failure> {
+pub(super) fn check(args: &Consume) -> Result<(), CommandError> {
     let (group, flag, config) = match &args.share_group {
         Some(group) if args.from_beginning => (group, "--from-beginning", "share.auto.offset.reset=earliest"),
         Some(group) if args.read_committed => {
@@ -23,13 +23,13 @@ pub(super) fn check(args: &Consume) -> Result<(), Failure> {
         _ => return Ok(()),
     };
     let message = format!("{flag} cannot be used with --share-group, because the group's config decides it");
-    Err(Failure::usage(message, format!("ottla configs set group {} {config}", shell::quote(group))))
+    Err(CommandError::usage(message, format!("ottla configs set group {} {config}", shell::quote(group))))
 }
 
 impl ConsumeLoop<'_> {
-    pub(super) async fn run_shared(&mut self, client: &Client<Machine>, group: &str) -> Outcome {
+    pub(super) async fn run_shared(&mut self, client: &Client<Machine>, group: &str) -> CommandResult {
         let mut signals = Signals::catch()
-            .map_err(|error| Failure::new(format!("cannot install signal handlers: {error}"), ""))?;
+            .map_err(|error| CommandError::new(format!("cannot install signal handlers: {error}"), ""))?;
         let mut consumer = ShareConsumer::new(client.clone(), group, self.args.topics.clone());
         let outcome = self.read_shared(client, group, &mut consumer, &mut signals).await;
         if outcome.is_err() {
@@ -41,7 +41,7 @@ impl ConsumeLoop<'_> {
             biased;
             closed = consumer.close() => closed?,
             () = signals.next_distinct(client.env()) => {
-                return Err(Failure::new("interrupted before leaving the group", "ottla groups list"));
+                return Err(CommandError::new("interrupted before leaving the group", "ottla groups list"));
             }
         }
         outcome
@@ -53,7 +53,7 @@ impl ConsumeLoop<'_> {
         group: &str,
         consumer: &mut ShareConsumer<Machine>,
         signals: &mut Signals,
-    ) -> Outcome {
+    ) -> CommandResult {
         let env = client.env();
         let subject = format!("group {group}");
         let mut last_record = env.now() + watchdog::JOIN_ALLOWANCE;
@@ -95,7 +95,7 @@ impl ConsumeLoop<'_> {
         client: &Client<Machine>,
         group: &str,
         consumer: &mut ShareConsumer<Machine>,
-    ) -> Result<Option<Vec<Acquired>>, Failure> {
+    ) -> Result<Option<Vec<Acquired>>, CommandError> {
         if let Some(ends) = self.ends.as_ref().filter(|_| consumer.is_assigned()) {
             let offsets = client.describe_share_offsets(group).await?;
             let start = |partition| offsets.get(partition)?.as_ref().ok()?.start;
@@ -118,7 +118,7 @@ impl ConsumeLoop<'_> {
         &mut self,
         acquired: &mut [Acquired],
         signals: &mut Signals,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), CommandError> {
         for one in acquired {
             let mut text = Vec::new();
             let mut next = Offset(0);

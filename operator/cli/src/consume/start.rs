@@ -8,7 +8,7 @@ use env::machine::Machine;
 use model::{Offset, TimestampMs, TopicPartition};
 
 use super::{Consume, Start};
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 use crate::log_range::{self, LogRange, Position};
 
 /// How long a lookup that is only needed for a warning may delay the records.
@@ -20,7 +20,7 @@ pub(super) async fn positions(
     args: &Consume,
     from_time: Option<TimestampMs>,
     partitions: &[TopicPartition],
-) -> Result<Vec<(TopicPartition, StartAt)>, Failure> {
+) -> Result<Vec<(TopicPartition, StartAt)>, CommandError> {
     let all_at = |spec| partitions.iter().map(|partition| (partition.clone(), StartAt::Spec(spec))).collect();
     let (position, number): (fn(LogRange, i64) -> Position, i64) = match (args.offset, from_time) {
         (Some(Start::At(offset)), _) => (|range, offset| range.nearest(Offset(offset)), offset),

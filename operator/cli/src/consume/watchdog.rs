@@ -9,7 +9,7 @@ use model::Instant;
 
 use super::{Consume, POLL_LIMIT};
 use crate::connect::{GRACE, waiting_for};
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 
 /// How long a poll may be blocked before the group's coordinator is probed, and the interval of the probes.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
@@ -17,11 +17,16 @@ const PROBE_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) const JOIN_ALLOWANCE: Duration = Duration::from_secs(4);
 
 /// Fails when a step that waits for `subject` is still blocked after `--timeout`. Never returns without that option.
-pub(super) async fn idle(client: &Client<Machine>, args: &Consume, since: Instant, subject: &str) -> Failure {
+pub(super) async fn idle(
+    client: &Client<Machine>,
+    args: &Consume,
+    since: Instant,
+    subject: &str,
+) -> CommandError {
     let Some(timeout) = args.timeout else { return std::future::pending().await };
     client.env().sleep_until(since + timeout + POLL_LIMIT + GRACE).await;
     let message = format!("no record within --timeout {timeout:?}: {}", waiting_for(client, subject));
-    Failure::timeout(message, "ottla nodes list")
+    CommandError::timeout(message, "ottla nodes list")
 }
 
 /// Runs alongside one poll, and fails when the poll must be abandoned. `--timeout` counts from `last_record`.
@@ -30,7 +35,7 @@ pub(super) async fn poll(
     args: &Consume,
     last_record: Instant,
     is_joining: bool,
-) -> Failure {
+) -> CommandError {
     let Some(group) = &args.group else {
         return idle(client, args, last_record, "the partitions' leaders").await;
     };
@@ -45,7 +50,7 @@ pub(super) async fn poll(
 /// Fails when the group has had no working coordinator for `--request-timeout`.
 ///
 /// JoinGroup itself cannot have that timeout: it takes as long as the slowest member needs to rejoin.
-async fn coordinator_lost(client: &Client<Machine>, group: &str) -> Failure {
+async fn coordinator_lost(client: &Client<Machine>, group: &str) -> CommandError {
     let env = client.env();
     let mut note_at = Some(env.now() + client.config().deadline + PROBE_INTERVAL);
     loop {

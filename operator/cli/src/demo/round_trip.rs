@@ -10,7 +10,7 @@ use env::machine::Machine;
 use local::ReadyTopic;
 use model::{PartitionIndex, TopicPartition};
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 /// A record's value is its number in ten digits, and then this.
 const PADDING: &[u8] = &[b'.'; 90];
@@ -19,7 +19,7 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Deliveries are awaited after this many records, which bounds their memory.
 const DELIVERIES_MAX: u32 = 50_000;
 
-pub fn client(env: &Machine, bootstrap: &str) -> Result<Client<Machine>, Failure> {
+pub fn client(env: &Machine, bootstrap: &str) -> Result<Client<Machine>, CommandError> {
     Ok(Client::new(
         env.clone(),
         ClientConfig { bootstrap: vec![bootstrap.to_owned()], ..ClientConfig::default() },
@@ -27,7 +27,11 @@ pub fn client(env: &Machine, bootstrap: &str) -> Result<Client<Machine>, Failure
 }
 
 /// Returns how long it took until all records were acknowledged.
-pub async fn produce(client: &Client<Machine>, topic: &ReadyTopic, count: u32) -> Result<Duration, Failure> {
+pub async fn produce(
+    client: &Client<Machine>,
+    topic: &ReadyTopic,
+    count: u32,
+) -> Result<Duration, CommandError> {
     let started = Instant::now();
     let config = ProducerConfig { batch_bytes_max: 128 << 10, ..ProducerConfig::default() };
     let producer = Producer::new(client.clone(), config);
@@ -49,14 +53,18 @@ pub async fn produce(client: &Client<Machine>, topic: &ReadyTopic, count: u32) -
 }
 
 /// Returns how long it took to read all records. Those of other producers are ignored.
-pub async fn consume(client: &Client<Machine>, topic: &ReadyTopic, count: u32) -> Result<Duration, Failure> {
+pub async fn consume(
+    client: &Client<Machine>,
+    topic: &ReadyTopic,
+    count: u32,
+) -> Result<Duration, CommandError> {
     let started = Instant::now();
     let start = (0..topic.partitions).map(|index| {
         (TopicPartition::new(topic.name.clone(), PartitionIndex(index)), StartAt::Spec(OffsetSpec::Earliest))
     });
     let mut consumer = Consumer::for_partitions(client.clone(), ConsumerConfig::default(), start);
     let failed =
-        |reason: String| Failure::new(format!("failed to read topic {} back: {reason}", topic.name), "");
+        |reason: String| CommandError::new(format!("failed to read topic {} back: {reason}", topic.name), "");
     let mut seen = vec![false; count as usize];
     let mut consumed = 0;
     let mut last_progress = started;

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::Dump;
 use super::segment::BatchReader;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::time::format_time;
 
 const OFFSET_ENTRY_BYTES: usize = 8;
@@ -24,7 +24,7 @@ struct IndexedBatch {
 
 impl Dump<'_> {
     /// `.index`: relative offset and position, 4 bytes each.
-    pub(super) async fn offset_index(&mut self, env: &Machine, stem: &str) -> Result<(), Failure> {
+    pub(super) async fn offset_index(&mut self, env: &Machine, stem: &str) -> Result<(), CommandError> {
         let Some((base, bytes, batches)) = self.index(env, stem, OFFSET_ENTRY_BYTES).await? else {
             return Ok(());
         };
@@ -52,7 +52,7 @@ impl Dump<'_> {
     }
 
     /// `.timeindex`: timestamp in 8 bytes, relative offset in 4.
-    pub(super) async fn time_index(&mut self, env: &Machine, stem: &str) -> Result<(), Failure> {
+    pub(super) async fn time_index(&mut self, env: &Machine, stem: &str) -> Result<(), CommandError> {
         let Some((base, bytes, batches)) = self.index(env, stem, TIME_ENTRY_BYTES).await? else {
             return Ok(());
         };
@@ -89,7 +89,7 @@ impl Dump<'_> {
         env: &Machine,
         stem: &str,
         entry_bytes: usize,
-    ) -> Result<Option<(Offset, bytes::Bytes, BTreeMap<Offset, IndexedBatch>)>, Failure> {
+    ) -> Result<Option<(Offset, bytes::Bytes, BTreeMap<Offset, IndexedBatch>)>, CommandError> {
         self.heading()?;
         let bytes = self.read(env).await?;
         let Ok(base) = stem.parse().map(Offset) else {

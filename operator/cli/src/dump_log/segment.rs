@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::decode::Decoder;
 use super::{Dump, unreadable};
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::time::format_time;
 
 /// How much of a file is read at once; a batch may be larger.
@@ -27,7 +27,7 @@ pub(super) struct BatchReader {
 }
 
 impl BatchReader {
-    pub(super) fn open(env: &Machine, path: &Path) -> Result<BatchReader, Failure> {
+    pub(super) fn open(env: &Machine, path: &Path) -> Result<BatchReader, CommandError> {
         let opened = env.disk().open(path, OpenMode::Read).and_then(|file| Ok((file.size_bytes()?, file)));
         let (size_bytes, file) = opened.map_err(|error| unreadable(path, &error))?;
         Ok(BatchReader { file, position: 0, size_bytes, buffer: BytesMut::new() })
@@ -37,7 +37,7 @@ impl BatchReader {
     pub(super) async fn next(
         &mut self,
         path: &Path,
-    ) -> Result<Option<(u64, Result<Bytes, BatchError>)>, Failure> {
+    ) -> Result<Option<(u64, Result<Bytes, BatchError>)>, CommandError> {
         loop {
             let remaining_bytes = self.size_bytes - self.position;
             let desired = match Batch::parse(&self.buffer) {
@@ -78,7 +78,7 @@ impl BatchReader {
 
 impl Dump<'_> {
     /// Dumps a segment or a metadata snapshot, and checks the checksums and offset order of its batches.
-    pub(super) async fn batches(&mut self, env: &Machine) -> Result<(), Failure> {
+    pub(super) async fn batches(&mut self, env: &Machine) -> Result<(), CommandError> {
         self.heading()?;
         let decoder = self.args.decoder.unwrap_or_else(|| Decoder::for_file(self.file));
         let mut reader = BatchReader::open(env, self.file)?;
@@ -108,7 +108,7 @@ impl Dump<'_> {
         Ok(())
     }
 
-    fn batch(&mut self, position: u64, header: &BatchHeader) -> Result<bool, Failure> {
+    fn batch(&mut self, position: u64, header: &BatchHeader) -> Result<bool, CommandError> {
         let compression = match header.attributes.compression() {
             Ok(codec) => codec.name().to_owned(),
             Err(error) => error.to_string(),
@@ -166,7 +166,7 @@ impl Dump<'_> {
     }
 
     /// Checks the records of a batch, and prints them with `--records`.
-    fn records(&mut self, bytes: &Bytes, decoder: Decoder) -> Result<(), Failure> {
+    fn records(&mut self, bytes: &Bytes, decoder: Decoder) -> Result<(), CommandError> {
         let records = match RecordIter::new(bytes, DECOMPRESSED_BYTES_MAX) {
             Ok(records) => records,
             Err(error) => return self.problem(&error.to_string()),

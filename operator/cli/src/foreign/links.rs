@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use super::line::Line;
 use super::routes::{self, GROUPS};
 use super::{is_among, split_flag};
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 const CONSUMER_GROUPS: &str = "kafka-consumer-groups";
 
@@ -44,7 +44,7 @@ const SCRIPTS: &[(&str, &str, &str)] = &[
 ];
 
 /// The error for an action that none of Ottla's own commands has.
-pub(super) fn for_action(words: &VecDeque<String>) -> Option<Failure> {
+pub(super) fn for_action(words: &VecDeque<String>) -> Option<CommandError> {
     let first = routes::without_affixes(words.front()?);
     let has = |part: &str| {
         if part.starts_with('-') {
@@ -56,7 +56,7 @@ pub(super) fn for_action(words: &VecDeque<String>) -> Option<Failure> {
     // Offering the command without the topic would delete the whole group.
     if is_among(GROUPS, first) && (has("delete") || has("--delete")) && (has("--topic") || has("-t")) {
         let message = "deleting a group takes no topic; another command deletes its offsets in one";
-        return Some(Failure::usage(message, "ottla groups delete-offsets GROUP --topic TOPIC"));
+        return Some(CommandError::usage(message, "ottla groups delete-offsets GROUP --topic TOPIC"));
     }
     let (.., action, script, arguments) = ACTIONS.iter().find(|(names, selectors, ..)| {
         is_among(names, first) && selectors.split(',').any(|selector| selector.split_whitespace().all(has))
@@ -66,7 +66,7 @@ pub(super) fn for_action(words: &VecDeque<String>) -> Option<Failure> {
 }
 
 /// The error for a command that selects topics by a regular expression. Names count only if the line `is_foreign`.
-pub(super) fn for_pattern(line: &Line, is_foreign: bool) -> Option<Failure> {
+pub(super) fn for_pattern(line: &Line, is_foreign: bool) -> Option<CommandError> {
     let option = match line.path.as_str() {
         "consume" => "--include",
         "topics list" | "topics describe" | "topics alter" | "topics delete" | "topics offsets" => "--topic",
@@ -109,7 +109,7 @@ fn script_of(line: &Line) -> Option<(&'static str, &'static str)> {
 }
 
 /// An error whose `message` recommends `script`.
-pub(super) fn with_link(message: &str, script: &str) -> Failure {
+pub(super) fn with_link(message: &str, script: &str) -> CommandError {
     let message = format!("{message}; 'ottla install-scripts' creates the link {script}");
-    Failure::usage(message, format!("{script} --help"))
+    CommandError::usage(message, format!("{script} --help"))
 }

@@ -1,6 +1,6 @@
 use super::*;
 
-fn explained(typed: &str) -> Option<Failure> {
+fn explained(typed: &str) -> Option<CommandError> {
     let arguments: Vec<String> = typed.split(' ').map(str::to_owned).collect();
     let line = ["ottla"].into_iter().chain(typed.split(' '));
     assert!(crate::Cli::command().try_get_matches_from(line).is_err(), "{typed} is valid");
@@ -108,7 +108,7 @@ fn a_command_that_would_do_something_else_is_not_offered() {
         ),
         (r"topic produce t -f %p:%k:%v\n", "no equivalent of -f"),
     ] {
-        let Failure { message, next, .. } = explained(typed).unwrap();
+        let CommandError { message, next, .. } = explained(typed).unwrap();
         assert!(message.contains(named) && next.ends_with(" --help"), "{typed}: {message}; {next}");
     }
 }
@@ -128,7 +128,7 @@ fn what_only_a_script_does_points_to_its_link() {
         ("configs --alter --topic t --add-config-file f", "--add-config-file", "kafka-configs"),
         ("kafka-server-start.sh f", "starting a node", "kafka-server-start"),
     ] {
-        let Failure { message, next, .. } = explained(typed).unwrap();
+        let CommandError { message, next, .. } = explained(typed).unwrap();
         assert!(message.contains(named) && message.contains("ottla install-scripts"), "{typed}: {message}");
         assert!(!message.contains("groups delete"), "{typed}: {message}");
         assert_eq!(next, format!("{script} --help"), "{typed}");

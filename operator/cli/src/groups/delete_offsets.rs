@@ -5,7 +5,7 @@ use client::OffsetKind;
 use env::machine::Machine;
 
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome};
+use crate::failure::{CommandError, CommandResult};
 use crate::precheck;
 use crate::topics::{named_partitions, report_outcomes};
 
@@ -23,7 +23,7 @@ pub struct DeleteOffsets {
     topic: Vec<String>,
 }
 
-pub async fn run(env: Machine, args: DeleteOffsets) -> Outcome {
+pub async fn run(env: Machine, args: DeleteOffsets) -> CommandResult {
     let client = args.connect.client(env)?;
     let id = &args.group_id;
     let topics = precheck::distinct(&args.topic);
@@ -40,7 +40,7 @@ pub async fn run(env: Machine, args: DeleteOffsets) -> Outcome {
     }
     if let Some(name) = topics.iter().find(|name| name.contains(':')) {
         let message = format!("'{name}' names partitions, but share group {id} can delete only whole topics");
-        return Err(Failure::usage(message, "ottla groups reset-offsets --help"));
+        return Err(CommandError::usage(message, "ottla groups reset-offsets --help"));
     }
     let outcomes = client.delete_share_offsets(id, &topics).await;
     report_outcomes(outcomes, |topic| format!("offsets of group {id} in {topic} deleted"), |_, _| None)

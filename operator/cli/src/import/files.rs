@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use api::ManifestFile;
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 /// The most files and bytes that are read from directories.
 const FILES_MAX: usize = 20_000;
@@ -24,13 +24,16 @@ pub(super) struct Input {
     bytes: usize,
 }
 
-fn unreadable(path: &Path, error: &std::io::Error) -> Failure {
-    Failure::new(format!("cannot read {}: {error}", path.display()), format!("ls -ld {}", path.display()))
+fn unreadable(path: &Path, error: &std::io::Error) -> CommandError {
+    CommandError::new(
+        format!("cannot read {}: {error}", path.display()),
+        format!("ls -ld {}", path.display()),
+    )
 }
 
-fn read(path: &Path) -> Result<ManifestFile, Failure> {
+fn read(path: &Path) -> Result<ManifestFile, CommandError> {
     ManifestFile::read(path)
-        .map_err(|error| Failure::new(error.to_string(), format!("ls -l {}", path.display())))
+        .map_err(|error| CommandError::new(error.to_string(), format!("ls -l {}", path.display())))
 }
 
 fn has_manifest_extension(path: &Path) -> bool {
@@ -51,7 +54,7 @@ fn changes_resources(kustomization: &ManifestFile) -> bool {
 }
 
 impl Input {
-    pub(super) fn read(paths: &[PathBuf], is_recursive: bool) -> Result<Self, Failure> {
+    pub(super) fn read(paths: &[PathBuf], is_recursive: bool) -> Result<Self, CommandError> {
         let mut input = Self::default();
         for path in paths {
             if path.as_os_str() != "-" && path.is_dir() {
@@ -68,7 +71,7 @@ impl Input {
         self.seen.insert(fs::canonicalize(path).unwrap_or_else(|_| path.to_owned()))
     }
 
-    fn add_directory(&mut self, root: &Path, is_recursive: bool) -> Result<(), Failure> {
+    fn add_directory(&mut self, root: &Path, is_recursive: bool) -> Result<(), CommandError> {
         let mut pending = vec![root.to_owned()];
         while let Some(directory) = pending.pop() {
             let entries =
@@ -99,7 +102,7 @@ impl Input {
         Ok(())
     }
 
-    fn add_file(&mut self, root: &Path, path: &Path) -> Result<(), Failure> {
+    fn add_file(&mut self, root: &Path, path: &Path) -> Result<(), CommandError> {
         // Opening a named pipe would wait for a writer.
         if !fs::metadata(path).map_err(|error| unreadable(path, &error))?.is_file() || !self.is_new(path) {
             return Ok(());
@@ -112,7 +115,7 @@ impl Input {
                 root.display(),
                 BYTES_MAX >> 20
             );
-            return Err(Failure::new(message, "ottla import strimzi -f SUBDIRECTORY"));
+            return Err(CommandError::new(message, "ottla import strimzi -f SUBDIRECTORY"));
         }
         if path.file_stem().is_some_and(|stem| stem == "kustomization") {
             if changes_resources(&file) {

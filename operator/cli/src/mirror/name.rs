@@ -7,7 +7,7 @@ use env::machine::Machine;
 use serde_json::Value;
 
 use super::LIST_LINKS;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 /// The links that have copies in mode OffsetPreserving on this cluster, with or without a state topic.
 pub async fn marked_links(client: &Client<Machine>) -> Result<BTreeSet<String>, ClientError> {
@@ -22,7 +22,7 @@ pub async fn marked_links(client: &Client<Machine>) -> Result<BTreeSet<String>, 
 }
 
 /// The id that is `given`, or else the only one that is `NAMESPACE.given`.
-pub fn resolve(given: &str, ids: &BTreeSet<String>) -> Result<String, Failure> {
+pub fn resolve(given: &str, ids: &BTreeSet<String>) -> Result<String, CommandError> {
     if ids.contains(given) {
         return Ok(given.to_owned());
     }
@@ -41,7 +41,7 @@ pub fn resolve(given: &str, ids: &BTreeSet<String>) -> Result<String, Failure> {
         }
         _ => format!("several links are named '{given}'; give one of their ids: {}", list(named)),
     };
-    Err(Failure::new(message, LIST_LINKS))
+    Err(CommandError::new(message, LIST_LINKS))
 }
 
 fn list<'a>(ids: impl IntoIterator<Item = &'a String>) -> String {

@@ -6,7 +6,7 @@ use api::{FileError, ManifestFile};
 use clap::Args;
 use serde_json::{Value, json};
 
-use crate::failure::{Failure, Outcome};
+use crate::failure::{CommandError, CommandResult};
 use crate::output;
 
 const KIND: &str = "KafkaMirrorLink";
@@ -31,10 +31,10 @@ pub struct Reverse {
     name: Option<String>,
 }
 
-pub fn run(args: &Reverse) -> Outcome {
-    let file = ManifestFile::read(&args.file).map_err(|error| Failure::new(error.to_string(), HELP))?;
+pub fn run(args: &Reverse) -> CommandResult {
+    let file = ManifestFile::read(&args.file).map_err(|error| CommandError::new(error.to_string(), HELP))?;
     let text = reverse(&file, args.link.as_deref(), args.name.as_deref());
-    output::write(&text.map_err(|message| Failure::new(message, HELP))?).map(|()| 0)
+    output::write(&text.map_err(|message| CommandError::new(message, HELP))?).map(|()| 0)
 }
 
 fn lines(errors: Vec<FileError>) -> String {

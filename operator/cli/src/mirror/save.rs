@@ -15,7 +15,7 @@ use model::{Offset, TopicPartition};
 use super::read_links;
 use super::render::records;
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::shell::quote;
 
 /// The subdirectory for the records that the source has had too. A pattern such as `*.jsonl` does not match them there.
@@ -50,17 +50,20 @@ struct Removed {
     earlier: Ranges,
 }
 
-fn unwritable(path: &Path, error: &std::io::Error) -> Failure {
-    Failure::new(format!("cannot write {}: {error}; name another directory with --dir", path.display()), "")
+fn unwritable(path: &Path, error: &std::io::Error) -> CommandError {
+    CommandError::new(
+        format!("cannot write {}: {error}; name another directory with --dir", path.display()),
+        "",
+    )
 }
 
-pub async fn run(env: Machine, args: Save) -> Outcome {
+pub async fn run(env: Machine, args: Save) -> CommandResult {
     // A response that keeps arriving over a slow network must not be abandoned.
     let client = args.connect.client_with(env, |config| config.deadline_grace = None)?;
     let Some(recopy) = read_links(&client, Some(&args.link)).await?.pop().and_then(|link| link.report.recopy)
     else {
         let message = format!("link '{}' asks for no approval, so there is nothing to save", args.link);
-        return Err(Failure::new(message, format!("ottla mirror status {}", quote(&args.link))));
+        return Err(CommandError::new(message, format!("ottla mirror status {}", quote(&args.link))));
     };
     for name in recopy.topics.keys() {
         save_topic(&client, &recopy, name, &args.dir).await?;
@@ -87,7 +90,7 @@ async fn save_topic(
     recopy: &Recopy,
     name: &str,
     dir: &Path,
-) -> Result<(), Failure> {
+) -> Result<(), CommandError> {
     let Removed { diverged, earlier } = removed(recopy, logs(client, name).await?);
 
     let (path, count) = save(client, &diverged, dir, name).await?;
@@ -122,7 +125,7 @@ async fn may_be_compacted(client: &Client<Machine>, name: &str) -> bool {
 }
 
 /// The log start and the high watermark of each partition.
-async fn logs(client: &Client<Machine>, name: &str) -> Result<Ranges, Failure> {
+async fn logs(client: &Client<Machine>, name: &str) -> Result<Ranges, CommandError> {
     let topic = client.topic(name).await?;
     let list = |spec| {
         let partitions = topic.partitions.iter().map(|partition| TopicPartition::new(name, partition.index));
@@ -172,7 +175,7 @@ async fn save(
     ranges: &Ranges,
     dir: &Path,
     name: &str,
-) -> Result<(PathBuf, u64), Failure> {
+) -> Result<(PathBuf, u64), CommandError> {
     std::fs::create_dir_all(dir).map_err(|error| unwritable(dir, &error))?;
     // The name of a topic that exists has no slash.
     let path = dir.join(format!("{name}.jsonl"));
@@ -184,7 +187,12 @@ async fn save(
 }
 
 /// Returns the number of records.
-async fn write(client: &Client<Machine>, ranges: &Ranges, file: &File, path: &Path) -> Result<u64, Failure> {
+async fn write(
+    client: &Client<Machine>,
+    ranges: &Ranges,
+    file: &File,
+    path: &Path,
+) -> Result<u64, CommandError> {
     let mut out = BufWriter::new(file);
     let mut count = 0;
     for (partition, offsets) in ranges {
@@ -195,7 +203,7 @@ async fn write(client: &Client<Machine>, ranges: &Ranges, file: &File, path: &Pa
                 let message = format!(
                     "{partition} cannot be read past offset {position} yet; wait for its open transactions to end"
                 );
-                return Err(Failure::new(message, ""));
+                return Err(CommandError::new(message, ""));
             }
             for record in fetched.records() {
                 let record = record?;

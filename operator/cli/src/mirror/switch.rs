@@ -10,7 +10,7 @@ use super::link::{Link, is_switched};
 use super::name;
 use super::render::records;
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, counted};
 use crate::precheck;
 use crate::topics::report_outcomes;
@@ -54,7 +54,7 @@ pub struct Release {
     yes: bool,
 }
 
-pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
+pub async fn fail_over(env: Machine, args: FailOver) -> CommandResult {
     let client = args.connect.client(env)?;
     let mut known = name::marked_links(&client).await?;
     // A failover must work without the state topics.
@@ -67,12 +67,12 @@ pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
             "link '{id}' has no topic to fail over on this cluster: it has not created a copy yet, or it has mode \
              MirrorMaker2, which needs no failover"
         );
-        return Err(Failure::new(message, format!("ottla mirror status {id}")));
+        return Err(CommandError::new(message, format!("ottla mirror status {id}")));
     }
     let unknown: Vec<&String> = args.topic.iter().filter(|topic| !stored.contains_key(*topic)).collect();
     if !unknown.is_empty() {
         let message = format!("link '{id}' has no topic {}; nothing was changed", output::join(unknown));
-        return Err(Failure::new(message, format!("ottla mirror status {id}")));
+        return Err(CommandError::new(message, format!("ottla mirror status {id}")));
     }
     let selects = |name: &str| args.topic.is_empty() || args.topic.iter().any(|topic| topic == name);
     // The lag is only information: a failover must work without it.
@@ -102,7 +102,7 @@ pub async fn fail_over(env: Machine, args: FailOver) -> Outcome {
         note("the topics are already writable");
     } else if !args.yes {
         let topics: String = args.topic.iter().map(|topic| format!(" --topic {topic}")).collect();
-        return Err(Failure::usage(
+        return Err(CommandError::usage(
             format!(
                 "nothing was changed: failing over {} cannot be undone, and leaves the records that were not copied on \
                  the source",
@@ -157,7 +157,7 @@ pub fn effect_of_release(mark: &str) -> String {
     }
 }
 
-pub async fn release(env: Machine, args: Release) -> Outcome {
+pub async fn release(env: Machine, args: Release) -> CommandResult {
     let client = args.connect.client(env)?;
     let marked = client.describe_mirror_topics().await?;
     let mut held = Vec::new();
@@ -177,7 +177,7 @@ pub async fn release(env: Machine, args: Release) -> Outcome {
         return Ok(0);
     }
     if !args.yes {
-        return Err(Failure::usage(
+        return Err(CommandError::usage(
             "nothing was changed: once a released topic is written to, it differs from its copy on the other cluster",
             format!("ottla mirror release {} --yes", held.join(" ")),
         ));

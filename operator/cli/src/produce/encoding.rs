@@ -10,7 +10,7 @@ use schemas::{Encoder, KEY_SCHEMA_HEADER, SchemaId, VALUE_SCHEMA_HEADER};
 use serde_json::value::RawValue;
 
 use crate::connect::Connect;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::registry::{RegistryUrl, about, split_version};
 use crate::shell::quote;
 
@@ -69,7 +69,7 @@ impl SchemaArgs {
     }
 
     /// Fetches the chosen schemas. Without any, the registry is not contacted.
-    pub async fn encoders(&self, connect: &Connect, topic: &str) -> Result<Encoders, Failure> {
+    pub async fn encoders(&self, connect: &Connect, topic: &str) -> Result<Encoders, CommandError> {
         let mut encoders = Encoders::default();
         for (encoder, choice, message, part) in [
             (&mut encoders.key, &self.key_schema, &self.key_message, "key"),
@@ -78,7 +78,7 @@ impl SchemaArgs {
             if let Some(choice) = choice {
                 let registry = self.registry.client(connect)?;
                 let fetched = fetch(&registry, choice, &format!("{topic}-{part}"), message.as_deref()).await;
-                *encoder = Some(fetched.map_err(|failure| Failure {
+                *encoder = Some(fetched.map_err(|failure| CommandError {
                     message: format!("--{part}-schema: {}", failure.message),
                     ..failure
                 })?);
@@ -93,22 +93,23 @@ async fn fetch(
     choice: &Choice,
     default: &str,
     message: Option<&str>,
-) -> Result<Encoder, Failure> {
+) -> Result<Encoder, CommandError> {
     let stored = match choice {
         Choice::Id(id) => registry.schema(SchemaId::Id(*id), Some(default)).await?,
         Choice::Version(subject, version) => {
             let subject = subject.as_deref().unwrap_or(default);
             registry.version(subject, *version, false).await.map_err(|error| match error.code() {
-                Some(code::SUBJECT_NOT_FOUND) => {
-                    Failure::new(error.to_string(), format!("ottla schemas register {} FILE", quote(subject)))
-                }
+                Some(code::SUBJECT_NOT_FOUND) => CommandError::new(
+                    error.to_string(),
+                    format!("ottla schemas register {} FILE", quote(subject)),
+                ),
                 _ => about(subject)(error),
             })?
         }
     };
-    let id = stored.id.ok_or_else(|| Failure::new("the registry's response has no schema id", ""))?;
+    let id = stored.id.ok_or_else(|| CommandError::new("the registry's response has no schema id", ""))?;
     Encoder::new(registry.resolve(&stored).await?, id, message)
-        .map_err(|error| Failure::new(format!("schema {id}: {error}"), ""))
+        .map_err(|error| CommandError::new(format!("schema {id}: {error}"), ""))
 }
 
 impl Encoders {

@@ -4,7 +4,7 @@ use clap::Args;
 use client::ProducerRecord;
 
 use crate::connect::Connect;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 #[derive(Debug, Args)]
 pub struct SchemaArgs {}
@@ -17,7 +17,7 @@ impl SchemaArgs {
         false
     }
 
-    pub async fn encoders(&self, _: &Connect, _topic: &str) -> Result<Encoders, Failure> {
+    pub async fn encoders(&self, _: &Connect, _topic: &str) -> Result<Encoders, CommandError> {
         Ok(Encoders {})
     }
 }

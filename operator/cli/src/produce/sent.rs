@@ -6,7 +6,7 @@ use client::{ClientError, Delivered, Delivery};
 use serde_json::{Value, json};
 
 use super::Report;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::output;
 
 /// Pending deliveries in input order, and counts of the completed ones.
@@ -21,7 +21,7 @@ pub(super) struct Sent {
 
 impl Sent {
     /// Waits for the oldest record. Cancel-safe.
-    pub(super) async fn complete_one(&mut self, report: Report) -> Result<(), Failure> {
+    pub(super) async fn complete_one(&mut self, report: Report) -> Result<(), CommandError> {
         let Some(delivery) = self.deliveries.front().cloned() else { return Ok(()) };
         let outcome = delivery.wait().await;
         self.deliveries.pop_front();

@@ -9,7 +9,7 @@ use model::{NodeId, TopicPartition};
 use super::format::{Assignment, Target};
 use super::log_dirs::Placement;
 use super::progress::State;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::output::{counted, join};
 
 /// Everything in `target` that the cluster would reject. `brokers` are the registered brokers.
@@ -18,7 +18,7 @@ pub fn problems(
     current: &Assignment,
     brokers: &BTreeSet<NodeId>,
     placement: &Placement,
-) -> Vec<Failure> {
+) -> Vec<CommandError> {
     let mut problems = unknown_partitions(target, current);
     let mut unknown: BTreeMap<NodeId, BTreeSet<&TopicPartition>> = BTreeMap::new();
     for (tp, replicas) in &target.replicas {
@@ -32,17 +32,17 @@ pub fn problems(
             join(partitions),
             join(brokers)
         );
-        Failure::new(message, "ottla nodes list")
+        CommandError::new(message, "ottla nodes list")
     }));
     for (id, paths) in target.log_dirs.iter().filter(|(id, _)| brokers.contains(id)) {
         let next = format!("ottla nodes describe {id}");
         match placement.dirs.get(id) {
             Some(Ok(dirs)) => {
                 let moved = paths.iter().filter(|(tp, path)| placement.state(*id, tp, path) != State::Done);
-                problems.extend(unusable_log_dirs(*id, dirs, moved).map(|message| Failure::new(message, &next)));
+                problems.extend(unusable_log_dirs(*id, dirs, moved).map(|message| CommandError::new(message, &next)));
             }
             Some(Err(error)) => problems.push(error.clone().into()),
-            None => problems.push(Failure::new(
+            None => problems.push(CommandError::new(
                 format!("broker {id} is fenced, so its log directories cannot be checked; start it, or use \"any\""),
                 next,
             )),
@@ -51,7 +51,7 @@ pub fn problems(
     problems
 }
 
-fn unknown_partitions(target: &Target, current: &Assignment) -> Vec<Failure> {
+fn unknown_partitions(target: &Target, current: &Assignment) -> Vec<CommandError> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for tp in current.keys() {
         *counts.entry(&tp.topic).or_default() += 1;
@@ -61,8 +61,8 @@ fn unknown_partitions(target: &Target, current: &Assignment) -> Vec<Failure> {
         unknown.entry(&tp.topic).or_default().push(tp);
     }
     let problem = |(topic, partitions): (&str, Vec<&TopicPartition>)| match counts.get(topic) {
-        None => Failure::new(format!("there is no topic '{topic}'"), "ottla topics list"),
-        Some(count) => Failure::new(
+        None => CommandError::new(format!("there is no topic '{topic}'"), "ottla topics list"),
+        Some(count) => CommandError::new(
             format!(
                 "there is no partition {} (topic {topic} has {})",
                 join(partitions),

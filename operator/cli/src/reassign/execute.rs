@@ -16,7 +16,7 @@ use super::log_dirs::Placement;
 use super::progress::{self, State, summary};
 use super::{Execute, changes, check, current, remove_throttles};
 use crate::connect::{GRACE, waiting_for};
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::counted;
 use crate::precheck;
 use crate::shell;
@@ -38,7 +38,7 @@ struct InitialState {
     placement: Placement,
 }
 
-pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
+pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> CommandResult {
     let (target, mut problems) = target(client, args).await?;
     let before = match observe(client, &target).await {
         Ok(before) => before,
@@ -64,8 +64,8 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     let copies: BTreeMap<_, _> = copies.collect();
     if let Some(rate) = args.throttle.filter(|_| !copies.is_empty()) {
         problems.extend(gate::validate_throttles(client, &copies, rate).await.into_iter().map(|error| {
-            let failure = Failure::from(error);
-            Failure { message: format!("--throttle cannot be set: {}", failure.message), ..failure }
+            let failure = CommandError::from(error);
+            CommandError { message: format!("--throttle cannot be set: {}", failure.message), ..failure }
         }));
     }
     precheck::fail_on(problems, UNCHANGED)?;
@@ -94,7 +94,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
             "{}; the plan may have started in part: run this command again, or cancel it",
             failure.message
         );
-        Failure { message, next: "ottla reassign status".to_owned(), ..failure }
+        CommandError { message, next: "ottla reassign status".to_owned(), ..failure }
     })?;
     note(&format!("moving {}", counted(affected.replicas.len(), "partition")));
     if !args.wait.wait {
@@ -109,7 +109,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> Outcome {
     elect(client, &elected).await
 }
 
-async fn elect(client: &Client<Machine>, partitions: &BTreeSet<TopicPartition>) -> Outcome {
+async fn elect(client: &Client<Machine>, partitions: &BTreeSet<TopicPartition>) -> CommandResult {
     if !partitions.is_empty() {
         let outcomes = client.elect_leaders(ElectionType::Preferred, Some(partitions)).await?;
         let errors =
@@ -124,7 +124,10 @@ async fn elect(client: &Client<Machine>, partitions: &BTreeSet<TopicPartition>) 
 }
 
 /// The plan, and the problems found in its file.
-async fn target(client: &Client<Machine>, args: &Execute) -> Result<(Target, Vec<Failure>), Failure> {
+async fn target(
+    client: &Client<Machine>,
+    args: &Execute,
+) -> Result<(Target, Vec<CommandError>), CommandError> {
     let Some(path) = &args.plan else {
         let generated = generate(client, &args.options).await?;
         generated.note_reasons();
@@ -134,7 +137,7 @@ async fn target(client: &Client<Machine>, args: &Execute) -> Result<(Target, Vec
     let (content, problems) = file::read(path)?;
     if args.save_current.as_ref().is_some_and(|saved| is_same_file(saved, path)) {
         let message = format!("--save-current would overwrite the plan {}", path.display());
-        return Err(Failure::usage(
+        return Err(CommandError::usage(
             message,
             format!("ottla reassign execute {} --save-current back.json", shell::path(path)),
         ));
@@ -146,7 +149,7 @@ fn is_same_file(a: &Path, b: &Path) -> bool {
     matches!((a.canonicalize(), b.canonicalize()), (Ok(a), Ok(b)) if a == b)
 }
 
-async fn observe(client: &Client<Machine>, target: &Target) -> Result<InitialState, Failure> {
+async fn observe(client: &Client<Machine>, target: &Target) -> Result<InitialState, CommandError> {
     let current = current(client).await?;
     let moving = client.list_partition_reassignments().await?;
     let brokers = client.describe_cluster().await?.brokers;
@@ -183,7 +186,7 @@ async fn start(
     client: &Client<Machine>,
     reassigned: &Assignment,
     relocated: &LogDirs,
-) -> Result<(), Failure> {
+) -> Result<(), CommandError> {
     // Set the log directories first, so that a new replica is created in the right one and is not copied twice.
     gate::assign_log_dirs(client, relocated).await?;
     let targets = reassigned.iter().map(|(tp, replicas)| (tp.clone(), Some(replicas.clone()))).collect();
@@ -198,7 +201,11 @@ async fn start(
 }
 
 /// Waits until the reassignment completes, at most `timeout`.
-async fn wait(client: &Client<Machine>, desired: &Target, timeout: Option<Duration>) -> Result<(), Failure> {
+async fn wait(
+    client: &Client<Machine>,
+    desired: &Target,
+    timeout: Option<Duration>,
+) -> Result<(), CommandError> {
     let mut remaining_count = None;
     let completed = poll_until_complete(client, desired, timeout, &mut remaining_count);
     let limit = timeout.map_or(Duration::MAX, |timeout| timeout.saturating_add(GRACE));
@@ -210,7 +217,7 @@ async fn wait(client: &Client<Machine>, desired: &Target, timeout: Option<Durati
         (_, Some(count)) => format!("{} did not finish moving within --timeout", counted(count, "partition")),
         (_, None) => format!("--timeout has passed, {}", waiting_for(client, "the reassignment's status")),
     };
-    Err(Failure::timeout(format!("{message}; the reassignment continues"), "ottla reassign status"))
+    Err(CommandError::timeout(format!("{message}; the reassignment continues"), "ottla reassign status"))
 }
 
 /// Polls until the reassignment completes, or returns `false` at `timeout`. Keeps `remaining_count` up to date.
@@ -219,7 +226,7 @@ async fn poll_until_complete(
     desired: &Target,
     timeout: Option<Duration>,
     remaining_count: &mut Option<usize>,
-) -> Result<bool, Failure> {
+) -> Result<bool, CommandError> {
     let env = client.env();
     let deadline = env.now() + timeout.unwrap_or(Duration::MAX);
     let mut reported = (desired.replicas.len(), env.now());
@@ -249,7 +256,10 @@ async fn poll_until_complete(
                 let message = format!(
                     "{different} not assigned as planned: another client cancelled or replaced the reassignment"
                 );
-                return Err(Failure { exit: DIFFERENT, ..Failure::new(message, "ottla topics describe") });
+                return Err(CommandError {
+                    exit: DIFFERENT,
+                    ..CommandError::new(message, "ottla topics describe")
+                });
             }
             env.sleep(PROPAGATION_POLL_INTERVAL).await;
             continue;

@@ -6,7 +6,7 @@ use std::path::Path;
 use credentials::text;
 
 use super::format::{self, Content, Parsed, Target};
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 use crate::precheck;
 use crate::shell;
 
@@ -18,8 +18,8 @@ const MAKE_PLAN: &str = "ottla reassign plan --all-topics --save plan.json";
 pub const UNCHANGED: &str = "nothing was changed";
 
 /// Reads a file, and returns its content and a failure for each invalid entry. `-` is standard input.
-pub fn read(path: &Path) -> Result<(Content, Vec<Failure>), Failure> {
-    let invalid = |reason: String| Failure::new(format!("{}: {reason}", path.display()), MAKE_PLAN);
+pub fn read(path: &Path) -> Result<(Content, Vec<CommandError>), CommandError> {
+    let invalid = |reason: String| CommandError::new(format!("{}: {reason}", path.display()), MAKE_PLAN);
     let Parsed { content, heading, problems } =
         read_text(path).and_then(|text| format::parse(&text)).map_err(invalid)?;
     if let Some(heading) = heading {
@@ -55,17 +55,17 @@ fn read_bytes(path: &Path, bytes_max: u64) -> std::io::Result<Vec<u8>> {
 }
 
 /// Reads a file, and fails if any entry is invalid.
-pub fn read_valid(path: &Path) -> Result<Content, Failure> {
+pub fn read_valid(path: &Path) -> Result<Content, CommandError> {
     let (content, problems) = read(path)?;
     precheck::fail_on(problems, UNCHANGED)?;
     Ok(content)
 }
 
 /// The plan in `content`, which was read from `path`.
-pub fn plan(path: &Path, content: Content) -> Result<Target, Failure> {
+pub fn plan(path: &Path, content: Content) -> Result<Target, CommandError> {
     match content {
         Content::Plan(target) => Ok(target),
-        Content::Topics(_) => Err(Failure::new(
+        Content::Topics(_) => Err(CommandError::new(
             format!("{} is a list of topics to move, not a plan", path.display()),
             format!("ottla reassign plan --topics-file {} --save plan.json", shell::path(path)),
         )),
@@ -73,20 +73,20 @@ pub fn plan(path: &Path, content: Content) -> Result<Target, Failure> {
 }
 
 /// The topics that a file names.
-pub fn topics(path: &Path) -> Result<Vec<String>, Failure> {
+pub fn topics(path: &Path) -> Result<Vec<String>, CommandError> {
     match read_valid(path)? {
         Content::Topics(topics) => Ok(topics),
-        Content::Plan(_) => Err(Failure::new(
+        Content::Plan(_) => Err(CommandError::new(
             format!("{} is a plan, not a list of topics to move", path.display()),
             format!("ottla reassign execute {}", shell::path(path)),
         )),
     }
 }
 
-pub fn write(path: &Path, target: &Target) -> Result<(), Failure> {
+pub fn write(path: &Path, target: &Target) -> Result<(), CommandError> {
     std::fs::write(path, format!("{}\n", format::print(target))).map_err(|error| {
         let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-        Failure::new(
+        CommandError::new(
             format!("cannot write {}: {error}; {UNCHANGED}", path.display()),
             format!("ls -ld {}", shell::path(parent)),
         )

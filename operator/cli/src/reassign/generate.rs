@@ -17,7 +17,7 @@ use serde_json::json;
 use super::file::{self, UNCHANGED};
 use super::format::{Assignment, Target};
 use super::{Plan, PlanOptions, current, unknown_topics};
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, Row, View, counted, join};
 use crate::size::format_bytes;
 use crate::{precheck, shell};
@@ -53,7 +53,10 @@ impl Generated {
 }
 
 /// Generates a plan from the command-line options.
-pub(super) async fn generate(client: &Client<Machine>, args: &PlanOptions) -> Result<Generated, Failure> {
+pub(super) async fn generate(
+    client: &Client<Machine>,
+    args: &PlanOptions,
+) -> Result<Generated, CommandError> {
     let topics = args.topics()?;
     let brokers = select_brokers(client, args, &topics).await?;
     let traffic = match args.traffic {
@@ -103,7 +106,7 @@ pub(super) async fn generate(client: &Client<Machine>, args: &PlanOptions) -> Re
                 counted(replication_factor, "replica"),
                 counted(brokers, "broker")
             );
-            Failure::new(message, "ottla nodes list")
+            CommandError::new(message, "ottla nodes list")
         },
     )?;
     let loads = loads(&all, &brokers, &options, &moves);
@@ -121,14 +124,14 @@ async fn select_brokers(
     client: &Client<Machine>,
     args: &PlanOptions,
     topics: &[String],
-) -> Result<Brokers, Failure> {
+) -> Result<Brokers, CommandError> {
     let brokers = client.describe_cluster().await?.brokers;
     let known = || join(brokers.iter().map(|(broker, _)| broker.id));
     let is_unknown = |id: &&i32| !brokers.iter().any(|(broker, _)| broker.id.0 == **id);
     let unknown = |id| {
-        Failure::new(format!("there is no broker {id}; the brokers are {}", known()), "ottla nodes list")
+        CommandError::new(format!("there is no broker {id}; the brokers are {}", known()), "ottla nodes list")
     };
-    let mut problems: Vec<Failure> = args.onto.iter().filter(is_unknown).map(unknown).collect();
+    let mut problems: Vec<CommandError> = args.onto.iter().filter(is_unknown).map(unknown).collect();
     for id in args.without.iter().filter(is_unknown) {
         note(&format!("warning: --without {id} names no registered broker; the brokers are {}", known()));
     }
@@ -139,20 +142,20 @@ async fn select_brokers(
     for (broker, is_fenced) in brokers.iter().filter(|(broker, _)| is_selected(broker.id)) {
         if *is_fenced {
             let message = format!("broker {} is fenced; restart it, or plan without it", broker.id);
-            problems.push(Failure::new(
+            problems.push(CommandError::new(
                 message,
                 format!("ottla reassign plan --all-topics --without {}", broker.id),
             ));
         }
         nodes.insert(broker.id, broker.rack.clone());
     }
-    problems.extend(unknown_topics(client, topics).await.map(Failure::from));
+    problems.extend(unknown_topics(client, topics).await.map(CommandError::from));
     precheck::fail_on(problems, UNCHANGED)?;
     Ok(nodes)
 }
 
 /// The traffic during the next `duration`; `None` if a broker cannot report it.
-async fn measure(client: &Client<Machine>, duration: Duration) -> Result<Option<Traffic>, Failure> {
+async fn measure(client: &Client<Machine>, duration: Duration) -> Result<Option<Traffic>, CommandError> {
     let env = client.env();
     let mut meter = Meter::default();
     let brokers = Vec::from_iter(client.refresh().await?.brokers.keys().copied());
@@ -167,7 +170,7 @@ async fn measure(client: &Client<Machine>, duration: Duration) -> Result<Option<
     env.sleep(duration).await;
     meter.record(env.now(), client.describe_traffic(&brokers).await?);
     let restarted = || {
-        Failure::new(
+        CommandError::new(
             "a broker restarted while the traffic was measured; run this command again",
             "ottla nodes list",
         )
@@ -175,7 +178,7 @@ async fn measure(client: &Client<Machine>, duration: Duration) -> Result<Option<
     meter.traffic(Duration::ZERO, env.now()).map(Some).ok_or_else(restarted)
 }
 
-pub(super) async fn run(client: &Client<Machine>, args: &Plan) -> Outcome {
+pub(super) async fn run(client: &Client<Machine>, args: &Plan) -> CommandResult {
     let generated = generate(client, &args.options).await?;
     let Generated { partitions, sizes, moves, loads, warnings } = &generated;
     let mut copied_count = 0;

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::format::Target;
 use super::log_dirs::Placement;
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 use crate::output::{Row, View, counted, join};
 use crate::size::format_bytes;
 
@@ -46,7 +46,7 @@ struct Sizes {
 }
 
 /// The progress of each partition in `plan`.
-pub async fn measure(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>, Failure> {
+pub async fn measure(client: &Client<Machine>, plan: &Target) -> Result<Vec<Progress>, CommandError> {
     let desired = &plan.replicas;
     let moving = client.list_partition_reassignments().await?;
     let metadata = client.all_topics().await?;
@@ -101,7 +101,7 @@ pub async fn measure(client: &Client<Machine>, plan: &Target) -> Result<Vec<Prog
 pub async fn leader_sizes(
     client: &Client<Machine>,
     partitions: impl Iterator<Item = &TopicPartition>,
-) -> Result<BTreeMap<TopicPartition, i64>, Failure> {
+) -> Result<BTreeMap<TopicPartition, i64>, CommandError> {
     let metadata = client.all_topics().await?;
     let leaders: BTreeMap<&TopicPartition, NodeId> =
         partitions.filter_map(|tp| Some((tp, metadata.leader(&tp.topic, tp.partition)?.0))).collect();
@@ -112,7 +112,7 @@ pub async fn leader_sizes(
 }
 
 /// The sizes of all logs on the live brokers among `nodes`.
-async fn sizes(client: &Client<Machine>, nodes: BTreeSet<NodeId>) -> Result<Sizes, Failure> {
+async fn sizes(client: &Client<Machine>, nodes: BTreeSet<NodeId>) -> Result<Sizes, CommandError> {
     let alive = client.refresh().await?;
     let nodes: Vec<NodeId> = nodes.into_iter().filter(|id| alive.brokers.contains_key(id)).collect();
     let mut sizes = Sizes::default();

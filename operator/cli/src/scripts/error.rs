@@ -4,7 +4,7 @@ use client::ClientError;
 
 use super::java::Exception;
 use super::print_line;
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 
 /// Why a script stopped.
 #[derive(Debug)]
@@ -35,8 +35,8 @@ impl From<ClientError> for Error {
     }
 }
 
-impl From<Failure> for Error {
-    fn from(failure: Failure) -> Self {
+impl From<CommandError> for Error {
+    fn from(failure: CommandError) -> Self {
         Self::Failed(failure.message)
     }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::counted;
 use crate::precheck::fail_on;
 
@@ -24,13 +24,14 @@ pub struct InstallScripts {
     force: bool,
 }
 
-pub fn run(args: &InstallScripts) -> Outcome {
-    let program = std::env::current_exe()
-        .map_err(|error| Failure::new(format!("cannot find this program's path: {error}"), "which ottla"))?;
+pub fn run(args: &InstallScripts) -> CommandResult {
+    let program = std::env::current_exe().map_err(|error| {
+        CommandError::new(format!("cannot find this program's path: {error}"), "which ottla")
+    })?;
     let own_directory = program.parent().unwrap_or(Path::new("/"));
     let directory = args.directory.as_deref().unwrap_or(own_directory);
     let cannot = |action: &str, path: &Path, error: std::io::Error| {
-        Failure::new(
+        CommandError::new(
             format!("cannot {action} {}: {error}", path.display()),
             "ottla install-scripts DIRECTORY",
         )
@@ -46,7 +47,7 @@ pub fn run(args: &InstallScripts) -> Outcome {
         paths.filter(|path| path.canonicalize().ok().as_ref() != Some(&program)).collect();
     let taken = missing.iter().filter(|path| !args.force && path.symlink_metadata().is_ok()).map(|path| {
         let message = format!("{} exists and is not a link to this program", path.display());
-        Failure::new(message, "ottla install-scripts DIRECTORY, or add --force to replace it")
+        CommandError::new(message, "ottla install-scripts DIRECTORY, or add --force to replace it")
     });
     fail_on(taken, "no link was created")?;
     for path in &missing {

@@ -8,7 +8,7 @@ use env::machine::Machine;
 use model::node_properties::{self, HostAndPort, Roles};
 
 use super::variables::Configuration;
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 use crate::storage_command::config::Config;
 use crate::storage_command::format::{self, FormatArgs};
 
@@ -27,15 +27,15 @@ pub(super) async fn prepare(
     env: &Machine,
     configuration: &Configuration,
     file: &Path,
-) -> Result<(), Failure> {
+) -> Result<(), CommandError> {
     let dirs = Config::read(Some(file))?.directories(&[])?.all;
     let is_new = !dirs.iter().any(|dir| is_formatted(dir));
     for dir in dirs.iter().filter(|dir| !is_formatted(dir)) {
         check_empty(dir, !is_new && *dir == dirs[0])
-            .map_err(|reason| Failure::new(format!("cannot format {}: {reason}", dir.display()), ""))?;
+            .map_err(|reason| CommandError::new(format!("cannot format {}: {reason}", dir.display()), ""))?;
     }
     let quorum = if is_new {
-        quorum(configuration).map_err(|message| Failure::new(message, ""))?
+        quorum(configuration).map_err(|message| CommandError::new(message, ""))?
     } else {
         JOINS.to_owned()
     };
@@ -52,7 +52,7 @@ pub(super) async fn prepare(
         .or(is_new.then_some(CLUSTER_ID_DEFAULT));
     arguments.extend(cluster_id.map(|id| format!("--cluster-id={id}")));
     let Format { args } = Format::try_parse_from(arguments).map_err(|_| {
-        Failure::new(
+        CommandError::new(
             "KAFKA_INITIAL_CONTROLLERS must list each voter as id@host:port:directory-id",
             "ottla storage random-uuid",
         )

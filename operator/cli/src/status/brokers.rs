@@ -6,11 +6,11 @@ use env::machine::Machine;
 use model::{NodeId, TopicPartition};
 use serde_json::{Value, json};
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::output::counted;
 
 /// Asks for the brokers, the quorum and all partitions. What needs the controller is optional: it may be down.
-pub async fn summary(client: &Client<Machine>) -> Result<Value, Failure> {
+pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
     let cluster = client.describe_cluster().await?;
     let metadata = client.all_topics().await?;
     let (quorum, reassignments, unresponsive, lags, tiering) = tokio::join!(

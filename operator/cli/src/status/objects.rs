@@ -4,20 +4,24 @@ pub use admin::objects::Objects;
 use serde_json::Value;
 
 use super::{items, text};
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::kubectl::Kubectl;
 
 /// Reads the named cluster, or else all of them.
-pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -> Result<Objects, Failure> {
+pub async fn read(
+    kubectl: &Kubectl,
+    name: Option<&str>,
+    all_namespaces: bool,
+) -> Result<Objects, CommandError> {
     let clusters = match name {
         Some(name) => vec![kubectl.get(&[&format!("kafkaclusters.ottla.dev/{name}")]).await?],
         None => list(kubectl, &["kafkaclusters.ottla.dev"], all_namespaces).await?,
     };
     if clusters.is_empty() {
         return Err(if all_namespaces {
-            Failure::new("there is no KafkaCluster", "ottla example quickstart | kubectl apply -f -")
+            CommandError::new("there is no KafkaCluster", "ottla example quickstart | kubectl apply -f -")
         } else {
-            Failure::new("the namespace has no KafkaCluster", "ottla status --all-namespaces")
+            CommandError::new("the namespace has no KafkaCluster", "ottla status --all-namespaces")
         });
     }
     let has_grants = |cluster: &Value| {
@@ -48,7 +52,7 @@ pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -
             }
             listed => listed,
         });
-    let listed = |result: Result<Vec<Value>, Failure>| result.map_err(|failure| failure.message);
+    let listed = |result: Result<Vec<Value>, CommandError>| result.map_err(|failure| failure.message);
     Ok(Objects {
         clusters,
         lacks_other_namespaces: topics.1
@@ -66,7 +70,7 @@ pub async fn read(kubectl: &Kubectl, name: Option<&str>, all_namespaces: bool) -
     })
 }
 
-async fn list(kubectl: &Kubectl, what: &[&str], all_namespaces: bool) -> Result<Vec<Value>, Failure> {
+async fn list(kubectl: &Kubectl, what: &[&str], all_namespaces: bool) -> Result<Vec<Value>, CommandError> {
     let scope: &[&str] = if all_namespaces { &["--all-namespaces"] } else { &[] };
     let mut list = kubectl.get(&[what, scope].concat()).await?;
     let mut objects = match list.get_mut("items").map(Value::take) {

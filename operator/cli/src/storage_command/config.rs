@@ -8,7 +8,7 @@ use model::node_properties::{self, Directories, Endpoint, Roles};
 use model::properties::{self, ConfigError, Properties, PropertiesError};
 
 use super::FORMAT_HELP;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 /// A node's configuration; empty when the command line names no file.
 #[derive(Default)]
@@ -18,28 +18,28 @@ pub struct Config {
 }
 
 impl Config {
-    pub fn read(path: Option<&Path>) -> Result<Config, Failure> {
+    pub fn read(path: Option<&Path>) -> Result<Config, CommandError> {
         let Some(path) = path else { return Ok(Config::default()) };
         match File::open(path).map_err(PropertiesError::from).and_then(properties::read) {
             Ok(properties) => Ok(Config { path: Some(path.to_owned()), properties }),
-            Err(error) => Err(Failure::new(format!("{}: {error}", path.display()), "")),
+            Err(error) => Err(CommandError::new(format!("{}: {error}", path.display()), "")),
         }
     }
 
-    fn failure(&self, error: &ConfigError) -> Failure {
+    fn failure(&self, error: &ConfigError) -> CommandError {
         match (&self.path, error.place) {
-            (Some(path), Some(_)) => Failure::new(format!("{}: {error}", path.display()), FORMAT_HELP),
-            (Some(path), None) => Failure::usage(format!("{}: {error}", path.display()), FORMAT_HELP),
-            (None, _) => Failure::usage(error.to_string(), FORMAT_HELP),
+            (Some(path), Some(_)) => CommandError::new(format!("{}: {error}", path.display()), FORMAT_HELP),
+            (Some(path), None) => CommandError::usage(format!("{}: {error}", path.display()), FORMAT_HELP),
+            (None, _) => CommandError::usage(error.to_string(), FORMAT_HELP),
         }
     }
 
-    pub(super) fn node_id(&self) -> Result<NodeId, Failure> {
+    pub(super) fn node_id(&self) -> Result<NodeId, CommandError> {
         node_properties::node_id(&self.properties).map_err(|error| self.failure(&error))
     }
 
     /// The node's roles; without `process.roles`, it may have both.
-    pub(super) fn roles(&self) -> Result<Roles, Failure> {
+    pub(super) fn roles(&self) -> Result<Roles, CommandError> {
         if !self.properties.contains_key("process.roles") {
             return Ok(Roles::Combined);
         }
@@ -47,7 +47,7 @@ impl Config {
     }
 
     /// The node's directories; `instead` replaces `log.dirs` unless it is empty.
-    pub fn directories(&self, instead: &[PathBuf]) -> Result<Directories, Failure> {
+    pub fn directories(&self, instead: &[PathBuf]) -> Result<Directories, CommandError> {
         let directories = match instead {
             [] => Directories::read(&self.properties).map(|read| read.find_kafkas_spelling(Path::exists)),
             _ => Directories::new(&self.properties, "--log-dir", instead.to_vec()),
@@ -79,7 +79,7 @@ impl Config {
     }
 
     /// That listener as it is advertised; port 9093 if the configuration has no `listeners`.
-    pub(super) fn controller_listener(&self) -> Result<Endpoint, Failure> {
+    pub(super) fn controller_listener(&self) -> Result<Endpoint, CommandError> {
         let name = self.controller_listener_name();
         for key in ["advertised.listeners", "listeners"] {
             let endpoints =

@@ -11,7 +11,7 @@ use storage::{Format, FormatError, MetaProperties};
 use super::config::Config;
 use super::quorum::QuorumArgs;
 use super::{FORMAT_HELP, features, scram};
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::shell;
 
 /// Format the log directories of a node before its first start.
@@ -58,7 +58,7 @@ pub struct FormatArgs {
     add_scram: Vec<String>,
 }
 
-pub(super) async fn run(env: Machine, args: FormatArgs) -> Outcome {
+pub(super) async fn run(env: Machine, args: FormatArgs) -> CommandResult {
     let (Format { node_id, cluster_id, .. }, formatted) = apply(&env, args).await?;
     for dir in &formatted {
         note(&format!("formatted {} for node {node_id} of cluster {cluster_id}", dir.display()));
@@ -70,8 +70,8 @@ pub(super) async fn run(env: Machine, args: FormatArgs) -> Outcome {
 }
 
 /// Formats the directories, and returns with what, and those that were not formatted before.
-pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathBuf>), Failure> {
-    let usage = |message: String| Failure::usage(message, FORMAT_HELP);
+pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathBuf>), CommandError> {
+    let usage = |message: String| CommandError::usage(message, FORMAT_HELP);
     let credentials =
         args.add_scram.iter().map(|text| scram::parse(text, || env.random_u64()).map(Into::into));
     let credentials = credentials
@@ -106,7 +106,7 @@ pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathB
         let next = dir.map_or(FORMAT_HELP.to_owned(), |dir| {
             format!("ottla storage info --log-dir {}", shell::path(dir))
         });
-        Failure::new(error.to_string(), next)
+        CommandError::new(error.to_string(), next)
     })?;
     if formatted.is_empty() && !credentials.is_empty() {
         note("warning: --add-scram has no effect on a formatted node; use: ottla users set");
@@ -118,7 +118,7 @@ pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathB
 }
 
 /// The ID to format with: the one typed, or else that of a formatted directory, or else a random one.
-async fn cluster_id(env: &Machine, typed: Option<String>, dirs: &[PathBuf]) -> Result<String, Failure> {
+async fn cluster_id(env: &Machine, typed: Option<String>, dirs: &[PathBuf]) -> Result<String, CommandError> {
     let stored = stored_cluster_id(env, dirs).await;
     let Some(typed) = typed else {
         return Ok(stored.unwrap_or_else(|| Uuid::from_random(|| env.random_u64()).to_string()));
@@ -126,7 +126,7 @@ async fn cluster_id(env: &Machine, typed: Option<String>, dirs: &[PathBuf]) -> R
     // An empty ID is an unset shell variable, and a longer one does not fit the protocol's strings.
     if typed.trim().is_empty() || typed.len() > i16::MAX as usize {
         let message = format!("--cluster-id must not be blank or longer than {} bytes", i16::MAX);
-        return Err(Failure::usage(message, "ottla storage random-uuid"));
+        return Err(CommandError::usage(message, "ottla storage random-uuid"));
     }
     // Earlier releases stored the canonical spelling of a UUID. Scripts that format at every start must keep working
     // on those directories.

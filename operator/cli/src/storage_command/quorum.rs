@@ -7,7 +7,7 @@ use storage::{ControllerEndpoint, InitialController, InitialControllers};
 
 use super::FORMAT_HELP;
 use super::config::Config;
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 
 /// The options that define the initial voters.
 #[derive(Debug, Args)]
@@ -65,8 +65,8 @@ impl QuorumArgs {
         config: &Config,
         node_id: NodeId,
         roles: Roles,
-    ) -> Result<InitialControllers, Failure> {
-        let usage = |message: &str| Err(Failure::usage(message, FORMAT_HELP));
+    ) -> Result<InitialControllers, CommandError> {
+        let usage = |message: &str| Err(CommandError::usage(message, FORMAT_HELP));
         let voters: Vec<Voter> = self.initial_controllers.into_iter().flat_map(|voters| voters.0).collect();
         if !self.standalone && voters.is_empty() {
             if self.no_initial_controllers || config.has_static_voters() || roles == Roles::Broker {
@@ -110,7 +110,7 @@ impl QuorumArgs {
                     "--initial-controllers: the directory ID {} of node {node_id} is reserved; use a random one",
                     own.directory_id
                 );
-                return Err(Failure::usage(message, "ottla storage random-uuid"));
+                return Err(CommandError::usage(message, "ottla storage random-uuid"));
             }
             None if roles != Roles::Broker => {
                 note(&format!(

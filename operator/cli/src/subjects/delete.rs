@@ -5,7 +5,7 @@ use clap::builder::NonEmptyStringValueParser;
 use registry_client::{Version, code};
 
 use crate::confirm;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{counted, join};
 use crate::registry::{RegistryConnect, about};
 
@@ -33,7 +33,7 @@ pub struct Delete {
     yes: bool,
 }
 
-pub async fn run(args: Delete) -> Outcome {
+pub async fn run(args: Delete) -> CommandResult {
     let registry = args.connect.client()?;
     let subject = args.subject.as_str();
     let target =
@@ -42,7 +42,7 @@ pub async fn run(args: Delete) -> Outcome {
         && !args.yes
         && confirm::is_declined(&format!("Delete {target} permanently? Their records may become unreadable."))
     {
-        return Err(Failure::new("not confirmed; nothing was deleted", ""));
+        return Err(CommandError::new("not confirmed; nothing was deleted", ""));
     }
     // The registry deletes permanently only what is soft-deleted.
     let mut deleted = match registry.delete(subject, args.version, false).await {

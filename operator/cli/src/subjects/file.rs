@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use schemas::{SchemaType, TEXT_BYTES_MAX};
 use serde_json::Value;
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::reassign::file::read_text_up_to;
 
 /// The value of `--type`.
@@ -18,9 +18,9 @@ pub enum TypeArg {
 }
 
 /// The type and text of a schema. `-` is standard input.
-pub fn read(path: &Path, chosen: Option<TypeArg>) -> Result<(SchemaType, String), Failure> {
+pub fn read(path: &Path, chosen: Option<TypeArg>) -> Result<(SchemaType, String), CommandError> {
     let name = if path == Path::new("-") { "standard input".into() } else { path.to_string_lossy() };
-    let invalid = |reason: String| Failure::new(format!("{name}: {reason}"), "");
+    let invalid = |reason: String| CommandError::new(format!("{name}: {reason}"), "");
     // In UTF-32, a text has four times the bytes. The registry checks the size of the text.
     let text = read_text_up_to(path, 4 * TEXT_BYTES_MAX as u64).map_err(invalid)?;
     if text.trim().is_empty() {
@@ -31,7 +31,10 @@ pub fn read(path: &Path, chosen: Option<TypeArg>) -> Result<(SchemaType, String)
         Some(TypeArg::Json) => SchemaType::Json,
         Some(TypeArg::Protobuf) => SchemaType::Protobuf,
         None => infer(path, &text).map_err(|reason| {
-            Failure::usage(format!("{name}: {reason}; add --type avro, --type json or --type protobuf"), "")
+            CommandError::usage(
+                format!("{name}: {reason}; add --type avro, --type json or --type protobuf"),
+                "",
+            )
         })?,
     };
     if kind == SchemaType::Json && is_registry_response(&text) {

@@ -9,7 +9,7 @@ use registry_client::Registry;
 use serde_json::json;
 
 use super::preview::{Effect, Preview};
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output::{self, Format, OutputArgs, Row, View};
 use crate::up::manifest_failure;
 
@@ -18,7 +18,7 @@ pub async fn check(
     files: &[PathBuf],
     cluster: Option<&str>,
     args: OutputArgs,
-) -> Outcome {
+) -> CommandResult {
     let mut rows = Vec::new();
     let mut text = String::new();
     let mut exit = 0;
@@ -26,9 +26,9 @@ pub async fn check(
         let mut preview = Preview::new(registry);
         for (schema, place) in schemas {
             let subject = schema.subject();
-            let effect = preview.apply(&schema).await.map_err(Failure::from);
+            let effect = preview.apply(&schema).await.map_err(CommandError::from);
             let effect = effect
-                .map_err(|it| Failure { message: format!("subject {subject}: {}", it.message), ..it })?;
+                .map_err(|it| CommandError { message: format!("subject {subject}: {}", it.message), ..it })?;
             let (result, version, summary, messages) = describe(effect);
             let at = place.error_at("spec.schema", "");
             text += &format!("{}:{}: {subject}: {summary}\n", at.file, at.line);
@@ -76,10 +76,10 @@ fn describe(effect: Effect) -> (&'static str, Option<i32>, String, Vec<String>) 
 }
 
 /// The schemas of each cluster, in the order of their registration.
-fn read(files: &[PathBuf], only: Option<&str>) -> Result<Vec<Vec<(KafkaSchema, Place)>>, Failure> {
+fn read(files: &[PathBuf], only: Option<&str>) -> Result<Vec<Vec<(KafkaSchema, Place)>>, CommandError> {
     let mut clusters: BTreeMap<String, Vec<_>> = BTreeMap::new();
     for path in files {
-        let file = ManifestFile::read(path).map_err(|error| Failure::new(error.to_string(), ""))?;
+        let file = ManifestFile::read(path).map_err(|error| CommandError::new(error.to_string(), ""))?;
         for Document { resource, place } in file.documents().map_err(|errors| manifest_failure(&errors))? {
             if let AnyResource::KafkaSchema(schema) = resource
                 && only.is_none_or(|name| name == schema.spec.cluster)
@@ -90,7 +90,10 @@ fn read(files: &[PathBuf], only: Option<&str>) -> Result<Vec<Vec<(KafkaSchema, P
     }
     if clusters.is_empty() {
         let of = only.map(|name| format!(" of the cluster '{name}'")).unwrap_or_default();
-        return Err(Failure::new(format!("the manifests have no KafkaSchema{of}"), "ottla example schemas"));
+        return Err(CommandError::new(
+            format!("the manifests have no KafkaSchema{of}"),
+            "ottla example schemas",
+        ));
     }
     if clusters.len() > 1 {
         let names = output::join(clusters.keys());

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use plan::schemas::{Failure, KafkaSchema, Registered};
+use plan::schemas::{KafkaSchema, Registered, SchemaError};
 use registrar::Observed;
 use registry_client::{Error, Registry, Setting, StoredSchema, Version};
 
@@ -37,7 +37,7 @@ impl<'a> Preview<'a> {
     /// Adds a resource, after those that it refers to.
     pub async fn apply(&mut self, schema: &KafkaSchema) -> Result<Effect, Error> {
         let effect = match self.effect(schema).await {
-            Err(Error::Unusable(reason)) => self.refused(schema, &Failure::Invalid(reason)),
+            Err(Error::Unusable(reason)) => self.refused(schema, &SchemaError::Invalid(reason)),
             Err(error @ Error::Refused { status: 422, .. }) => {
                 self.refused(schema, &registrar::failure(error))
             }
@@ -49,10 +49,10 @@ impl<'a> Preview<'a> {
         Ok(effect)
     }
 
-    fn refused(&self, schema: &KafkaSchema, failure: &Failure) -> Effect {
+    fn refused(&self, schema: &KafkaSchema, failure: &SchemaError) -> Effect {
         let used = schema.referenced_subjects();
         Effect::Refused(match failure {
-            Failure::MissingReference(index) if self.failed.contains(&used[*index]) => {
+            SchemaError::MissingReference(index) if self.failed.contains(&used[*index]) => {
                 format!("spec.references[{index}]: correct the schema of '{}' first", used[*index])
             }
             _ => schema.failed(failure).message,

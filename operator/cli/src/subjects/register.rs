@@ -8,7 +8,7 @@ use registry_client::{NewSchema, Reference, Registry, Version, code};
 use serde_json::json;
 
 use super::file::{self, TypeArg};
-use crate::failure::{self, Failure, Outcome, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output::{self, Format, OutputArgs, Row, View};
 use crate::registry::{RegistryConnect, about, split_version};
 use crate::shell::quote;
@@ -93,7 +93,7 @@ fn reference(text: &str) -> Result<(String, String, Version), String> {
 
 impl Candidate {
     /// Reads the file, and looks up the versions of the references.
-    async fn load(&self, registry: &Registry) -> Result<NewSchema, Failure> {
+    async fn load(&self, registry: &Registry) -> Result<NewSchema, CommandError> {
         let (kind, text) = file::read(&self.file, self.kind)?;
         let mut references = Vec::new();
         for (name, subject, version) in &self.reference {
@@ -108,13 +108,13 @@ impl Candidate {
     }
 }
 
-pub async fn register(args: Register) -> Outcome {
+pub async fn register(args: Register) -> CommandResult {
     let registry = args.connect.client()?;
     let subject = &args.candidate.subject;
     let schema = args.candidate.load(&registry).await?;
     let stored = registry.register(subject, &schema).await.map_err(|error| match error {
         registry_client::Error::Refused { status: 409, .. } => {
-            Failure::new(error.to_string(), format!("ottla schemas compatibility {}", quote(subject)))
+            CommandError::new(error.to_string(), format!("ottla schemas compatibility {}", quote(subject)))
         }
         _ => error.into(),
     })?;
@@ -122,7 +122,7 @@ pub async fn register(args: Register) -> Outcome {
     Ok(0)
 }
 
-pub async fn check(args: Check) -> Outcome {
+pub async fn check(args: Check) -> CommandResult {
     let registry = args.connect.client()?;
     let Some(candidate) = &args.candidate else {
         return super::manifests::check(&registry, &args.manifests, args.cluster.as_deref(), args.output)

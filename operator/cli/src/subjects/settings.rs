@@ -5,7 +5,7 @@ use clap::builder::NonEmptyStringValueParser;
 use registry_client::Setting;
 use serde_json::json;
 
-use crate::failure::Outcome;
+use crate::failure::CommandResult;
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::registry::RegistryConnect;
 
@@ -58,16 +58,16 @@ struct Scope {
     unset: bool,
 }
 
-pub async fn compatibility(args: Compatibility) -> Outcome {
+pub async fn compatibility(args: Compatibility) -> CommandResult {
     run(Setting::Compatibility, args.scope, args.set, false).await
 }
 
-pub async fn mode(args: Mode) -> Outcome {
+pub async fn mode(args: Mode) -> CommandResult {
     run(Setting::Mode, args.scope, args.set, args.force).await
 }
 
 /// Makes the change, if any, and prints the value that applies.
-async fn run(setting: Setting, scope: Scope, new: Option<String>, force: bool) -> Outcome {
+async fn run(setting: Setting, scope: Scope, new: Option<String>, force: bool) -> CommandResult {
     let registry = scope.connect.client()?;
     let subject = scope.subject.as_deref();
     match (new, subject) {

@@ -17,7 +17,7 @@ mod verify;
 use clap::Subcommand;
 use env::machine::Machine;
 
-use crate::failure::Outcome;
+use crate::failure::CommandResult;
 
 /// Show the state of a backup, restore a topic, and create, list, verify, copy, pin and delete recovery points.
 #[derive(Debug, Subcommand)]
@@ -43,7 +43,7 @@ pub enum Backups {
     Release(manage::Release),
 }
 
-pub async fn run(env: Machine, command: Backups) -> Outcome {
+pub async fn run(env: Machine, command: Backups) -> CommandResult {
     match command {
         Backups::Status(args) => status::run(env, args).await,
         Backups::List(args) => list::run(env, args).await,

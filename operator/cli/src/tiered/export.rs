@@ -12,7 +12,7 @@ use serde_json::json;
 use super::segments::{Segments, Written};
 use super::source::{Corruption, Source, SourceArgs, StoredTopic};
 use super::walk::Walk;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::size::{format_bytes, parse_bytes};
 
@@ -63,9 +63,9 @@ fn segment_bytes(text: &str) -> Result<u64, String> {
         .ok_or_else(|| "it must be at most 1GiB".to_owned())
 }
 
-pub(super) async fn run(env: Machine, args: Export) -> Outcome {
+pub(super) async fn run(env: Machine, args: Export) -> CommandResult {
     if args.from_offset.zip(args.to_offset).is_some_and(|(from, to)| from >= to) {
-        return Err(Failure::usage(
+        return Err(CommandError::usage(
             "--from-offset must be less than --to-offset",
             "ottla remote export --help",
         ));
@@ -76,7 +76,7 @@ pub(super) async fn run(env: Machine, args: Export) -> Outcome {
     if let Some(dir) =
         topic.partitions.iter().map(|index| args.to.join(name(*index))).find(|dir| dir.exists())
     {
-        return Err(Failure::new(
+        return Err(CommandError::new(
             format!("{} exists; remove it, or choose another --to or --partition", dir.display()),
             "",
         ));
@@ -117,12 +117,12 @@ pub(super) async fn run(env: Machine, args: Export) -> Outcome {
 }
 
 /// A name means the topic that exists, if deleted ones had it too.
-fn select(mut topics: Vec<StoredTopic>, args: &Export) -> Result<StoredTopic, Failure> {
+fn select(mut topics: Vec<StoredTopic>, args: &Export) -> Result<StoredTopic, CommandError> {
     if topics.iter().any(|topic| !topic.is_deleted) {
         topics.retain(|topic| !topic.is_deleted);
     }
     let [mut topic] = <[StoredTopic; 1]>::try_from(topics).map_err(|topics| {
-        Failure::new(
+        CommandError::new(
             format!(
                 "several topics were named {}; name one by its id: {}. 'ottla remote verify' shows their offsets, and marks \
                  a deleted one after about a minute",
@@ -133,7 +133,7 @@ fn select(mut topics: Vec<StoredTopic>, args: &Export) -> Result<StoredTopic, Fa
         )
     })?;
     if let Some(index) = args.partition.iter().find(|index| !topic.partitions.contains(index)) {
-        return Err(Failure::new(
+        return Err(CommandError::new(
             format!(
                 "the bucket has no partition {index} of {}, only {}",
                 args.topic,
@@ -153,8 +153,8 @@ fn select(mut topics: Vec<StoredTopic>, args: &Export) -> Result<StoredTopic, Fa
 }
 
 impl Export {
-    fn unwritable(&self, error: impl std::fmt::Display) -> Failure {
-        Failure::new(format!("cannot write to {}: {error}", self.to.display()), "")
+    fn unwritable(&self, error: impl std::fmt::Display) -> CommandError {
+        CommandError::new(format!("cannot write to {}: {error}", self.to.display()), "")
     }
 
     /// `dir` appears only when it is complete.
@@ -164,7 +164,7 @@ impl Export {
         source: &Source,
         (id, index): (Uuid, i32),
         dir: &Path,
-    ) -> Result<Written, Failure> {
+    ) -> Result<Written, CommandError> {
         for _ in 0..ATTEMPT_COUNT {
             let partial = tempfile::Builder::new()
                 .prefix(".partial-")
@@ -184,7 +184,7 @@ impl Export {
                 .and_then(|()| sync(&self.to));
             return moved.map(|()| written).map_err(|error| self.unwritable(error));
         }
-        Err(Failure::new(
+        Err(CommandError::new(
             format!(
                 "the records of partition {index} are deleted faster than they are exported; raise the topic's retention"
             ),
@@ -199,9 +199,9 @@ impl Export {
         source: &Source,
         folder: &str,
         dir: &Path,
-    ) -> Result<Option<Written>, Failure> {
+    ) -> Result<Option<Written>, CommandError> {
         let corrupt = |corruption: Corruption| {
-            Failure::new(
+            CommandError::new(
                 format!("{corruption}; restore it, or export the other partitions with --partition"),
                 "",
             )
@@ -220,7 +220,7 @@ impl Export {
             let after = walk.next.0;
             let object = object.map_err(|corruption| {
                 let around = format!("--to-offset {before}, and those after it with --from-offset {after}");
-                Failure::new(
+                CommandError::new(
                     format!("{corruption}; restore it, or export the records before it with {around}"),
                     "",
                 )

@@ -11,7 +11,7 @@ use env::{Bucket, BucketError, BucketErrorKind, BucketFuture, Listing};
 use model::Uuid;
 use remote::{Entry, FormatError, Head, keys};
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::storage_command::config::Config;
 
 /// A request fails if no byte moves for this time.
@@ -78,7 +78,7 @@ pub(super) struct Corruption {
 }
 
 /// The outer error is a failed request, which says nothing about the object.
-pub(super) type Checked<T> = Result<Result<T, Corruption>, Failure>;
+pub(super) type Checked<T> = Result<Result<T, Corruption>, CommandError>;
 
 impl Corruption {
     pub(super) fn to_json(&self) -> serde_json::Value {
@@ -103,7 +103,7 @@ pub(super) fn checked<T>(key: &str, decoded: Option<Result<T, FormatError>>) -> 
 }
 
 impl SourceArgs {
-    pub(super) fn open(&self) -> Result<Source, Failure> {
+    pub(super) fn open(&self) -> Result<Source, CommandError> {
         let config = Config::read(self.config.as_deref())?;
         let implied =
             self.credentials.as_ref().map(|_| "file").or(self.config.is_none().then_some("environment"));
@@ -123,8 +123,9 @@ impl SourceArgs {
 
         // Only writes name the KMS key, and it may not fit the bucket of --url.
         let configured = |key: &str| if key == bucket::KMS_KEY { None } else { config.value(key) };
-        Source::open(&options, &configured, HELP)?
-            .ok_or_else(|| Failure::usage(format!("neither --url nor {} names a bucket", bucket::URL), HELP))
+        Source::open(&options, &configured, HELP)?.ok_or_else(|| {
+            CommandError::usage(format!("neither --url nor {} names a bucket", bucket::URL), HELP)
+        })
     }
 }
 
@@ -154,7 +155,7 @@ impl Source {
         options: &[BucketOption<'_>],
         configured: &dyn Fn(&str) -> Option<String>,
         help: &str,
-    ) -> Result<Option<Self>, Failure> {
+    ) -> Result<Option<Self>, CommandError> {
         let typed = |key: &str| options.iter().find(|(name, _, value)| *name == key && value.is_some());
         let opened = bucket::open(&|key| match typed(key) {
             Some((_, _, value)) => (*value).clone(),
@@ -163,7 +164,7 @@ impl Source {
 
         opened.map(|bucket| bucket.map(Self)).map_err(|error| {
             let name = typed(error.key).map_or(error.key, |(_, option, _)| option);
-            Failure::usage(format!("{name} {}", error.reason), help)
+            CommandError::usage(format!("{name} {}", error.reason), help)
         })
     }
 
@@ -172,16 +173,16 @@ impl Source {
         &self,
         key: &str,
         send: impl Fn() -> BucketFuture<'a, T>,
-    ) -> Result<Option<T>, Failure> {
+    ) -> Result<Option<T>, CommandError> {
         match retrying(send).await {
             Ok(value) => Ok(Some(value)),
             Err(error) if error.kind == BucketErrorKind::NotFound => Ok(None),
-            Err(error) => Err(Failure::new(format!("cannot read {key} in {}: {error}", self.0), HELP)),
+            Err(error) => Err(CommandError::new(format!("cannot read {key} in {}: {error}", self.0), HELP)),
         }
     }
 
     /// The bytes of a data object, which are not verified yet.
-    pub(super) async fn data(&self, key: &str, entry: &Entry) -> Result<Option<Bytes>, Failure> {
+    pub(super) async fn data(&self, key: &str, entry: &Entry) -> Result<Option<Bytes>, CommandError> {
         // One more byte shows whether it is too long.
         self.request(key, || self.0.get_range(key, 0..entry.snapshot_range().end + 1)).await
     }
@@ -204,7 +205,7 @@ impl Source {
         self.get(&format!("{folder}{}", keys::HEAD), decode).await
     }
 
-    pub(super) async fn list(&self, folder: &str) -> Result<Listing, Failure> {
+    pub(super) async fn list(&self, folder: &str) -> Result<Listing, CommandError> {
         let mut all = Listing::default();
         loop {
             let page = self
@@ -221,12 +222,12 @@ impl Source {
     }
 
     /// The ids of the topics that have a folder.
-    pub(super) async fn topic_ids(&self) -> Result<Vec<Uuid>, Failure> {
+    pub(super) async fn topic_ids(&self) -> Result<Vec<Uuid>, CommandError> {
         Ok(self.list(keys::TOPICS).await?.folders.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
     /// The topics with these names or ids, or else all, by name.
-    pub(super) async fn topics(&self, selected: &[String]) -> Result<Vec<StoredTopic>, Failure> {
+    pub(super) async fn topics(&self, selected: &[String]) -> Result<Vec<StoredTopic>, CommandError> {
         let mut topics = Vec::new();
         for id in self.topic_ids().await? {
             topics.push(self.topic(id).await?);
@@ -240,9 +241,9 @@ impl Source {
             {
                 let message =
                     format!("no readable head names the topic {name}, but {corruption}; restore it");
-                return Err(Failure::new(message, ""));
+                return Err(CommandError::new(message, ""));
             }
-            return Err(Failure::new(
+            return Err(CommandError::new(
                 format!("{} has no topic {name}; 'ottla remote verify' without a topic lists all", self.0),
                 "",
             ));
@@ -252,7 +253,7 @@ impl Source {
         Ok(topics)
     }
 
-    async fn topic(&self, id: Uuid) -> Result<StoredTopic, Failure> {
+    async fn topic(&self, id: Uuid) -> Result<StoredTopic, CommandError> {
         let listing = self.list(&keys::topic(id)).await?;
         let mut partitions: Vec<i32> = listing.folders.iter().filter_map(|name| name.parse().ok()).collect();
         partitions.sort_unstable();

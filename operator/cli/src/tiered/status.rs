@@ -9,7 +9,7 @@ use model::{NodeId, TopicPartition};
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::size::format_bytes;
 
@@ -32,7 +32,7 @@ pub struct Status {
     topics: Vec<String>,
 }
 
-pub(super) async fn run(env: Machine, args: Status) -> Outcome {
+pub(super) async fn run(env: Machine, args: Status) -> CommandResult {
     let client = args.connect.client(env)?;
     let mut recovery = None;
     let view = if args.topics.is_empty() {
@@ -162,7 +162,7 @@ async fn partition_rows(
     client: &Client<Machine>,
     topics: &[String],
     responses: &Responses,
-) -> Result<Vec<Row>, Failure> {
+) -> Result<Vec<Row>, CommandError> {
     let mut leaders = BTreeMap::new();
     for (id, report) in responses.iter().filter_map(|(id, it)| Some((*id, it.as_ref().ok()?.report()?))) {
         let of_bucket = report.bucket.as_ref().and_then(|bucket| bucket.problem.as_ref());

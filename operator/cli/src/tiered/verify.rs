@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::source::{Corruption, Source, SourceArgs, StoredTopic};
 use super::walk::Walk;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::size::format_bytes;
 
@@ -49,7 +49,7 @@ struct Findings {
     corruption: Vec<Corruption>,
 }
 
-pub(super) async fn run(args: Verify) -> Outcome {
+pub(super) async fn run(args: Verify) -> CommandResult {
     let source = &args.source.open()?;
     let topics = source.topics(&args.topics).await?;
     let owner = source.get(keys::OWNER, Owner::decode).await?;
@@ -61,7 +61,7 @@ pub(super) async fn run(args: Verify) -> Outcome {
             owner.generation
         )),
         Err(Corruption { corruption: None, .. }) if topics.is_empty() => {
-            return Err(Failure::new(
+            return Err(CommandError::new(
                 format!("no cluster has written to {}; check the URL and its prefix", source.0),
                 "ottla remote status",
             ));
@@ -94,7 +94,7 @@ pub(super) async fn run(args: Verify) -> Outcome {
     Ok(if is_intact { 0 } else { DIFFERENT })
 }
 
-async fn check(source: &Source, folder: String) -> Result<Findings, Failure> {
+async fn check(source: &Source, folder: String) -> Result<Findings, CommandError> {
     let mut listed = source.list(&folder).await?.objects;
     let mut head = source.head(&folder).await?;
     if head.is_err() {
@@ -126,7 +126,11 @@ async fn check(source: &Source, folder: String) -> Result<Findings, Failure> {
 }
 
 /// The keys of the `listed` manifests, and of what they name. `ottla backups verify` reports damage among those.
-async fn saved_keys(source: &Source, folder: &str, listed: &[String]) -> Result<BTreeSet<String>, Failure> {
+async fn saved_keys(
+    source: &Source,
+    folder: &str,
+    listed: &[String],
+) -> Result<BTreeSet<String>, CommandError> {
     let mut saved = BTreeSet::new();
     for name in listed.iter().filter_map(|name| ManifestName::parse(name)) {
         saved.insert(name.key(folder));

@@ -9,7 +9,7 @@ use remote::{EndState, Entry, Footer, FormatError, Head, Page, containing};
 use storage::ProducerState;
 
 use super::source::{Checked, Corruption, Source, checked};
-use crate::failure::Failure;
+use crate::failure::CommandError;
 
 /// A verified data object.
 pub(super) struct Object {
@@ -55,7 +55,7 @@ impl<'a> Walk<'a> {
 
     /// The next object. It may overlap the one before, or skip what retention has deleted meanwhile. Damage counts once it
     /// is found again after the head was read anew.
-    pub(super) async fn next(&mut self) -> Result<Option<Result<Object, Corruption>>, Failure> {
+    pub(super) async fn next(&mut self) -> Result<Option<Result<Object, Corruption>>, CommandError> {
         let mut suspect = None;
         loop {
             self.next = self.next.max(self.head.log_start);

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::{internal, named_partitions};
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::log_range::{self, LogRange};
 use crate::output::{self, OutputArgs, Row, View, counted};
 use crate::shell::quote;
@@ -64,12 +64,15 @@ struct Deletion {
     new_start: Offset,
 }
 
-pub async fn run(env: Machine, args: DeleteRecords) -> Outcome {
+pub async fn run(env: Machine, args: DeleteRecords) -> CommandResult {
     let now = env.wall_clock();
     let read_time = |text| time::read_option(COMMAND, "--before-time", text, now);
     let time = args.before_time.as_deref().map(read_time).transpose()?;
     if time.is_some_and(|time| time > now) {
-        return Err(Failure::usage("--before-time is in the future; to delete all records, use --all", ""));
+        return Err(CommandError::usage(
+            "--before-time is in the future; to delete all records, use --all",
+            "",
+        ));
     }
     let client = args.connect.client(env)?;
     let partitions = named_partitions(&client, &args.partitions).await?;
@@ -78,7 +81,7 @@ pub async fn run(env: Machine, args: DeleteRecords) -> Outcome {
     let mut plan = plan(&client, &partitions, args.before_offset, time).await?;
     let question = (args.execute && !args.yes).then_some("Delete the records?");
     if internal::is_deletion_declined(&client, topics, question).await {
-        return Err(Failure::new(NOTHING_DELETED, ""));
+        return Err(CommandError::new(NOTHING_DELETED, ""));
     }
     let changed = plan.iter().filter(|(_, deletion)| deletion.new_start > deletion.range.start);
     let before: BTreeMap<_, _> =
@@ -104,7 +107,7 @@ pub async fn run(env: Machine, args: DeleteRecords) -> Outcome {
 }
 
 /// Brokers refuse to delete the records of a topic that is only compacted, and a dry run must say so too.
-async fn check_cleanup_policy(client: &Client<Machine>, topics: &BTreeSet<&str>) -> Result<(), Failure> {
+async fn check_cleanup_policy(client: &Client<Machine>, topics: &BTreeSet<&str>) -> Result<(), CommandError> {
     let resources: Vec<ConfigResource> = topics.iter().map(|topic| ConfigResource::topic(*topic)).collect();
     let described = client.describe_configs(&resources, Some(&["cleanup.policy".to_owned()]), false).await;
     let problems = described.into_iter().filter_map(|(resource, entries)| {
@@ -113,7 +116,7 @@ async fn check_cleanup_policy(client: &Client<Machine>, topics: &BTreeSet<&str>)
             let message =
                 format!("{resource} has cleanup.policy={policy}, which does not allow deleting records");
             let next = format!("ottla configs describe topic {} --all", quote(&resource.name));
-            Failure::new(message, next)
+            CommandError::new(message, next)
         })
     });
     precheck::fail_on(problems, NOTHING_DELETED)
@@ -125,7 +128,7 @@ async fn plan(
     partitions: &[TopicPartition],
     offset: Option<Offset>,
     time: Option<TimestampMs>,
-) -> Result<BTreeMap<TopicPartition, Deletion>, Failure> {
+) -> Result<BTreeMap<TopicPartition, Deletion>, CommandError> {
     // Before the lookup by time, so that a record that arrives in between is never deleted for its age.
     let ranges = log_range::ranges(client, partitions).await?;
     let at_time = match time {
@@ -135,7 +138,7 @@ async fn plan(
     let beyond = ranges.iter().filter_map(|(partition, LogRange { end, .. })| {
         let offset = offset.filter(|offset| offset > end)?;
         let message = format!("partition {partition} ends at offset {end}, before --before-offset {offset}");
-        Some(Failure::new(message, format!("ottla topics offsets {}", quote(&partition.topic))))
+        Some(CommandError::new(message, format!("ottla topics offsets {}", quote(&partition.topic))))
     });
     precheck::fail_on(beyond, NOTHING_DELETED)?;
     let deletion = |(partition, range): (TopicPartition, LogRange)| {

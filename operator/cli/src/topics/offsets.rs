@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::named_partitions;
 use crate::connect::Connect;
-use crate::failure::Outcome;
+use crate::failure::CommandResult;
 use crate::log_range::{self, LogRange};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::time;
@@ -35,7 +35,7 @@ pub struct Offsets {
     time: Option<String>,
 }
 
-pub async fn run(env: Machine, args: Offsets) -> Outcome {
+pub async fn run(env: Machine, args: Offsets) -> CommandResult {
     let read_time = |text| time::read_option("ottla topics offsets", "--time", text, env.wall_clock());
     let time = args.time.as_deref().map(read_time).transpose()?;
     let client = args.connect.client(env)?;

@@ -4,7 +4,7 @@ use clap::Args;
 use local::{RestoreBucket, RestoreOptions};
 use model::TimestampMs;
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::time::{format_time, parse_time};
 
 #[derive(Debug, Args)]
@@ -60,12 +60,12 @@ pub(super) struct RestoreArgs {
 }
 
 /// A URL as it is, or the URL of a directory.
-pub fn bucket_url(text: &str) -> Result<String, Failure> {
+pub fn bucket_url(text: &str) -> Result<String, CommandError> {
     if text.contains("://") || text.starts_with("file:") {
         return Ok(text.to_owned());
     }
     let dir = std::fs::canonicalize(text).map_err(|error| {
-        Failure::usage(
+        CommandError::usage(
             format!(
                 "the bucket {text:?} is neither a URL such as s3://BUCKET/PREFIX nor a directory: {error}"
             ),
@@ -76,7 +76,7 @@ pub fn bucket_url(text: &str) -> Result<String, Failure> {
 }
 
 impl RestoreArgs {
-    pub(super) fn options(self, now: TimestampMs) -> Result<Option<RestoreOptions>, Failure> {
+    pub(super) fn options(self, now: TimestampMs) -> Result<Option<RestoreOptions>, CommandError> {
         let Self {
             point,
             exact,
@@ -97,7 +97,7 @@ impl RestoreArgs {
             }
             Some(None) if [endpoint, region, account, proxy, kms_key].iter().all(Option::is_none) => None,
             Some(None) => {
-                return Err(Failure::usage(
+                return Err(CommandError::usage(
                     "--endpoint, --region, --azure-account, --proxy and --kms-key need a URL after --restore",
                     "ottla up --help",
                 ));
@@ -122,8 +122,8 @@ impl RestoreArgs {
 }
 
 /// The value of `--until`, as `spec.restore.until` has it.
-fn utc_time(text: &str, now: TimestampMs) -> Result<String, Failure> {
+fn utc_time(text: &str, now: TimestampMs) -> Result<String, CommandError> {
     let time = parse_time(text, now);
     time.map(format_time)
-        .map_err(|reason| Failure::usage(format!("--until '{text}': {reason}"), "ottla up --help"))
+        .map_err(|reason| CommandError::usage(format!("--until '{text}': {reason}"), "ottla up --help"))
 }

@@ -10,7 +10,7 @@ fn connect(spec: &str) -> String {
 
 fn specs(input: &str) -> Vec<Value> {
     let result = import(input);
-    assert_eq!(fields(&result, Outcome::NeedsEdit), [""; 0], "{}", result.manifest);
+    assert_eq!(fields(&result, FieldOutcome::NeedsEdit), [""; 0], "{}", result.manifest);
     resources(&result).iter().map(|it| it["spec"].clone()).collect()
 }
 
@@ -38,7 +38,7 @@ fn the_cluster_is_found_only_in_a_service_of_strimzi() {
         assert_eq!((&spec["cluster"], &spec["clusterNamespace"]), (&json!("my-kafka"), &json!("k")));
     }
     for servers in ["broker.example.com:9092", "a-kafka-bootstrap.example.com:443"] {
-        assert!(fields(&import(&at(servers)), Outcome::NeedsEdit).contains(&"spec.bootstrapServers"));
+        assert!(fields(&import(&at(servers)), FieldOutcome::NeedsEdit).contains(&"spec.bootstrapServers"));
     }
 }
 
@@ -84,7 +84,7 @@ fn placeholders_read_the_same_secrets() {
         all[1]["config"]["config.providers.file.param.allowed.paths"],
         "/opt/kafka/external-configuration/db"
     );
-    assert_eq!(fields(&import(&connector), Outcome::NeedsEdit), ["spec.config.a"]);
+    assert_eq!(fields(&import(&connector), FieldOutcome::NeedsEdit), ["spec.config.a"]);
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn a_listener_still_admits_the_workers() {
 fn strimzis_addresses_and_files_in_a_connector_need_an_edit() {
     let config = "a: 'shop-kafka-bootstrap:9092', b: /tmp/kafka/cluster.truststore.p12, c: /tmp/own";
     let input = connect("") + &document("KafkaConnector", "c", &format!("class: C, config: {{{config}}}"));
-    assert_eq!(fields(&import(&input), Outcome::NeedsEdit), ["spec.config.a", "spec.config.b"]);
+    assert_eq!(fields(&import(&input), FieldOutcome::NeedsEdit), ["spec.config.a", "spec.config.b"]);
 }
 
 #[test]

@@ -4,7 +4,7 @@ use super::*;
 
 fn first_spec(input: &str) -> Value {
     let result = import(input);
-    assert_eq!(fields(&result, Outcome::NeedsEdit), [""; 0], "{:?}", result.notes);
+    assert_eq!(fields(&result, FieldOutcome::NeedsEdit), [""; 0], "{:?}", result.notes);
     resources(&result)[0]["spec"].take()
 }
 

@@ -6,7 +6,7 @@ mod notes;
 mod selectors;
 
 use api::{AnyResource, FileError, ManifestFile, Violation, read_documents};
-use ottla_import::{Checks, Import, Outcome, Scope, Support, strimzi};
+use ottla_import::{Checks, FieldOutcome, Import, Scope, Support, strimzi};
 use serde_json::{Value, json};
 
 const INPUT: &str = include_str!("../strimzi.yaml");
@@ -42,7 +42,7 @@ fn resources(import: &Import) -> Vec<Value> {
     file.objects().expect("the result is YAML").iter().map(api::Place::to_json).collect()
 }
 
-fn fields(import: &Import, outcome: Outcome) -> Vec<&str> {
+fn fields(import: &Import, outcome: FieldOutcome) -> Vec<&str> {
     let notes = import.notes.iter().filter(|note| note.outcome == outcome);
     notes.map(|note| note.at.field.as_deref().unwrap_or_default()).collect()
 }
@@ -82,7 +82,7 @@ fn all_five_kinds_become_valid_resources() {
     }
     assert_eq!(result.manifest, std::fs::read_to_string(path).unwrap());
     assert_eq!(read_documents("", &result.manifest).unwrap().len(), 4);
-    assert_eq!(fields(&result, Outcome::NeedsEdit), [""; 0]);
+    assert_eq!(fields(&result, FieldOutcome::NeedsEdit), [""; 0]);
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn a_new_field_in_any_mapping_is_either_copied_or_listed() {
         list.pointer_mut(&pointer).unwrap()["novelty"] = json!("x");
         let result = import(&list.to_string());
         let path = pointer.splitn(4, '/').nth(3).unwrap_or("-").replace('/', ".");
-        let mut dropped = fields(&result, Outcome::Dropped);
+        let mut dropped = fields(&result, FieldOutcome::Dropped);
         let omissions = result.manifest.lines().filter(|line| line.contains(": not needed from "));
         dropped.extend(omissions.flat_map(|line| line.rsplit(": ").next().unwrap().split(", ")));
         let is_parent_dropped =
@@ -123,7 +123,10 @@ fn security_that_cannot_be_converted_is_never_weakened() {
         ["{type: custom, sasl: true}", "{type: oauth, introspectionEndpointUri: x}", "{}", "tls"]
     {
         let result = edited("authentication: {type: tls}", &format!("authentication: {authentication}"));
-        assert!(fields(&result, Outcome::NeedsEdit).contains(&"spec.kafka.listeners[0]"), "{authentication}");
+        assert!(
+            fields(&result, FieldOutcome::NeedsEdit).contains(&"spec.kafka.listeners[0]"),
+            "{authentication}"
+        );
         let listeners = resources(&result)[0]["spec"]["listeners"].take();
         assert_eq!(listeners[1]["type"], "internal");
         for listener in listeners.as_array().unwrap() {
@@ -134,7 +137,7 @@ fn security_that_cannot_be_converted_is_never_weakened() {
         }
     }
     let result = edited("{type: simple, superUsers", "{type: custom, superUsers");
-    assert_eq!(fields(&result, Outcome::NeedsEdit), ["spec.kafka.authorization"]);
+    assert_eq!(fields(&result, FieldOutcome::NeedsEdit), ["spec.kafka.authorization"]);
     assert_eq!(resources(&result)[0]["spec"]["authorization"]["type"], "simple");
 }
 
@@ -172,7 +175,7 @@ fn a_zookeeper_cluster_gets_controllers() {
         {"name": "controllers", "roles": ["controller"], "replicas": 3, "firstNodeId": 1000, "storage": {"size": "1Gi"}},
     ]);
     assert_eq!((&spec["pools"], &spec["deletionPolicy"]), (&pools, &json!("Delete")));
-    assert_eq!(fields(&result, Outcome::Changed), ["metadata.name", "spec.zookeeper"]);
+    assert_eq!(fields(&result, FieldOutcome::Changed), ["metadata.name", "spec.zookeeper"]);
     assert_eq!(result.notes.len(), 2);
 }
 
@@ -221,7 +224,7 @@ fn what_ottla_would_refuse_needs_an_edit() {
     ] {
         let notes = edited(old, new).notes;
         let is_it = |note: &ottla_import::Note| {
-            note.outcome == Outcome::NeedsEdit && note.at.message.contains(message)
+            note.outcome == FieldOutcome::NeedsEdit && note.at.message.contains(message)
         };
         assert!(notes.iter().any(is_it), "{new}: {notes:?}");
     }

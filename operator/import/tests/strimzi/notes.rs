@@ -7,7 +7,7 @@ fn nodes() -> String {
 }
 
 /// The outcome and the message of the only note on a field that ends like this.
-fn note_on(input: &str, field: &str) -> (Outcome, String) {
+fn note_on(input: &str, field: &str) -> (FieldOutcome, String) {
     let all = import(input).notes;
     let mut notes = all.iter().filter(|note| note.at.field.as_deref().is_some_and(|it| it.ends_with(field)));
     let (Some(note), None) = (notes.next(), notes.next()) else { panic!("{field}: {all:?}") };
@@ -71,12 +71,12 @@ fn lost_access_durability_or_scheduling_needs_an_edit() {
         (connector("producer.override.sasl.mechanism: PLAIN"), "sasl.mechanism"),
         (connector("config.properties.exclude: retention.ms"), "properties.exclude"),
     ] {
-        assert_eq!(note_on(&input, field).0, Outcome::NeedsEdit, "{field}");
+        assert_eq!(note_on(&input, field).0, FieldOutcome::NeedsEdit, "{field}");
     }
     for input in
         [oauth("enablePlain: false"), connector("config.properties.exclude: 'a, min\\.insync\\.replicas'")]
     {
-        assert_eq!(fields(&import(&input), Outcome::NeedsEdit), [""; 0], "{input}");
+        assert_eq!(fields(&import(&input), FieldOutcome::NeedsEdit), [""; 0], "{input}");
     }
 }
 
@@ -115,18 +115,18 @@ fn a_client_certificate_that_nothing_reissues_needs_an_edit() {
     let for_listener = "listeners[0].authentication.type";
     let for_user = "spec.authentication.type";
     for (input, field, expected) in [
-        (managed.clone() + &user("tls-external"), for_user, Outcome::NeedsEdit),
-        (user("tls-external"), for_user, Outcome::NeedsEdit),
-        (cluster(""), for_listener, Outcome::NeedsEdit),
-        (cluster("") + &user("tls"), for_listener, Outcome::Changed),
-        (managed.clone(), for_listener, Outcome::Changed),
+        (managed.clone() + &user("tls-external"), for_user, FieldOutcome::NeedsEdit),
+        (user("tls-external"), for_user, FieldOutcome::NeedsEdit),
+        (cluster(""), for_listener, FieldOutcome::NeedsEdit),
+        (cluster("") + &user("tls"), for_listener, FieldOutcome::Changed),
+        (managed.clone(), for_listener, FieldOutcome::Changed),
     ] {
         let (outcome, message) = note_on(&input, field);
         assert_eq!(outcome, expected, "{input}");
         assert!(message.contains("new clients CA") && message.contains("shop-clients-ca-cert"), "{message}");
     }
     for input in [managed + &user("tls"), kafka("", "", "") + &nodes() + &user("tls-external")] {
-        assert_eq!(fields(&import(&input), Outcome::NeedsEdit), [""; 0], "{input}");
+        assert_eq!(fields(&import(&input), FieldOutcome::NeedsEdit), [""; 0], "{input}");
     }
 }
 
@@ -159,7 +159,7 @@ fn gssapi_is_converted_or_the_note_says_what_to_set() {
         "serviceName": "broker", "principalToLocalRules": ["RULE:[1:$1]", "DEFAULT"],
     });
     assert_eq!(resources(&result)[0]["spec"]["listeners"][0]["authentication"], expected);
-    assert_eq!(fields(&result, Outcome::NeedsEdit), [""; 0]);
+    assert_eq!(fields(&result, FieldOutcome::NeedsEdit), [""; 0]);
 
     let login =
         format!("'a:1', authentication: {{type: custom, sasl: true, config: {{sasl.jaas.config: {jaas}}}}}");
@@ -175,7 +175,7 @@ fn gssapi_is_converted_or_the_note_says_what_to_set() {
         ),
     ] {
         let (outcome, message) = note_on(&input, field);
-        assert!(outcome == Outcome::NeedsEdit && message.contains(says), "{field}: {message}");
+        assert!(outcome == FieldOutcome::NeedsEdit && message.contains(says), "{field}: {message}");
     }
 }
 
@@ -207,7 +207,7 @@ fn a_route_listener_stays_one_and_needs_no_hosts() {
     {
         let input = kafka(configuration, template, "").replace("type: internal", "type: route") + &nodes();
         let result = import(&input);
-        assert_eq!(fields(&result, Outcome::NeedsEdit), [""; 0]);
+        assert_eq!(fields(&result, FieldOutcome::NeedsEdit), [""; 0]);
 
         let listener = &resources(&result)[0]["spec"]["listeners"][0];
         assert_eq!(listener["type"], "route");

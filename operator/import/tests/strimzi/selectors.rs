@@ -43,7 +43,7 @@ fn text(selector: &Value) -> String {
 /// The selectors of a list of terms in the first resource, or `edit`.
 fn selectors(input: &str, list: &str, field: &str) -> String {
     let result = import(input);
-    if !fields(&result, Outcome::NeedsEdit).is_empty() {
+    if !fields(&result, FieldOutcome::NeedsEdit).is_empty() {
         return "edit".to_owned();
     }
     let terms = resources(&result)[0].pointer(list).unwrap().as_array().unwrap().clone();

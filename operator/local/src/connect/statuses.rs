@@ -4,7 +4,7 @@ use api::KafkaConnectStatus;
 use connectors::Connect;
 use futures::StreamExt;
 use jiff::{Timestamp, Unit};
-use plan::connectors::{Failure, KafkaConnector, Redactor, Workers};
+use plan::connectors::{ConnectorError, KafkaConnector, Redactor, Workers};
 use plan::managed::Verdict;
 use plan::{Health, Reason};
 use serde_json::json;
@@ -49,7 +49,8 @@ impl<'a> Statuses<'a> {
     /// Records that the worker does not respond. `cause` is redacted.
     pub(super) fn set_unavailable(&mut self, reason: Reason, cause: &str) {
         for connector in &mut self.connectors {
-            let verdict = connector.failed(&Failure::Unavailable(cause.to_owned()), &Redactor::default());
+            let verdict =
+                connector.failed(&ConnectorError::Unavailable(cause.to_owned()), &Redactor::default());
             connector.status = connector.unobserved(&verdict, &now().to_string());
         }
         self.save(&Verdict::reconciling(reason, cause));

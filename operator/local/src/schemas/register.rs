@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 
-use plan::schemas::{Failure, TOPIC, makes_standby};
+use plan::schemas::{SchemaError, TOPIC, makes_standby};
 use plan::{Health, Reason};
 use registrar::Registrar;
 
@@ -47,10 +47,10 @@ pub(crate) async fn register(
         let mut schema = schema.clone();
         schema.status.subject = Some(subject.to_owned());
         schema.status.owns_compatibility = levels.contains(subject);
-        let outcome = async { registrar.as_ref().map_err(Failure::clone)?.update(&schema).await }.await;
+        let outcome = async { registrar.as_ref().map_err(SchemaError::clone)?.update(&schema).await }.await;
         let verdict = match &outcome {
             Ok(registered) => schema.ready(registered),
-            Err(Failure::Unreachable(error) | Failure::Transient(error)) => {
+            Err(SchemaError::Unreachable(error) | SchemaError::Transient(error)) => {
                 return Err(UpError::other(
                     format!("cannot register the schema {subject}: {error}"),
                     "ottla up --verbose",
@@ -76,11 +76,11 @@ pub(crate) async fn register(
     if errors.is_empty() { Ok(ready) } else { Err(UpError::File(errors)) }
 }
 
-fn connect(cluster: &LocalCluster, links: &[Link]) -> Result<Registrar, Failure> {
-    let registry = cluster.facts_for_users().registry.ok_or(Failure::NoRegistry)?;
+fn connect(cluster: &LocalCluster, links: &[Link]) -> Result<Registrar, SchemaError> {
+    let registry = cluster.facts_for_users().registry.ok_or(SchemaError::NoRegistry)?;
     let keystore = cluster.node_keystore().map(|path| {
         std::fs::read_to_string(path)
-            .map_err(|error| Failure::Transient(format!("cannot read {path}: {error}")))
+            .map_err(|error| SchemaError::Transient(format!("cannot read {path}: {error}")))
     });
     let grants = (&cluster.resources.cluster.spec).into();
     let mut links = links.iter().filter_map(|link| link.with_target(cluster.name()));

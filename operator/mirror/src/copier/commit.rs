@@ -15,7 +15,7 @@ use model::{Instant, Offset, TopicPartition};
 use super::problems::write_problem;
 use super::{Attempt, Copier, Done, Phase, Slot, Tag};
 use crate::partition::Progress;
-use crate::transaction::{Failure, Piece, Share, Writer};
+use crate::transaction::{Piece, Share, TransactionError, Writer};
 
 /// The time between two transactions, unless a backlog fills the buffers sooner.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -57,9 +57,9 @@ struct Member {
 }
 
 /// What a task has done with the writer.
-pub(super) enum Outcome {
-    Prepared(Result<(), Failure>),
-    Committed(Result<Vec<Vec<Offset>>, Failure>),
+pub(super) enum WriterOutcome {
+    Prepared(Result<(), TransactionError>),
+    Committed(Result<Vec<Vec<Offset>>, TransactionError>),
 }
 
 impl<E: Env> Transactions<E> {
@@ -106,7 +106,7 @@ impl<E: Env> Copier<'_, E> {
         transactions.begin_at = now + INTERVAL;
         if !writer.is_ready() {
             let prepare = async move {
-                let outcome = Outcome::Prepared(writer.prepare(session).await);
+                let outcome = WriterOutcome::Prepared(writer.prepare(session).await);
                 Done::Transacted(writer, outcome)
             };
             return self.tasks.push(prepare.boxed());
@@ -157,29 +157,29 @@ impl<E: Env> Copier<'_, E> {
             return;
         }
         let commit = async move {
-            let outcome = Outcome::Committed(writer.commit(session, shares).await);
+            let outcome = WriterOutcome::Committed(writer.commit(session, shares).await);
             Done::Transacted(writer, outcome)
         };
         self.tasks.push(commit.boxed());
     }
 
-    pub(super) fn on_transacted(&mut self, writer: Writer<E>, outcome: Outcome) {
+    pub(super) fn on_transacted(&mut self, writer: Writer<E>, outcome: WriterOutcome) {
         let Some(transactions) = &mut self.transactions else { return };
         transactions.writer = Some(writer);
         let members = std::mem::take(&mut transactions.running);
         let size_bytes = members.values().flat_map(|member| &member.tags).map(|tag| tag.size_bytes).sum();
         let members = members.into_iter().map(|(partition, member)| ((partition, member.attempt), member));
         match outcome {
-            Outcome::Prepared(Ok(())) => {
+            WriterOutcome::Prepared(Ok(())) => {
                 if std::mem::take(&mut transactions.cannot_prepare) {
                     self.note(Ok(()));
                 }
             }
-            Outcome::Prepared(Err(failure)) => {
+            WriterOutcome::Prepared(Err(failure)) => {
                 transactions.cannot_prepare = true;
                 self.on_failed(failure, Vec::new());
             }
-            Outcome::Committed(Ok(offsets)) => {
+            WriterOutcome::Committed(Ok(offsets)) => {
                 let time = self.session.link.env().now().saturating_since(transactions.began_at);
                 transactions.window.on_transferred(size_bytes, time / WINDOW_PERIODS);
                 self.note(Ok(()));
@@ -187,7 +187,7 @@ impl<E: Env> Copier<'_, E> {
                     self.on_committed(&attempt, member, offsets);
                 }
             }
-            Outcome::Committed(Err(failure)) => {
+            WriterOutcome::Committed(Err(failure)) => {
                 transactions.window.on_failed();
                 self.on_failed(failure, members.map(|(attempt, _)| attempt).collect());
             }
@@ -210,18 +210,18 @@ impl<E: Env> Copier<'_, E> {
     }
 
     /// Starts the partitions of a failed transaction again from their committed progress.
-    fn on_failed(&mut self, failure: Failure, members: Vec<Attempt>) {
+    fn on_failed(&mut self, failure: TransactionError, members: Vec<Attempt>) {
         let mut refused = BTreeMap::new();
         match failure {
-            Failure::Partitions(partitions) => refused = partitions,
-            Failure::Aborted(problem) => self.note(Err(problem)),
-            Failure::Superseded => {
+            TransactionError::Partitions(partitions) => refused = partitions,
+            TransactionError::Aborted(problem) => self.note(Err(problem)),
+            TransactionError::Superseded => {
                 tracing::info!(
                     "another worker has claimed this worker's partitions; joining the link's group again"
                 );
                 self.transactions.iter_mut().for_each(|transactions| transactions.has_ended = true);
             }
-            Failure::InDoubt(error) => {
+            TransactionError::InDoubt(error) => {
                 tracing::warn!(%error, "failed to confirm a commit on the target; joining the link's group again to read its result");
                 self.transactions.iter_mut().for_each(|transactions| transactions.has_ended = true);
             }

@@ -61,7 +61,7 @@ pub(super) struct Contents {
 
 /// Why the batches from some offset on cannot be copied.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Failure {
+pub(super) enum ConversionError {
     Unreadable(i64, BatchError),
     TooLarge { offset: i64, size_bytes: usize, limit: usize },
 }
@@ -71,7 +71,7 @@ pub(super) struct Converted {
     pub(super) pieces: Vec<(Vec<u8>, Contents)>,
     /// The source offset up to which the pieces are complete.
     pub(super) next: i64,
-    pub(super) failure: Option<Failure>,
+    pub(super) failure: Option<ConversionError>,
 }
 
 /// A batch without records that ends with `offset`.
@@ -97,9 +97,9 @@ fn checked(bytes: &Bytes) -> Result<(BatchHeader, Compression), BatchError> {
 pub(super) fn open(
     bytes: &Bytes,
     from: i64,
-    mut visit: impl FnMut(&RecordView<'_>) -> Result<(), Failure>,
-) -> Result<(), Failure> {
-    let unreadable = |error| Failure::Unreadable(from, error);
+    mut visit: impl FnMut(&RecordView<'_>) -> Result<(), ConversionError>,
+) -> Result<(), ConversionError> {
+    let unreadable = |error| ConversionError::Unreadable(from, error);
     let batch = Batch::parse(bytes).map_err(unreadable)?;
     let records =
         RecordStream::new(&batch.header, batch.body(), DECOMPRESSED_BYTES_MAX).map_err(unreadable)?;
@@ -118,7 +118,8 @@ fn append_plain(to: &mut Vec<u8>, bytes: &[u8], header: BatchHeader) {
 
 fn committed(fetched: &FetchedPartition) -> (Vec<Bytes>, Converted) {
     let mut converted = Converted { next: fetched.first_offset.0, ..Converted::default() };
-    let batches = fetched.committed_batches().map_err(|error| Failure::Unreadable(converted.next, error));
+    let batches =
+        fetched.committed_batches().map_err(|error| ConversionError::Unreadable(converted.next, error));
     (batches.map_err(|failure| converted.failure = Some(failure)).unwrap_or_default(), converted)
 }
 
@@ -156,7 +157,8 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
         Vec::with_capacity(batches.iter().map(Bytes::len).sum::<usize>() + records::BATCH_HEADER_SIZE_BYTES);
     let mut contents = Contents { next: converted.next, ..Contents::default() };
     let mut add = |batch: &Bytes| {
-        let (mut header, _) = checked(batch).map_err(|error| Failure::Unreadable(contents.next, error))?;
+        let (mut header, _) =
+            checked(batch).map_err(|error| ConversionError::Unreadable(contents.next, error))?;
         let mut batch = batch.clone();
         if header.base_offset.0 < contents.next && header.record_count > 0 {
             let from = contents.next;
@@ -168,7 +170,7 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
             };
             let builder = BatchBuilder::remainder_of(&rest, header.delete_horizon());
             let mut builder =
-                StreamingBuilder::new(builder.map_err(|error| Failure::Unreadable(from, error))?);
+                StreamingBuilder::new(builder.map_err(|error| ConversionError::Unreadable(from, error))?);
             open(&batch, from, |record| {
                 builder.push_view(record);
                 Ok(())
@@ -177,7 +179,7 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
                 return Ok(());
             }
             batch = builder.build();
-            header = BatchHeader::parse(&batch).map_err(|error| Failure::Unreadable(from, error))?;
+            header = BatchHeader::parse(&batch).map_err(|error| ConversionError::Unreadable(from, error))?;
         }
         if header.record_count > 0 {
             let start = bytes.len();
@@ -228,9 +230,9 @@ struct Encoder {
 }
 
 impl Encoder {
-    fn add(&mut self, bytes: &Bytes, from: i64, batch_count: usize) -> Result<(), Failure> {
+    fn add(&mut self, bytes: &Bytes, from: i64, batch_count: usize) -> Result<(), ConversionError> {
         let (header, codec) =
-            checked(bytes).map_err(|error| Failure::Unreadable(self.converted.next, error))?;
+            checked(bytes).map_err(|error| ConversionError::Unreadable(self.converted.next, error))?;
         let count = i64::from(header.record_count);
         let is_merged = self.line.merges(codec, bytes.len(), batch_count);
         let fits_whole = header.base_offset.0 >= from
@@ -257,7 +259,7 @@ impl Encoder {
         Ok(())
     }
 
-    fn add_record(&mut self, record: &RecordView<'_>, codec: Compression) -> Result<(), Failure> {
+    fn add_record(&mut self, record: &RecordView<'_>, codec: Compression) -> Result<(), ConversionError> {
         const OVERHEAD: usize = 40;
         let length = |field: Option<&[u8]>| field.map_or(0, <[u8]>::len);
         let headers: usize = record.headers().map(|(key, value)| key.len() + length(value) + 10).sum();
@@ -287,11 +289,11 @@ impl Encoder {
         Ok(())
     }
 
-    fn close(&mut self) -> Result<(), Failure> {
+    fn close(&mut self) -> Result<(), ConversionError> {
         let Some((_, builder, contents)) = self.open.take() else { return Ok(()) };
         let batch = builder.build();
         if batch.len() > self.limit {
-            return Err(Failure::TooLarge {
+            return Err(ConversionError::TooLarge {
                 offset: contents.next - 1,
                 size_bytes: batch.len(),
                 limit: self.limit,

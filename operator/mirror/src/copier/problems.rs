@@ -5,7 +5,7 @@ use client::{ClientError, FetchFailure};
 use model::{ErrorCode, TopicPartition};
 use records::BatchError;
 
-use super::convert::Failure;
+use super::convert::ConversionError;
 use crate::problem::{Side, for_link};
 
 pub(super) fn fetch_problem(partition: &TopicPartition, failure: FetchFailure) -> Problem {
@@ -16,15 +16,15 @@ pub(super) fn fetch_problem(partition: &TopicPartition, failure: FetchFailure) -
             format!("the position in {partition} is outside the source's log"),
         ),
         FetchFailure::Unreadable(offset, error) => {
-            conversion_problem(partition, Failure::Unreadable(offset.0, error))
+            conversion_problem(partition, ConversionError::Unreadable(offset.0, error))
         }
         FetchFailure::Refused(error) => Side::Source.failed("fetch", &error),
     }
 }
 
-pub(super) fn conversion_problem(partition: &TopicPartition, failure: Failure) -> Problem {
+pub(super) fn conversion_problem(partition: &TopicPartition, failure: ConversionError) -> Problem {
     let (reason, message) = match failure {
-        Failure::Unreadable(offset, BatchError::OldMagic(magic)) => (
+        ConversionError::Unreadable(offset, BatchError::OldMagic(magic)) => (
             Reason::UnsupportedMessageFormat,
             format!(
                 "{partition} has records in message format v{magic} at offset {offset}, and only v2 is copied; set \
@@ -32,13 +32,13 @@ pub(super) fn conversion_problem(partition: &TopicPartition, failure: Failure) -
                  or exclude the topic"
             ),
         ),
-        Failure::Unreadable(offset, error) => (
+        ConversionError::Unreadable(offset, error) => (
             Reason::CorruptRecords,
             format!(
                 "the batch at offset {offset} of {partition} on the source is unreadable: {error}; repair it there, or exclude the topic"
             ),
         ),
-        Failure::TooLarge { offset, size_bytes, limit } => (
+        ConversionError::TooLarge { offset, size_bytes, limit } => (
             Reason::RecordTooLarge,
             format!(
                 "the record at offset {offset} of {partition} needs {size_bytes} bytes, and the copy's max.message.bytes is \

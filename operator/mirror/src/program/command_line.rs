@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use clap::Parser;
 use process::LogOptions;
 
-use super::{Exit, Failure, HttpAddress};
+use super::{Exit, FatalError, HttpAddress};
 
 /// One thread can check and re-encode batches while the other serves the connections.
 const WORKER_THREADS: usize = 2;
@@ -37,7 +37,7 @@ struct Arguments {
 /// Runs the program with this process's arguments.
 pub fn main() -> ExitCode {
     process::abort_on_panic();
-    let Err(Failure { exit, lines }) = start(Arguments::parse()) else { return ExitCode::SUCCESS };
+    let Err(FatalError { exit, lines }) = start(Arguments::parse()) else { return ExitCode::SUCCESS };
     #[expect(clippy::print_stderr, reason = "the lines that say why the process exits")]
     for line in lines {
         eprintln!("ottla-mirror: {line}");
@@ -45,9 +45,9 @@ pub fn main() -> ExitCode {
     ExitCode::from(exit as u8)
 }
 
-fn start(arguments: Arguments) -> Result<(), Failure> {
+fn start(arguments: Arguments) -> Result<(), FatalError> {
     let Arguments { config, http, check, stop_on_stdin_eof, log } = arguments;
-    log.start().map_err(|error| Failure::new(Exit::Invalid, format!("{error:#}")))?;
+    log.start().map_err(|error| FatalError::new(Exit::Invalid, format!("{error:#}")))?;
     let main = move |env| async move {
         if check {
             super::check(&env, &config)
@@ -56,5 +56,5 @@ fn start(arguments: Arguments) -> Result<(), Failure> {
         }
     };
     env::machine::run(WORKER_THREADS, main)
-        .map_err(|error| Failure::new(Exit::Other, format!("cannot start threads: {error}")))?
+        .map_err(|error| FatalError::new(Exit::Other, format!("cannot start threads: {error}")))?
 }

@@ -7,7 +7,7 @@ use process::http::{self, Method, Request, Response, StatusCode};
 use tokio::net::TcpListener;
 
 use super::status::Status;
-use super::{Exit, Failure};
+use super::{Exit, FatalError};
 
 /// The value of `--http`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,12 +28,15 @@ impl FromStr for HttpAddress {
 }
 
 impl HttpAddress {
-    pub async fn bind(&self) -> Result<TcpListener, Failure> {
+    pub async fn bind(&self) -> Result<TcpListener, FatalError> {
         let Self { host, port } = self;
         let bound = http::bind(host, *port).await;
         let (address, listener) =
             bound.and_then(|listener| Ok((listener.local_addr()?, listener))).map_err(|error| {
-                Failure::new(Exit::Listen, format!("cannot listen on {host}:{port}: {error}; change --http"))
+                FatalError::new(
+                    Exit::Listen,
+                    format!("cannot listen on {host}:{port}: {error}; change --http"),
+                )
             })?;
         tracing::info!(%address, "serving HTTP");
         Ok(listener)

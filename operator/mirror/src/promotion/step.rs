@@ -30,7 +30,7 @@ pub(super) enum Fence {
 /// Something other than the topic's health that keeps it from being released, and for how long it has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Delay {
-    Failure(Duration),
+    FailedRequest(Duration),
     Transaction(Duration),
 }
 
@@ -71,7 +71,7 @@ impl Topic {
 
     fn is_stuck(&self) -> bool {
         self.health == Health::Stopped
-            || matches!(self.delay, Some(Delay::Failure(time)) if time >= FAILURE_LIMIT)
+            || matches!(self.delay, Some(Delay::FailedRequest(time)) if time >= FAILURE_LIMIT)
             || matches!(self.delay, Some(Delay::Transaction(time)) if time >= TRANSACTION_LIMIT)
     }
 
@@ -160,15 +160,15 @@ mod tests {
                 &[reverted(with(Health::Stopped, FENCED)), reverted(DRAINED)],
                 &[Cancel, Cancel],
             ),
-            ("reverted, short failure", &[reverted(delayed(Delay::Failure, 5, FENCED))], &[Wait]),
-            ("reverted, long failure", &[reverted(delayed(Delay::Failure, 30, DRAINED))], &[Cancel]),
+            ("reverted, short failure", &[reverted(delayed(Delay::FailedRequest, 5, FENCED))], &[Wait]),
+            ("reverted, long failure", &[reverted(delayed(Delay::FailedRequest, 30, DRAINED))], &[Cancel]),
             ("reverted, open transaction", &[reverted(delayed(Delay::Transaction, 60, FENCED))], &[Wait]),
             (
                 "reverted, hanging transaction",
                 &[reverted(delayed(Delay::Transaction, 900, FENCED))],
                 &[Cancel],
             ),
-            ("not reverted, long failure", &[delayed(Delay::Failure, 900, FENCED)], &[Wait]),
+            ("not reverted, long failure", &[delayed(Delay::FailedRequest, 900, FENCED)], &[Wait]),
             ("cancelled", &[reverted(Topic { fence: Fence::Void, ..DRAINED })], &[Lift]),
             ("cancelled, and requested again", &[Topic { fence: Fence::Void, ..DRAINED }], &[Lift]),
         ];

@@ -44,7 +44,7 @@ pub struct Observed {
 
 /// Why the brokers may be balanced now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Occasion {
+pub enum Trigger {
     /// They may not; only replication factors change.
     None,
     /// Their loads may have drifted apart.
@@ -59,7 +59,7 @@ pub struct Policy {
     /// The brokers that should have replicas.
     pub brokers: Brokers,
     /// Why they may be balanced.
-    pub occasion: Occasion,
+    pub trigger: Trigger,
     /// What is balanced.
     pub strategy: RebalanceStrategy,
     /// The bytes that may be copied for traffic in 24 hours.
@@ -158,8 +158,8 @@ impl Balancer {
 
         options.pinned = self.history.pinned(partitions);
         options.traffic = self.meter.traffic(WINDOW, *now);
-        let mut balances = policy.occasion != Occasion::None;
-        if policy.occasion == Occasion::Drift && self.has_caught_up {
+        let mut balances = policy.trigger != Trigger::None;
+        if policy.trigger == Trigger::Drift && self.has_caught_up {
             options.threshold = Threshold::Start;
             // A full volume may be why its replicas lag.
             balances = !is_rolling && !observed.is_moving && observed.lagging.is_subset(&full);

@@ -355,17 +355,17 @@ fn a_stalled_concern_blocks_no_other() {
         status["conditions"][0]["status"] = json!("False");
         status["containerStatuses"][0]["state"] = json!({"waiting": {"reason": "CrashLoopBackOff"}});
     };
-    type Wedge<'a> = (Option<Concern>, &'a dyn Fn(&mut World));
-    let wedges: [Wedge<'_>; 5] = [
+    type Stall<'a> = (Option<Concern>, &'a dyn Fn(&mut World));
+    let stalls: [Stall<'_>; 5] = [
         (Some(Concern::Identity), &secret),
         (Some(Concern::Objects), &service),
         (Some(Concern::Storage), &pvc),
         (Some(Concern::Configuration), &config),
         (None, &pod),
     ];
-    for (concern, wedge) in wedges {
+    for (concern, stall) in stalls {
         let mut world = settled();
-        wedge(&mut world);
+        stall(&mut world);
         world.set_config("num.io.threads", Some("5"));
         world.facts.cluster.spec.pools[0].storage.size = "3Gi".parse().unwrap();
         world.facts.cluster.spec.pools[0].replicas = 2;

@@ -9,7 +9,7 @@ const MESSAGE_CHARACTERS_MAX: usize = 900;
 
 /// A failed attempt. Its texts are not redacted yet.
 #[derive(Clone, PartialEq, Eq)]
-pub enum Failure {
+pub enum ConnectorError {
     /// There is no `KafkaConnect` of that name, or it is being deleted.
     NoConnect,
     /// No worker is ready, or none responded. A change may still take effect.
@@ -26,27 +26,27 @@ pub enum Failure {
 
 impl KafkaConnector {
     /// The verdict after a failure.
-    pub fn failed(&self, failure: &Failure, redactor: &Redactor) -> Verdict {
+    pub fn failed(&self, failure: &ConnectorError, redactor: &Redactor) -> Verdict {
         let connect = &self.spec.connect;
         let clean = |text: &str| shortened(&redactor.redact(text), MESSAGE_CHARACTERS_MAX);
         match failure {
-            Failure::NoConnect => Verdict::reconciling(
+            ConnectorError::NoConnect => Verdict::reconciling(
                 Reason::ConnectNotFound,
                 format!(
                     "there is no KafkaConnect '{connect}' in this namespace: create it, or correct spec.connect"
                 ),
             ),
-            Failure::Unavailable(cause) => {
+            ConnectorError::Unavailable(cause) => {
                 let purpose = if self.is_deleting { " to delete the connector" } else { "" };
                 let message =
                     format!("waiting for the workers of KafkaConnect '{connect}'{purpose}: {}", clean(cause));
                 Verdict::reconciling(Reason::ConnectNotReady, message)
             }
-            Failure::Busy => Verdict::reconciling(
+            ConnectorError::Busy => Verdict::reconciling(
                 Reason::ConnectorChanging,
                 "waiting for the workers to finish a rebalance",
             ),
-            Failure::UnknownClass(installed) => Verdict::stalled(
+            ConnectorError::UnknownClass(installed) => Verdict::stalled(
                 Reason::UnknownClass,
                 format!(
                     "spec.class: the workers have no connector '{}': add its plugin to spec.plugins of KafkaConnect \
@@ -55,7 +55,7 @@ impl KafkaConnector {
                     shortened(&installed.join(", "), 4000)
                 ),
             ),
-            Failure::Invalid(errors) => {
+            ConnectorError::Invalid(errors) => {
                 let named = errors.iter().take(20).map(|(key, error)| match key.as_str() {
                     "connector.class" => format!("spec.class: {}", clean(error)),
                     "tasks.max" => format!("spec.tasksMax: {}", clean(error)),
@@ -63,7 +63,7 @@ impl KafkaConnector {
                 });
                 Verdict::stalled(Reason::InvalidConnectorConfig, named.collect::<Vec<_>>().join("; "))
             }
-            Failure::Refused(cause) => Verdict::stalled(
+            ConnectorError::Refused(cause) => Verdict::stalled(
                 Reason::InvalidConnectorConfig,
                 format!("the workers of KafkaConnect '{connect}' rejected the connector: {}", clean(cause)),
             ),

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use super::live::{FAILED, PAUSED, RUNNING, STOPPED, UNKNOWN};
 use super::steps::{BACKOFF_MAX, next_restart, time};
 use super::trace::{missing_right, summary};
-use super::{Failure, Instance, KafkaConnector, Live, Plan, Redactor, Step, Workers};
+use super::{ConnectorError, Instance, KafkaConnector, Live, Plan, Redactor, Step, Workers};
 use crate::connect::CONNECT;
 use crate::managed::{ResourceEvent, Verdict};
 use crate::{Health, Reason, condition};
@@ -16,7 +16,7 @@ const ERRORS_MAX: usize = 32;
 
 /// The result of one reconciliation.
 #[derive(Clone, Debug)]
-pub struct Outcome {
+pub struct ConnectorOutcome {
     /// What the conditions say.
     pub verdict: Verdict,
     /// The new status.
@@ -68,9 +68,9 @@ impl KafkaConnector {
         live: Option<&Live>,
         workers: &Workers,
         plan: &Plan,
-        failure: Option<&Failure>,
+        failure: Option<&ConnectorError>,
         now: Timestamp,
-    ) -> Outcome {
+    ) -> ConnectorOutcome {
         let mut redactor = workers.redactor.clone();
         for config in live.map(Live::config).into_iter().chain([self.config(workers)]) {
             redactor.add_config(&config, &self.status.password_keys);
@@ -107,7 +107,7 @@ impl KafkaConnector {
                 .into(),
             _ => verdict.conditions(before, self.generation, &now),
         };
-        Outcome { verdict, status, event: self.event(live, done) }
+        ConnectorOutcome { verdict, status, event: self.event(live, done) }
     }
 
     fn observe(

@@ -49,7 +49,7 @@ pub struct Observed<'a> {
 
 /// What to publish about a link.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Outcome {
+pub struct LinkOutcome {
     /// The verdict for the `Ready` condition. A link that is inactive on request has `Health::Ready` and another reason.
     pub verdict: Verdict,
     /// The whole status.
@@ -104,7 +104,7 @@ impl KafkaMirrorLink {
     }
 
     /// The status and events that report what is observed.
-    pub fn outcome(&self, observed: &Observed<'_>, now: Timestamp) -> Outcome {
+    pub fn outcome(&self, observed: &Observed<'_>, now: Timestamp) -> LinkOutcome {
         let mut status = self.measurements(observed, now);
         let state = self.state(observed, &status);
         status.state = Some(state);
@@ -159,7 +159,7 @@ impl KafkaMirrorLink {
         if is_due {
             status.updated_at = Some(now_text);
         }
-        Outcome { is_due, events: self.events(&status), verdict, status }
+        LinkOutcome { is_due, events: self.events(&status), verdict, status }
     }
 
     /// The status without the state and the conditions. Fields that were not observed keep their last value.

@@ -7,7 +7,7 @@ use crate::{Health, Reason};
 
 /// Why a subject could not be updated or deleted. The texts of refusals are the registry's.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Failure {
+pub enum SchemaError {
     /// The cluster has no registry.
     NoRegistry,
     /// The registry did not respond.
@@ -36,7 +36,7 @@ pub enum Failure {
     Refused(String),
 }
 
-impl Failure {
+impl SchemaError {
     /// On the standby of `link`, a reference is missing because the link has not copied it yet.
     pub fn on_standby(self, link: Option<&str>) -> Self {
         match (self, link) {
@@ -53,25 +53,25 @@ impl Failure {
 
 impl KafkaSchema {
     /// The verdict on a failure.
-    pub fn failed(&self, failure: &Failure) -> Verdict {
+    pub fn failed(&self, failure: &SchemaError) -> Verdict {
         let cluster = &self.spec.cluster;
         let subject = self.subject();
         let waits = Health::Reconciling;
         let stalls = Health::Stalled;
         let (health, reason, message) = match failure {
-            Failure::NoRegistry => (
+            SchemaError::NoRegistry => (
                 waits,
                 Reason::NoRegistry,
                 format!(
                     "KafkaCluster '{cluster}' runs no schema registry: set its spec.schemaRegistry.enabled"
                 ),
             ),
-            Failure::Unreachable(error) | Failure::Transient(error) => (
+            SchemaError::Unreachable(error) | SchemaError::Transient(error) => (
                 waits,
                 Reason::RegistryUnavailable,
                 format!("waiting for the schema registry of KafkaCluster '{cluster}': {error}"),
             ),
-            Failure::Unauthorized => (
+            SchemaError::Unauthorized => (
                 waits,
                 Reason::RegistryUnavailable,
                 format!(
@@ -79,7 +79,7 @@ impl KafkaSchema {
                      or the brokers still run Ottla 0.2.0, upgrade and restart the cluster"
                 ),
             ),
-            Failure::Standby(link) => (
+            SchemaError::Standby(link) => (
                 waits,
                 Reason::RegistryReadOnly,
                 format!(
@@ -87,12 +87,12 @@ impl KafkaSchema {
                      the active cluster, is promoted or fails over"
                 ),
             ),
-            Failure::ReadOnly(error) => (
+            SchemaError::ReadOnly(error) => (
                 waits,
                 Reason::RegistryReadOnly,
                 format!("waiting until the subject '{subject}' takes writes: {error}"),
             ),
-            Failure::Alias(other) => (
+            SchemaError::Alias(other) => (
                 stalls,
                 Reason::RegistryRefuses,
                 format!(
@@ -100,7 +100,7 @@ impl KafkaSchema {
                      alias from the registry's config"
                 ),
             ),
-            Failure::MissingReference(index) => {
+            SchemaError::MissingReference(index) => {
                 let used = &self.spec.references[*index];
                 let version =
                     used.version.map(|version| format!("version {version} of ")).unwrap_or_default();
@@ -111,7 +111,7 @@ impl KafkaSchema {
                 );
                 (waits, Reason::ReferenceNotFound, message)
             }
-            Failure::Cycle(index) => (
+            SchemaError::Cycle(index) => (
                 stalls,
                 Reason::InvalidSchema,
                 format!(
@@ -119,7 +119,7 @@ impl KafkaSchema {
                      follow the latest version: give it a version, or remove it"
                 ),
             ),
-            Failure::Invalid(error) => (
+            SchemaError::Invalid(error) => (
                 stalls,
                 Reason::InvalidSchema,
                 format!(
@@ -127,14 +127,14 @@ impl KafkaSchema {
                     self.spec.kind.name()
                 ),
             ),
-            Failure::Incompatible(error) => (
+            SchemaError::Incompatible(error) => (
                 stalls,
                 Reason::IncompatibleSchema,
                 format!(
                     "spec.schema: nothing was registered; change the text or spec.compatibility: {error}"
                 ),
             ),
-            Failure::Referenced => (
+            SchemaError::Referenced => (
                 stalls,
                 Reason::SubjectReferenced,
                 format!(
@@ -142,7 +142,7 @@ impl KafkaSchema {
                      spec.deletionPolicy to Retain"
                 ),
             ),
-            Failure::Refused(error) => (
+            SchemaError::Refused(error) => (
                 stalls,
                 Reason::RegistryRefuses,
                 format!("the schema registry refused a request for the subject '{subject}': {error}"),
@@ -153,12 +153,12 @@ impl KafkaSchema {
 
     /// The warning with which a deleted resource is released although `failure` has kept its subject. A deletion that
     /// waited instead would take effect at a failover, or whenever the registry is enabled again.
-    pub fn abandoned_deletion(&self, failure: &Failure) -> Option<ResourceEvent> {
+    pub fn abandoned_deletion(&self, failure: &SchemaError) -> Option<ResourceEvent> {
         let cause = match failure {
-            Failure::NoRegistry => "the cluster runs no schema registry",
-            Failure::Standby(_) => "the cluster is a standby",
-            Failure::ReadOnly(_) => "it is read-only",
-            Failure::Alias(_) => "it is an alias of another subject",
+            SchemaError::NoRegistry => "the cluster runs no schema registry",
+            SchemaError::Standby(_) => "the cluster is a standby",
+            SchemaError::ReadOnly(_) => "it is read-only",
+            SchemaError::Alias(_) => "it is an alias of another subject",
             _ => return None,
         };
         let note = format!("the subject '{}' was not deleted, because {cause}", self.subject());
@@ -169,7 +169,7 @@ impl KafkaSchema {
     pub fn during_outage(&self, outage: &Outage, verdict: Option<&Verdict>) -> Option<Verdict> {
         (verdict.is_none() && self.is_ready() && outage.affects(TOPIC)).then(|| {
             let error = format!("its topic {TOPIC} is unavailable; see the cluster's condition Available");
-            self.failed(&Failure::Transient(error))
+            self.failed(&SchemaError::Transient(error))
         })
     }
 }

@@ -61,8 +61,8 @@ fn only_a_sole_owner_that_says_so_deletes_its_subject() {
     ] {
         assert!(matches!(approach, Approach::Release(_)), "{approach:?}");
     }
-    assert!(owner.abandoned_deletion(&Failure::Standby("dr".into())).is_some());
-    assert_eq!(owner.abandoned_deletion(&Failure::Unreachable("refused".into())), None);
+    assert!(owner.abandoned_deletion(&SchemaError::Standby("dr".into())).is_some());
+    assert_eq!(owner.abandoned_deletion(&SchemaError::Unreachable("refused".into())), None);
 }
 
 #[test]
@@ -94,7 +94,7 @@ fn only_a_level_that_the_resource_has_set_is_removed() {
     assert_eq!(schema.next(&live("NONE"), None), Ok(None));
     schema.status = schema.status_before_update();
     schema.spec.compatibility = None;
-    schema.status = schema.status(&schema.failed(&Failure::NoRegistry), None, "now");
+    schema.status = schema.status(&schema.failed(&SchemaError::NoRegistry), None, "now");
     assert_eq!(schema.next(&live("NONE"), None), Ok(Some(LevelChange::Remove)));
     assert_eq!(schema.next(&live("NONE"), Some("dr")), Ok(None));
     assert_eq!(registered(schema.clone()).next(&live("FULL"), None), Ok(None));
@@ -105,12 +105,12 @@ fn only_a_level_that_the_resource_has_set_is_removed() {
 #[test]
 fn nothing_is_written_to_a_standby_or_through_an_alias() {
     let schema = schema("s", json!({"compatibility": "FULL"}));
-    let waits = Err(Failure::Standby("dr".into()));
+    let waits = Err(SchemaError::Standby("dr".into()));
     assert_eq!(schema.next(&LiveSubject { registered: None, ..live("FULL") }, Some("dr")), waits);
     assert_eq!(schema.next(&live("NONE"), Some("dr")), waits);
     assert_eq!(schema.next(&live("FULL"), Some("dr")), Ok(None));
     let alias = LiveSubject { alias: Some("other".into()), ..live("FULL") };
-    assert_eq!(schema.next(&alias, None), Err(Failure::Alias("other".into())));
+    assert_eq!(schema.next(&alias, None), Err(SchemaError::Alias("other".into())));
 }
 
 #[test]
@@ -134,13 +134,13 @@ fn a_granted_link_that_preserves_offsets_makes_a_standby_until_it_switches() {
 #[test]
 fn a_refused_change_keeps_the_id_and_a_revert_is_ready() {
     let schema = registered(schema("s", json!({})));
-    let refused = schema.failed(&Failure::Incompatible("TYPE_MISMATCH".into()));
+    let refused = schema.failed(&SchemaError::Incompatible("TYPE_MISMATCH".into()));
     assert!(refused.health == Health::Stalled && refused.message.contains("TYPE_MISMATCH"));
     assert_eq!(schema.status(&refused, None, "now").id, Some(7));
     let reverted = schema.ready(&Registered { latest_version: 2, ..FIRST });
     assert_eq!((reverted.health, reverted.reason), (Health::Ready, Reason::OlderVersion));
     assert_eq!(schema.registered_event(&FIRST), None);
-    assert_eq!(schema.failed(&Failure::Unauthorized).health, Health::Reconciling);
+    assert_eq!(schema.failed(&SchemaError::Unauthorized).health, Health::Reconciling);
     assert_eq!(schema.during_outage(&Outage::Cluster, None).unwrap().health, Health::Reconciling);
 }
 

@@ -3,7 +3,7 @@
 use api::kafka_mirror_link::{LinkState, MirrorMode};
 use api::{Compatibility, MirrorAccess};
 
-use super::{Failure, KafkaSchema, TOPIC};
+use super::{KafkaSchema, SchemaError, TOPIC};
 use crate::links::KafkaMirrorLink;
 use crate::managed::{Grants, ResourceEvent, Verdict, has_prefix};
 use crate::{Health, Reason};
@@ -55,9 +55,9 @@ impl KafkaSchema {
     ///
     /// # Errors
     /// Why nothing may be written.
-    pub fn next(&self, live: &LiveSubject, link: Option<&str>) -> Result<Option<LevelChange>, Failure> {
+    pub fn next(&self, live: &LiveSubject, link: Option<&str>) -> Result<Option<LevelChange>, SchemaError> {
         if let Some(alias) = &live.alias {
-            return Err(Failure::Alias(alias.clone()));
+            return Err(SchemaError::Alias(alias.clone()));
         }
         let change = match (self.spec.compatibility, live.level.as_deref()) {
             (Some(desired), level) if level != Some(desired.name()) => Some(LevelChange::Set(desired)),
@@ -67,7 +67,7 @@ impl KafkaSchema {
         };
         match link {
             Some(link) if change.is_some() || live.registered.is_none() => {
-                Err(Failure::Standby(link.to_owned()))
+                Err(SchemaError::Standby(link.to_owned()))
             }
             _ => Ok(change),
         }

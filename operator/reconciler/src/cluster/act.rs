@@ -25,7 +25,7 @@ use crate::resources::kafka_clusters;
 const ROUND_COUNT_MAX: usize = 8;
 
 /// The state of a cluster after the writes.
-pub(super) struct Outcome<E: Env> {
+pub(super) struct ActOutcome<E: Env> {
     /// The observed facts, updated with the responses to the writes.
     pub(super) facts: Facts,
     /// The plan that follows from them.
@@ -53,7 +53,7 @@ pub(super) async fn act<E: Env>(
     observed: Observed<E>,
     listener_plan: CertificateStep,
     plan: Plan,
-) -> Outcome<E> {
+) -> ActOutcome<E> {
     let Observed { mut facts, env, client, removable, problems: observed_problems } = observed;
     let brokers = client.as_ref();
 
@@ -105,7 +105,7 @@ pub(super) async fn act<E: Env>(
         revisions::record(worker, key, &facts).await;
     }
 
-    Outcome {
+    ActOutcome {
         facts,
         plan,
         progress: Progress {

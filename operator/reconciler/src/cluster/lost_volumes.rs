@@ -79,7 +79,7 @@ pub(super) async fn replace<E: Env>(
     problems
 }
 
-fn unproven(LostVolume { pvc, machine, .. }: &LostVolume, refusal: &gate::Refusal) -> Problem {
+fn unproven(LostVolume { pvc, machine, .. }: &LostVolume, refusal: &gate::StopRefusal) -> Problem {
     let message = format!(
         "PVC {pvc} is on the missing Kubernetes node {machine}, and is not replaced until other nodes have all of its \
          data: {refusal}; see docs/operations/replace-a-volume.md"

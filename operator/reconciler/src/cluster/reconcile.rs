@@ -7,7 +7,7 @@ use env::Env;
 use plan::Reason;
 use plan::cluster::were_all_nodes_ready;
 
-use super::act::{Outcome, act};
+use super::act::{ActOutcome, act};
 use super::{Worker, observe, status};
 use crate::catalog::Key;
 
@@ -68,7 +68,7 @@ pub(super) enum Next {
 }
 
 impl Next {
-    fn after<E: Env>(outcome: &Outcome<E>, status: &KafkaClusterStatus) -> Self {
+    fn after<E: Env>(outcome: &ActOutcome<E>, status: &KafkaClusterStatus) -> Self {
         // Secrets are not watched, so no event reports that one of a former cluster has been deleted.
         if outcome.plan.problems.iter().any(|problem| problem.reason == Reason::WaitingForDeletion) {
             return Next::AtOnce;

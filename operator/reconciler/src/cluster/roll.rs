@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use client::Client;
 use env::Env;
-use gate::{MayStop, Obstacle, Refusal, Stop};
+use gate::{MayStop, Obstacle, Stop, StopRefusal};
 use k8s_openapi::api::core::v1::Pod;
 use kube::Api;
 use kube::api::{DeleteParams, EvictParams, Preconditions};
@@ -150,11 +150,11 @@ async fn may_stop<E: Env>(
     gate::may_stop(client.or(unready.as_ref()), &stop).await.map_err(|refusal| {
         let message = format!("pod {} must restart, but {refusal}", group[0].pod);
         match refusal {
-            Refusal::Obstacle(Obstacle::NoSpareReplica { .. }) => {
+            StopRefusal::Obstacle(Obstacle::NoSpareReplica { .. }) => {
                 Problem::stalled(Reason::PartitionsUnavailable, message)
             }
-            Refusal::Obstacle(_) => Problem::transient(Reason::WaitingForReplicas, message),
-            Refusal::Unknown(_) => Problem::transient(Reason::BrokerUnreachable, message),
+            StopRefusal::Obstacle(_) => Problem::transient(Reason::WaitingForReplicas, message),
+            StopRefusal::Unknown(_) => Problem::transient(Reason::BrokerUnreachable, message),
         }
     })
 }

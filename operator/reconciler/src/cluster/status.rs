@@ -12,7 +12,7 @@ use plan::managed::Grants;
 use plan::users::ClusterFacts;
 use serde_json::json;
 
-use super::act::Outcome;
+use super::act::ActOutcome;
 use super::observe::Resource;
 use super::write::params;
 use super::{STATES, State, Worker, preview};
@@ -25,9 +25,9 @@ pub(super) async fn report<E: Env>(
     worker: &Worker<E>,
     key: &Key,
     resource: &Resource,
-    outcome: &Outcome<E>,
+    outcome: &ActOutcome<E>,
 ) -> kube::Result<KafkaClusterStatus> {
-    let Outcome { facts, plan, progress, client, .. } = outcome;
+    let ActOutcome { facts, plan, progress, client, .. } = outcome;
     let spec = &facts.cluster.spec;
     let certificates = Certificates::stored(facts);
     worker.context.metrics.certificates_expire(key, certificates.as_ref().map(|kept| &*kept.valid_until));

@@ -2,7 +2,7 @@
 
 use client::{Client, ClientError};
 use env::Env;
-use gate::{MayStartEmpty, Refusal};
+use gate::{MayStartEmpty, StopRefusal};
 use model::NodeId;
 use plan::Reason;
 use plan::cluster::{Concern, Facts, ObjectChange, Plan, Problem};
@@ -84,10 +84,10 @@ async fn check_new_volumes<E: Env>(
 pub(super) async fn may_start_empty<E: Env>(
     client: Option<&Client<E>>,
     node: i32,
-) -> Result<MayStartEmpty, Refusal> {
+) -> Result<MayStartEmpty, StopRefusal> {
     match client {
         Some(client) => gate::may_start_empty(client, NodeId(node)).await,
-        None => Err(Refusal::Unknown(ClientError::NotAvailable("no broker is ready".to_owned()))),
+        None => Err(StopRefusal::Unknown(ClientError::NotAvailable("no broker is ready".to_owned()))),
     }
 }
 

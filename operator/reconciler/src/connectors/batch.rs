@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use env::Env;
 use plan::Reason;
-use plan::connectors::{Failure, Outcome, Redactor};
+use plan::connectors::{ConnectorError, ConnectorOutcome, Redactor};
 use plan::managed::ResourceEvent;
 
 use super::workers::{self, Reached};
@@ -25,7 +25,7 @@ pub(super) async fn run<E: Env>(context: &Context<E>, resources: Vec<Arc<Resourc
         let connector = &resource.object;
         let report = match reached {
             _ if connector.is_deleting && !connector.has_finalizer => Report::released(resource),
-            Err(Failure::NoConnect) if connector.is_deleting => Report::released(resource),
+            Err(ConnectorError::NoConnect) if connector.is_deleting => Report::released(resource),
             Err(failure) => failed(resource, failure, &Redactor::default()),
             Ok(_) if context.env.now() > deadline => {
                 Report::unchanged(resource, Requeue::After(Duration::ZERO))
@@ -38,7 +38,7 @@ pub(super) async fn run<E: Env>(context: &Context<E>, resources: Vec<Arc<Resourc
     concurrently(resources.into_iter().map(reconcile).collect()).await
 }
 
-fn failed(resource: Arc<Resource>, failure: &Failure, redactor: &Redactor) -> Report {
+fn failed(resource: Arc<Resource>, failure: &ConnectorError, redactor: &Redactor) -> Report {
     let verdict = resource.object.failed(failure, redactor);
     Report::with_verdict(resource, verdict, Requeue::Blocked)
 }
@@ -57,7 +57,7 @@ async fn update<E: Env>(context: &Context<E>, reached: &Reached, resource: Arc<R
     };
     let connector = &resource.object;
     let listed = reached.connectors.get(&connector.name);
-    let Outcome { verdict, status, event } =
+    let ConnectorOutcome { verdict, status, event } =
         reached.client.reconcile(connector, listed, &reached.workers, || context.timestamp()).await;
     if let Some(event) = &event {
         tracing::info!(%resource, change = event.note, "changed the connector of a KafkaConnector");

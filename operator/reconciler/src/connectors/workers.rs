@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::{self, Namespace, Pod};
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
 use plan::connect::{CONNECT, KafkaConnect, REST_PORT, SECRETS_DIRECTORY};
-use plan::connectors::{Failure, Live, Workers};
+use plan::connectors::{ConnectorError, Live, Workers};
 use plan::users::Secret;
 
 use crate::catalog::Key;
@@ -28,8 +28,8 @@ pub(super) struct Reached {
     pub(super) connectors: BTreeMap<String, Live>,
 }
 
-fn unreadable(what: &str, error: &kube::Error) -> Failure {
-    Failure::Unavailable(format!("failed to read {what} from the API server: {error}"))
+fn unreadable(what: &str, error: &kube::Error) -> ConnectorError {
+    ConnectorError::Unavailable(format!("failed to read {what} from the API server: {error}"))
 }
 
 /// Lists the connectors of the `KafkaConnect` `key`. The text of a failure is redacted.
@@ -37,7 +37,7 @@ pub(super) async fn reach<E: Env>(
     context: &Context<E>,
     key: &Key,
     has_deletions: bool,
-) -> Result<Reached, Failure> {
+) -> Result<Reached, ConnectorError> {
     let connect = read_connect(context, key, has_deletions).await?;
     let api: Api<Pod> = Api::namespaced(context.kube.clone(), &key.namespace);
     let listed = api.list(&ListParams::default().labels(&connect.selector())).await;
@@ -54,7 +54,7 @@ pub(super) async fn reach<E: Env>(
         } else {
             "none is ready; see its status"
         };
-        return Err(Failure::Unavailable(cause.to_owned()));
+        return Err(ConnectorError::Unavailable(cause.to_owned()));
     }
     let rest_secret =
         connect.status.rest_secret.clone().filter(|name| connect.possible_secret_names().contains(name));
@@ -63,14 +63,14 @@ pub(super) async fn reach<E: Env>(
     let names = pods.iter().flat_map(secret_names).chain([rest_secret.clone()]).collect();
     let secrets = read_secrets(context, &key.namespace, names).await?;
     let rest = secrets.get(&rest_secret);
-    let rest =
-        rest.ok_or_else(|| Failure::Unavailable(format!("Secret '{rest_secret}' does not exist yet")))?;
+    let rest = rest
+        .ok_or_else(|| ConnectorError::Unavailable(format!("Secret '{rest_secret}' does not exist yet")))?;
     let client = Connect::at_pods(&addresses, rest, CALL_TIMEOUT)?;
     let workers = facts(&connect, &ready, &secrets, context.timestamp());
     let connectors = client
         .list()
         .await
-        .map_err(|error| Failure::Unavailable(workers.redactor.redact(&error.to_string())))?;
+        .map_err(|error| ConnectorError::Unavailable(workers.redactor.redact(&error.to_string())))?;
     Ok(Reached { client, workers, connectors })
 }
 
@@ -78,19 +78,19 @@ async fn read_connect<E: Env>(
     context: &Context<E>,
     key: &Key,
     has_deletions: bool,
-) -> Result<KafkaConnect, Failure> {
+) -> Result<KafkaConnect, ConnectorError> {
     if has_deletions {
         let namespace =
             visible(Api::<Namespace>::all(context.kube.clone()).get_metadata_opt(&key.namespace).await);
         let namespace = namespace.map_err(|error| unreadable("the namespace", &error))?;
         if namespace.is_some_and(|namespace| namespace.metadata.deletion_timestamp.is_some()) {
-            return Err(Failure::NoConnect);
+            return Err(ConnectorError::NoConnect);
         }
     }
     let api: Api<RawResource> = context.namespaced(&key.namespace, &Connects::api_resource());
     let raw = api.get_opt(&key.name).await.map_err(|error| unreadable("it", &error))?;
     let raw = raw.filter(|raw| raw.metadata.deletion_timestamp.is_none()).ok_or(ConnectorError::NoConnect)?;
-    let parsed = Resource::<Connects>::from_raw(raw).map(|resource| resource.object);
+    let parsed = Resource::<Connects>::of(raw).map(|resource| resource.object);
     parsed.ok_or_else(|| ConnectorError::Unavailable("this operator cannot parse its spec".to_owned()))
 }
 
@@ -98,7 +98,7 @@ async fn read_secrets<E: Env>(
     context: &Context<E>,
     namespace: &str,
     names: BTreeSet<String>,
-) -> Result<BTreeMap<String, Secret>, Failure> {
+) -> Result<BTreeMap<String, Secret>, ConnectorError> {
     let api: Api<v1::Secret> = Api::namespaced(context.kube.clone(), namespace);
     let mut secrets = BTreeMap::new();
     for name in names {

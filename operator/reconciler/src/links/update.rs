@@ -9,7 +9,7 @@ use client::ClientError;
 use env::Env;
 use plan::Health;
 use plan::Reason;
-use plan::links::{Observed, Outcome, Runtime, Stored, WorkerObjects, revision};
+use plan::links::{LinkOutcome, Observed, Runtime, Stored, WorkerObjects, revision};
 use plan::managed::Verdict;
 
 use super::{Report, Resource, objects, sides};
@@ -32,7 +32,7 @@ pub(super) async fn reconcile<E: Env>(
         Ok(resource) => resource,
         Err(report) => return (report.resource, Requeue::Blocked),
     };
-    let Some(Outcome { verdict, status, is_due, events }) = update(context, &resource).await else {
+    let Some(LinkOutcome { verdict, status, is_due, events }) = update(context, &resource).await else {
         let is_inactive =
             ["Paused", "Promoted", "FailedOver"].iter().any(|kind| resource.object.has_condition(kind));
         let unlisted = namespaces(&resource).find(|namespace| context.clusters.is_unlisted(namespace));
@@ -64,7 +64,7 @@ fn namespaces(resource: &Resource) -> impl Iterator<Item = &str> {
 }
 
 /// `None` if the status is to stay as it is for now.
-async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<Outcome> {
+async fn update<E: Env>(context: &Context<E>, resource: &Resource) -> Option<LinkOutcome> {
     let link = &resource.object;
     let uid = resource.uid.as_str();
     // Read before the clusters are, so that one that is missing then does not exist.

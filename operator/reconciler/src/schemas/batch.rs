@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use env::Env;
 use plan::Health;
-use plan::schemas::Failure;
+use plan::schemas::SchemaError;
 use registrar::Registrar;
 
 use super::{Schemas, connect};
@@ -38,7 +38,7 @@ pub(super) async fn run<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resourc
     reports
 }
 
-async fn delete(registrar: &Registrar, resource: &Arc<Resource>) -> Result<Report, Failure> {
+async fn delete(registrar: &Registrar, resource: &Arc<Resource>) -> Result<Report, SchemaError> {
     registrar.delete_subject(&resource.object).await?;
     tracing::info!(%resource, subject = resource.object.subject(), "soft-deleted the subject of a KafkaSchema");
     Ok(Report::released(Arc::clone(resource)))
@@ -49,7 +49,7 @@ async fn update<E: Env>(
     batch: &Batch<'_, E>,
     registrar: &Registrar,
     resource: &mut Arc<Resource>,
-) -> Result<Report, Failure> {
+) -> Result<Report, SchemaError> {
     if let Some(denial) = resource.object.reference_denial(&batch.cluster.grants) {
         return Ok(Report::with_verdict(Arc::clone(resource), denial, Requeue::Settled));
     }
@@ -78,7 +78,7 @@ async fn update<E: Env>(
     })
 }
 
-fn failed(resource: Arc<Resource>, failure: &Failure) -> Report {
+fn failed(resource: Arc<Resource>, failure: &SchemaError) -> Report {
     let schema = &resource.object;
     if let Some(event) = schema.abandoned_deletion(failure).filter(|_| schema.is_deleting) {
         return Report { event: Some(event), ..Report::released(resource) };
@@ -86,7 +86,7 @@ fn failed(resource: Arc<Resource>, failure: &Failure) -> Report {
     let verdict = schema.failed(failure);
     // No watch reports a change in the registry, which can also end a stall.
     let requeue = match failure {
-        Failure::Unreachable(_) | Failure::Transient(_) => Requeue::Failed,
+        SchemaError::Unreachable(_) | SchemaError::Transient(_) => Requeue::Failed,
         _ if verdict.health == Health::Stalled => Requeue::Blocked,
         _ => Requeue::InProgress,
     };

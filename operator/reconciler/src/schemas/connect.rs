@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
 use kube::api::ListParams;
 use plan::links::KafkaMirrorLink;
-use plan::schemas::{Failure, TOPIC, makes_standby};
+use plan::schemas::{SchemaError, TOPIC, makes_standby};
 use registrar::Registrar;
 use render::CertificateFiles;
 
@@ -18,17 +18,17 @@ use crate::managed::{Batch, Kind, Resource, visible};
 use crate::resources::RawResource;
 
 /// The registry of the batch's cluster, which is `key`.
-pub(super) async fn registrar<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Registrar, Failure> {
-    let registry = batch.cluster.users.registry.as_ref().ok_or(Failure::NoRegistry)?;
+pub(super) async fn registrar<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Registrar, SchemaError> {
+    let registry = batch.cluster.users.registry.as_ref().ok_or(SchemaError::NoRegistry)?;
     let keystore = if registry.url.starts_with("https:") { Some(keystore(batch, key).await?) } else { None };
     Registrar::new(registry, keystore.as_deref(), standby_link(batch, key).await?)
 }
 
 /// The key and the certificate of the cluster's nodes.
-async fn keystore<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<String, Failure> {
+async fn keystore<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<String, SchemaError> {
     let name = plan::security_names::node_certificates(&key.name);
     let failed = |cause: String| {
-        Failure::Transient(format!("failed to read the node certificate from Secret {name}: {cause}"))
+        SchemaError::Transient(format!("failed to read the node certificate from Secret {name}: {cause}"))
     };
     let secrets: Api<Secret> = Api::namespaced(batch.context.kube.clone(), &key.namespace);
     let secret = secrets.get(&name).await.map_err(|error| failed(error.to_string()))?;
@@ -39,7 +39,7 @@ async fn keystore<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<String, Fai
 }
 
 /// The id of the link that copies the registry's topic to the cluster, or is about to.
-async fn standby_link<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Option<String>, Failure> {
+async fn standby_link<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Option<String>, SchemaError> {
     let grants = &batch.cluster.grants;
     let copies_schemas = |link: &KafkaMirrorLink| {
         link.cluster_of(Side::Target) == Some((&key.namespace, &key.name))
@@ -51,7 +51,7 @@ async fn standby_link<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Option<
     for namespace in namespaces {
         let api: Api<RawResource> = batch.context.namespaced(namespace, &Links::api_resource());
         let listed = visible(api.list(&ListParams::default()).await.map(Some)).map_err(|error| {
-            Failure::Transient(format!(
+            SchemaError::Transient(format!(
                 "failed to list the KafkaMirrorLink resources in namespace '{namespace}': {error}"
             ))
         })?;

@@ -9,7 +9,7 @@ use plan::managed::{ResourceEvent, Verdict};
 use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 use plan::{Health, Reason};
 
-use super::kafka::{self, Failure, Found};
+use super::kafka::{self, Found, TopicError};
 use super::{Topics, copies, protection, restore};
 use crate::context::Context;
 use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
@@ -219,7 +219,7 @@ async fn validate<E: Env>(
         let too_many = tasks.iter().filter_map(|task| {
             let (_, changes) = task.changes.as_ref()?;
             let refusal = changes.iter().find_map(|change| change.refusal(registered))?;
-            Some((task.resource.object.topic_name().to_owned(), Failure::Refused(refusal)))
+            Some((task.resource.object.topic_name().to_owned(), TopicError::Refused(refusal)))
         });
         failures.extend(too_many);
     }
@@ -263,7 +263,7 @@ async fn execute<E: Env>(
 
 fn without_failed(
     tasks: Vec<Task>,
-    mut failures: BTreeMap<String, Failure>,
+    mut failures: BTreeMap<String, TopicError>,
     brokers: Brokers,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
@@ -331,9 +331,9 @@ fn leaderless(resource: Arc<Resource>, observed: Option<LiveTopic>) -> Report {
     Report { observed, ..Report::with_verdict(resource, verdict, Requeue::Failed) }
 }
 
-fn failed(resource: Arc<Resource>, failure: Failure, brokers: Brokers) -> Report {
+fn failed(resource: Arc<Resource>, failure: TopicError, brokers: Brokers) -> Report {
     match failure {
-        Failure::Refused(violation) => {
+        TopicError::Refused(violation) => {
             let spec = &resource.object.spec;
             let verdict = brokers
                 .tiering
@@ -343,7 +343,7 @@ fn failed(resource: Arc<Resource>, failure: Failure, brokers: Brokers) -> Report
                 if verdict.health == Health::Stalled { Requeue::Refused } else { Requeue::InProgress };
             Report::with_verdict(resource, verdict, requeue)
         }
-        Failure::Transient(message) => {
+        TopicError::Transient(message) => {
             Report::with_verdict(resource, Verdict::reconciling(Reason::KafkaFails, message), Requeue::Failed)
         }
     }

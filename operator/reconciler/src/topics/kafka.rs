@@ -33,7 +33,7 @@ pub(super) struct Found {
 
 /// Why a request for a topic failed.
 #[derive(Clone, Debug)]
-pub(super) enum Failure {
+pub(super) enum TopicError {
     /// Kafka rejects it until a user changes something.
     Refused(Violation),
     /// A retry may succeed.
@@ -171,7 +171,7 @@ pub(super) async fn create<E: Env>(
     client: &Client<E>,
     desired: &[DesiredTopic<'_>],
     validate_only: bool,
-) -> BTreeMap<String, Failure> {
+) -> BTreeMap<String, TopicError> {
     let mut failures = BTreeMap::new();
     let default_count = if desired.iter().any(|(_, topic)| topic.requested_partitions().is_none()) {
         gate::default_partition_count(client).await
@@ -206,7 +206,7 @@ pub(super) async fn create<E: Env>(
 pub(super) async fn change<E: Env>(
     client: &Client<E>,
     desired: &[(DesiredTopic<'_>, &[Change])],
-) -> BTreeMap<String, Failure> {
+) -> BTreeMap<String, TopicError> {
     let mut growths = Vec::new();
     let mut alterations = BTreeMap::new();
     for ((name, _), changes) in desired {
@@ -249,7 +249,7 @@ pub(super) async fn change<E: Env>(
 pub(super) async fn delete<E: Env>(
     client: &Client<E>,
     desired: &[DesiredTopic<'_>],
-) -> BTreeMap<String, Failure> {
+) -> BTreeMap<String, TopicError> {
     let names: BTreeSet<String> = desired.iter().map(|(name, _)| (*name).to_owned()).collect();
     let names: Vec<String> = names.into_iter().collect();
     let outcomes = client.delete_topics(&names).await;
@@ -260,7 +260,7 @@ pub(super) async fn delete<E: Env>(
 }
 
 fn record_failures<T>(
-    failures: &mut BTreeMap<String, Failure>,
+    failures: &mut BTreeMap<String, TopicError>,
     desired: &[DesiredTopic<'_>],
     outcomes: impl IntoIterator<Item = (String, Result<T, ClientError>)>,
 ) {
@@ -270,12 +270,12 @@ fn record_failures<T>(
         failures.entry(name).or_insert_with(|| match (&error, topic) {
             // Another client created it first. The next reconciliation finds it.
             (ClientError::Broker(response), _) if response.code == ErrorCode::TopicAlreadyExists => {
-                Failure::Transient(error.to_string())
+                TopicError::Transient(error.to_string())
             }
             (ClientError::Broker(response), Some(topic)) if error.retry_class() == RetryClass::Never => {
-                Failure::Refused(refused_by_kafka(topic, response.code, response.message.as_deref()))
+                TopicError::Refused(refused_by_kafka(topic, response.code, response.message.as_deref()))
             }
-            _ => Failure::Transient(error.to_string()),
+            _ => TopicError::Transient(error.to_string()),
         });
     }
 }

@@ -46,7 +46,7 @@ pub(super) enum Purpose {
 /// Why a certificate is refused, and what to do.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub(super) struct Refusal(String);
+pub(super) struct UntrustedCertificate(String);
 
 impl TrustStore {
     pub(super) fn new(entries: Vec<CertificateDer<'static>>) -> Result<Self, TlsError> {
@@ -230,7 +230,7 @@ pub(super) fn parse<'a>(der: &'a CertificateDer<'_>) -> Result<X509Certificate<'
 
 fn refusal(certificate: &X509Certificate<'_>, reason: &str) -> Error {
     let subject: String = certificate.subject().to_string().chars().take(200).collect();
-    let refusal = Refusal(format!("the certificate of '{}' {reason}", subject.escape_debug()));
+    let refusal = UntrustedCertificate(format!("the certificate of '{}' {reason}", subject.escape_debug()));
     CertificateError::Other(OtherError(Arc::new(refusal))).into()
 }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use env::{Env, Part};
 use model::ErrorCode;
 use security::delegation::TokenLookup;
-use security::sasl::{Failure, Login, Mechanism, ServerContext, ServerExchange, ServerStep};
+use security::sasl::{Login, LoginError, Mechanism, ServerContext, ServerExchange, ServerStep};
 use security::{Principal, Requester};
 use wire::frame::{self, Listener, RequestHead};
 use wire::{
@@ -34,14 +34,14 @@ pub(super) enum Stage {
 }
 
 /// A failed login.
-struct Refusal {
-    failure: Failure,
+struct FailedLogin {
+    failure: LoginError,
     /// Clients give up after an error, and try again after a closed connection.
     is_retriable: bool,
 }
 
-impl From<Failure> for Refusal {
-    fn from(failure: Failure) -> Self {
+impl From<LoginError> for FailedLogin {
+    fn from(failure: LoginError) -> Self {
         Self { failure, is_retriable: false }
     }
 }
@@ -84,7 +84,7 @@ impl Session {
                 Ok((token, _)) => Admission::Respond(vec![Part::Bytes(
                     [&(token.len() as u32).to_be_bytes(), &token[..]].concat().into(),
                 )]),
-                Err(Refusal { failure, .. }) => Admission::Fail(Vec::new(), failure.reason),
+                Err(FailedLogin { failure, .. }) => Admission::Fail(Vec::new(), failure.reason),
             });
         }
         let (head, body) = frame::decode_request(frame.clone())
@@ -114,10 +114,10 @@ impl Session {
                             ..Default::default()
                         }))
                     }
-                    Err(Refusal { failure, is_retriable: true }) => {
+                    Err(FailedLogin { failure, is_retriable: true }) => {
                         Admission::Fail(Vec::new(), failure.reason)
                     }
-                    Err(Refusal { failure: Failure { message, reason }, .. }) => {
+                    Err(FailedLogin { failure: LoginError { message, reason }, .. }) => {
                         let error_code = ErrorCode::SaslAuthenticationFailed.code();
                         Admission::Fail(
                             respond(SaslAuthenticateResponse {
@@ -182,7 +182,7 @@ impl Session {
         mut exchange: ServerExchange,
         is_bare: bool,
         token: &[u8],
-    ) -> Result<(Vec<u8>, Option<Duration>), Refusal> {
+    ) -> Result<(Vec<u8>, Option<Duration>), FailedLogin> {
         let step = exchange.step(
             token,
             &mut ServerContext {
@@ -209,8 +209,8 @@ impl Session {
             ServerStep::Success(token, login) => {
                 Ok((token, self.start(server, security, exchange.mechanism(), login)?))
             }
-            ServerStep::Failure(failure) => Err(failure.into()),
-            ServerStep::Retry(failure) => Err(Refusal { failure, is_retriable: true }),
+            ServerStep::LoginError(failure) => Err(failure.into()),
+            ServerStep::Retry(failure) => Err(FailedLogin { failure, is_retriable: true }),
         }
     }
 
@@ -220,7 +220,7 @@ impl Session {
         security: &ListenerSecurity,
         mechanism: Mechanism,
         login: Login,
-    ) -> Result<Option<Duration>, Failure> {
+    ) -> Result<Option<Duration>, LoginError> {
         let principal = Principal::user(&login.user);
         if self
             .login
@@ -230,7 +230,7 @@ impl Session {
             let message =
                 "Authentication failed: re-authentication cannot change the mechanism or the principal"
                     .to_owned();
-            return Err(Failure { reason: message.clone(), message });
+            return Err(LoginError { reason: message.clone(), message });
         }
         // 0 would tell the client that the session never expires.
         let remaining_ms =

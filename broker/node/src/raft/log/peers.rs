@@ -34,7 +34,7 @@ pub(crate) enum ConnectionKind {
 }
 
 /// The error code of a controller's response, or why there was no response.
-pub(super) type Outcome = Result<ErrorCode, ClientError>;
+pub(super) type PeerResult = Result<ErrorCode, ClientError>;
 
 /// One connection of each kind to each controller, opened on first use.
 pub(super) struct Peers<E: Env> {
@@ -47,7 +47,7 @@ pub(super) struct Peers<E: Env> {
     /// Other addresses than the configured ones are used only within this domain.
     domain: PeerDomain,
     learned: Mutex<BTreeMap<NodeId, ControllerAddress>>,
-    outcomes: Mutex<BTreeMap<NodeId, Outcome>>,
+    outcomes: Mutex<BTreeMap<NodeId, PeerResult>>,
     pub(super) failures: PeerFailures,
     connections: Mutex<BTreeMap<(NodeId, ConnectionKind), Connected<E>>>,
 }
@@ -132,12 +132,12 @@ impl<E: Env> Peers<E> {
         self.learned.lock().insert(node, address);
     }
 
-    pub(super) fn record_outcome(&self, node: NodeId, outcome: Outcome) {
+    pub(super) fn record_outcome(&self, node: NodeId, outcome: PeerResult) {
         self.outcomes.lock().insert(node, outcome);
     }
 
     /// How the last request to a node ended.
-    pub(super) fn last_outcome(&self, node: NodeId) -> Option<Outcome> {
+    pub(super) fn last_outcome(&self, node: NodeId) -> Option<PeerResult> {
         self.outcomes.lock().get(&node).cloned()
     }
 

@@ -6,7 +6,7 @@ use env::Env;
 use model::{ErrorCode, NodeId};
 
 use super::MetadataLog;
-use super::peers::Outcome;
+use super::peers::PeerResult;
 use crate::config::ControllerAddress;
 
 /// How long a node is without a leader before the first warning: longer than an ordinary election.
@@ -75,7 +75,7 @@ impl<E: Env> MetadataLog<E> {
 }
 
 /// What the last request to a controller says about it.
-fn describe(outcome: Option<Outcome>) -> String {
+fn describe(outcome: Option<PeerResult>) -> String {
     let Some(outcome) = outcome else { return "no response yet".to_owned() };
     let code = outcome.as_ref().map_or_else(client::ClientError::code, |code| Some(*code));
     match (code, outcome) {

@@ -30,17 +30,17 @@ const RETRIABLE: [ErrorCode; 4] = [
 /// The first refused batch of each producer. It allocates nothing while there is none.
 #[derive(Default)]
 pub(super) struct Refusals {
-    by_producer: BTreeMap<ProducerId, Refusal>,
+    by_producer: BTreeMap<ProducerId, AppendRefusal>,
 }
 
-struct Refusal {
+struct AppendRefusal {
     epoch: ProducerEpoch,
     sequence: i32,
     code: ErrorCode,
     until: Instant,
 }
 
-impl Refusal {
+impl AppendRefusal {
     /// Whether `batch` was sent behind the refused one. Sequence numbers wrap at 2^31.
     fn precedes(&self, batch: &BatchHeader, now: Instant) -> bool {
         let distance = batch.base_sequence.wrapping_sub(self.sequence) & i32::MAX;
@@ -64,7 +64,7 @@ impl Refusals {
             self.by_producer.retain(|id, _| Some(*id) != oldest);
         }
         let sequence = earlier.map_or(batch.base_sequence, |earlier| earlier.sequence);
-        let refusal = Refusal { epoch: batch.producer_epoch, sequence, code, until: now + LIFETIME };
+        let refusal = AppendRefusal { epoch: batch.producer_epoch, sequence, code, until: now + LIFETIME };
         self.by_producer.insert(batch.producer_id, refusal);
     }
 

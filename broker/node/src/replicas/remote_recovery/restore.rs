@@ -7,7 +7,7 @@ use image::RestorePhase;
 use model::LeaderEpoch;
 use storage::LogAccess;
 
-use super::{Election, Failure, RETRY_BACKOFF, RemoteRecovery, Restart};
+use super::{Election, RETRY_BACKOFF, RecoveryError, RemoteRecovery, Restart};
 use crate::context::spawn_detached;
 use crate::remote::{LogExtent, Recovery, RemoteError, Tail};
 use crate::replicas::Partition;
@@ -18,7 +18,7 @@ impl<E: Env> RemoteRecovery<E> {
         self: &Arc<Self>,
         partition: &Arc<Partition<E>>,
         election: Election,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RecoveryError> {
         // The verification usually takes a few requests, and may take minutes.
         let restore = || self.metadata.image().topic_restore(partition.topic_id);
         let mut pause = RETRY_BACKOFF / 32;
@@ -54,7 +54,7 @@ impl<E: Env> RemoteRecovery<E> {
         partition: &Arc<Partition<E>>,
         epoch: LeaderEpoch,
         tail: &Tail,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), RecoveryError> {
         let head = &tail.log.head;
         let log_end = partition.with(|log| log.log_end_offset());
 

@@ -1,6 +1,6 @@
 //! The broker's side of SCRAM, with a user's password or a delegation token.
 
-use super::{FIELD_BYTES_MAX, Failure, Login, ServerContext, ServerStep, check_authorization_id};
+use super::{FIELD_BYTES_MAX, Login, LoginError, ServerContext, ServerStep, check_authorization_id};
 use crate::Principal;
 use crate::delegation::{self, TokenLookup};
 use crate::sasl::TOKEN_EXTENSION;
@@ -28,8 +28,8 @@ pub(super) fn challenge(
     mechanism: ScramMechanism,
     message: &str,
     context: &mut ServerContext<'_>,
-) -> Result<(ScramState, Vec<u8>), Failure> {
-    let malformed = || Failure::malformed(mechanism);
+) -> Result<(ScramState, Vec<u8>), LoginError> {
+    let malformed = || LoginError::malformed(mechanism);
     let (header, bare) = split_gs2_header(message).ok_or_else(malformed)?;
     let mut attributes = bare.split(',');
     let user = attribute(&mut attributes, "n=").and_then(messages::unescape_name).ok_or_else(malformed)?;
@@ -41,7 +41,7 @@ pub(super) fn challenge(
     check_authorization_id(header.authorization_id.as_deref(), &user)?;
     let (decoy, stored) = match is_token.then(|| (context.delegation_token)(mechanism, &user)) {
         None if context.config.scram_takes_only_tokens => {
-            return Err(Failure::public(
+            return Err(LoginError::public(
                 "this listener accepts SCRAM only for delegation tokens; add tokenauth=true, or use its other mechanism",
             ));
         }
@@ -49,7 +49,7 @@ pub(super) fn challenge(
         Some(TokenLookup::Found { credential, .. }) => (delegation::decoy(&user), Some(credential)),
         Some(TokenLookup::Unknown) => (delegation::decoy(&user), None),
         Some(TokenLookup::Disabled) => {
-            return Err(Failure::public(
+            return Err(LoginError::public(
                 "delegation tokens are not enabled on this node; set delegation.token.secret.key",
             ));
         }
@@ -77,8 +77,8 @@ pub(super) fn verify(
     message: &str,
     state: ScramState,
     context: &ServerContext<'_>,
-) -> Result<ServerStep, Failure> {
-    let malformed = || Failure::malformed(mechanism);
+) -> Result<ServerStep, LoginError> {
+    let malformed = || LoginError::malformed(mechanism);
     let (without_proof, proof) = message.rsplit_once(",p=").ok_or_else(malformed)?;
     let mut attributes = without_proof.split(',');
     let channel_binding = attribute(&mut attributes, "c=").ok_or_else(malformed)?;
@@ -87,13 +87,13 @@ pub(super) fn verify(
     // librdkafka before 2.6.1 puts its own nonce in front of the combined one.
     let is_our_nonce = nonce == state.nonce || nonce.strip_prefix(&state.client_nonce) == Some(&state.nonce);
     if !is_our_nonce || channel_binding != state.channel_binding {
-        return Err(Failure::public("the nonce or the GS2 header changed during the SCRAM exchange"));
+        return Err(LoginError::public("the nonce or the GS2 header changed during the SCRAM exchange"));
     }
     let transcript = format!("{},{without_proof}", state.transcript);
     let signature = mechanism.hmac(&state.credential.stored_key, transcript.as_bytes());
     let is_valid = is_same(&mechanism.hash(&messages::xor(&proof, &signature)), &state.credential.stored_key);
     if !(is_valid && state.is_known && proof.len() == signature.len()) {
-        let failure = if state.is_token { invalid_token } else { Failure::invalid_credentials };
+        let failure = if state.is_token { invalid_token } else { LoginError::invalid_credentials };
         return Err(failure(&state.user, state.is_known));
     }
     let verifier = messages::encode(mechanism.hmac(&state.credential.server_key, transcript.as_bytes()));
@@ -110,8 +110,8 @@ fn token_login(
     mechanism: ScramMechanism,
     token_id: String,
     context: &ServerContext<'_>,
-) -> Result<Login, Failure> {
-    let refused = |why: &str| Failure::public(format_args!("the delegation token {token_id} {why}"));
+) -> Result<Login, LoginError> {
+    let refused = |why: &str| LoginError::public(format_args!("the delegation token {token_id} {why}"));
     let (owner, expires_at) = match (context.delegation_token)(mechanism, &token_id) {
         TokenLookup::Found { owner, expires_at, .. } if expires_at >= context.now => (owner, expires_at),
         _ => return Err(refused("has expired; create a new one")),
@@ -125,8 +125,8 @@ fn token_login(
     })
 }
 
-fn invalid_token(token_id: &str, is_known: bool) -> Failure {
-    Failure {
+fn invalid_token(token_id: &str, is_known: bool) -> LoginError {
+    LoginError {
         message: "Authentication failed: Invalid delegation token id or HMAC, or the token has expired"
             .to_owned(),
         reason: if is_known {

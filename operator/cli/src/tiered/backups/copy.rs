@@ -31,7 +31,7 @@ use self::transfer::{CopiedPoint, CopyState, Existing, Transfer};
 use super::manage::parse_pin;
 use super::naming::parse_choice;
 use super::points;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View, counted};
 use crate::size::format_bytes;
 use crate::tiered::source::{Source, SourceArgs};
@@ -97,7 +97,7 @@ fn parse_age(text: &str) -> Result<Duration, String> {
     parse_duration(text)
 }
 
-pub(super) async fn run(env: Machine, args: CopyPoints) -> Outcome {
+pub(super) async fn run(env: Machine, args: CopyPoints) -> CommandResult {
     let source = args.source.open()?;
     let bucket = args.target.open()?;
     let report = copy(&source, bucket, &args.options, env.wall_clock(), env.random_u64()).await?;
@@ -124,7 +124,7 @@ async fn copy(
     options: &CopyOptions,
     now: TimestampMs,
     run_id: u64,
-) -> Result<CopyReport, Failure> {
+) -> Result<CopyReport, CommandError> {
     let mut report = CopyReport::default();
     let source_pins = points::pins(source).await?.unwrap_or_else(|corruption| {
         report.problems.push(format!("the pinned points are unknown, because in {} {corruption}", source.0));
@@ -154,7 +154,7 @@ async fn copy(
 }
 
 /// The names of the points to copy.
-async fn select(source: &Source, options: &CopyOptions) -> Result<BTreeSet<String>, Failure> {
+async fn select(source: &Source, options: &CopyOptions) -> Result<BTreeSet<String>, CommandError> {
     let mut names = BTreeSet::new();
     if !options.points.is_empty() {
         for choice in &options.points {
@@ -176,10 +176,10 @@ async fn select(source: &Source, options: &CopyOptions) -> Result<BTreeSet<Strin
     Ok(names)
 }
 
-async fn choose_immutable(source: &Source, choice: &PointChoice) -> Result<String, Failure> {
+async fn choose_immutable(source: &Source, choice: &PointChoice) -> Result<String, CommandError> {
     let (name, point) = points::choose(source, choice).await?;
     if point.is_ok_and(|point| !point.is_immutable()) {
-        return Err(Failure::new(format!("recovery point {name}: {}", transfer::not_immutable()), ""));
+        return Err(CommandError::new(format!("recovery point {name}: {}", transfer::not_immutable()), ""));
     }
     Ok(name)
 }
@@ -190,7 +190,7 @@ async fn copy_points(
     target: &Target,
     options: &CopyOptions,
     mut selected: BTreeSet<String>,
-) -> Result<BTreeMap<String, CopiedPoint>, Failure> {
+) -> Result<BTreeMap<String, CopiedPoint>, CommandError> {
     let mut transfer = Transfer::new(source, target, options.existing()).await?;
     let mut copied = BTreeMap::new();
 
@@ -209,7 +209,7 @@ async fn copy_points(
     }
 
     let message = format!("the recovery points of {} expire before they are copied; pin one", source.0);
-    Err(Failure::new(message, "ottla backups create --pin NAME"))
+    Err(CommandError::new(message, "ottla backups create --pin NAME"))
 }
 
 fn row(name: &str, point: &CopiedPoint) -> Row {

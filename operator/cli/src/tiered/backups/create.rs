@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::manage::{failure, parse_pin};
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::time::{format_time, parse_duration};
 
@@ -39,7 +39,7 @@ pub struct Create {
     timeout: Duration,
 }
 
-pub(super) async fn run(env: Machine, args: Create) -> Outcome {
+pub(super) async fn run(env: Machine, args: Create) -> CommandResult {
     let client = args.connect.client(env)?;
     let (point, backup) = write_point(&client, args.timeout).await?;
 
@@ -48,7 +48,7 @@ pub(super) async fn run(env: Machine, args: Create) -> Outcome {
             let failure = failure(error);
             let message =
                 format!("wrote recovery point {}, but failed to pin it: {}", point.name, failure.message);
-            Failure { message, ..failure }
+            CommandError { message, ..failure }
         })?;
     }
 
@@ -84,7 +84,7 @@ fn is_corrupt(backup: &BackupState) -> bool {
     backup.problem.as_ref().is_some_and(|problem| CORRUPTION_REASONS.contains(&problem.reason.as_str()))
 }
 
-async fn stays_corrupt(client: &Client<Machine>) -> Result<bool, Failure> {
+async fn stays_corrupt(client: &Client<Machine>) -> Result<bool, CommandError> {
     let deadline = client.env().now() + VERIFICATION_WAIT_MAX;
     while client.env().now() < deadline {
         client.env().sleep(POLL_INTERVAL).await;
@@ -99,7 +99,7 @@ async fn stays_corrupt(client: &Client<Machine>) -> Result<bool, Failure> {
 pub(super) async fn write_point(
     client: &Client<Machine>,
     timeout: Duration,
-) -> Result<(NamedPoint, BackupState), Failure> {
+) -> Result<(NamedPoint, BackupState), CommandError> {
     let env = client.env();
     let started = env.now();
     let request = client.request_recovery_point().await.map_err(failure)?;
@@ -121,16 +121,16 @@ pub(super) async fn write_point(
         if env.now().saturating_since(started) >= timeout {
             let message =
                 format!("no recovery point was completed within {timeout:?}; the brokers keep trying");
-            return Err(Failure::timeout(message, "ottla backups status"));
+            return Err(CommandError::timeout(message, "ottla backups status"));
         }
         env.sleep(POLL_INTERVAL).await;
     }
 }
 
-pub(super) async fn backup_state(client: &Client<Machine>) -> Result<BackupState, Failure> {
+pub(super) async fn backup_state(client: &Client<Machine>) -> Result<BackupState, CommandError> {
     let responses = client.describe_remote_storage_of_all(RemoteSelection::None).await?;
     let recovery = Recovery::from_responses(responses.iter().flat_map(|(_, response)| response));
     recovery
         .map(|it| it.backup)
-        .ok_or_else(|| Failure::new("no broker describes the backup", "ottla backups status"))
+        .ok_or_else(|| CommandError::new("no broker describes the backup", "ottla backups status"))
 }

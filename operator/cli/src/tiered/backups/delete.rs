@@ -14,7 +14,7 @@ use super::list::cluster_points;
 use super::manage::failure;
 use super::naming::parse_choice;
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View, counted};
 use crate::time::{format_time, parse_duration, read_option};
 
@@ -56,7 +56,7 @@ fn parse_one(text: &str) -> Result<PointChoice, &'static str> {
     }
 }
 
-pub(super) async fn run(env: Machine, args: Delete) -> Outcome {
+pub(super) async fn run(env: Machine, args: Delete) -> CommandResult {
     let cutoff = args.before.as_deref().map(|text| read_cutoff(text, env.wall_clock())).transpose()?;
     let client = args.connect.client(env)?;
     let selection = match cutoff {
@@ -94,7 +94,7 @@ pub(super) async fn run(env: Machine, args: Delete) -> Outcome {
 }
 
 /// The point with exactly this time or pin. Unlike a restore, a deletion never takes an earlier one instead.
-async fn find_name(client: &Client<Machine>, choice: PointChoice) -> Result<String, Failure> {
+async fn find_name(client: &Client<Machine>, choice: PointChoice) -> Result<String, CommandError> {
     if let PointChoice::Named(name) = choice {
         return Ok(name);
     }
@@ -112,16 +112,16 @@ async fn find_name(client: &Client<Machine>, choice: PointChoice) -> Result<Stri
         }
         _ => "several recovery points have this time; give the name of one",
     };
-    Err(Failure::new(message, "ottla backups list"))
+    Err(CommandError::new(message, "ottla backups list"))
 }
 
 /// The time, rounded up to the whole seconds that the names of points have.
-fn read_cutoff(text: &str, now: TimestampMs) -> Result<TimestampMs, Failure> {
+fn read_cutoff(text: &str, now: TimestampMs) -> Result<TimestampMs, CommandError> {
     let time = read_option(COMMAND, "--before", text, now)?;
     if time > now {
         let message =
             format!("--before '{text}' is in the future; to delete all points so far, use --before now");
-        return Err(Failure::usage(message, format!("{COMMAND} --help")));
+        return Err(CommandError::usage(message, format!("{COMMAND} --help")));
     }
     Ok(TimestampMs((time.0 + 999) / 1000 * 1000))
 }
@@ -131,7 +131,7 @@ async fn require_point_after(
     client: &Client<Machine>,
     cutoff: TimestampMs,
     timeout: Duration,
-) -> Result<(), Failure> {
+) -> Result<(), CommandError> {
     let mut backup = backup_state(client).await?;
     if !backup.is_enabled {
         return Ok(());

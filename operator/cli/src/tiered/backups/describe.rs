@@ -5,7 +5,7 @@ use remote::PointTopic;
 use serde_json::json;
 
 use super::points::{self, PointArgs};
-use crate::failure::{DIFFERENT, Outcome, note};
+use crate::failure::{CommandResult, DIFFERENT, note};
 use crate::output::{self, Row, View, join};
 use crate::tiered::source::Corruption;
 use crate::time::format_time;
@@ -20,7 +20,7 @@ pub struct Describe {
     args: PointArgs,
 }
 
-pub(super) async fn run(Describe { args }: Describe) -> Outcome {
+pub(super) async fn run(Describe { args }: Describe) -> CommandResult {
     let source = &args.source.open()?;
     let mut corruption = Vec::new();
     let point = match points::choose(source, &args.point).await?.1 {

@@ -17,7 +17,7 @@ use restore::{
 
 use super::points::PointArgs;
 use super::report::{self, Report};
-use crate::failure::{Failure, Outcome};
+use crate::failure::{CommandError, CommandResult};
 use crate::tiered::source::{Source, retrying};
 use crate::time::read_option;
 
@@ -46,7 +46,7 @@ pub struct DryRun {
     excluded_topics: Vec<String>,
 }
 
-pub(super) async fn run(env: Machine, options: DryRun) -> Outcome {
+pub(super) async fn run(env: Machine, options: DryRun) -> CommandResult {
     let now = env.wall_clock();
     let moment = match &options.until {
         Some(text) => Moment::Time(read_option("ottla backups dry-run", "--until", text, now)?),
@@ -60,7 +60,7 @@ pub(super) async fn run(env: Machine, options: DryRun) -> Outcome {
 
     let source = options.args.source.open()?;
     let planned = plan(Reader::without_retries(&source), &moment, &selection, now).await;
-    report::print(&planned.map_err(|problem| Failure::new(problem.detail, ""))?, options.args.output)
+    report::print(&planned.map_err(|problem| CommandError::new(problem.detail, ""))?, options.args.output)
 }
 
 async fn plan(

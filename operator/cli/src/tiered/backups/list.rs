@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::naming::pins_cell;
 use super::points;
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::tiered::source::{Corruption, Source, SourceArgs};
 use crate::time::format_time;
@@ -74,14 +74,14 @@ struct ShownPoint {
     record_count: Option<i64>,
 }
 
-pub(super) async fn run(env: Machine, args: List) -> Outcome {
+pub(super) async fn run(env: Machine, args: List) -> CommandResult {
     let topic = args.topic.as_deref();
     let listing = match (&args.source, topic) {
         (Some(source), _) => list_bucket(&source.open()?, topic).await?,
         (None, None) => list_cluster(&args.connect.client(env.clone())?).await?,
         (None, Some(_)) => {
             let message = "--topic reads the points in the bucket, so it needs --url or --config";
-            return Err(Failure::usage(message, "ottla backups list --help"));
+            return Err(CommandError::usage(message, "ottla backups list --help"));
         }
     };
 
@@ -102,7 +102,7 @@ pub(super) async fn run(env: Machine, args: List) -> Outcome {
 }
 
 /// All points that a cluster lists, the newest first.
-pub(super) async fn cluster_points(client: &Client<Machine>) -> Result<Vec<ListedPoint>, Failure> {
+pub(super) async fn cluster_points(client: &Client<Machine>) -> Result<Vec<ListedPoint>, CommandError> {
     let mut points: Vec<ListedPoint> = Vec::new();
     loop {
         let before = points.last().map(|point| point.name.as_str());
@@ -116,19 +116,19 @@ pub(super) async fn cluster_points(client: &Client<Machine>) -> Result<Vec<Liste
     }
 }
 
-fn listing_failure(error: ClientError) -> Failure {
+fn listing_failure(error: ClientError) -> CommandError {
     if matches!(error, ClientError::Unsupported { .. }) {
         let message = "only brokers of Ottla 0.4.0 or later list their recovery points";
-        return Failure::new(message, "ottla backups list --url BUCKET");
+        return CommandError::new(message, "ottla backups list --url BUCKET");
     }
-    Failure::from(error)
+    CommandError::from(error)
         .with_needed_right("this needs Describe on the cluster", "--operation Describe --cluster")
 }
 
-async fn list_cluster(client: &Client<Machine>) -> Result<Listing, Failure> {
+async fn list_cluster(client: &Client<Machine>) -> Result<Listing, CommandError> {
     let listed = cluster_points(client).await?;
     if listed.is_empty() {
-        return Err(Failure::new("the cluster has no complete recovery point", "ottla backups status"));
+        return Err(CommandError::new("the cluster has no complete recovery point", "ottla backups status"));
     }
 
     let corruption = listed.iter().filter_map(|point| point.summary.clone().err()).collect();
@@ -141,7 +141,7 @@ async fn list_cluster(client: &Client<Machine>) -> Result<Listing, Failure> {
     Ok(Listing { points: points.collect(), corruption })
 }
 
-async fn list_bucket(source: &Source, topic: Option<&str>) -> Result<Listing, Failure> {
+async fn list_bucket(source: &Source, topic: Option<&str>) -> Result<Listing, CommandError> {
     let names = points::names(source).await?;
     let reads: Vec<_> = names.iter().map(|name| read_point(source, name, topic)).collect();
     let found: Vec<_> = futures::stream::iter(reads).buffered(CONCURRENT_POINT_COUNT).try_collect().await?;
@@ -164,7 +164,7 @@ async fn list_bucket(source: &Source, topic: Option<&str>) -> Result<Listing, Fa
     }
     Err(match topic {
         Some(topic) if !names.is_empty() => {
-            Failure::new(format!("no recovery point in {} has the topic {topic}", source.0), "")
+            CommandError::new(format!("no recovery point in {} has the topic {topic}", source.0), "")
         }
         _ => points::not_found(source, &PointChoice::Latest),
     })
@@ -175,7 +175,7 @@ async fn read_point(
     source: &Source,
     name: &str,
     topic: Option<&str>,
-) -> Result<Option<Result<ShownPoint, Corruption>>, Failure> {
+) -> Result<Option<Result<ShownPoint, Corruption>>, CommandError> {
     let Some((_, stored)) = points::read(source, name).await? else { return Ok(None) };
     let (Ok(point), Some(topic)) = (&stored, topic) else {
         return Ok(Some(stored.map(ShownPoint::from_stored)));

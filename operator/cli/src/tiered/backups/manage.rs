@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::naming::parse_point;
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View};
 
 /// Keep a recovery point under a name, until it is unpinned. A restore accepts pin:NAME as its point.
@@ -73,30 +73,31 @@ pub(super) fn parse_pin(text: &str) -> Result<String, PinError> {
 }
 
 /// The failure of a ManageBackup request.
-pub(super) fn failure(error: ClientError) -> Failure {
+pub(super) fn failure(error: ClientError) -> CommandError {
     if matches!(error, ClientError::Unsupported { .. }) {
-        return Failure::new("this command needs brokers of Ottla 0.4.0 or later", "ottla status");
+        return CommandError::new("this command needs brokers of Ottla 0.4.0 or later", "ottla status");
     }
-    Failure::from(error).with_needed_right("this needs Alter on the cluster", "--operation Alter --cluster")
+    CommandError::from(error)
+        .with_needed_right("this needs Alter on the cluster", "--operation Alter --cluster")
 }
 
-pub(super) async fn pin(env: Machine, args: Pin) -> Outcome {
+pub(super) async fn pin(env: Machine, args: Pin) -> CommandResult {
     let client = args.connect.client(env)?;
     let point = client.pin_recovery_point(&args.point, &args.name).await.map_err(failure)?;
     print_pin(&args.name, &point, "Pinned", args.output)
 }
 
-pub(super) async fn unpin(env: Machine, args: Unpin) -> Outcome {
+pub(super) async fn unpin(env: Machine, args: Unpin) -> CommandResult {
     let client = args.connect.client(env)?;
     let pin = args.name.strip_prefix("pin:").unwrap_or(&args.name);
     let Some(point) = client.unpin_recovery_point(pin).await.map_err(failure)? else {
         let message = format!("the bucket has no pin {:?}; 'ottla backups list' shows the pins", args.name);
-        return Err(Failure::new(message, ""));
+        return Err(CommandError::new(message, ""));
     };
     print_pin(pin, &point, "Unpinned", args.output)
 }
 
-fn print_pin(pin: &str, point: &str, state: &str, output: OutputArgs) -> Outcome {
+fn print_pin(pin: &str, point: &str, state: &str, output: OutputArgs) -> CommandResult {
     let row = Row {
         name: pin.to_owned(),
         cells: [pin, point, state].map(str::to_owned).into(),
@@ -107,7 +108,7 @@ fn print_pin(pin: &str, point: &str, state: &str, output: OutputArgs) -> Outcome
     Ok(0)
 }
 
-pub(super) async fn release(env: Machine, args: Release) -> Outcome {
+pub(super) async fn release(env: Machine, args: Release) -> CommandResult {
     let client = args.connect.client(env)?;
     let released = client.release_retention(&args.topics).await.map_err(failure)?;
 

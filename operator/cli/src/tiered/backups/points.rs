@@ -4,7 +4,7 @@ use clap::Args;
 use remote::{Pins, PointChoice, PointContent, PointItem, PointTopic, RecoveryPoint, is_point_name, keys};
 
 use super::naming::parse_choice;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::output::OutputArgs;
 use crate::tiered::source::{Checked, Corruption, Source, SourceArgs};
 use crate::time::format_time;
@@ -25,7 +25,7 @@ pub(super) struct PointArgs {
 pub(super) type Stored = (String, Result<RecoveryPoint, Corruption>);
 
 /// The oldest first, including unfinished ones.
-pub(super) async fn names(source: &Source) -> Result<Vec<String>, Failure> {
+pub(super) async fn names(source: &Source) -> Result<Vec<String>, CommandError> {
     let mut names = source.list(keys::POINTS).await?.folders;
     names.retain(|name| is_point_name(name));
     names.sort_unstable();
@@ -33,7 +33,7 @@ pub(super) async fn names(source: &Source) -> Result<Vec<String>, Failure> {
 }
 
 /// `None` if the point is unfinished or being deleted.
-pub(super) async fn read(source: &Source, name: &str) -> Result<Option<Stored>, Failure> {
+pub(super) async fn read(source: &Source, name: &str) -> Result<Option<Stored>, CommandError> {
     Ok(match source.get(&keys::point_complete(name), |bytes| RecoveryPoint::decode(name, bytes)).await? {
         Err(Corruption { corruption: None, .. }) => None,
         found => Some((name.to_owned(), found)),
@@ -41,7 +41,7 @@ pub(super) async fn read(source: &Source, name: &str) -> Result<Option<Stored>, 
 }
 
 /// The name of the newest complete point, even if that is corrupt.
-pub(super) async fn newest_name(source: &Source) -> Result<Option<String>, Failure> {
+pub(super) async fn newest_name(source: &Source) -> Result<Option<String>, CommandError> {
     for name in names(source).await?.into_iter().rev() {
         if read(source, &name).await?.is_some() {
             return Ok(Some(name));
@@ -51,11 +51,11 @@ pub(super) async fn newest_name(source: &Source) -> Result<Option<String>, Failu
 }
 
 /// The point that a restore would choose.
-pub(super) async fn choose(source: &Source, choice: &PointChoice) -> Result<Stored, Failure> {
+pub(super) async fn choose(source: &Source, choice: &PointChoice) -> Result<Stored, CommandError> {
     let choice = &match choice {
         PointChoice::Pinned(_) => pins(source)
             .await?
-            .map_err(|corruption| Failure::new(corruption.to_string(), ""))?
+            .map_err(|corruption| CommandError::new(corruption.to_string(), ""))?
             .resolve(choice),
         _ => choice.clone(),
     };
@@ -73,12 +73,12 @@ pub(super) async fn choose(source: &Source, choice: &PointChoice) -> Result<Stor
     Err(not_found(source, choice))
 }
 
-pub(super) fn not_found(source: &Source, choice: &PointChoice) -> Failure {
+pub(super) fn not_found(source: &Source, choice: &PointChoice) -> CommandError {
     let advice = match choice {
         PointChoice::Latest => "check the URL and its prefix, and the cluster's 'ottla backups status'",
         _ => "'ottla backups list' shows those that it has",
     };
-    Failure::new(format!("{} has no {choice}; {advice}", source.0), "")
+    CommandError::new(format!("{} has no {choice}; {advice}", source.0), "")
 }
 
 /// The items in the intact parts of a section. The other parts are added to `corruption`.
@@ -86,7 +86,7 @@ pub(super) async fn items<T: PointItem>(
     source: &Source,
     point: &RecoveryPoint,
     corruption: &mut Vec<Corruption>,
-) -> Result<Vec<T>, Failure> {
+) -> Result<Vec<T>, CommandError> {
     let mut items = Vec::new();
     for index in 0..point.part_count(T::SECTION) {
         let key = keys::point_part(&point.name, T::SECTION, index);
@@ -99,9 +99,10 @@ pub(super) async fn items<T: PointItem>(
 }
 
 /// What is missing from a point that has expired meanwhile is no damage.
-pub(super) async fn require_kept(source: &Source, name: &str) -> Result<(), Failure> {
-    let expired =
-        || Failure::new(format!("recovery point {name} expired while it was read; choose a newer one"), "");
+pub(super) async fn require_kept(source: &Source, name: &str) -> Result<(), CommandError> {
+    let expired = || {
+        CommandError::new(format!("recovery point {name} expired while it was read; choose a newer one"), "")
+    };
     read(source, name).await?.map(drop).ok_or_else(expired)
 }
 

@@ -7,7 +7,7 @@ use model::TimestampMs;
 use serde_json::{Value, json};
 use wire::restore_topic_response::{PlannedPartition, TopicRestorePlan};
 
-use crate::failure::{DIFFERENT, Outcome, note};
+use crate::failure::{CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View, counted, join};
 use crate::size::format_bytes;
 use crate::time::format_time;
@@ -24,7 +24,7 @@ pub(super) struct Report {
     pub(super) refusal: Option<RemoteProblem>,
 }
 
-pub(super) fn print(report: &Report, output: OutputArgs) -> Outcome {
+pub(super) fn print(report: &Report, output: OutputArgs) -> CommandResult {
     let mut rows = Vec::new();
     let mut remarks = Vec::new();
     for topic in &report.topics {

@@ -13,7 +13,7 @@ use super::manage::failure;
 use super::naming::parse_point;
 use super::report::{self, Report};
 use crate::connect::Connect;
-use crate::failure::{Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::size::format_bytes;
 use crate::time::{format_time, parse_duration, read_option};
@@ -87,7 +87,7 @@ pub struct Restore {
     timeout: Duration,
 }
 
-pub(super) async fn run(env: Machine, args: Restore) -> Outcome {
+pub(super) async fn run(env: Machine, args: Restore) -> CommandResult {
     let until = args
         .until
         .as_deref()
@@ -137,9 +137,9 @@ fn parse_topic_id(text: &str) -> Result<Uuid, String> {
     id.ok_or_else(|| "use an id from 'ottla backups list --url URL --topic NAME'".to_owned())
 }
 
-async fn cancel(client: &Client<Machine>, topic: &str, output: OutputArgs) -> Outcome {
+async fn cancel(client: &Client<Machine>, topic: &str, output: OutputArgs) -> CommandResult {
     if !client.cancel_topic_restore(topic).await.map_err(failure)? {
-        return Err(Failure::new(
+        return Err(CommandError::new(
             format!("topic {topic} is not being restored, so nothing was cancelled"),
             STATUS,
         ));
@@ -162,10 +162,10 @@ async fn dry_run(
     request: &TopicRestore,
     until: Option<TimestampMs>,
     output: OutputArgs,
-) -> Outcome {
+) -> CommandResult {
     let (plan, refusal) = client.plan_topic_restore(request).await.map_err(failure)?;
     let Some(plan) = plan else {
-        return Err(refusal.map_or_else(|| Failure::new("the broker has sent no plan", STATUS), refused));
+        return Err(refusal.map_or_else(|| CommandError::new("the broker has sent no plan", STATUS), refused));
     };
 
     let report = Report {
@@ -179,12 +179,16 @@ async fn dry_run(
     report::print(&report, output)
 }
 
-fn refused(problem: RemoteProblem) -> Failure {
-    Failure::new(problem.message, "")
+fn refused(problem: RemoteProblem) -> CommandError {
+    CommandError::new(problem.message, "")
 }
 
 /// Returns the new topic's id.
-async fn begin(client: &Client<Machine>, request: &TopicRestore, timeout: Duration) -> Result<Uuid, Failure> {
+async fn begin(
+    client: &Client<Machine>,
+    request: &TopicRestore,
+    timeout: Duration,
+) -> Result<Uuid, CommandError> {
     let env = client.env();
     let started = env.now();
 
@@ -196,7 +200,7 @@ async fn begin(client: &Client<Machine>, request: &TopicRestore, timeout: Durati
             Err(problem) => return Err(refused(problem)),
         };
         if env.now().saturating_since(started) >= timeout {
-            return Err(Failure::timeout(
+            return Err(CommandError::timeout(
                 format!("the restore has not begun within {timeout:?}: {}", problem.message),
                 STATUS,
             ));
@@ -211,7 +215,11 @@ async fn begin(client: &Client<Machine>, request: &TopicRestore, timeout: Durati
 }
 
 /// Shows the progress until the restore is complete. That may take any time, but a fault may last only for the timeout.
-async fn watch(client: &Client<Machine>, id: Uuid, args: &Restore) -> Result<TopicRestoreState, Failure> {
+async fn watch(
+    client: &Client<Machine>,
+    id: Uuid,
+    args: &Restore,
+) -> Result<TopicRestoreState, CommandError> {
     let env = client.env();
     let mut healthy_at = env.now();
     let mut shown: Option<(String, Instant)> = None;
@@ -231,7 +239,7 @@ async fn watch(client: &Client<Machine>, id: Uuid, args: &Restore) -> Result<Top
                 state.fault().map(|fault| fault.message.clone())
             }
             Ok(None) => {
-                return Err(Failure::new("the restore was cancelled, or its topic was deleted", STATUS));
+                return Err(CommandError::new("the restore was cancelled, or its topic was deleted", STATUS));
             }
             Err(cause) => Some(cause),
         };
@@ -240,7 +248,7 @@ async fn watch(client: &Client<Machine>, id: Uuid, args: &Restore) -> Result<Top
             None => healthy_at = env.now(),
             Some(cause) if env.now().saturating_since(healthy_at) >= args.timeout => {
                 let message = format!("the restore is stalled, and the brokers keep trying: {cause}");
-                return Err(Failure::timeout(message, STATUS));
+                return Err(CommandError::timeout(message, STATUS));
             }
             Some(_) => {}
         }
@@ -260,7 +268,7 @@ async fn poll(client: &Client<Machine>) -> Result<Vec<TopicRestoreState>, String
     Ok(recovery.ok_or("no broker describes the backup")?.topic_restores)
 }
 
-fn print(state: &TopicRestoreState, output: OutputArgs) -> Result<(), Failure> {
+fn print(state: &TopicRestoreState, output: OutputArgs) -> Result<(), CommandError> {
     let row = Row {
         name: state.topic.clone(),
         cells: vec![

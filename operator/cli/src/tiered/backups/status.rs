@@ -7,7 +7,7 @@ use env::machine::Machine;
 use serde_json::json;
 
 use crate::connect::Connect;
-use crate::failure::{DIFFERENT, Outcome, note};
+use crate::failure::{CommandResult, DIFFERENT, note};
 use crate::output::{self, OutputArgs, Row, View, join};
 use crate::tiered::status::broker_problem;
 
@@ -23,7 +23,7 @@ pub struct Status {
     output: OutputArgs,
 }
 
-pub(super) async fn run(env: Machine, args: Status) -> Outcome {
+pub(super) async fn run(env: Machine, args: Status) -> CommandResult {
     let responses = args.connect.client(env)?.describe_remote_storage_of_all(RemoteSelection::None).await?;
     let recovery = Recovery::from_responses(responses.iter().flat_map(|(_, it)| it));
     let for_broker = responses.iter().find_map(|(id, it)| Some((id, broker_problem(it)?)));

@@ -7,7 +7,7 @@ use remote::{GroupOffset, Owner, PointContent, PointTopic, RecoveryPoint, SavedR
 use serde_json::{Value, json};
 
 use super::points::{self, PointArgs};
-use crate::failure::{DIFFERENT, Failure, Outcome, note};
+use crate::failure::{CommandError, CommandResult, DIFFERENT, note};
 use crate::output::{self, Row, View, join};
 use crate::size::format_bytes;
 use crate::tiered::source::{Corruption, Source};
@@ -39,7 +39,7 @@ struct Findings {
     later_corruption: Vec<Corruption>,
 }
 
-pub(super) async fn run(Verify { args }: Verify) -> Outcome {
+pub(super) async fn run(Verify { args }: Verify) -> CommandResult {
     let source = &args.source.open()?;
     let (name, point) = points::choose(source, &args.point).await?;
     let mut corruption = Vec::from_iter(source.get(keys::OWNER, Owner::decode).await?.err());
@@ -142,7 +142,7 @@ async fn check_topics(
     source: &Source,
     point: &RecoveryPoint,
     topics: &[PointTopic],
-) -> Result<Vec<Findings>, Failure> {
+) -> Result<Vec<Findings>, CommandError> {
     let mut checks = Vec::new();
     for topic in topics {
         checks.extend((0..topic.partitions.len()).map(|index| check(source, point.generation, topic, index)));
@@ -155,7 +155,7 @@ async fn check(
     generation: u32,
     topic: &PointTopic,
     index: usize,
-) -> Result<Findings, Failure> {
+) -> Result<Findings, CommandError> {
     let folder = keys::partition(topic.id, index as i32);
     let partition = &topic.partitions[index];
     let mut found = Findings { partition: format!("{}-{index}", topic.name), ..Findings::default() };
@@ -198,7 +198,7 @@ async fn check(
 }
 
 /// Returns the size of the intact objects' batches.
-async fn download(mut walk: Walk<'_>, corruption: &mut Vec<Corruption>) -> Result<u64, Failure> {
+async fn download(mut walk: Walk<'_>, corruption: &mut Vec<Corruption>) -> Result<u64, CommandError> {
     let mut size_bytes = 0;
     while let Some(outcome) = walk.next().await? {
         match outcome {

@@ -54,7 +54,7 @@ fn a_corrupt_batch_gets_no_new_crc_and_those_before_it_are_copied() {
     *corrupt.last_mut().unwrap() ^= 1;
     let batches = [batch(Compression::None, &[0, 1], 9), corrupt.into()];
     for converted in [keep(&batches, from(0), 4), renumber(&batches, from(0), 4, 1000, TargetLine::LOCAL)] {
-        assert!(matches!(converted.failure, Some(Failure::Unreadable(2, BatchError::Crc { .. }))));
+        assert!(matches!(converted.failure, Some(ConversionError::Unreadable(2, BatchError::Crc { .. }))));
         assert_eq!((converted.next, converted.pieces.len()), (2, 1));
     }
 }
@@ -80,7 +80,7 @@ fn a_large_batch_is_split_and_a_large_record_is_named() {
     let batches = [batch(Compression::None, &[0, 1, 2], 600), batch(Compression::None, &[3], 2000)];
     let converted = renumber(&batches, from(0), 4, 1000, TargetLine::LOCAL);
     assert_eq!(converted.pieces.iter().map(|(_, contents)| contents.next).collect::<Vec<_>>(), [1, 2, 3]);
-    assert!(matches!(converted.failure, Some(Failure::TooLarge { offset: 3, limit: 1000, .. })));
+    assert!(matches!(converted.failure, Some(ConversionError::TooLarge { offset: 3, limit: 1000, .. })));
     assert_eq!(converted.next, 3);
 }
 

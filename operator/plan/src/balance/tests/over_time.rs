@@ -35,11 +35,11 @@ impl Cluster {
         );
         let partitions =
             topic("t", 1000, &Vec::from_iter(assignment.iter().map(|it| &it[..replication_factor])));
-        let occasion = Occasion::Drift;
+        let trigger = Trigger::Drift;
         let strategy = RebalanceStrategy::Load;
         Cluster {
             counters: brokers.keys().map(|id| (*id, ClientTraffic::default())).collect(),
-            policy: Policy { brokers, occasion, strategy, traffic_bytes_per_day: 0 },
+            policy: Policy { brokers, trigger, strategy, traffic_bytes_per_day: 0 },
             observed: Observed { partitions, ..Observed::default() },
             balancer: Balancer::default(),
             step: 0,

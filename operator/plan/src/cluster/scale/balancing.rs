@@ -7,7 +7,7 @@ use model::{Instant, NodeId, VolumeSpace};
 
 use super::{desired_brokers, gains_brokers, loses_brokers, running_brokers};
 use crate::Reason;
-use crate::balance::{Balancer, Moves, Observed, Occasion, Partitions, Policy, TooFewBrokers};
+use crate::balance::{Balancer, Moves, Observed, Partitions, Policy, TooFewBrokers, Trigger};
 use crate::cluster::build::configuration::THROTTLES;
 use crate::cluster::names::{broker_pools, node_ids};
 use crate::cluster::{Facts, Problem};
@@ -97,21 +97,21 @@ fn has_begun(facts: &Facts) -> bool {
     is_reported(facts) && facts.configs.as_ref().is_none_or(|it| it.defaults.keys().any(is_throttle))
 }
 
-fn occasion(facts: &Facts, partitions: &Partitions) -> Occasion {
+fn trigger(facts: &Facts, partitions: &Partitions) -> Trigger {
     let is_empty = |id: NodeId| !partitions.values().any(|placed| placed.replicas.contains(&id));
     match facts.cluster.spec.rebalance.mode {
-        RebalanceMode::Off => Occasion::None,
-        _ if loses_brokers(facts) || gains_brokers(facts) => Occasion::Scaling,
+        RebalanceMode::Off => Trigger::None,
+        _ if loses_brokers(facts) || gains_brokers(facts) => Trigger::Scaling,
         RebalanceMode::OnScale if !is_reported(facts) && !desired_brokers(facts).any(is_empty) => {
-            Occasion::None
+            Trigger::None
         }
-        RebalanceMode::OnScale | RebalanceMode::Always => Occasion::Drift,
+        RebalanceMode::OnScale | RebalanceMode::Always => Trigger::Drift,
     }
 }
 
 /// Whether to balance replicas across brokers now, in addition to changing replication factors.
 pub fn rebalances(facts: &Facts, partitions: &Partitions) -> bool {
-    occasion(facts, partitions) != Occasion::None
+    trigger(facts, partitions) != Trigger::None
 }
 
 /// The reassignments to make. `is_rolling` says whether pods need a restart.
@@ -131,7 +131,7 @@ pub fn moves(
     }
     let policy = Policy {
         brokers,
-        occasion: occasion(facts, &observed.partitions),
+        trigger: trigger(facts, &observed.partitions),
         strategy: strategy(facts),
         traffic_bytes_per_day: facts
             .cluster

@@ -29,7 +29,7 @@ fn observe(
     second: i64,
     report: Option<&Report>,
     stored: Option<TopicState>,
-) -> Outcome {
+) -> LinkOutcome {
     let stored: Option<Stored> = stored.map(|state| [("orders".to_owned(), state)].into());
     let observed = Observed { report, stored: stored.as_ref(), has_workers: report.is_some(), problem: None };
     let outcome = link.outcome(&observed, Timestamp::from_second(second).unwrap());
@@ -40,7 +40,7 @@ fn observe(
 }
 
 /// The state, the reason, and the conditions that are true.
-fn summary(outcome: &Outcome) -> String {
+fn summary(outcome: &LinkOutcome) -> String {
     let conditions = outcome.status.conditions.iter().filter(|one| one.status == "True");
     let kinds: Vec<&str> = conditions.map(|one| one.kind.as_str()).collect();
     format!("{:?} {} {}", outcome.status.state.unwrap(), outcome.verdict.reason.as_str(), kinds.join("+"))

@@ -9,16 +9,16 @@ use std::collections::BTreeSet;
 use remote::{Owner, keys};
 
 use super::target::{Target, read_for_update};
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::tiered::backups::points;
 use crate::tiered::source::{Corruption, Source};
 
 /// The id of the run follows.
 const NAME_PREFIX: &str = "ottla backups copy, run ";
 
-pub(super) async fn claim(source: &Source, bucket: Source, run_id: u64) -> Result<Target, Failure> {
+pub(super) async fn claim(source: &Source, bucket: Source, run_id: u64) -> Result<Target, CommandError> {
     let source_owner = source.get(keys::OWNER, Owner::decode).await?.map_err(|corruption| {
-        Failure::new(
+        CommandError::new(
             format!("cannot copy {}: {corruption}; put it back from the store's versions", source.0),
             "",
         )
@@ -33,7 +33,7 @@ pub(super) async fn claim(source: &Source, bucket: Source, run_id: u64) -> Resul
     if let Some(reason) = refusal {
         let message =
             format!("cannot copy to {}: {reason}; give --to an empty prefix or directory", bucket.0);
-        return Err(Failure::new(message, ""));
+        return Err(CommandError::new(message, ""));
     }
 
     let owner = Owner { name: format!("{NAME_PREFIX}{run_id:016x}"), ..source_owner };
@@ -48,7 +48,7 @@ async fn refusal_for_owner(
     source_owner: &Owner,
     bucket: &Source,
     stored: &Owner,
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<String>, CommandError> {
     let cluster = format!("cluster {} in generation {}", stored.cluster_id.escape_debug(), stored.generation);
     if stored == source_owner {
         return Ok(Some("it is the source, or another tool's clone of it".to_owned()));
@@ -72,7 +72,7 @@ async fn refusal_for_owner(
 }
 
 /// The names of a bucket's points, and the ids of its topics. Both are random.
-async fn content(bucket: &Source) -> Result<BTreeSet<String>, Failure> {
+async fn content(bucket: &Source) -> Result<BTreeSet<String>, CommandError> {
     let mut names = BTreeSet::from_iter(points::names(bucket).await?);
     names.extend(bucket.topic_ids().await?.iter().map(ToString::to_string));
     Ok(names)

@@ -5,7 +5,7 @@ use remote::{Pins, keys};
 
 use super::target::{Target, read_for_update};
 use super::transfer::{Existing, corruption_in_copy};
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 use crate::tiered::backups::points;
 
 /// Removes the `unpinned`, and then adds the source's pins of the points that the copy has. Returns the problem if the
@@ -15,7 +15,7 @@ pub(super) async fn update(
     source_pins: &Pins,
     unpinned: &[String],
     existing: Existing,
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<String>, CommandError> {
     let (stored, condition) = read_for_update(&target.bucket, keys::PINS, Pins::decode).await?;
     let mut pins = match &stored {
         Ok(pins) => pins.clone(),

@@ -14,7 +14,7 @@ use remote::{
 
 use super::target::Target;
 use super::transfer::corruption_in_copy;
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::tiered::backups::points;
 use crate::tiered::source::Corruption;
 
@@ -33,7 +33,7 @@ pub(super) async fn delete_points(
     target: &Target,
     cutoff: TimestampMs,
     selected: &BTreeSet<String>,
-) -> Result<Vec<String>, Failure> {
+) -> Result<Vec<String>, CommandError> {
     let pins = read_pins(target).await?;
     let Some(newest) = points::newest_name(&target.bucket).await? else { return Ok(Vec::new()) };
     let first_kept = newest.min(point_name(cutoff, None, 0));
@@ -56,7 +56,7 @@ pub(super) async fn delete_points(
 }
 
 /// Returns how many objects it has deleted. The damage that it finds is added to `problems`.
-pub(super) async fn sweep(target: &Target, problems: &mut Vec<String>) -> Result<usize, Failure> {
+pub(super) async fn sweep(target: &Target, problems: &mut Vec<String>) -> Result<usize, CommandError> {
     let mut partitions: Vec<PartitionId> = Vec::new();
     for id in target.bucket.topic_ids().await? {
         let folders = target.bucket.list(&keys::topic(id)).await?.folders;
@@ -83,17 +83,17 @@ pub(super) async fn sweep(target: &Target, problems: &mut Vec<String>) -> Result
     Ok(deleted_count)
 }
 
-async fn read_pins(target: &Target) -> Result<Pins, Failure> {
+async fn read_pins(target: &Target) -> Result<Pins, CommandError> {
     points::pins(&target.bucket)
         .await?
-        .map_err(|corruption| Failure::new(corruption_in_copy(target, &corruption), ""))
+        .map_err(|corruption| CommandError::new(corruption_in_copy(target, &corruption), ""))
 }
 
 async fn read_remaining(
     target: &Target,
     partitions: &[PartitionId],
     corruption: &mut Vec<Corruption>,
-) -> Result<Remaining, Failure> {
+) -> Result<Remaining, CommandError> {
     let pins = read_pins(target).await?;
     let mut remaining = Remaining { points: KeptPoints::new(partitions.to_vec()), topics: BTreeSet::new() };
 
@@ -126,7 +126,7 @@ async fn sweep_folder(
     target: &Target,
     partition: PartitionId,
     remaining: &Remaining,
-) -> Result<(usize, Vec<Corruption>), Failure> {
+) -> Result<(usize, Vec<Corruption>), CommandError> {
     let bucket = &target.bucket;
     let (topic, index) = partition;
     let folder = keys::partition(topic, index);

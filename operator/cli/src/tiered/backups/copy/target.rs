@@ -8,7 +8,7 @@ use env::{BucketErrorKind, PutCondition};
 use futures::future::try_join_all;
 use remote::{FormatError, Garbage, Owner, keys};
 
-use crate::failure::Failure;
+use crate::failure::CommandError;
 use crate::tiered::source::{Corruption, Source, checked, retrying};
 
 const HELP: &str = "ottla backups copy --help";
@@ -57,7 +57,7 @@ pub(super) struct Target {
 }
 
 impl TargetArgs {
-    pub(super) fn open(&self) -> Result<Source, Failure> {
+    pub(super) fn open(&self) -> Result<Source, CommandError> {
         let url = Some(crate::up::restore::bucket_url(&self.to)?);
         let implied = if self.to_credentials.is_some() { "file" } else { "environment" };
         let credentials_source = self.to_credentials_source.clone().or(Some(implied.to_owned()));
@@ -74,7 +74,8 @@ impl TargetArgs {
             (bucket::PROXY_CREDENTIALS, "--to-proxy-credentials", &self.to_proxy_credentials),
             (bucket::KMS_KEY, "--to-kms-key", &self.to_kms_key),
         ];
-        Source::open(&options, &|_| None, HELP)?.ok_or_else(|| Failure::usage("--to names no bucket", HELP))
+        Source::open(&options, &|_| None, HELP)?
+            .ok_or_else(|| CommandError::usage("--to names no bucket", HELP))
     }
 }
 
@@ -83,7 +84,7 @@ pub(super) async fn read_for_update<T>(
     bucket: &Source,
     key: &str,
     decode: fn(&[u8]) -> Result<T, FormatError>,
-) -> Result<(Result<T, Corruption>, PutCondition), Failure> {
+) -> Result<(Result<T, Corruption>, PutCondition), CommandError> {
     let (bytes, version) = bucket.request(key, || bucket.0.get(key)).await?.unzip();
     let condition = version.map_or(PutCondition::IfAbsent, PutCondition::IfMatch);
     Ok((checked(key, bytes.map(|bytes| decode(&bytes))), condition))
@@ -91,18 +92,23 @@ pub(super) async fn read_for_update<T>(
 
 impl Target {
     /// Fails if a restored cluster or a later run has claimed the copy.
-    pub(super) async fn confirm_claim(&self) -> Result<(), Failure> {
+    pub(super) async fn confirm_claim(&self) -> Result<(), CommandError> {
         match self.bucket.get(keys::OWNER, Owner::decode).await? {
             Ok(owner) if owner == self.owner => Ok(()),
             _ => Err(self.superseded()),
         }
     }
 
-    pub(super) async fn put(&self, key: &str, bytes: Bytes, condition: PutCondition) -> Result<(), Failure> {
+    pub(super) async fn put(
+        &self,
+        key: &str,
+        bytes: Bytes,
+        condition: PutCondition,
+    ) -> Result<(), CommandError> {
         let written = retrying(|| self.bucket.0.put(key, vec![bytes.clone()], condition.clone())).await;
         let Err(error) = written else { return Ok(()) };
         if error.kind != BucketErrorKind::ConditionFailed {
-            return Err(Failure::new(format!("cannot write {key} in {self}: {error}"), HELP));
+            return Err(CommandError::new(format!("cannot write {key} in {self}: {error}"), HELP));
         }
 
         // An earlier attempt may have succeeded without a response.
@@ -110,7 +116,7 @@ impl Target {
         if is_stored { Ok(()) } else { Err(self.superseded()) }
     }
 
-    pub(super) async fn delete_all(&self, garbage: &[Garbage]) -> Result<(), Failure> {
+    pub(super) async fn delete_all(&self, garbage: &[Garbage]) -> Result<(), CommandError> {
         for objects in garbage.chunks(CONCURRENT_DELETION_COUNT) {
             self.confirm_claim().await?;
             try_join_all(objects.iter().map(|object| self.delete(object.key()))).await?;
@@ -118,21 +124,21 @@ impl Target {
         Ok(())
     }
 
-    async fn delete(&self, key: &str) -> Result<(), Failure> {
+    async fn delete(&self, key: &str) -> Result<(), CommandError> {
         retrying(|| self.bucket.0.delete(key)).await.map_err(|error| {
             let message = format!(
                 "the points are copied, but --prune-older-than cannot delete {key} in {self}: {error}"
             );
-            Failure::new(message, HELP)
+            CommandError::new(message, HELP)
         })
     }
 
-    fn superseded(&self) -> Failure {
+    fn superseded(&self) -> CommandError {
         let message = format!(
             "stopped, because a restored cluster or another 'ottla backups copy' has begun to write to {self}; run \
              one copy at a time"
         );
-        Failure::new(message, "")
+        CommandError::new(message, "")
     }
 }
 

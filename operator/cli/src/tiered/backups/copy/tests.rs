@@ -14,12 +14,20 @@ use super::*;
 
 const TODAY: i64 = 100;
 
-async fn run(source: &TestBucket, target: &TestBucket, options: CopyOptions) -> Result<CopyReport, Failure> {
+async fn run(
+    source: &TestBucket,
+    target: &TestBucket,
+    options: CopyOptions,
+) -> Result<CopyReport, CommandError> {
     let prunes = options.prune_older_than.is_some();
     run_into(source, target.open(move |access, _| prunes || access != Access::Delete), options).await
 }
 
-async fn run_into(source: &TestBucket, target: Source, options: CopyOptions) -> Result<CopyReport, Failure> {
+async fn run_into(
+    source: &TestBucket,
+    target: Source,
+    options: CopyOptions,
+) -> Result<CopyReport, CommandError> {
     copy(&source.open(|access, _| access == Access::Read), target, &options, day(TODAY), 1).await
 }
 
@@ -36,7 +44,7 @@ fn keeping(day_count: u64) -> CopyOptions {
 }
 
 #[track_caller]
-fn assert_fails(result: Result<CopyReport, Failure>, part: &str) {
+fn assert_fails(result: Result<CopyReport, CommandError>, part: &str) {
     let message = result.unwrap_err().message;
     assert!(message.contains(part), "{message}");
 }

@@ -18,7 +18,7 @@ use remote::{
 };
 
 use super::target::{Target, read_for_update};
-use crate::failure::{Failure, note};
+use crate::failure::{CommandError, note};
 use crate::output::counted;
 use crate::tiered::backups::points;
 use crate::tiered::source::{Checked, Corruption, Source, checked};
@@ -102,12 +102,12 @@ impl<'a> Transfer<'a> {
         source: &'a Source,
         target: &'a Target,
         existing: Existing,
-    ) -> Result<Self, Failure> {
+    ) -> Result<Self, CommandError> {
         let newest = points::newest_name(&target.bucket).await?;
         Ok(Self { source, target, existing, newest, copied_logs: BTreeMap::new() })
     }
 
-    pub(super) async fn copy_point(&mut self, name: &str) -> Result<CopiedPoint, Failure> {
+    pub(super) async fn copy_point(&mut self, name: &str) -> Result<CopiedPoint, CommandError> {
         let key = keys::point_complete(name);
         let decode = |bytes: &[u8]| RecoveryPoint::decode(name, bytes);
 
@@ -137,16 +137,16 @@ impl<'a> Transfer<'a> {
     }
 
     /// A pinned point does not expire, so one without its `complete` is damaged.
-    async fn has_expired(&self, name: &str) -> Result<bool, Failure> {
+    async fn has_expired(&self, name: &str) -> Result<bool, CommandError> {
         let is_gone = points::read(self.source, name).await?.is_none();
         Ok(is_gone && !points::pins(self.source).await?.is_ok_and(|pins| pins.keeps(name)))
     }
 
-    async fn copy_objects(&mut self, point: &RecoveryPoint) -> Result<CopiedPoint, Failure> {
+    async fn copy_objects(&mut self, point: &RecoveryPoint) -> Result<CopiedPoint, CommandError> {
         note(&format!("copying recovery point {} to {}", point.name, self.target));
         if point.generation > self.target.owner.generation {
             let message = format!("another cluster has just taken {} over; copy it again", self.source.0);
-            return Err(Failure::new(message, ""));
+            return Err(CommandError::new(message, ""));
         }
         // A newer point must replace the heads, even those of idle partitions.
         if self.is_newest(point) {
@@ -193,7 +193,7 @@ impl<'a> Transfer<'a> {
         point: &RecoveryPoint,
         topics: &[PointTopic],
         total: &mut CopiedPoint,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), CommandError> {
         let mut positions = Vec::new();
         for (position, topic) in topics.iter().enumerate() {
             positions.extend((0..topic.partitions.len() as i32).map(|index| (position, index)));
@@ -215,7 +215,7 @@ impl<'a> Transfer<'a> {
         point: &RecoveryPoint,
         topic: &PointTopic,
         index: i32,
-    ) -> Result<CopiedPoint, Failure> {
+    ) -> Result<CopiedPoint, CommandError> {
         let partition = &topic.partitions[index as usize];
         if partition.saved().is_none_or(|log| self.copied_logs.get(&(topic.id, index)) == Some(log)) {
             return Ok(CopiedPoint::new(CopyState::Present));
@@ -236,7 +236,7 @@ impl<'a> Transfer<'a> {
     }
 
     /// An older point only adds the heads that are missing, such as those of deleted topics.
-    async fn write_head(&self, point: &RecoveryPoint, folder: &str, head: Head) -> Result<(), Failure> {
+    async fn write_head(&self, point: &RecoveryPoint, folder: &str, head: Head) -> Result<(), CommandError> {
         // Without this flag, a cluster that takes the copy over would delete objects that older points name.
         let head = Head { has_manifests: true, ..head };
 
@@ -252,7 +252,7 @@ impl<'a> Transfer<'a> {
         self.target.put(&key, bytes, condition).await
     }
 
-    async fn open_folder(&self, folder: String) -> Result<FolderTransfer<'_>, Failure> {
+    async fn open_folder(&self, folder: String) -> Result<FolderTransfer<'_>, CommandError> {
         let names = self.target.bucket.list(&folder).await?.objects;
         let listed = names.into_iter().map(|name| format!("{folder}{name}")).collect();
         Ok(FolderTransfer { transfer: self, folder, listed, copied: CopiedPoint::new(CopyState::Copied) })
@@ -264,7 +264,7 @@ impl FolderTransfer<'_> {
         &mut self,
         point: &RecoveryPoint,
         mut visit: impl FnMut(Vec<T>),
-    ) -> Result<(), Failure> {
+    ) -> Result<(), CommandError> {
         for index in 0..point.part_count(T::SECTION) {
             let key = keys::point_part(&point.name, T::SECTION, index);
             if let Some(items) = self.copy(&key, None, |bytes| point.decode_part(index, bytes)).await? {
@@ -275,7 +275,7 @@ impl FolderTransfer<'_> {
     }
 
     /// Copies a partition's manifest and all that it names. Returns the manifest, if it has one that is intact.
-    async fn copy_log(&mut self, partition: &PointPartition) -> Result<Option<Head>, Failure> {
+    async fn copy_log(&mut self, partition: &PointPartition) -> Result<Option<Head>, CommandError> {
         let Some(key) = partition.manifest().map(|name| name.key(&self.folder)) else { return Ok(None) };
         let Some(manifest) = self.copy(&key, None, |bytes| partition.decode_manifest(bytes)).await? else {
             return Ok(None);
@@ -291,7 +291,7 @@ impl FolderTransfer<'_> {
         Ok(Some(manifest))
     }
 
-    async fn copy_records(&mut self, entries: &[Entry]) -> Result<(), Failure> {
+    async fn copy_records(&mut self, entries: &[Entry]) -> Result<(), CommandError> {
         for entry in entries {
             let key = entry.data_key(&self.folder);
             if self.transfer.existing == Existing::Repair || !self.listed.contains(&key) {
@@ -307,7 +307,7 @@ impl FolderTransfer<'_> {
         key: &str,
         data_entry: Option<&Entry>,
         decode: impl Fn(&Bytes) -> Result<T, FormatError>,
-    ) -> Result<Option<T>, Failure> {
+    ) -> Result<Option<T>, CommandError> {
         let Transfer { source, target, existing, .. } = *self.transfer;
 
         if self.listed.contains(key) {
