@@ -23,6 +23,7 @@ fn main() -> ExitCode {
         ["fill", file, mib] => fill(file, mib),
         _ => Err("pause | serve JOURNAL | ask HOST | read FILE | fill FILE MIB".into()),
     };
+
     match done {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

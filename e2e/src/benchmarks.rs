@@ -123,12 +123,14 @@ fn measure(context: &Context, case: &Case, kinds: &[Kind], report: &mut Report) 
     let scale = report.scale();
     let rounds = scale.rounds_of(case);
     build_programs(context)?;
+
     for round in 0..rounds {
         // Alternate the order, so that drift in the machine's speed affects both brokers equally.
         let mut order = kinds.to_vec();
         if round % 2 == 1 {
             order.reverse();
         }
+
         for kind in order {
             let started = Instant::now();
             let readings = (case.run)(context, kind, scale)?;
@@ -136,6 +138,7 @@ fn measure(context: &Context, case: &Case, kinds: &[Kind], report: &mut Report) 
                 println!("  {} does not run on {kind} at this load", case.name);
                 continue;
             }
+
             let has_both = readings.iter().any(|reading| reading.kind.is_some());
             for reading in readings {
                 if reading.is_limit {
@@ -144,6 +147,7 @@ fn measure(context: &Context, case: &Case, kinds: &[Kind], report: &mut Report) 
                     report.add(case, reading.metric, reading.kind.unwrap_or(kind), reading.value)
                 }
             }
+
             let seconds = started.elapsed().as_secs_f64();
             println!("  {} {kind:<6} round {} of {rounds}: {seconds:.1} s", case.name, round + 1);
             if has_both {

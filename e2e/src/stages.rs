@@ -181,6 +181,7 @@ pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
             not_run.push(format!("{}: {missing}", stage.name));
             continue;
         };
+
         let tally = tally_of(stage, result);
         let took = started.elapsed().as_secs_f64();
         let word = if tally.failed == 0 { "ok" } else { "FAILED" };
@@ -188,9 +189,11 @@ pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
         if tally.failed > 0 {
             failed.push(stage.name);
         }
+
         times.push(format!("{} {took:.0}", stage.name));
         sum += tally;
     }
+
     println!("\ntotal {:.0} s ({})", started.elapsed().as_secs_f64(), times.join(", "));
     if !not_run.is_empty() {
         println!("stages not run:");
@@ -203,6 +206,7 @@ pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
     if sum.count() == 0 {
         println!("none of the selected stages can run on this machine, so this run fails");
     }
+
     println!("{} passed, {} failed", sum.passed, sum.failed);
     sum.failed == 0 && sum.passed > 0
 }
@@ -245,6 +249,7 @@ mod tests {
         assert_eq!(selected(&["fmt"], true), ["fmt"]);
         assert!(select(&["fzz".to_owned()], false, &[]).is_err());
         assert!(select(&[], false, &["tset".to_owned()]).is_err());
+
         let rest = select(&[], false, &["test".to_owned()]).unwrap();
         assert!(
             rest.len() == selected(&[], false).len() - 1 && rest.iter().all(|stage| stage.name != "test")

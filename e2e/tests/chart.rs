@@ -29,6 +29,7 @@ fn crds_are_up_to_date() {
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         let text = fs::read_to_string(&path).unwrap();
         assert!(!text.contains("{{"), "{name} would be changed by Helm");
+
         let metadata = "\nmetadata:\n";
         assert_eq!(text.matches(metadata).count(), 1, "{name} must contain one CRD");
         let kept = text.replace(metadata, "\nmetadata:\n  annotations:\n    helm.sh/resource-policy: keep\n");
@@ -39,6 +40,7 @@ fn crds_are_up_to_date() {
         ensure_fresh(&templates.join(&name), &template);
         expected.insert(name);
     }
+
     let all = fs::read_dir(templates).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
     let found: BTreeSet<String> = all.filter(|name| name.starts_with("crd-")).collect();
     assert_eq!(found, expected);
@@ -111,6 +113,7 @@ fn the_operator_has_least_privilege() {
         for verb in ["escalate", "bind", "impersonate", "deletecollection"] {
             assert!(!verbs.iter().any(|known| known == verb), "{verb} {resources:?}");
         }
+
         assert!(!api_groups.iter().any(|group| group == "rbac.authorization.k8s.io"), "{resources:?}");
         for resource in resources {
             let subresource = resource.split_once('/').map_or("status", |(_, name)| name);

@@ -104,6 +104,7 @@ impl Bucket for Cloud {
                     PutMode::Update(UpdateVersion { e_tag: Some(tag.clone()), version: Some(tag) })
                 }
             };
+
             let store = self.store().await?;
             let written =
                 store.put(&self.settings, &self.path(key)?, parts.into_iter().collect(), mode).await;
@@ -152,11 +153,13 @@ impl Bucket for Cloud {
                 page_token: page.map(str::to_owned),
                 ..Default::default()
             };
+
             let listed = store
                 .objects
                 .list_paginated(Some(&prefix), options)
                 .await
                 .map_err(|error| store.explain(&error))?;
+
             // Some tools store an object for the folder itself.
             let name = |path: &Path| path.as_ref().strip_prefix(&prefix).map(str::to_owned);
             Ok(Listing {

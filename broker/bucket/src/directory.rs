@@ -85,6 +85,7 @@ impl Directory {
                 outcome.map_err(|kind| BucketError::new(kind, error.to_string()))
             })
         };
+
         BucketFuture::new(|progress| async {
             blocking::run(|| attempt(progress))
                 .await
@@ -159,11 +160,13 @@ fn write(
     let partial = root.join(PARTIAL);
     let folder = path.parent().unwrap_or(root);
     fs::create_dir(&partial).or_else(|error| if partial.is_dir() { Ok(()) } else { Err(error) })?;
+
     let mut file = tempfile::Builder::new().make_in(partial, |path| File::create_new(path))?;
     for chunk in parts.iter().flat_map(|part| part.chunks(CHUNK_BYTES)) {
         file.write_all(chunk)?;
         progress.advance();
     }
+
     file.as_file().sync_all()?;
     let written = version(file.as_file())?;
     let lock = lock(root)?;
@@ -175,10 +178,12 @@ fn write(
     if !holds {
         return Err(io::Error::new(ErrorKind::AlreadyExists, "another write came first"));
     }
+
     let is_new = !folder.is_dir();
     if is_new {
         fs::create_dir_all(folder)?;
     }
+
     file.persist(path)?;
     drop(lock);
     folder
@@ -231,6 +236,7 @@ fn list(folder: &Path, after: &str) -> io::Result<Listing> {
             has_more |= names.len() > PAGE_NAME_COUNT && names.pop_last().is_some();
         }
     }
+
     let mut listing =
         Listing { next_page: names.keys().next_back().filter(|_| has_more).cloned(), ..Listing::default() };
     for (name, is_folder) in names {

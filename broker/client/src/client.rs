@@ -142,6 +142,7 @@ impl<E: Env> Client<E> {
         {
             return Ok(Arc::clone(topic));
         }
+
         let mut attempts = self.attempts("Metadata");
         loop {
             match attempts.run(self.env(), Route::Any, pin!(self.fetch_topic(name))).await {
@@ -175,6 +176,7 @@ impl<E: Env> Client<E> {
         if matches!(topics, Topics::None) && self.inner.metadata.lock().version > seen {
             return Ok(Vec::new());
         }
+
         let connection = self.any_broker().await?;
         let version = connection.version_of::<MetadataRequest>(i16::MAX)?;
         let request = MetadataRequest {
@@ -196,15 +198,18 @@ impl<E: Env> Client<E> {
             allow_auto_topic_creation: self.config().auto_create_topics,
             ..Default::default()
         };
+
         // Before version 4 the broker's own setting decides about creating topics.
         let request = if version < 4 {
             MetadataRequest { allow_auto_topic_creation: true, ..request }
         } else {
             request
         };
+
         let now = self.env().now();
         let response = connection.request_at(&request, version, self.config().request_timeout).await?;
         ClientError::check(|| "cluster metadata".to_owned(), response.error_code, None)?;
+
         let errors = response
             .topics
             .iter()
@@ -213,10 +218,12 @@ impl<E: Env> Client<E> {
                 ClientError::check(subject, topic.error_code, None).err()
             })
             .collect();
+
         let complete = matches!(topics, Topics::All);
         let mut cached = self.inner.metadata.lock();
         cached.metadata = Arc::new(cached.metadata.merged(response, complete, self.config(), now));
         cached.version += 1;
+
         let alive: BTreeSet<NodeId> = cached.metadata.brokers.keys().copied().collect();
         drop(cached);
         self.inner.pool.retain_nodes(&alive);
@@ -259,6 +266,7 @@ impl<E: Env> Client<E> {
             let connected = env::first_success(candidates, || self.env().sleep(stagger)).await;
             return connected.map_err(|mut errors| errors.pop().unwrap_or_else(no_broker));
         }
+
         for offset in 0..known.len() {
             let broker = known[(start + offset) % known.len()];
             match self.inner.pool.node(broker, Lane::Shared).await {
@@ -266,6 +274,7 @@ impl<E: Env> Client<E> {
                 Err(error) => tracing::debug!(%error, "failed to connect to a broker; trying the next one"),
             }
         }
+
         let mut last = None;
         for (host, port) in &self.inner.bootstrap {
             match self.inner.pool.bootstrap(host, *port).await {
@@ -284,6 +293,7 @@ impl<E: Env> Client<E> {
         if !self.metadata().brokers.contains_key(&id) {
             self.fetch_metadata(&Topics::None).await?;
         }
+
         let metadata = self.metadata();
         let broker = metadata
             .brokers

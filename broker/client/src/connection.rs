@@ -148,6 +148,7 @@ impl<E: Env> Connection<E> {
             Some(_) => "ApiVersions or the SASL login",
             None => "ApiVersions",
         };
+
         let timed_out = || ClientError::Connect {
             address: address.to_string(),
             reason: if is_accepted.load(Ordering::Relaxed) {
@@ -185,6 +186,7 @@ impl<E: Env> Connection<E> {
             },
         })?;
         is_accepted.store(true, Ordering::Relaxed);
+
         let (reader, writer) = conn.split();
         let in_flight_max = config.in_flight_max.max(1);
         let (outgoing, to_write) = mpsc::channel(in_flight_max);
@@ -194,6 +196,7 @@ impl<E: Env> Connection<E> {
             "client-read",
             read_frames(env.clone(), Arc::clone(&shared), reader, config.response_bytes_max),
         );
+
         let mut handle = Handle {
             env: env.clone(),
             shared,
@@ -201,6 +204,7 @@ impl<E: Env> Connection<E> {
             versions: ApiVersions::default(),
         };
         handle.versions = versions::negotiate(&handle).await?;
+
         let handle = Arc::new(handle);
         if let Some(login) = &config.sasl {
             sasl::start_session(&handle, login, config).await?;

@@ -134,6 +134,7 @@ impl<E: Env> Consumer<E> {
         if self.commit_at.is_some_and(|time| time <= self.client.env().now()) {
             self.commit().await?;
         }
+
         let Some(member) = &self.member else { return Ok(self.fetcher.poll(limit).await) };
         let mut fetching = std::pin::pin!(self.fetcher.poll(limit));
         let mut unstable = std::pin::pin!(member.unstable());
@@ -165,6 +166,7 @@ impl<E: Env> Consumer<E> {
             Some(member) if !self.stored.is_empty() => member.commit(&self.stored).await,
             _ => Vec::new(),
         };
+
         // Only after the response, so that closing still commits what a cancelled poll did not.
         self.stored.clear();
         for (partition, outcome) in outcomes {
@@ -206,16 +208,19 @@ impl<E: Env> Consumer<E> {
             Some(GroupStatus::Rebalancing) => self.commit().await?,
             Some(GroupStatus::Outside | GroupStatus::Lost(_)) => self.stored.clear(),
         }
+
         let assigned: Vec<TopicPartition> = self.fetcher.assigned().cloned().collect();
         for partition in &assigned {
             self.fetcher.unassign(partition);
         }
+
         let Some(member) = &mut self.member else { return Ok(()) };
         let assignment = member.join().await?;
         tracing::debug!(group = self.group_id, generation = assignment.generation, "joined the group");
         if assignment.partitions.is_empty() {
             return Ok(());
         }
+
         let committed = self.client.fetch_offsets(&self.group_id, Some(&assignment.partitions)).await?;
         for partition in assignment.partitions {
             match committed.get(&partition) {

@@ -208,6 +208,7 @@ impl<E: Env> Fetcher<E> {
                 self.find_leaders(leaderless, &mut fetched).await;
                 self.send_fetches();
             }
+
             if fetched.is_empty() {
                 let completed = match self.ready.pop_front() {
                     Some(completed) => Some(completed),
@@ -217,6 +218,7 @@ impl<E: Env> Fetcher<E> {
                     self.on_completed(completed, &mut fetched);
                 }
             }
+
             if !fetched.is_empty() {
                 // Prefetch while the caller processes the records. Nothing may wait from here on: the positions have
                 // advanced, so a cancelled poll would lose records.
@@ -226,6 +228,7 @@ impl<E: Env> Fetcher<E> {
                 }
                 return fetched;
             }
+
             if env.now() >= deadline {
                 return fetched;
             }
@@ -261,6 +264,7 @@ impl<E: Env> Fetcher<E> {
         if requested.is_empty() {
             return;
         }
+
         for (partition, outcome) in self.client.list_offsets(&requested, self.config.isolation).await {
             let backoff = now + self.client.config().retry_backoff_max;
             let Some(state) = self.partitions.get_mut(&partition) else { continue };
@@ -289,6 +293,7 @@ impl<E: Env> Fetcher<E> {
             if state.is_paused || state.not_before > now {
                 continue;
             }
+
             match self.client.metadata().leader(&partition.topic, partition.partition) {
                 Some((leader, _)) if self.busy.contains(&leader) => {}
                 Some((leader, epoch)) => {
@@ -297,6 +302,7 @@ impl<E: Env> Fetcher<E> {
                 None => leaderless.push(partition.clone()),
             }
         }
+
         for (node, partitions) in by_leader {
             self.busy.insert(node);
             self.in_flight.push(self.fetch(node, partitions));
@@ -310,6 +316,7 @@ impl<E: Env> Fetcher<E> {
         let not_before = began + self.client.config().retry_backoff_min;
         let mut topics: Vec<String> = leaderless.iter().map(|partition| partition.topic.clone()).collect();
         topics.dedup();
+
         let refreshed = self.client.fetch_topics(&topics).await;
         let metadata = self.client.metadata();
         for partition in leaderless {
@@ -318,6 +325,7 @@ impl<E: Env> Fetcher<E> {
             if known.is_some_and(|known| known.leader != NodeId::NONE) {
                 continue;
             }
+
             state.not_before = not_before;
             let times = (began, self.client.env().now());
             let limit = self.config.retry_timeout;
@@ -356,6 +364,7 @@ impl<E: Env> Fetcher<E> {
                 partition_max_bytes: config.partition_bytes_max,
                 ..Default::default()
             };
+
             match topics.last_mut().filter(|topic| topic.topic == partition.topic) {
                 Some(topic) => topic.partitions.push(desired),
                 None => {
@@ -367,6 +376,7 @@ impl<E: Env> Fetcher<E> {
                 }
             }
         }
+
         let version_max = if names.contains_key(&Uuid::ZERO) { NAMED_VERSION_MAX } else { i16::MAX };
         let completed = async move {
             let fetch = async {
@@ -385,6 +395,7 @@ impl<E: Env> Fetcher<E> {
                 ClientError::check(|| format!("fetch from broker {node}"), response.error_code, None)?;
                 Ok(response)
             };
+
             let began = client.env().now();
             let response = fetch.await;
             CompletedFetch {
@@ -395,6 +406,7 @@ impl<E: Env> Fetcher<E> {
                 elapsed: client.env().now().saturating_since(began),
             }
         };
+
         // Run the fetch in its own task, so that it progresses between polls. It may hold something that other calls wait
         // for, such as the metadata refresh lock.
         let (sender, receiver) = oneshot::channel();
@@ -450,17 +462,21 @@ impl<E: Env> Fetcher<E> {
             let epoch = data.current_leader.leader_epoch;
             self.client.update_leader(&partition.topic, partition.partition, leader, LeaderEpoch(epoch));
         }
+
         if data.error_code != 0 {
             let error = ClientError::broker(format!("partition {partition}"), data.error_code);
             return self.on_error(partition, error, fetched);
         }
+
         let Some(state) = self.partitions.get_mut(&partition) else { return };
         state.high_watermark = Some(Offset(data.high_watermark));
         state.failing = None;
+
         let bytes = data.records.as_ref().and_then(|records| records.as_bytes()).cloned().unwrap_or_default();
         if bytes.is_empty() {
             return;
         }
+
         let next = match next_offset(&bytes, self.config.check_crcs) {
             Ok(Some(next)) => next,
             Ok(None) => {
@@ -475,6 +491,7 @@ impl<E: Env> Fetcher<E> {
             }
         };
         state.position = Position::At(next.max(requested));
+
         let aborted = match self.config.isolation {
             IsolationLevel::ReadUncommitted => Vec::new(),
             IsolationLevel::ReadCommitted => {
@@ -522,10 +539,12 @@ impl<E: Env> Fetcher<E> {
             state.position = Position::Unresolved(reset);
             return;
         }
+
         state.not_before = now + if class == RetryClass::Never { max } else { min };
         if class == RetryClass::AfterRefresh {
             self.client.invalidate_leader(&partition);
         }
+
         // Not the send time, because the response may have waited long for the caller to poll.
         let began = Instant::from_origin(now.since_origin().saturating_sub(elapsed));
         let error = match class {

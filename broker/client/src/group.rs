@@ -141,6 +141,7 @@ impl<E: Env> GroupMember<E> {
         if matches!(self.status(), GroupStatus::Lost(_)) {
             self.generation = -1;
         }
+
         let limit = self.config.rebalance_timeout + self.client.config().deadline;
         let mut attempts = self.client.attempts_within("JoinGroup", limit);
         loop {
@@ -190,15 +191,18 @@ impl<E: Env> GroupMember<E> {
             protocols: protocols.clone(),
             reason: None,
         };
+
         // The coordinator responds only when all members have joined.
         let limit = self.config.rebalance_timeout + self.client.config().request_timeout;
         let joined = self.client.call_once(self.route(), i16::MAX, build, limit).await?;
         if joined.error_code == ErrorCode::MemberIdRequired.code() {
             self.member_id = joined.member_id.clone();
         }
+
         ClientError::check(|| self.subject(), joined.error_code, None)?;
         self.member_id = joined.member_id.clone();
         self.generation = joined.generation_id;
+
         let assignments = if joined.leader == joined.member_id && !joined.skip_assignment {
             self.assign(&joined).await?
         } else {
@@ -225,12 +229,14 @@ impl<E: Env> GroupMember<E> {
             let instance_id = member.group_instance_id.clone();
             members.push(Subscriber { member_id, instance_id, topics });
         }
+
         let topics: Vec<String> = counts.keys().cloned().collect();
         self.client.fetch_topics(&topics).await?;
         let metadata = self.client.metadata();
         for (topic, count) in &mut counts {
             *count = metadata.topics.get(topic).map_or(0, |topic| topic.partitions.len() as i32);
         }
+
         let assigned = assignor.assign(members, &counts);
         let assignment = |(member_id, partitions): (String, Vec<TopicPartition>)| {
             let assignment = protocol::encode_assignment(&partitions)?;
@@ -280,6 +286,7 @@ impl<E: Env> GroupMember<E> {
         if self.member_id.is_empty() || self.config.instance_id.is_some() {
             return Ok(());
         }
+
         let build = |version: i16| match version {
             0..=2 => LeaveGroupRequest {
                 group_id: self.config.group_id.clone(),
@@ -292,6 +299,7 @@ impl<E: Env> GroupMember<E> {
                 ..Default::default()
             },
         };
+
         let limit = self.client.config().request_timeout;
         let response = self.client.call_once(self.route(), i16::MAX, build, limit).await?;
         let code = response.members.first().map_or(response.error_code, |member| member.error_code);
@@ -358,6 +366,7 @@ impl<E: Env> Heartbeats<E> {
                 last_success = env.now();
                 continue;
             };
+
             let ended = match error.code() {
                 Some(ErrorCode::RebalanceInProgress) => Some(GroupStatus::Rebalancing),
                 Some(
@@ -372,6 +381,7 @@ impl<E: Env> Heartbeats<E> {
                 self.status.send_replace(ended);
                 return;
             }
+
             tracing::debug!(group = self.config.group_id, %error, "heartbeat failed; retrying");
             self.client.invalidate_coordinator(&self.config.group_id);
         }

@@ -108,6 +108,7 @@ impl Metadata {
                 }
             }
         }
+
         while topics.len() > config.metadata_topics_max {
             let oldest =
                 topics.iter().min_by_key(|(_, topic)| topic.fetched_at).map(|(name, _)| name.clone());
@@ -115,6 +116,7 @@ impl Metadata {
                 topics.remove(&name);
             }
         }
+
         Metadata {
             cluster_id: response.cluster_id.or_else(|| self.cluster_id.clone()),
             controller_id: (response.controller_id >= 0).then_some(NodeId(response.controller_id)),
@@ -192,6 +194,7 @@ impl Topic {
             })
             .collect();
         partitions.sort_by_key(|partition| partition.index);
+
         // Partitions are looked up by position, so those after a gap in the indexes cannot be used.
         let contiguous =
             partitions.iter().enumerate().take_while(|(index, p)| p.index.0 as usize == *index).count();
@@ -251,6 +254,7 @@ mod tests {
             };
             responses.iter().fold(Metadata::default(), merge).leader("t", PartitionIndex(0)).unwrap()
         };
+
         let topic = Uuid([1; 16]);
         let other = Uuid([2; 16]);
         assert_eq!(

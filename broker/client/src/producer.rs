@@ -190,6 +190,7 @@ impl<E: Env> Producer<E> {
             backoff_min: client.config().retry_backoff_min,
             backoff_max: client.config().retry_backoff_max,
         };
+
         let state = State {
             accumulator: Accumulator::new(accumulator_config),
             sticky: StickyPartitioner::default(),
@@ -214,10 +215,12 @@ impl<E: Env> Producer<E> {
                 "the record has {size_bytes} bytes, which exceeds the limit of {max}"
             )));
         }
+
         let topic = shared.client.topic(&record.topic).await?;
         if topic.partitions.is_empty() {
             return Err(ClientError::NotAvailable(format!("topic {} has no partitions", record.topic)));
         }
+
         if let Some(requested) = record.partition.filter(|requested| topic.partition(*requested).is_none()) {
             let count = topic.partitions.len();
             return Err(ClientError::Invalid(format!(
@@ -225,10 +228,12 @@ impl<E: Env> Producer<E> {
                 record.topic
             )));
         }
+
         let reserved_bytes = size_bytes.min(shared.config.buffer_bytes_max);
         let permits = u32::try_from(reserved_bytes).unwrap_or(u32::MAX);
         let free_bytes = shared.free_bytes.acquire_many(permits).await.map_err(|_| ClientError::ShutDown)?;
         free_bytes.forget();
+
         let env = shared.client.env();
         let timestamp = record.timestamp.unwrap_or_else(|| env.wall_clock());
         let mut state = shared.state.lock();
@@ -240,6 +245,7 @@ impl<E: Env> Producer<E> {
                 state.sticky.partition(&topic, size_bytes, switch_bytes, || env.random_u64())
             }
         };
+
         let partition = TopicPartition::new(topic.name.clone(), index);
         let (result, index, wake) =
             state.accumulator.append(&partition, &record, timestamp, reserved_bytes, env.now());
@@ -247,6 +253,7 @@ impl<E: Env> Producer<E> {
         if wake {
             shared.wake.notify_one();
         }
+
         Ok(Delivery { partition, index, timestamp, result })
     }
 

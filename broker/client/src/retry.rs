@@ -110,6 +110,7 @@ impl Attempts {
         if self.is_final(env, &error) {
             return Err(error);
         }
+
         let wait = backoff(self.backoff_min, self.backoff_max, self.count, env.random_u64());
         self.count += 1;
         if env.now() + wait >= self.deadline {
@@ -119,6 +120,7 @@ impl Attempts {
                 last: Box::new(error),
             });
         }
+
         tracing::debug!(call = self.what, attempt = self.count, %error, ?wait, "call failed; retrying");
         *self.last_retried.lock() = Some(error.clone());
         self.previous = Some(error);
@@ -151,6 +153,7 @@ mod tests {
                 LastRetried::default(),
                 Box::new(|| false),
             );
+
             let route = Route::Coordinator("g", crate::Lane::Shared);
             let error =
                 attempts.run::<_, ()>(&env, route, std::pin::pin!(std::future::pending())).await.unwrap_err();

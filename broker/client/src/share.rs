@@ -81,12 +81,14 @@ impl<E: Env> ShareConsumer<E> {
         for leader in unused {
             self.close_session(leader).await;
         }
+
         let count = by_leader.len();
         let next = by_leader.keys().find(|id| **id > self.leader).or(by_leader.keys().next()).copied();
         let Some((leader, partitions)) = next.and_then(|id| by_leader.remove_entry(&id)) else {
             self.client.env().sleep(self.client.config().retry_backoff_min).await;
             return Ok(Vec::new());
         };
+
         self.leader = leader;
         // An idle leader must not delay a busy one.
         let wait = if self.empty_count < count { Duration::ZERO } else { WAIT_MAX / count as u32 };
@@ -96,12 +98,14 @@ impl<E: Env> ShareConsumer<E> {
         };
         let has_failed = !errors.is_empty();
         let has_recovered = !has_failed && partitions.keys().any(|key| self.failing.contains_key(key));
+
         for key in partitions.into_keys() {
             match errors.remove(&key) {
                 Some(error) => self.note_failure(key, error),
                 None => drop(self.failing.remove(&key)),
             }
         }
+
         self.empty_count =
             if acquired.is_empty() && !has_recovered { self.empty_count.saturating_add(1) } else { 0 };
         if has_failed && acquired.is_empty() {
@@ -171,12 +175,14 @@ impl<E: Env> ShareConsumer<E> {
                 });
             }
         }
+
         if !self.failing.is_empty() && now >= self.refresh_at {
             if let Err(error) = self.client.fetch_topics(&self.membership.topics).await {
                 tracing::debug!(%error, "failed to refresh metadata before a share fetch; retrying");
             }
             self.refresh_at = self.client.env().now() + WAIT_MAX;
         }
+
         let metadata = self.client.metadata();
         let mut by_leader = BTreeMap::<_, Partitions>::new();
         let topics = self.membership.topics.iter().filter_map(|name| metadata.topics.get(name));

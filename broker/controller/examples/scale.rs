@@ -56,6 +56,7 @@ impl Controller {
             };
             self.decide(|context, heartbeats| decide_broker_heartbeat(context, heartbeats, &request));
         }
+
         let mut left = failed.len();
         let mut record_count = 0;
         let mut times = Vec::new();
@@ -83,6 +84,7 @@ impl Controller {
             log_dirs: vec![Uuid((1000 + id as u128).to_le_bytes())],
             ..BrokerRegistrationRequest::default()
         };
+
         let (response, _) =
             self.decide(|context, heartbeats| decide_register_broker(context, heartbeats, "", &request));
         let request = BrokerHeartbeatRequest {

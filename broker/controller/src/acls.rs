@@ -79,6 +79,7 @@ pub fn decide_create_acls(
     if missing.len() > RECORDS_PER_REQUEST_MAX {
         return Decision::unchanged(failed_acl_creation(request, too_many("create")));
     }
+
     let mut records = Vec::new();
     let results = request.creations.iter().map(|creation| {
         let entry = AccessControlEntry {
@@ -90,6 +91,7 @@ pub fn decide_create_acls(
             operation: creation.operation,
             permission_type: creation.permission_type,
         };
+
         let outcome = validate(context, &acl_of(&entry));
         if outcome.is_ok() && missing.remove(&fields!(creation, resource_pattern_type)) {
             let AccessControlEntry {
@@ -101,6 +103,7 @@ pub fn decide_create_acls(
                 operation,
                 permission_type,
             } = entry;
+
             let id = Uuid::from_random(&mut *random);
             let record = AccessControlEntryRecord {
                 id,
@@ -114,6 +117,7 @@ pub fn decide_create_acls(
             };
             records.push((record.into(), 0));
         }
+
         let (error_code, error_message) = outcome_fields(outcome);
         AclCreationResult { error_code, error_message: Some(error_message.unwrap_or_default()) }
     });
@@ -143,6 +147,7 @@ pub fn decide_delete_acls(
     for (id, entry) in &context.image.acls {
         by_principal.entry(&entry.principal).or_default().push((*id, acl_of(entry)));
     }
+
     let mut removed = BTreeSet::new();
     let mut match_count = 0;
     let mut filter_results = Vec::with_capacity(request.filters.len());
@@ -151,6 +156,7 @@ pub fn decide_delete_acls(
             filter_results.push(failed_filter(ApiError::new(ErrorCode::InvalidRequest, UNKNOWN_FILTER)));
             continue;
         }
+
         let candidates: Vec<_> = match &filter.principal {
             Some(principal) => by_principal.get(principal.as_str()).into_iter().collect(),
             None => by_principal.values().collect(),
@@ -164,8 +170,10 @@ pub fn decide_delete_acls(
             removed.insert(*id);
             matching_acls.push(deleted(&context.image.acls[id]));
         }
+
         filter_results.push(DeleteAclsFilterResult { error_code: 0, error_message: None, matching_acls });
     }
+
     let records = removed.into_iter().map(|id| (RemoveAccessControlEntryRecord { id }.into(), 0)).collect();
     Decision { records, response: DeleteAclsResponse { filter_results, ..Default::default() } }
 }
@@ -203,6 +211,7 @@ pub fn describe_acls(image: &MetadataImage, request: &DescribeAclsRequest) -> De
     if filter.is_unknown() {
         return failed_acl_description(ApiError::new(ErrorCode::InvalidRequest, UNKNOWN_FILTER));
     }
+
     let mut by_pattern: BTreeMap<_, Vec<AclDescription>> = BTreeMap::new();
     let of_principal = |entry: &&AccessControlEntry| {
         filter.principal.as_ref().is_none_or(|principal| *principal == entry.principal)
@@ -217,6 +226,7 @@ pub fn describe_acls(image: &MetadataImage, request: &DescribeAclsRequest) -> De
             },
         );
     }
+
     let resources = by_pattern.into_iter().map(|((resource_type, name, pattern_type), acls)| {
         DescribeAclsResource { resource_type, resource_name: name.clone(), pattern_type, acls }
     });

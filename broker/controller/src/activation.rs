@@ -35,10 +35,12 @@ pub fn decide_activation(context: &Context<'_>, bootstrap: &[VersionedRecord]) -
         let reason = Some("the controller that began it is gone".to_owned());
         records.push((AbortTransactionRecord { reason }.into(), 0));
     }
+
     if context.image.features.metadata_version().is_none() {
         let name = Some("Bootstrap records".to_owned());
         records.push((BeginTransactionRecord { name }.into(), 0));
         records.extend_from_slice(bootstrap);
+
         let has_elr = |(record, _): &VersionedRecord| match record {
             MetadataRecord::FeatureLevel(record) => record.name == ELR_FEATURE && record.feature_level > 0,
             _ => false,
@@ -47,6 +49,7 @@ pub fn decide_activation(context: &Context<'_>, bootstrap: &[VersionedRecord]) -
         if bootstrap.iter().any(has_elr) && !has_isr_min {
             records.push(isr_min_default(context));
         }
+
         records.push((EndTransactionRecord::default().into(), 0));
     }
     Decision { records, response: () }

@@ -68,6 +68,7 @@ pub fn decide_incremental_alter_configs(
             resource.resource_name.clone(),
         )
     };
+
     let duplicates = find_duplicates(request.resources.iter().map(key));
     let mut records = Vec::new();
     let mut responses = Vec::new();
@@ -89,6 +90,7 @@ pub fn decide_incremental_alter_configs(
             }
             Ok(changes)
         };
+
         let outcome = check_not_duplicate(&duplicates, &target)
             .and_then(|()| alter(context, &target, &changes()?, false));
         let (error_code, error_message) = outcome_fields(outcome.map(|changed| records.extend(changed)));
@@ -99,9 +101,11 @@ pub fn decide_incremental_alter_configs(
             resource_name: resource.resource_name.clone(),
         });
     }
+
     if request.validate_only {
         records.clear();
     }
+
     Decision { records, response: IncrementalAlterConfigsResponse { responses, ..Default::default() } }
 }
 
@@ -116,6 +120,7 @@ pub fn decide_alter_configs(
             resource.resource_name.clone(),
         )
     };
+
     let duplicates = find_duplicates(request.resources.iter().map(key));
     let mut records = Vec::new();
     let mut responses = Vec::new();
@@ -133,12 +138,14 @@ pub fn decide_alter_configs(
             }
             Ok(changes)
         };
+
         let outcome = check_not_duplicate(&duplicates, &target).and_then(|()| match target.kind {
             ConfigResourceType::BrokerLogger => {
                 Err(invalid_request("logger levels can be changed only with IncrementalAlterConfigs"))
             }
             _ => alter(context, &target, &changes()?, true),
         });
+
         let (error_code, error_message) = outcome_fields(outcome.map(|changed| records.extend(changed)));
         responses.push(alter_configs_response::AlterConfigsResourceResponse {
             error_code,
@@ -147,9 +154,11 @@ pub fn decide_alter_configs(
             resource_name: resource.resource_name.clone(),
         });
     }
+
     if request.validate_only {
         records.clear();
     }
+
     Decision { records, response: AlterConfigsResponse { responses, ..Default::default() } }
 }
 
@@ -189,6 +198,7 @@ fn alter(
             "{name} is managed by mirror links; 'ottla mirror --help' shows how to make a topic writable"
         )));
     }
+
     let current: BTreeMap<String, String> =
         context.image.config(resource).into_iter().filter(|(name, _)| !is_mark(name)).collect();
     let mut new = if replaces { BTreeMap::new() } else { current.clone() };
@@ -198,6 +208,7 @@ fn alter(
         let resource_name = resource.name.clone();
         records.push((ConfigRecord { resource_type, resource_name, name: name.clone(), value }.into(), 0));
     };
+
     for (name, (operation, operand)) in changes {
         let before = current.get(name);
         let value = match operation {
@@ -213,6 +224,7 @@ fn alter(
                 Some(changed_list(key, before, *operation, operand))
             }
         };
+
         // Broker keys are written even if unchanged, because that makes a broker reload its files.
         if before != value.as_ref() || resource.kind == ConfigResourceType::Broker {
             push(name, value.clone());
@@ -222,13 +234,16 @@ fn alter(
             None => new.remove(name),
         };
     }
+
     if replaces {
         current.keys().filter(|name| !changes.contains_key(*name)).for_each(|name| push(name, None));
     }
+
     validate(context, resource, &new)?;
     if resource.kind == ConfigResourceType::Broker {
         tiering::check_default_change(&records, &context.configs()).map_err(invalid_request)?;
     }
+
     if context.has_elr() {
         let is_isr_min = |(record, _): &VersionedRecord| matches!(record, MetadataRecord::Config(record) if record.name == ISR_MIN);
         if records.iter().any(is_isr_min) {
@@ -279,6 +294,7 @@ fn validate(
                     "the topic name is empty; set defaults for all topics as broker configs",
                 ));
             }
+
             validate_topic_name(name)
                 .map_err(|error| ApiError::new(ErrorCode::InvalidTopicException, error.to_string()))?;
             validate_topic_configs(configs, &context.configs()).map_err(invalid_config)?;
@@ -317,6 +333,7 @@ fn validate_broker(
             ));
         }
     }
+
     let before = context.image.config(&ConfigResource::new(ConfigResourceType::Broker, name));
     for (config, value) in configs {
         // Unknown keys are accepted, because plugins may define their own.
@@ -327,16 +344,19 @@ fn validate_broker(
                 "{config} is read-only; change it in server.properties and restart the broker"
             )));
         }
+
         if !is_listener_key && BROKER_SECURITY_KEYS.contains(&key.name) {
             let message =
                 format!("{config} can be changed only for a listener: listener.name.<listener>.{config}");
             return Err(invalid_request(message));
         }
+
         if name.is_empty() && (is_listener_key || key.update == UpdateMode::PerBroker) {
             return Err(invalid_request(format!(
                 "{config} can be set only per broker, not as a cluster-wide default"
             )));
         }
+
         key.parse(value).map_err(|error| invalid_request(error.to_string()))?;
         validate_topic_default(config, value).map_err(invalid_request)?;
         // Unchanged values are not validated again: another node may have accepted them.

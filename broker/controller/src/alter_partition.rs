@@ -25,12 +25,14 @@ pub fn decide_alter_partition(
     if request.topics.is_empty() {
         return Decision::unchanged(AlterPartitionResponse::default());
     }
+
     if registered(context, leader, request.broker_epoch).is_none() {
         return Decision::unchanged(AlterPartitionResponse {
             error_code: ErrorCode::StaleBrokerEpoch.code(),
             ..Default::default()
         });
     }
+
     let mut records = Vec::new();
     let mut changed = BTreeSet::new();
     let topics = request.topics.iter().map(|topic| {
@@ -51,6 +53,7 @@ pub fn decide_alter_partition(
                     if partition.leader != leader {
                         return partition_error(requested, ErrorCode::NewLeaderElected);
                     }
+
                     PartitionData {
                         partition_index: requested.partition_index,
                         leader_id: partition.leader.0,
@@ -95,17 +98,20 @@ fn alter(
     {
         return Err(ErrorCode::NotController);
     }
+
     if requested.leader_epoch < partition.leader_epoch.0 {
         return Err(ErrorCode::FencedLeaderEpoch);
     }
     if partition.leader != leader {
         return Err(ErrorCode::InvalidRequest);
     }
+
     let is_stale = requested.partition_epoch < partition.partition_epoch;
     mistakes::inject!(StaleIsrChangeIsGranted => let is_stale = false);
     if is_stale {
         return Err(ErrorCode::InvalidUpdateVersion);
     }
+
     let with_epochs = requested.new_isr_with_epochs.iter().map(|state| (state.broker_id, state.broker_epoch));
     let without = requested.new_isr.iter().map(|id| (*id, -1));
     let proposed: Vec<(NodeId, i64)> =
@@ -114,12 +120,14 @@ fn alter(
     if isr.len() > partition.replicas.len() {
         return Err(ErrorCode::InvalidRequest);
     }
+
     let is_repeated = isr.iter().enumerate().any(|(position, id)| isr[..position].contains(id));
     // The leader hands over to a replica with a longer log.
     let hands_over = partition.is_comparing_logs()
         && requested.leader_recovery_state == LEADER_RECOVERING
         && isr.iter().all(|id| partition.last_known_elr.contains(id));
     let rules = TopicRules::for_topic(context, &topic.name);
+
     // A leader whose disk is full leaves the ISR to members that can commit records without it.
     let steps_down = partition.leader_recovery_state == LEADER_RECOVERED
         && isr.len() >= rules.isr_min.max(1)
@@ -130,12 +138,14 @@ fn alter(
     {
         return Err(ErrorCode::InvalidRequest);
     }
+
     match requested.leader_recovery_state {
         LEADER_RECOVERED => {}
         // A recovering leader cannot expand the ISR yet, and only an election starts a recovery.
         LEADER_RECOVERING if isr.len() == 1 && partition.leader_recovery_state == LEADER_RECOVERING => {}
         _ => return Err(ErrorCode::InvalidRequest),
     }
+
     let is_eligible = |(id, epoch): &(NodeId, i64)| {
         is_active(context, *id) && (*epoch < 0 || registered(context, *id, *epoch).is_some())
     };
@@ -144,6 +154,7 @@ fn alter(
     if !all_eligible {
         return Err(ErrorCode::IneligibleReplica);
     }
+
     let recovery_state = requested.leader_recovery_state;
     // A replica that has caught up on a replacement disk is assigned to that directory, so that it can lead.
     let moved = isr.iter().filter_map(|id| {
@@ -153,6 +164,7 @@ fn alter(
             _ => None,
         }
     });
+
     let moved = moved.collect();
     let target =
         PartitionTarget { isr, recovery_state, moved, ..PartitionTarget::from_registration(partition) };

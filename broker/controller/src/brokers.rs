@@ -163,6 +163,7 @@ fn check_log_dirs(
     if let Some(reserved) = unique.iter().find(|dir| dir.is_reserved()) {
         return reject(format!("{reserved} is reserved and cannot be the id of a log directory"));
     }
+
     let mut others = context.image.cluster.brokers.values().filter(|broker| broker.id != id);
     match others.find(|broker| broker.log_dirs.iter().any(|dir| unique.contains(dir))) {
         Some(other) => reject(format!("broker {} is registered with the same log directory", other.id)),
@@ -186,13 +187,16 @@ pub fn decide_broker_heartbeat(
             ..Default::default()
         });
     };
+
     let lost = offline_directory_records(context, broker, &request.offline_log_dirs);
     if lost.is_empty() {
         return advance_broker_state(context, heartbeats, id, request);
     }
+
     // The state change must see these records.
     let mut image = context.image.clone();
     lost.iter().for_each(|(record, _)| image.apply(record));
+
     let next_offset = context.next_offset.plus(lost.len() as i64);
     let rest =
         advance_broker_state(&Context { image: &image, next_offset, ..*context }, heartbeats, id, request);
@@ -279,6 +283,7 @@ pub fn decide_fence_stale_brokers(
             heartbeats.fence(id);
             continue;
         };
+
         let fencing = fencing_records(&context, broker);
         let first = records.len();
         records.extend(fencing);
@@ -286,6 +291,7 @@ pub fn decide_fence_stale_brokers(
         if records.len() >= FENCING_RECORD_COUNT_MAX {
             break;
         }
+
         records[first..].iter().for_each(|(record, _)| image.apply(record));
     }
     Decision { records, response: fenced }

@@ -46,6 +46,7 @@ pub fn decide_alter_client_quotas(
         let changes = entity_of(entry).and_then(|entity| changes(context.image, &entity, &entry.ops));
         entries.push(result(entry, changes.map(|changes| records.extend(changes))));
     }
+
     if records.len() > RECORDS_PER_REQUEST_MAX {
         let message =
             format!("one request can change at most {RECORDS_PER_REQUEST_MAX} quotas; split it into several");
@@ -54,9 +55,11 @@ pub fn decide_alter_client_quotas(
             ApiError::new(ErrorCode::PolicyViolation, message),
         ));
     }
+
     if request.validate_only {
         records.clear();
     }
+
     Decision { records, response: AlterClientQuotasResponse { entries, ..Default::default() } }
 }
 
@@ -90,11 +93,13 @@ fn entity_of(entry: &EntryData) -> Result<ClientQuotaEntity, ApiError> {
         if ![USER, CLIENT_ID, IP].contains(&entity_type) {
             return Err(invalid(format!("'{entity_type}' is not an entity type; use user, client-id or ip")));
         }
+
         if name == Some("") {
             return Err(invalid(format!(
                 "the {entity_type} has an empty name; the default entity has a null name"
             )));
         }
+
         if let Some(name) = name.filter(|name| entity_type == IP && name.parse::<IpAddr>().is_err()) {
             return Err(invalid(format!("'{name}' is not an IP address")));
         }
@@ -122,6 +127,7 @@ fn changes(
         if !op.remove {
             validate(entity, op)?;
         }
+
         let current = image.client_quotas.get(entity).and_then(|quotas| quotas.get(&op.key));
         if current != (!op.remove).then_some(&op.value) {
             let entity = entity.0.iter().map(|(entity_type, name)| client_quota_record::EntityData {
@@ -143,6 +149,7 @@ fn validate(entity: &ClientQuotaEntity, OpData { key, value, .. }: &OpData) -> R
         let keys: Vec<_> = QuotaKind::ALL.into_iter().filter(fits).map(QuotaKind::key).collect();
         return Err(invalid(format!("'{key}' is not a quota of this entity; use {}", keys.join(", "))));
     };
+
     let (value_max, is_whole) = match kind {
         QuotaKind::Produce | QuotaKind::Fetch => (i64::MAX as f64, true),
         QuotaKind::Connections => (f64::from(i32::MAX), true),
@@ -166,6 +173,7 @@ pub fn describe_client_quotas(
     if let Err(error) = validate_filter(request) {
         return failed_quota_description(error);
     }
+
     let matches = |ClientQuotaEntity(names): &ClientQuotaEntity| {
         (!request.strict || names.len() == request.components.len())
             && request.components.iter().all(|component| {
@@ -174,6 +182,7 @@ pub fn describe_client_quotas(
                     .is_some_and(|name| component.match_type == MATCH_ANY || *name == component.r#match)
             })
     };
+
     let entries =
         image.client_quotas.iter().filter(|(entity, _)| matches(entity)).map(|(entity, quotas)| EntryData {
             entity: (entity.0.iter())
@@ -193,10 +202,12 @@ fn validate_filter(request: &DescribeClientQuotasRequest) -> Result<(), ApiError
                 "the filter's entity type '{entity_type}' is empty or listed twice"
             )));
         }
+
         if ![USER, CLIENT_ID, IP].contains(&entity_type) {
             let message = format!("'{entity_type}' is not an entity type; use user, client-id or ip");
             return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
         }
+
         if !matches!(
             (component.match_type, &component.r#match),
             (MATCH_NAME, Some(_)) | (MATCH_DEFAULT | MATCH_ANY, None)

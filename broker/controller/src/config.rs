@@ -62,6 +62,7 @@ pub fn broker_key_of_name(name: &str) -> Option<&'static ConfigKey> {
     if let Some(key) = broker_key(name) {
         return Some(key);
     }
+
     let mut rest = name.strip_prefix("listener.name.")?;
     // The listener name and the SASL mechanism are one component each.
     for _ in 0..2 {

@@ -29,6 +29,7 @@ pub fn decide_register_controller(
             ..Default::default()
         });
     }
+
     let record = RegisterControllerRecord {
         controller_id: request.controller_id,
         incarnation_id: request.incarnation_id,
@@ -81,11 +82,13 @@ fn check_unregistration(context: &Context<'_>, id: NodeId) -> Result<(), ApiErro
             format!("controller {id} is the active one; remove it from the quorum and stop it first");
         return Err(ApiError::new(ErrorCode::InvalidRequest, message));
     }
+
     if !context.metadata_version().has_controller_unregistration() {
         let message =
             "controllers can be unregistered from metadata.version 33 (4.4-IV2); raise that level first";
         return Err(ApiError::new(ErrorCode::UnsupportedVersion, message));
     }
+
     if !context.image.cluster.controllers.contains_key(&id) {
         let message = format!("controller {id} is not registered");
         return Err(ApiError::new(ErrorCode::ControllerIdNotRegistered, message));

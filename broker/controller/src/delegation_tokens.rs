@@ -71,15 +71,18 @@ pub fn decide_create_token(
     let owner = token_owner(request, requester);
     let renewers = request.renewers.iter().map(|it| Principal::new(&it.principal_type, &it.principal_name));
     let renewers: Vec<_> = renewers.collect();
+
     // Kafka takes an owner of any type, and then logs its token in as the user of the same name.
     if !owner.is_user() || !renewers.iter().all(Principal::is_user) {
         return refuse(ErrorCode::InvalidPrincipalType);
     }
+
     let size_bytes: usize = renewers.iter().chain([&owner, requester]).map(|it| it.as_str().len()).sum();
     let is_too_large = renewers.len() > RENEWER_COUNT_MAX || size_bytes > PRINCIPALS_BYTES_MAX;
     if is_too_large || is_at_limit(context.image, requester, now) {
         return refuse(ErrorCode::PolicyViolation);
     }
+
     let max = after(now, at_most(context.number(MAX_LIFETIME), request.max_lifetime_ms));
     let token = DelegationToken {
         owner: owner.to_string(),
@@ -89,11 +92,13 @@ pub fn decide_create_token(
         max,
         expires: max.min(after(now, context.number(EXPIRY_TIME))),
     };
+
     let token_id = id.to_string();
     let mut records = vec![record(&token_id, &token, token.expires)];
     if context.image.delegation_tokens.len() >= TOKEN_COUNT_MAX {
         records.extend(decide_remove_expired_tokens(context, now).records);
     }
+
     let response = CreateDelegationTokenResponse {
         issue_timestamp_ms: now.0,
         expiry_timestamp_ms: token.expires.0,
@@ -180,6 +185,7 @@ fn described(id: &str, token: &DelegationToken, key: &TokenKey) -> DescribedDele
             principal_name: name.to_owned(),
         }
     };
+
     let owner = split(&token.owner);
     let requester = split(&token.requester);
     DescribedDelegationToken {

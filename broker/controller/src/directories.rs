@@ -23,6 +23,7 @@ pub fn decide_assign_replicas_to_dirs(
             ..Default::default()
         });
     };
+
     // Keyed by partition, so that the last of duplicate entries wins.
     let mut records: BTreeMap<(Uuid, i32), Option<VersionedRecord>> = BTreeMap::new();
     let directories = request.directories.iter().map(|directory| {
@@ -57,6 +58,7 @@ fn assign(
     if !partition.replicas.contains(&broker.id) {
         return Err(ErrorCode::NotLeaderOrFollower);
     }
+
     let is_online = broker.has_online_directory(directory);
     // A replica that moves out of an offline directory starts empty.
     let is_lost = !is_online || !broker.has_online_replica(partition);
@@ -71,11 +73,13 @@ fn assign(
         // either requests an unclean election of one of the others, or unregisters their brokers.
         return Err(ErrorCode::EligibleLeadersNotAvailable);
     }
+
     let mut target = PartitionTarget::from_registration(partition);
     target.moved.push((broker.id, directory));
     target.isr.retain(|id| *id != broker.id || !is_lost || is_online && is_last_complete);
     target.lost = Some(broker.id).filter(|_| is_lost);
     target.abandoned = target.lost;
+
     let can_lead =
         |id| if id == broker.id { is_online && broker.is_active() } else { can_lead(context, partition, id) };
     let rules = TopicRules::for_topic(context, &topic.name);

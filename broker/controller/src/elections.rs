@@ -98,6 +98,7 @@ fn partition_change(
         }
         Change::Unfences(broker) => unfenced = context.image.cluster.brokers.get(&broker),
     }
+
     target.isr.retain(|replica| Some(*replica) != leaving);
     let can_lead = |id: NodeId| match unfenced {
         Some(broker) if broker.id == id => broker.has_online_replica(partition),
@@ -176,6 +177,7 @@ pub fn decide_elect_leaders(
         let message = format!("unknown election type {}", request.election_type);
         return Decision::unchanged(failed_election(request, ErrorCode::InvalidRequest, &message));
     };
+
     let topics = &context.image.topics;
     let requested: Vec<(&str, Vec<i32>)> = match &request.topic_partitions {
         Some(named) => named.iter().map(|topic| (topic.topic.as_str(), topic.partitions.clone())).collect(),
@@ -184,6 +186,7 @@ pub fn decide_elect_leaders(
             all.map(|(name, topic)| (name, topic.partitions.keys().map(|index| index.0).collect())).collect()
         }
     };
+
     // Keyed by partition, so that a duplicate entry changes it only once.
     let mut records: BTreeMap<(&str, i32), VersionedRecord> = BTreeMap::new();
     let mut replica_election_results = Vec::new();
@@ -198,6 +201,7 @@ pub fn decide_elect_leaders(
             } else {
                 elect(context, topic, partition_id, election)
             };
+
             let outcome = outcome.map(|record| drop(records.insert((topic, partition_id), record)));
             let is_needed = !matches!(&outcome, Err(error) if error.code == ErrorCode::ElectionNotNeeded);
             if is_needed || request.topic_partitions.is_some() {
@@ -207,10 +211,12 @@ pub fn decide_elect_leaders(
         }
         replica_election_results.push(ReplicaElectionResult { topic: topic.to_owned(), partition_result });
     }
+
     if records.len() > RECORDS_PER_REQUEST_MAX {
         let message = format!("more than {RECORDS_PER_REQUEST_MAX} elections in one request");
         return Decision::unchanged(failed_election(request, ErrorCode::PolicyViolation, &message));
     }
+
     Decision {
         records: records.into_values().collect(),
         response: ElectLeadersResponse { replica_election_results, ..Default::default() },
@@ -251,10 +257,12 @@ fn elect(
     let Some(topic) = context.image.topic(topic) else {
         return reject(unknown, format!("topic '{topic}' does not exist"));
     };
+
     let index = PartitionIndex(index);
     let Some(partition) = topic.partitions.get(&index) else {
         return reject(unknown, format!("topic '{}' has no partition {index}", topic.name));
     };
+
     let is_satisfied = match election {
         Election::Preferred => partition.replicas.first() == Some(&partition.leader),
         Election::Clean | Election::Unclean => partition.is_available(),
@@ -265,12 +273,14 @@ fn elect(
             "the partition already has a leader that satisfies this election type".into(),
         );
     }
+
     let rules = TopicRules::for_topic(context, &topic.name);
     let mut target = PartitionTarget::from_registration(partition);
     if election == Election::Unclean && partition.is_comparing_logs() {
         // The leader stops comparing logs and keeps the records that it has.
         target.recovery_state = LEADER_RECOVERED;
     }
+
     let can_lead = |id| can_lead(context, partition, id);
     match change_partition(context, (topic, index), partition, target, (rules, election), can_lead) {
         Some(record) => Ok(record),

@@ -115,12 +115,14 @@ pub(crate) fn check_supports_finalized(
         );
         Err(ApiError::new(ErrorCode::UnsupportedVersion, message))
     };
+
     for (name, range) in features.iter().filter(|(name, _)| *name != KRAFT_VERSION_FEATURE) {
         let level = image.features.level(name);
         if !range.contains(level) {
             return reject(name, level, *range);
         }
     }
+
     // A node supports only level 0 of a feature that it does not list.
     let unknown = FeatureRange { min: 0, max: 0 };
     match image.features.levels.iter().find(|(name, _)| !features.contains_key(*name)) {
@@ -143,6 +145,7 @@ pub fn decide_update_features(
         .iter()
         .rfind(|update| update.feature == METADATA_VERSION_FEATURE)
         .map_or(context.metadata_version(), |update| MetadataVersion(update.max_version_level));
+
     // The last entry for a feature wins.
     let is_last = |(index, update): &(usize, &FeatureUpdate)| {
         !request.feature_updates[index + 1..].iter().any(|later| later.feature == update.feature)
@@ -170,15 +173,18 @@ pub fn decide_update_features(
             }
         }
     }
+
     if request.validate_only {
         records.clear();
     }
+
     let result = |feature: &String| UpdatableFeatureResult {
         feature: feature.clone(),
         error_code: 0,
         // The field is required, but clients ignore it.
         error_message: Some("NONE".to_owned()),
     };
+
     let results = match version {
         0 | 1 => request.feature_updates.iter().map(|update| result(&update.feature)).collect(),
         _ => Vec::new(),
@@ -203,6 +209,7 @@ fn update_feature(
     if level < 0 {
         return reject("a level cannot be negative".into());
     }
+
     let remedy = match feature {
         REMOTE_FEATURE if level > 1 => {
             "; every node must run Ottla 0.4.0 or later with a bucket (ottla.remote.url)"
@@ -210,6 +217,7 @@ fn update_feature(
         REMOTE_FEATURE => "; every node must run Ottla 0.3.0 or later with a bucket (ottla.remote.url)",
         _ => "",
     };
+
     match supported_features(context.configs().has_bucket()).get(feature) {
         None => return reject(format!("controller {} does not support this feature{remedy}", context.node)),
         Some(range) if !range.contains(level) => {
@@ -222,6 +230,7 @@ fn update_feature(
         }
         Some(_) => {}
     }
+
     let nodes = context.image.cluster.brokers.values().map(|broker| ("broker", broker.id, &broker.features));
     let controllers =
         context.image.cluster.controllers.values().map(|node| ("controller", node.id, &node.features));
@@ -234,12 +243,14 @@ fn update_feature(
             ));
         }
     }
+
     let current = context.image.features.level(feature);
     if feature == KRAFT_VERSION_FEATURE && level != current {
         return reject(
             "its level is set when a cluster is formatted and cannot be changed afterwards".into(),
         );
     }
+
     // Scripts enable the bucket with level 1, also in a new cluster, which begins at a higher one.
     if feature == REMOTE_FEATURE && upgrade_type == UPGRADE && (1..current).contains(&level) {
         return Ok(Vec::new());
@@ -247,29 +258,34 @@ fn update_feature(
     if level < current && upgrade_type == UPGRADE {
         return reject(format!("changing the level from {current} to {level} requires a downgrade"));
     }
+
     if level < current
         && feature == METADATA_VERSION_FEATURE
         && METADATA_FORMAT_CHANGES.iter().any(|change| (level + 1..=current).contains(change))
     {
         return reject(format!("downgrading from {current} to {level} could lose metadata"));
     }
+
     if level > current && upgrade_type != UPGRADE {
         return reject(format!("changing the level from {current} to {level} is not a downgrade"));
     }
     if level == current {
         return Ok(Vec::new());
     }
+
     if level > current
         && ["share.version", "streams.version"].contains(&feature)
         && let Err(reason) = check_group_kinds(context.image)
     {
         return reject(reason);
     }
+
     if feature == REMOTE_FEATURE
         && let Err(reason) = tiering::check_level_change(&context.configs(), level)
     {
         return reject(reason);
     }
+
     let mut records = Vec::new();
     if feature == ELR_FEATURE && level > 0 {
         if metadata_version.0 < ELR_METADATA_VERSION {
@@ -277,6 +293,7 @@ fn update_feature(
         }
         records = elr_safety_records(context);
     }
+
     records.push((FeatureLevelRecord { name: feature.to_owned(), feature_level: level }.into(), 0));
     Ok(records)
 }

@@ -152,6 +152,7 @@ impl LogLevels {
         if let Some(change) = changes.iter().find(|change| !names.insert(&change.name)) {
             return invalid_request(format!("{} is changed more than once", change.name));
         }
+
         let mut altered = self.altered.clone();
         for AlterableConfig { name, config_operation, value, .. } in changes {
             match (Operation::from_id(*config_operation), value) {
@@ -171,6 +172,7 @@ impl LogLevels {
                 }
             };
         }
+
         if !validate_only {
             self.altered = altered;
         }
@@ -235,10 +237,12 @@ mod tests {
             .unwrap();
         levels.configure("WARN");
         assert_eq!(level(&levels, "root"), "TRACE");
+
         levels.configure("DEBUG");
         assert_eq!((level(&levels, "root"), level(&levels, "ottla.client")), ("DEBUG", "OFF"));
         levels.configure("");
         assert_eq!(level(&levels, "root"), "INFO");
+
         for invalid in ["loud", "kafka=INFO", "root=", "=INFO", "root=INFO=1"] {
             assert!(parse_levels(invalid).is_err(), "{invalid}");
         }

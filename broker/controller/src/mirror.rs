@@ -74,6 +74,7 @@ pub fn decide_alter_mirror_topics(
                 if is_full {
                     return Err(deferred());
                 }
+
                 records.extend(changed);
                 Ok(())
             })
@@ -81,6 +82,7 @@ pub fn decide_alter_mirror_topics(
         let (error_code, error_message) = outcome_fields(outcome);
         topics.push(AlterMirrorTopicResult { name: topic.name.clone(), error_code, error_message });
     }
+
     Decision { records, response: AlterMirrorTopicsResponse { topics, ..Default::default() } }
 }
 
@@ -102,11 +104,13 @@ fn alter(
             format!("topic '{name}' does not exist"),
         ));
     };
+
     if ![Uuid::ZERO, topic.id].contains(&request.topic_id) {
         let message =
             format!("topic '{name}' has id {}, not {}: it was recreated", topic.id, request.topic_id);
         return Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message));
     }
+
     let current = context.image.mirror_mark(name);
     let expected = MirrorMark { link: &request.expected_link, info: &request.expected_info };
     let new = MirrorMark { link: &request.link, info: &request.info };
@@ -114,6 +118,7 @@ fn alter(
         let message = format!("the mirror mark of topic '{name}' has changed; describe it and try again");
         return Err(ApiError::new(ErrorCode::InvalidUpdateVersion, message));
     }
+
     check_mark(context, name, current, new)?;
     let parts = [(MIRROR_LINK_CONFIG, current.link, new.link), (MIRROR_INFO_CONFIG, current.info, new.info)];
     let changed = parts.into_iter().filter(|(_, before, after)| before != after).map(|(key, _, value)| {
@@ -125,6 +130,7 @@ fn alter(
         };
         (record.into(), 0)
     });
+
     let mut records: Vec<VersionedRecord> = changed.collect();
     if let Some(truncations) = &request.cuts {
         truncations::check_brokers(context)?;
@@ -139,6 +145,7 @@ fn alter(
             records.extend(truncations::truncate(context, topic, truncations)?);
         }
     }
+
     if usize::try_from(request.partition_count).is_ok_and(|count| count > topic.partitions.len()) {
         let requested =
             CreatePartitionsTopic { name: name.clone(), count: request.partition_count, assignments: None };
@@ -158,6 +165,7 @@ pub(crate) fn check_mark(
         let message = format!("topic '{topic}' is internal and cannot be a mirror topic");
         return Err(ApiError::new(ErrorCode::InvalidTopicException, message));
     }
+
     for (key, value, bytes_max) in [
         (MIRROR_LINK_CONFIG, new.link, MIRROR_LINK_BYTES_MAX),
         (MIRROR_INFO_CONFIG, new.info, MIRROR_INFO_BYTES_MAX),
@@ -167,6 +175,7 @@ pub(crate) fn check_mark(
             return Err(ApiError::new(ErrorCode::InvalidConfig, message));
         }
     }
+
     // An older broker would accept writes to the topic. Removing a link must work with any brokers.
     let mut brokers = context.image.cluster.brokers.iter();
     if current.link.is_empty()

@@ -106,6 +106,7 @@ impl PartitionTarget {
         if self.adding.is_empty() && self.removing.is_empty() {
             return;
         }
+
         let staying = |ids: &[NodeId]| -> Vec<NodeId> {
             ids.iter().copied().filter(|id| !self.removing.contains(id)).collect()
         };
@@ -141,6 +142,7 @@ impl PartitionTarget {
         if has_enough {
             return Vec::new();
         }
+
         let was_complete: BTreeSet<NodeId> = partition.elr.iter().chain(&partition.isr).copied().collect();
         let is_still_complete =
             |id: &NodeId| self.replicas.contains(id) && !self.isr.contains(id) && self.lost != Some(*id);
@@ -181,6 +183,7 @@ fn elect(
     if let Some(leader) = clean {
         return Some(Elected { leader, is_unclean: false });
     }
+
     let allows_unclean = election == Election::Unclean;
     mistakes::inject!(UncleanLeaderIsAlwaysAllowed => let allows_unclean = true);
     let mut crashed = last_known_elr.iter().copied().filter(|id| target.replicas.contains(id));

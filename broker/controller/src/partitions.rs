@@ -39,9 +39,11 @@ pub fn decide_create_partitions(
         let (error_code, error_message) = outcome_fields(outcome);
         results.push(CreatePartitionsTopicResult { name: topic.name.clone(), error_code, error_message });
     }
+
     if request.validate_only {
         records.clear();
     }
+
     Decision { records, response: CreatePartitionsResponse { results, ..Default::default() } }
 }
 
@@ -55,6 +57,7 @@ pub(crate) fn add_partitions(
     let Some(topic) = context.image.visible_topic(name) else {
         return Err(ApiError::code(ErrorCode::UnknownTopicOrPartition));
     };
+
     let existing = topic.partitions.len();
     let requested = usize::try_from(request.count).unwrap_or(0);
     if requested <= existing {
@@ -64,6 +67,7 @@ pub(crate) fn add_partitions(
         );
         return Err(ApiError::new(ErrorCode::InvalidPartitions, message));
     }
+
     if is_internal_topic(name) {
         let message = format!(
             "partitions cannot be added to the internal topic '{name}': its partition count decides which partition \
@@ -72,18 +76,21 @@ pub(crate) fn add_partitions(
         );
         return Err(ApiError::new(ErrorCode::InvalidTopicException, message));
     }
+
     let added = requested - existing;
     // Checked before placement, so that a huge count costs nothing.
     if added > added_max {
         let message = format!("more than {PARTITIONS_PER_REQUEST_MAX} partitions in one request");
         return Err(ApiError::new(ErrorCode::PolicyViolation, message));
     }
+
     let Some((_, first)) = topic.partitions.get_min() else {
         return Err(ApiError::new(
             ErrorCode::UnknownServerError,
             format!("topic '{name}' has no partitions"),
         ));
     };
+
     let factor = first.replicas.len();
     let partitions = match &request.assignments {
         None => place(context.image, name, added, i16::try_from(factor).unwrap_or(i16::MAX), random)?,
@@ -134,6 +141,7 @@ pub(crate) fn check_replicas(
     if replicas.is_empty() {
         return reject("a partition is assigned to no broker".into());
     }
+
     let mut sorted = replicas.to_vec();
     sorted.sort();
     if let Some(unknown) = sorted.iter().find(|id| !context.image.cluster.brokers.contains_key(*id)) {
@@ -142,6 +150,7 @@ pub(crate) fn check_replicas(
     if let Some(duplicate) = sorted.windows(2).find(|pair| pair[0] == pair[1]) {
         return reject(format!("a partition is assigned to broker {} more than once", duplicate[0]));
     }
+
     if let Some(factor) = factor.filter(|factor| *factor != replicas.len()) {
         let count = replicas.len();
         return reject(format!(
@@ -163,6 +172,7 @@ pub(crate) fn partition_record(
         let message = "all brokers are fenced or shutting down";
         return Err(ApiError::new(ErrorCode::InvalidReplicationFactor, message));
     };
+
     let partition = PartitionRegistration {
         replicas: replicas.to_vec(),
         directories: replicas.iter().map(|id| new_replica_directory(context.image, *id)).collect(),

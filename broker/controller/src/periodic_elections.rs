@@ -45,6 +45,7 @@ impl PeriodicElections {
         if !decision.response {
             *next = Some(context.now + interval);
         }
+
         Decision { records: decision.records, response: () }
     }
 }

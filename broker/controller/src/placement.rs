@@ -37,6 +37,7 @@ pub(crate) fn place(
     if factor > brokers.len() {
         return reject(format!("only {} brokers are registered and not cordoned", brokers.len()));
     }
+
     let draw = random();
     let start = (draw % leaders.len() as u64) as usize;
     // The number of brokers that can follow a leader.
@@ -45,6 +46,7 @@ pub(crate) fn place(
     let mut led = vec![0_usize; brokers.len()];
     let mut hosted = vec![0_usize; brokers.len()];
     let existing = image.topic(topic).map(|topic| &topic.partitions);
+
     for partition in existing.iter().flat_map(|all| all.values()) {
         for (rank, id) in partition.replicas.iter().enumerate() {
             if let Some(index) = brokers.iter().position(|broker| broker.id == *id) {
@@ -53,10 +55,12 @@ pub(crate) fn place(
             }
         }
     }
+
     let place_one = |partition: usize| {
         let ring = (0..leaders.len()).map(|step| leaders[(start + partition + step) % leaders.len()]);
         let position = ring.min_by_key(|index| (led[*index], hosted[*index])).unwrap_or_default();
         led[position] += 1;
+
         let shift = first_shift + partition / leaders.len();
         let mut chosen = vec![position];
         while chosen.len() < factor {
@@ -101,12 +105,14 @@ fn spread_followers(
                     .filter(|other| **other != from && rack.is_some() && brokers[**other].rack == *rack)
                     .count()
             };
+
             let emptier = (start..brokers.len()).chain(0..start).filter(|to| {
                 hosted[*to] + 2 <= hosted[from]
                     && brokers[*to].is_active()
                     && !chosen.contains(to)
                     && others_in_rack(*to) <= others_in_rack(from)
             });
+
             if let Some(to) = emptier.min_by_key(|to| hosted[*to]) {
                 hosted[from] -= 1;
                 hosted[to] += 1;

@@ -20,10 +20,12 @@ pub fn decide_allocate_producer_ids(
     if registered(context, NodeId(request.broker_id), request.broker_epoch).is_none() {
         return reject(ErrorCode::StaleBrokerEpoch);
     }
+
     let first = context.image.next_producer_id;
     let Some(next_producer_id) = first.checked_add(i64::from(PRODUCER_ID_BLOCK_LEN)) else {
         return reject(ErrorCode::UnknownServerError);
     };
+
     let broker_id = request.broker_id;
     let broker_epoch = request.broker_epoch;
     mistakes::inject!(ProducerIdsAreGivenTwice => let next_producer_id = first);

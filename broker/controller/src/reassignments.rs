@@ -38,6 +38,7 @@ pub fn decide_alter_partition_reassignments(
             ..response
         });
     }
+
     if request.topics.iter().map(|topic| topic.partitions.len()).sum::<usize>() > PARTITIONS_NAMED_MAX {
         return Decision::unchanged(AlterPartitionReassignmentsResponse {
             error_code: ErrorCode::PolicyViolation.code(),
@@ -45,6 +46,7 @@ pub fn decide_alter_partition_reassignments(
             ..response
         });
     }
+
     // Keyed by partition, so that a duplicate entry changes it only once.
     let mut records: BTreeMap<(&str, i32), VersionedRecord> = BTreeMap::new();
     let mut responses = Vec::new();
@@ -64,6 +66,7 @@ pub fn decide_alter_partition_reassignments(
         }
         responses.push(ReassignableTopicResponse { name: topic.name.clone(), partitions });
     }
+
     if records.len() > RECORDS_PER_REQUEST_MAX {
         return Decision::unchanged(AlterPartitionReassignmentsResponse {
             error_code: ErrorCode::PolicyViolation.code(),
@@ -71,6 +74,7 @@ pub fn decide_alter_partition_reassignments(
             ..response
         });
     }
+
     let response = AlterPartitionReassignmentsResponse { responses, ..response };
     Decision { records: records.into_values().collect(), response }
 }
@@ -86,10 +90,12 @@ fn reassign(
     let Some(topic) = context.image.topic(topic) else {
         return reject(unknown, format!("topic '{topic}' does not exist"));
     };
+
     let index = PartitionIndex(requested.partition_index);
     let Some(partition) = topic.partitions.get(&index) else {
         return reject(unknown, format!("topic '{}' has no partition {index}", topic.name));
     };
+
     let rules = TopicRules::for_topic(context, &topic.name);
     let (target, election) = match &requested.replicas {
         None => (cancelled(partition, rules)?, rules.election),
@@ -105,6 +111,7 @@ fn reassign(
                 );
                 return reject(ErrorCode::InvalidReplicationFactor, message);
             }
+
             (reassigned(partition, desired), Election::Clean)
         }
     };
@@ -131,11 +138,13 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
     if !partition.is_reassigning() {
         return Err(ApiError::code(ErrorCode::NoReassignmentInProgress));
     }
+
     let before = |ids: &[NodeId]| -> Vec<NodeId> {
         ids.iter().copied().filter(|id| !partition.adding_replicas.contains(id)).collect()
     };
     let replicas = before(&partition.replicas);
     let mut isr = before(&partition.isr);
+
     // The replicas that can lead without data loss, or were the last that could.
     let complete = [&partition.isr, &partition.elr, &partition.last_known_elr];
     if complete.into_iter().find(|ids| !ids.is_empty()).is_some_and(|ids| before(ids).is_empty()) {
@@ -146,6 +155,7 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
         }
         isr = replicas.first().copied().into_iter().collect();
     }
+
     let copies: BTreeSet<NodeId> = complete.into_iter().flatten().copied().collect();
     let staying_count = replicas.iter().filter(|id| copies.contains(id)).count();
     let needed_count = rules.isr_min.min(replicas.len()).min(copies.len());
@@ -156,6 +166,7 @@ fn cancelled(partition: &PartitionRegistration, rules: TopicRules) -> Result<Par
         );
         return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, message));
     }
+
     let adding = Vec::new();
     let removing = Vec::new();
     Ok(PartitionTarget { replicas, isr, adding, removing, ..PartitionTarget::from_registration(partition) })
@@ -180,6 +191,7 @@ pub fn list_partition_reassignments(
         });
         OngoingTopicReassignment { name: topic.name.to_string(), partitions: partitions.collect() }
     };
+
     let topics: Vec<OngoingTopicReassignment> = match &request.topics {
         None => image.topics.by_name.keys().filter_map(|name| Some(of(image.topic(name)?, None))).collect(),
         Some(topics) => topics
@@ -189,6 +201,7 @@ pub fn list_partition_reassignments(
             })
             .collect(),
     };
+
     ListPartitionReassignmentsResponse {
         error_message: None,
         topics: topics.into_iter().filter(|topic| !topic.partitions.is_empty()).collect(),

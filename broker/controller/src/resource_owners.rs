@@ -61,6 +61,7 @@ pub fn decide_alter_resource_owners(
             changed.map(|(key, owner)| config_record(ConfigResource::resource_owners(), key, owner));
         return Decision { records: records.collect(), response: Default::default() };
     };
+
     let error_code = ErrorCode::InvalidRequest.code();
     Decision::unchanged(AlterResourceOwnersResponse {
         error_code,

@@ -188,6 +188,7 @@ fn add_partitions(
     if existing.is_none() {
         records.push((TopicRecord { name: topic.name.clone(), topic_id }.into(), 0));
     }
+
     let first = image.partition(topic_id, PartitionIndex(0));
     let broker_count = image.cluster.brokers.values().filter(|it| !it.is_cordoned()).count();
     let factor =

@@ -31,6 +31,7 @@ pub fn decide_alter_scram_credentials(
             ApiError::new(ErrorCode::PolicyViolation, message),
         ));
     }
+
     let deletions =
         request.deletions.iter().map(|deletion| (&deletion.name, removal(context.image, deletion)));
     let upsertions = request.upsertions.iter().map(|upsertion| (&upsertion.name, credential(upsertion)));
@@ -44,6 +45,7 @@ pub fn decide_alter_scram_credentials(
         };
         changes.entry(user).and_modify(|earlier| *earlier = Err(twice())).or_insert(change);
     }
+
     let mut records = Vec::new();
     let results = changes
         .into_iter()
@@ -87,6 +89,7 @@ fn credential(upsertion: &ScramCredentialUpsertion) -> Result<MetadataRecord, Ap
         let message = format!("the iteration count must be from {min} to {max}, not {iterations}");
         return Err(ApiError::new(ErrorCode::UnacceptableCredential, message));
     }
+
     let Credential { stored_key, server_key, .. } =
         Credential::new(known, salted_password, salt, *iterations);
     let record = UserScramCredentialRecord {
@@ -126,6 +129,7 @@ pub fn describe_scram_credentials(
     if is_repeated.is_empty() {
         is_repeated.extend(image.scram.keys().map(|(_, user)| (user, false)));
     }
+
     let results = is_repeated.into_iter().map(|(user, is_repeated)| {
         let stored = ScramMechanism::ALL.map(ScramMechanism::code).into_iter().filter_map(|mechanism| {
             Some(CredentialInfo {

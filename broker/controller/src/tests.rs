@@ -67,6 +67,7 @@ impl World {
             random: 7,
             last: Vec::new(),
         };
+
         let bootstrap = bootstrap_records(
             MetadataVersion::DEFAULT,
             &levels.iter().map(|(name, level)| ((*name).to_owned(), *level)).collect(),
@@ -193,6 +194,7 @@ fn registration(id: i32, incarnation: u8) -> BrokerRegistrationRequest {
         min_supported_version: range.min,
         max_supported_version: range.max,
     });
+
     BrokerRegistrationRequest {
         broker_id: id,
         cluster_id: CLUSTER_ID.to_owned(),

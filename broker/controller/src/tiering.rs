@@ -78,15 +78,18 @@ pub(crate) fn check_topic_change(
         }
         return Ok(());
     }
+
     if !configs.is_tiering_enabled() {
         return Err(format!(
             "remote.storage.enable cannot be true until tiered storage is enabled for the cluster; once every node has \
              the bucket, run: {ENABLE_REMOTE_COMMAND}"
         ));
     }
+
     if model::is_internal_topic(topic) {
         return Err(format!("remote.storage.enable cannot be true for the internal topic {topic}"));
     }
+
     distinct_views(*configs).try_for_each(|view| {
         validate_tiered_topic(&view.effective_topic(|key| new.get(key).map(String::as_str)))
     })
@@ -100,6 +103,7 @@ pub(crate) fn check_default_change(
     if !configs.is_tiering_enabled() {
         return Ok(());
     }
+
     let mut image = MetadataImage::clone(configs.image);
     records.iter().for_each(|(record, _)| image.apply(record));
     for after in distinct_views(NodeConfigs { image: &image, ..*configs }) {

@@ -90,19 +90,23 @@ pub(crate) fn check_name(context: &Context<'_>, name: &str, accepted: &[&str]) -
         let message = format!("{METADATA_TOPIC} is reserved for the metadata log and cannot be created");
         return Err(ApiError::new(ErrorCode::InvalidRequest, message));
     }
+
     let invalid = |message: String| Err(ApiError::new(ErrorCode::InvalidTopicException, message));
     if let Err(error) = validate_topic_name(name) {
         return invalid(error.to_string());
     }
+
     if context.image.is_hidden_name(name) {
         let message =
             format!("Topic '{name}' already exists. It is being restored; see `ottla backups status`.");
         return Err(ApiError::new(ErrorCode::TopicAlreadyExists, message));
     }
+
     if context.image.topic(name).is_some() {
         // Scripts match Kafka's wording.
         return Err(ApiError::new(ErrorCode::TopicAlreadyExists, format!("Topic '{name}' already exists.")));
     }
+
     if name.contains(['.', '_']) {
         let other = accepted.iter().find(|other| topic_names_collide(other, name)).map(|name| &**name);
         if let Some(other) = other.or_else(|| colliding_topic(context, name)) {
@@ -120,6 +124,7 @@ fn colliding_topic<'a>(context: &Context<'a>, name: &str) -> Option<&'a str> {
     if variant_count > existing.len() {
         return existing.keys().map(|other| &**other).find(|other| topic_names_collide(other, name));
     }
+
     let variant = |bits: usize| {
         let mut variant = name.as_bytes().to_vec();
         for (number, position) in separators.iter().enumerate() {
@@ -211,6 +216,7 @@ fn replicas_of_new_topic(
             let message = "with a manual assignment, partitions and replication factor must be -1";
             return reject(ErrorCode::InvalidRequest, message);
         }
+
         let mut by_index = BTreeMap::new();
         let mut factor = None;
         for assignment in &topic.assignments {
@@ -222,14 +228,17 @@ fn replicas_of_new_topic(
                 return reject(ErrorCode::InvalidReplicaAssignment, &message);
             }
         }
+
         if by_index.keys().enumerate().any(|(position, index)| position as i32 != *index) {
             return reject(
                 ErrorCode::InvalidReplicaAssignment,
                 "partitions must be numbered 0, 1, 2 and so on",
             );
         }
+
         return Ok(by_index.into_values().collect());
     }
+
     let factor = match topic.replication_factor {
         -1 => context.number("default.replication.factor").try_into().unwrap_or(i16::MAX),
         factor @ 1.. => factor,
@@ -238,6 +247,7 @@ fn replicas_of_new_topic(
             return reject(ErrorCode::InvalidReplicationFactor, message);
         }
     };
+
     let count = match topic.num_partitions {
         -1 => context.number("num.partitions"),
         count @ 1.. => i64::from(count),

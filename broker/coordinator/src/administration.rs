@@ -41,9 +41,11 @@ impl GroupCoordinator {
                 format!("Group {group_id} is a {kind} group, not a classic group."),
             );
         }
+
         let Some((_, group)) = self.group(group_id) else {
             return missing(group_id, version, format!("Group {group_id} not found."));
         };
+
         let is_stable = group.state == GroupState::Stable;
         let show = |bytes: Bytes| if is_stable { bytes } else { Bytes::new() };
         let members = group.subscriptions().into_iter().map(|(member, metadata)| DescribedGroupMember {
@@ -54,6 +56,7 @@ impl GroupCoordinator {
             member_metadata: show(metadata),
             member_assignment: show(member.assignment.clone()),
         });
+
         DescribedGroup {
             group_id: group_id.to_owned(),
             group_state: group.state.name().to_owned(),
@@ -79,12 +82,14 @@ impl GroupCoordinator {
             group_state: group.state.name().to_owned(),
             group_type: CLASSIC.to_owned(),
         });
+
         let consumer = self.consumer_groups().iter().map(|(id, group)| ListedGroup {
             group_id: id.to_string(),
             protocol_type: consumer_protocol::PROTOCOL_TYPE.to_owned(),
             group_state: group.state().name().to_owned(),
             group_type: CONSUMER.to_owned(),
         });
+
         let share = self.share_groups.iter().map(|(id, group)| (id, GroupKind::Share, group.state()));
         let streams = self.streams_groups.iter().map(|(id, group)| (id, GroupKind::Streams, group.state()));
         let others = share.chain(streams).map(|(id, kind, state)| ListedGroup {
@@ -93,6 +98,7 @@ impl GroupCoordinator {
             group_state: state.to_owned(),
             group_type: kind.name().to_owned(),
         });
+
         let mut groups: Vec<ListedGroup> = classic
             .chain(consumer)
             .chain(others)
@@ -122,12 +128,14 @@ impl GroupCoordinator {
                         ErrorCode::None
                     }
                 };
+
             results.push(DeletableGroupResult {
                 group_id: group_id.clone(),
                 error_code: error.code(),
                 ..DeletableGroupResult::default()
             });
         }
+
         let response = DeleteGroupsResponse { results, ..DeleteGroupsResponse::default() };
         Decision { records, ..self.respond(context, GroupResponse::DeleteGroups(response)) }
     }
@@ -201,6 +209,7 @@ impl GroupCoordinator {
             member_count: 0,
             offsets: Vec::new(),
         };
+
         let classic = self.groups().map(|(group_id, group)| (group_id, group.member_count()));
         let consumer =
             self.consumer_groups().iter().map(|(group_id, group)| (group_id, group.member_count()));
@@ -209,6 +218,7 @@ impl GroupCoordinator {
         {
             views.entry(group_id).or_insert_with(|| empty(group_id)).member_count = member_count;
         }
+
         for (group_id, topics) in self.offsets().groups() {
             let view = views.entry(group_id).or_insert_with(|| empty(group_id));
             view.offsets.extend(topics.iter().flat_map(|(topic, partitions)| {
@@ -226,6 +236,7 @@ impl GroupCoordinator {
             offsets: self.offsets().count(),
             ..GroupCounts::default()
         };
+
         for group in self.groups().map(|(_, group)| group as &Group) {
             counts.total += 1;
             match group.state {
@@ -235,6 +246,7 @@ impl GroupCoordinator {
                 GroupState::Stable => counts.stable += 1,
             }
         }
+
         for group in self.consumer_groups().values() {
             counts.consumer[group.state() as usize] += 1;
         }

@@ -138,13 +138,16 @@ impl GroupCoordinator {
             if is_over_capacity {
                 transition.prepare_rebalance("the group has more members than group.max.size");
             }
+
             let decision = transition.into_decision(self.revision, None);
             assert!(decision.records.is_empty() && decision.replies.is_empty());
             self.change(decision.changes);
         }
+
         for group_id in self.consumer_groups.clone().keys() {
             self.change(self.start_consumer_group(group_id, now));
         }
+
         let mut schedule = |group_id: &Arc<str>, member_id: &Arc<str>, kind, delay| {
             let timer = Timer::Member { group_id: group_id.clone(), member_id: member_id.clone(), kind };
             self.timers.schedule(timer, now.instant + delay);
@@ -153,12 +156,14 @@ impl GroupCoordinator {
         for (group_id, group) in &self.share_groups {
             group.members.keys().for_each(|id| schedule(group_id, id, MemberTimer::Session, session));
         }
+
         for (group_id, group) in &self.streams_groups {
             group.members.keys().for_each(|id| schedule(group_id, id, MemberTimer::Session, session));
             for (id, member) in group.members.iter().filter(|(id, _)| group.is_revoking(id)) {
                 schedule(group_id, id, MemberTimer::Revocation, millis(member.rebalance_timeout_ms));
             }
         }
+
         let search = Timer::OffsetExpiry { after: None };
         self.timers.schedule(search, now.instant + self.config.offsets_retention_check_interval);
     }
@@ -218,20 +223,24 @@ impl GroupCoordinator {
                 if let Err(error) = join::validate(&self.config, join) {
                     return self.reject(context, request, error);
                 }
+
                 if self.share_groups.contains_key(&*join.group_id)
                     || self.streams_groups.get(&*join.group_id).is_some_and(|it| !it.members.is_empty())
                 {
                     return self.reject(context, request, ErrorCode::InconsistentGroupProtocol);
                 }
+
                 let is_new_group = !self.groups.contains_key(join.group_id.as_str());
                 if is_new_group && !join.member_id.is_empty() {
                     return self.reject(context, request, ErrorCode::UnknownMemberId);
                 }
+
                 let mut transition = self.transition(&join.group_id, now);
                 // An empty consumer or streams group becomes a classic group, and keeps its offsets.
                 if is_new_group && self.type_of(&join.group_id).is_some() {
                     self.deletion_of(&join.group_id).into_iter().for_each(|record| transition.record(record));
                 }
+
                 transition.join(context, join, is_new_group);
                 transition.into_decision(self.revision, None)
             }
@@ -328,6 +337,7 @@ impl GroupCoordinator {
         if !self.groups.contains_key(group_id) {
             return Some(Decision { changes: vec![cancel], ..self.decide_records(Vec::new()) });
         }
+
         let mut transition = self.transition(group_id, now);
         match &timer {
             Timer::Session { member_id, .. } => transition.on_session_deadline(member_id),
@@ -335,6 +345,7 @@ impl GroupCoordinator {
             Timer::Sync { .. } => transition.on_sync_deadline(),
             Timer::Member { .. } | Timer::OffsetExpiry { .. } => {}
         }
+
         let mut decision = transition.into_decision(self.revision, Some(timer));
         // Cancel first, so that the transition can schedule the same timer again.
         decision.changes.insert(0, cancel);
@@ -350,6 +361,7 @@ impl GroupCoordinator {
         assert_eq!(decision.revision, self.revision, "the decision is stale");
         self.revision += 1;
         self.change(decision.changes);
+
         for (index, record) in decision.records.iter().enumerate() {
             // The changes hold the full group; its records lack the soft state.
             let is_in_changes = match record {
@@ -361,6 +373,7 @@ impl GroupCoordinator {
             if is_in_changes {
                 continue;
             }
+
             let offset = first_offset.plus(i64::try_from(index).unwrap_or(i64::MAX));
             self.apply(record, RecordPosition { offset, producer_id: decision.producer_id });
         }

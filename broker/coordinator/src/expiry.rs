@@ -69,6 +69,7 @@ impl GroupCoordinator {
             if scanned >= EXPIRY_SCAN_MAX || tombstones.is_full() {
                 return Expired { records: tombstones.records, is_complete: false, resume_after: done };
             }
+
             scanned += 1;
             let mut has_offsets = false;
             for (topic, partitions) in self.offsets().for_group(group_id).into_iter().flatten() {
@@ -81,6 +82,7 @@ impl GroupCoordinator {
                             resume_after: done,
                         };
                     }
+
                     scanned += 1;
                     let is_expired = !self.is_subscribed(group_id, topic)
                         && self.is_expired(classic, committed, now)
@@ -92,6 +94,7 @@ impl GroupCoordinator {
                     }
                 }
             }
+
             let is_needed = has_offsets
                 || classic.is_some_and(|group| group.state != GroupState::Empty || group.pending_count() > 0)
                 || self.consumer_group(group_id).is_some_and(|group| !group.is_empty())
@@ -102,6 +105,7 @@ impl GroupCoordinator {
             }
             done = Some(group_id.clone());
         }
+
         Expired { records: tombstones.records, is_complete: true, resume_after: None }
     }
 
@@ -118,6 +122,7 @@ impl GroupCoordinator {
         if committed.expire_timestamp != TimestampMs::NONE {
             return now.wall >= committed.expire_timestamp;
         }
+
         let retention_ms = i64::try_from(self.config().offsets_retention.as_millis()).unwrap_or(i64::MAX);
         now.wall.0.saturating_sub(since.0) >= retention_ms
     }
@@ -133,6 +138,7 @@ impl GroupCoordinator {
                 deleted.map(move |(index, _)| (group_id, topic, *index))
             })
         });
+
         let is_pending_only = |(group_id, topic, index): &(&Arc<str>, &Arc<str>, i32)| {
             topics.contains_key(&***topic) && self.offsets().get(group_id, topic, *index).is_none()
         };

@@ -155,6 +155,7 @@ impl Group {
         group.protocol_type = non_empty(&value.protocol_type);
         group.protocol = value.protocol.as_deref().map(Arc::from);
         group.leader = value.leader.as_deref().map(Arc::from);
+
         let protocol = group.protocol.clone().unwrap_or_default();
         for member in &value.members {
             let instance_id = member.group_instance_id.as_deref();
@@ -163,6 +164,7 @@ impl Group {
             if is_repeated {
                 continue;
             }
+
             group.add(Member {
                 id: Arc::from(member.member_id.as_str()),
                 instance_id: instance_id.map(Arc::from),
@@ -180,6 +182,7 @@ impl Group {
                 is_new: false,
             });
         }
+
         // Tolerate inconsistent records: a leader that is not a member, or an empty group with a protocol.
         if group.members.is_empty() {
             group.leader = None;
@@ -191,6 +194,7 @@ impl Group {
             group.leader =
                 group.leader.clone().filter(leads).or_else(|| group.members.keys().next().cloned());
         }
+
         group.subscribed_topics = group.read_subscriptions();
         group
     }
@@ -355,6 +359,7 @@ impl Group {
         if self.pending_syncs.remove(old_id).is_some() {
             self.pending_syncs.insert(new_id.clone());
         }
+
         self.members.insert(new_id, Arc::new(member));
         Some(old)
     }
@@ -419,6 +424,7 @@ impl Group {
         if self.members.get(leader).is_some_and(has_joined) {
             return true;
         }
+
         match self.members.values().find(|member| has_joined(member)) {
             Some(member) => {
                 self.leader = Some(member.id.clone());
@@ -458,6 +464,7 @@ impl Group {
         if self.members.is_empty() {
             return Some(Arc::default());
         }
+
         self.protocol.as_ref()?;
         let mut all = BTreeSet::new();
         for (_, subscription) in self.subscriptions() {
@@ -478,13 +485,16 @@ impl Group {
                 .count();
             assert_eq!(*count, supporters, "members that support {name}");
         }
+
         for (instance_id, member_id) in &self.static_members {
             let member = self.members.get(member_id).expect("a static member is a member");
             assert_eq!(member.instance_id.as_ref(), Some(instance_id));
         }
+
         assert!(self.members.keys().all(|id| !self.pending_joins.contains(id)));
         assert!(self.pending_syncs.iter().all(|id| self.members.contains_key(id)));
         assert_eq!(self.leader.is_some(), !self.members.is_empty());
+
         match self.state {
             GroupState::Empty => assert!(self.members.is_empty() && self.protocol.is_none()),
             GroupState::PreparingRebalance => {
@@ -496,6 +506,7 @@ impl Group {
                 assert!(self.select_protocol().is_some());
             }
         }
+
         if self.state == GroupState::Stable {
             assert!(self.members.values().all(|member| member.awaiting_sync.is_none()));
         }

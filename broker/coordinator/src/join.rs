@@ -51,12 +51,14 @@ impl Transition<'_> {
             // The group exists from now on, even if the request fails.
             self.record_group();
         }
+
         let joining = Joining {
             context,
             request,
             waiting: ParkedRequest { token: context.token, version: context.version },
         };
         let is_unknown = request.member_id.is_empty();
+
         if !has_capacity(&self.group, &request.member_id, self.config.group_max_size) {
             if let Some(member) = self.group.member(&request.member_id).cloned() {
                 self.remove_member(&member);
@@ -105,6 +107,7 @@ impl Transition<'_> {
         if let Some(delay) = &mut self.group.initial_delay {
             delay.was_joined = true;
         }
+
         self.group.add(Member {
             id: member_id.clone(),
             // A member id that was assigned to a dynamic member stays dynamic.
@@ -135,12 +138,14 @@ impl Transition<'_> {
             self.reject(joining, &request.member_id, error);
             return;
         }
+
         let is_leader = self.group.is_leader(&request.member_id);
         let is_unchanged = self.group.member(&request.member_id).is_some_and(|member| {
             let requested =
                 request.protocols.iter().map(|protocol| (protocol.name.as_str(), &protocol.metadata));
             requested.eq(member.protocols.iter().map(|(name, metadata)| (&**name, metadata)))
         });
+
         match self.group.state {
             // Its JoinGroup response may have been lost; the generation is still valid.
             GroupState::CompletingRebalance if is_unchanged => {

@@ -38,15 +38,18 @@ fn validate_sync_of_group(group: &Group, request: &SyncGroupRequest) -> Result<(
     if group.state == GroupState::Empty {
         return Err(ErrorCode::UnknownMemberId);
     }
+
     group.validate_member(&request.member_id, request.group_instance_id.as_deref())?;
     if request.generation_id != group.generation {
         return Err(ErrorCode::IllegalGeneration);
     }
+
     if differs(&request.protocol_type, &group.protocol_type)
         || differs(&request.protocol_name, &group.protocol)
     {
         return Err(ErrorCode::InconsistentGroupProtocol);
     }
+
     if group.state == GroupState::PreparingRebalance {
         return Err(ErrorCode::RebalanceInProgress);
     }
@@ -68,11 +71,13 @@ impl Transition<'_> {
             self.reply(context.token, GroupResponse::SyncGroup(sync_error(error)));
             return;
         }
+
         let member_id = request.member_id.as_str();
         self.group.pending_syncs.remove(member_id);
         if self.group.pending_syncs.is_empty() {
             self.cancel_sync_deadline();
         }
+
         let is_assigned = self.group.state == GroupState::Stable;
         mistakes::inject!(SyncDoesNotAwaitTheLeader if !self.group.is_leader(member_id) => let is_assigned = true);
         if is_assigned {
@@ -80,6 +85,7 @@ impl Transition<'_> {
             self.reply(context.token, GroupResponse::SyncGroup(response));
             return;
         }
+
         self.await_sync(member_id, ParkedRequest { token: context.token, version: context.version });
         if self.group.is_leader(member_id) {
             // The last assignment for a member wins.
@@ -114,6 +120,7 @@ impl Transition<'_> {
                 error_code: error.code(),
             });
         }
+
         let any_left = responses.iter().any(|response| response.error_code == ErrorCode::None.code());
         mistakes::inject!(LeaveStartsNoRebalance if self.group.state == GroupState::Stable && self.group.member_count() > 0 => let any_left = false);
         if any_left {
@@ -125,6 +132,7 @@ impl Transition<'_> {
                 GroupState::Empty => {}
             }
         }
+
         self.reply(context.token, GroupResponse::LeaveGroup(leave_response(responses, context.version)));
     }
 
@@ -144,6 +152,7 @@ impl Transition<'_> {
             self.group.validate_member(&leaving.member_id, instance_id)?;
             Arc::from(leaving.member_id.as_str())
         };
+
         let member = self.group.member(&member_id).cloned().ok_or(ErrorCode::UnknownMemberId)?;
         tracing::info!(
             group_id = &*self.group_id,

@@ -46,6 +46,7 @@ impl GroupCoordinator {
         if self.offsets().pending_of_group(group_id).next().is_some() {
             return None;
         }
+
         let mut offsets = Vec::new();
         let mut size_bytes = 0;
         for (topic, partitions) in self.offsets().for_group(group_id).into_iter().flatten() {

@@ -142,6 +142,7 @@ impl GroupCoordinator {
         if metadata.encode_utf16().count() > self.config().offset_metadata_bytes_max {
             return Err(ErrorCode::OffsetMetadataTooLarge);
         }
+
         let key = OffsetCommitKey {
             group: request.group_id.clone(),
             topic: topic.name.clone(),
@@ -212,6 +213,7 @@ impl GroupCoordinator {
                 };
                 partitions.push(OffsetDeleteResponsePartition { partition_index, error_code: error.code() });
             }
+
             response.topics.push(OffsetDeleteResponseTopic { name: topic.name.clone(), partitions });
         }
         Decision { records, ..self.respond(context, GroupResponse::OffsetDelete(response)) }
@@ -258,10 +260,12 @@ fn validate_commit(group: &Group, request: &OffsetCommitRequest) -> Result<(), E
     if generation < 0 && is_empty {
         return Ok(());
     }
+
     let instance_id = request.group_instance_id.as_deref();
     if generation < 0 && request.member_id.is_empty() && instance_id.is_none() {
         return Err(ErrorCode::UnknownMemberId);
     }
+
     group.validate_member(&request.member_id, instance_id)?;
     if generation != group.generation {
         return Err(ErrorCode::IllegalGeneration);

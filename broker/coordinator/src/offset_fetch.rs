@@ -47,6 +47,7 @@ pub fn response(mut groups: Vec<OffsetFetchResponseGroup>, version: i16) -> Offs
     if version >= OFFSET_FETCH_BATCHED {
         return OffsetFetchResponse { groups, ..OffsetFetchResponse::default() };
     }
+
     let group = groups.pop().unwrap_or_default();
     let topics = group.topics.into_iter().map(|topic| OffsetFetchResponseTopic {
         name: topic.name,
@@ -62,6 +63,7 @@ pub fn response(mut groups: Vec<OffsetFetchResponseGroup>, version: i16) -> Offs
             })
             .collect(),
     });
+
     OffsetFetchResponse {
         topics: topics.collect(),
         error_code: group.error_code,
@@ -147,12 +149,14 @@ impl GroupCoordinator {
         {
             return group_error(group, version, error);
         }
+
         if let Some(consumer_group) = self.consumer_group(&group.group_id)
             && let Err(error) =
                 consumer_group.validate_offset_fetch(group.member_id.as_deref(), group.member_epoch)
         {
             return group_error(group, version, error);
         }
+
         let mut topics: Vec<_> = match &group.topics {
             Some(requested) => requested
                 .iter()
@@ -160,6 +164,7 @@ impl GroupCoordinator {
                 .collect(),
             None => self.fetch_all(&group.group_id, version, require_stable, topics),
         };
+
         // Kafka lists the unknown topic ids last.
         let unknown = ErrorCode::UnknownTopicId.code();
         topics.sort_by_key(|topic| topic.partitions.first().is_some_and(|it| it.error_code == unknown));
@@ -190,6 +195,7 @@ impl GroupCoordinator {
                 known => (topic.name.clone(), known.map(|info| info.id).unwrap_or_default()),
             }
         };
+
         let fetch = |index: &i32| {
             if require_stable && self.offsets().is_pending(group_id, &name, *index) {
                 return partition_error(*index, ErrorCode::UnstableOffsetCommit);
@@ -219,12 +225,14 @@ impl GroupCoordinator {
                 Err(_) if version >= OFFSET_FETCH_TOPIC_IDS => continue,
                 Err(_) => model::Uuid::ZERO,
             };
+
             let fetch = |(index, committed): (&i32, &CommittedOffset)| {
                 if require_stable && self.offsets().is_pending(group_id, name, *index) {
                     return partition_error(*index, ErrorCode::UnstableOffsetCommit);
                 }
                 partition_offset(*index, committed)
             };
+
             let partitions = partitions.iter().filter(|(_, committed)| committed.belongs_to(topic_id));
             let partitions: Vec<_> = partitions.map(fetch).collect();
             if !partitions.is_empty() {

@@ -202,6 +202,7 @@ impl Offsets {
                 self.committed.remove(group_id);
             }
         }
+
         let Some(producers) = self.producers_of(group_id, topic, partition).cloned() else { return };
         let key = (Arc::from(group_id), Arc::from(topic), partition);
         for producer_id in producers {

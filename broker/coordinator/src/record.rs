@@ -73,6 +73,7 @@ impl GroupRecord {
         if let Some((kind, _)) = group_of(&decoded) {
             return Ok(GroupRecord::Kind(kind, Box::new(KindRecord { key: decoded, value })));
         }
+
         Ok(match (decoded, value) {
             (GroupRecordKey::GroupMetadata(key), value) => GroupRecord::Group {
                 group_id: key.group,

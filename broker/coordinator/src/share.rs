@@ -63,6 +63,7 @@ impl Default for ShareGroup {
             checked_topics,
             changing,
         ) = Default::default();
+
         let epoch = INITIAL_EPOCH;
         let assignment_epoch = INITIAL_EPOCH;
         Self {
@@ -156,6 +157,7 @@ impl GroupCoordinator {
                 return DescribedGroup { error_code: code.code(), error_message: Some(message), ..described };
             }
         };
+
         let members = group.members.iter().map(|(id, member)| {
             let current = group.currents.get(id).cloned().unwrap_or_default();
             let assigned = current.assigned_partitions.iter().filter_map(|it| {
@@ -172,6 +174,7 @@ impl GroupCoordinator {
                 assignment: Assignment { topic_partitions: assigned.collect() },
             }
         });
+
         DescribedGroup {
             group_state: group.state().to_owned(),
             group_epoch: group.epoch,

@@ -21,6 +21,7 @@ pub(crate) fn spread(
             loads[owner] = loads[owner] + 1;
         }
     }
+
     let mut by_load: BinaryHeap<_> = loads.into_iter().zip(0..).map(Reverse).collect();
     let mut least_loaded = || {
         let Reverse((load, owner)) = &mut *by_load.peek_mut().expect("there are owners");

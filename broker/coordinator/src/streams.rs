@@ -217,6 +217,7 @@ impl StreamsGroup {
         if epoch < 0 && self.members.is_empty() || is_anonymous {
             return Ok(());
         }
+
         let current = self.currents.get(member_id).ok_or(ErrorCode::UnknownMemberId)?;
         let was_held = |record: &GroupRecord| {
             let GroupRecord::Offset { key, .. } = record else { return true };
@@ -226,6 +227,7 @@ impl StreamsGroup {
                     .is_some_and(|since| since <= epoch)
             })
         };
+
         match kind {
             CommitKind::Plain { version: ..OFFSET_COMMIT_MEMBER_EPOCH } => Err(ErrorCode::UnsupportedVersion),
             _ if epoch == current.epoch || epoch < current.epoch && records.iter().all(was_held) => Ok(()),

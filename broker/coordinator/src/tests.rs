@@ -377,6 +377,7 @@ impl Harness {
             }]),
             ..OffsetFetchRequestGroup::default()
         };
+
         let response = self.coordinator.fetch_offsets(&group, 8, true, &Topics);
         assert_eq!(response.error_code, 0);
         let partition = &response.topics[0].partitions[0];
@@ -442,6 +443,7 @@ impl Harness {
         let mut joined: Vec<JoinGroupResponse> =
             joins.into_iter().map(|token| self.joined(token).expect("the rebalance is over")).collect();
         joined.sort_by_key(|join| join.member_id != join.leader);
+
         let parts: Vec<(&str, &str)> =
             joined.iter().map(|j| (j.member_id.as_str(), j.member_id.as_str())).collect();
         for join in &joined {
@@ -451,6 +453,7 @@ impl Harness {
             let synced = self.synced(token).expect("the leader synced first");
             assert_eq!((synced.error_code, &synced.assignment[..]), (0, join.member_id.as_bytes()));
         }
+
         assert_eq!(self.state(group_id), Some(GroupState::Stable));
         joined
     }

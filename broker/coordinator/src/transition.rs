@@ -51,6 +51,7 @@ impl<'a> Transition<'a> {
         if cfg!(debug_assertions) {
             self.group.check();
         }
+
         let mut changes = vec![Change::Group { group_id: self.group_id, group: self.group }];
         changes.extend(self.timers);
         Decision {
@@ -101,6 +102,7 @@ impl<'a> Transition<'a> {
         if self.group.state == GroupState::CompletingRebalance {
             self.abandon_sync();
         }
+
         self.cancel(Timer::Sync { group_id: self.group_id.clone() });
         let was_empty = self.group.state == GroupState::Empty;
         self.group.enter(GroupState::PreparingRebalance, self.now.wall);
@@ -110,6 +112,7 @@ impl<'a> Transition<'a> {
             reason,
             "preparing to rebalance group"
         );
+
         if was_empty {
             let delay_ms =
                 i64::try_from(self.config.group_initial_rebalance_delay.as_millis()).unwrap_or(i64::MAX);
@@ -140,10 +143,12 @@ impl<'a> Transition<'a> {
             }
             return;
         };
+
         if !delay.was_joined || delay.remaining_ms == 0 {
             self.complete_join();
             return;
         }
+
         let initial_ms =
             i64::try_from(self.config.group_initial_rebalance_delay.as_millis()).unwrap_or(i64::MAX);
         let next_ms = initial_ms.min(delay.remaining_ms);
@@ -167,11 +172,13 @@ impl<'a> Transition<'a> {
                 self.group.remove(&member_id);
             }
         }
+
         if !self.group.elect_joined_leader() && self.group.member_count() > 0 {
             // Only static members remain and none has rejoined. Wait until one does or their sessions expire.
             self.schedule_join(self.group.rebalance_timeout_ms());
             return;
         }
+
         self.group.start_generation(self.now.wall);
         tracing::info!(
             group_id = &*self.group_id,
@@ -183,6 +190,7 @@ impl<'a> Transition<'a> {
             self.record_group();
             return;
         }
+
         for member_id in self.group.member_ids() {
             let response = self.join_response(&member_id, self.group.is_leader(&member_id));
             self.respond_to_join(&member_id, response);
@@ -190,6 +198,7 @@ impl<'a> Transition<'a> {
             self.group.pending_syncs.insert(member_id.clone());
             self.restart_session(&member_id);
         }
+
         let timeout_ms = self.group.rebalance_timeout_ms();
         self.schedule(Timer::Sync { group_id: self.group_id.clone() }, timeout_ms);
     }
@@ -216,17 +225,20 @@ impl<'a> Transition<'a> {
             }
             return;
         }
+
         let Some(member) = self.group.member(member_id).cloned() else { return };
         mistakes::inject!(SilentMemberStays => return);
         if member.is_awaiting_response() {
             return;
         }
+
         tracing::info!(
             group_id = &*self.group_id,
             member_id,
             "member missed its heartbeats for the session timeout; removing it from the group"
         );
         self.remove_member(&member);
+
         match self.group.state {
             GroupState::Stable | GroupState::CompletingRebalance => {
                 self.prepare_rebalance("a member's session timed out");
@@ -242,6 +254,7 @@ impl<'a> Transition<'a> {
             let assigned = assignment(&member_id).unwrap_or_default();
             self.group.edit(&member_id, |member| member.assignment = assigned);
         }
+
         self.group.enter(GroupState::Stable, self.now.wall);
         self.record_group();
         mistakes::inject!(AssignmentIsNotRecorded => self.records.pop());

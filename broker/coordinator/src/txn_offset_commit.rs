@@ -96,12 +96,14 @@ impl GroupCoordinator {
         if is_oversized(&request.group_id, request.topics.iter().map(|topic| topic.partitions.len()).sum()) {
             return reject(ErrorCode::InvalidCommitOffsetSize);
         }
+
         let mut records = Vec::new();
         let accepted = map_partitions(request, version, topics, |topic, partition| {
             let metadata = partition.committed_metadata.as_deref().unwrap_or_default();
             if metadata.encode_utf16().count() > self.config().offset_metadata_bytes_max {
                 return ErrorCode::OffsetMetadataTooLarge;
             }
+
             let key = OffsetCommitKey {
                 group: request.group_id.clone(),
                 topic: topic.name.clone(),
@@ -118,6 +120,7 @@ impl GroupCoordinator {
             records.push(GroupRecord::Offset { key, value: Some(value) });
             ErrorCode::None
         });
+
         match self.validate_transactional_commit(request, version, &records) {
             Ok(()) => {}
             Err(ErrorCode::StaleMemberEpoch) if version < TOPIC_ID_VERSION => {
@@ -125,6 +128,7 @@ impl GroupCoordinator {
             }
             Err(error) => return reject(error),
         }
+
         // Applying the records creates a missing group.
         Decision {
             records,
@@ -142,11 +146,13 @@ impl GroupCoordinator {
         if self.share_groups.contains_key(&*request.group_id) {
             return Err(ErrorCode::GroupIdNotFound);
         }
+
         let generation = request.generation_id_or_member_epoch;
         let kind = CommitKind::Transactional { has_instance_id: request.group_instance_id.is_some() };
         if let Some(group) = self.streams_groups.get(&*request.group_id) {
             return group.validate_offset_commit(&request.member_id, generation, kind, records);
         }
+
         if let Some(group) = self.consumer_group(&request.group_id) {
             return group.validate_offset_commit(
                 &request.member_id,
@@ -155,6 +161,7 @@ impl GroupCoordinator {
                 committed_partitions(records),
             );
         }
+
         let Some((_, group)) = self.group(&request.group_id) else {
             return if generation < 0 {
                 Ok(())
@@ -164,11 +171,13 @@ impl GroupCoordinator {
                 Err(ErrorCode::IllegalGeneration)
             };
         };
+
         let instance_id = request.group_instance_id.as_deref();
         let is_anonymous = request.member_id.is_empty() && instance_id.is_none();
         if generation < 0 && (is_anonymous || group.state == GroupState::Empty) {
             return Ok(());
         }
+
         group.validate_member(&request.member_id, instance_id)?;
         if generation == group.generation { Ok(()) } else { Err(ErrorCode::IllegalGeneration) }
     }

@@ -53,6 +53,7 @@ impl ClientProperties {
                 ));
             }
         }
+
         let (has_tls, has_sasl) =
             match given(lookup, PROTOCOL).map(|protocol| protocol.to_uppercase()).as_deref() {
                 None if given(lookup, JAAS).is_some() => {
@@ -72,6 +73,7 @@ impl ClientProperties {
                     ));
                 }
             };
+
         Ok(Self {
             bootstrap_servers: given(lookup, "bootstrap.servers"),
             client_id: given(lookup, "client.id"),
@@ -104,6 +106,7 @@ fn login(lookup: Lookup<'_>) -> Result<Sasl, KeyError> {
         None => JaasFile::from_environment()
             .is_some_and(|file| file.login_entry(&["KafkaClient"], Mechanism::Gssapi).is_ok()),
     };
+
     let name =
         given(lookup, MECHANISM).or_else(|| has_kerberos_entry().then(|| Mechanism::Gssapi.to_string()));
     let name = name.ok_or_else(|| {
@@ -112,6 +115,7 @@ fn login(lookup: Lookup<'_>) -> Result<Sasl, KeyError> {
             "is missing; set it to SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, OAUTHBEARER or GSSAPI",
         )
     })?;
+
     let mechanism: Mechanism = name.parse().map_err(|reason: String| KeyError::new(MECHANISM, reason))?;
     let entry = match JaasFile::from_environment().filter(|_| given(lookup, JAAS).is_none()) {
         None => jaas_entry(lookup)?,
@@ -124,6 +128,7 @@ fn login(lookup: Lookup<'_>) -> Result<Sasl, KeyError> {
             }
         },
     };
+
     client_login(mechanism, &entry, lookup)?.ok_or_else(|| match mechanism {
         Mechanism::OAuthBearer => KeyError::new(
             "sasl.oauthbearer.token.endpoint.url",

@@ -133,6 +133,7 @@ fn redirect(from: &Uri, location: &str) -> Result<Uri, String> {
             format!("{origin}{}", without_dot_segments(&format!("{directory}/{reference}")))
         }
     };
+
     let is_allowed = |target: &Uri| {
         target.scheme() == from.scheme() && target.authority().is_some_and(|it| !it.as_str().contains('@'))
     };
@@ -179,6 +180,7 @@ async fn request(uri: &Uri, tls: Option<&TlsSettings>, call: &Call) -> Result<Re
         let code = error_code(response.body()).map(|code| format!(" ({code})")).unwrap_or_default();
         return Err(format!("the response has the status {}{code}", response.status()).into());
     }
+
     Ok(RequestOutcome::Document(response.into_body()))
 }
 

@@ -90,6 +90,7 @@ impl Connection {
             };
             Ok(response.map(|_| body))
         };
+
         // The connection ends when the response is dropped, and its errors also reach the response.
         tokio::join!(response, connection).0
     }

@@ -75,6 +75,7 @@ impl JaasFile {
         let bytes = file::read(&self.path)
             .map_err(|error| format!("{error}; check -D{PATH_PROPERTY} in KAFKA_OPTS"))?;
         let all = text::decode(&bytes).and_then(|text| jaas::parse_sections(&text)).map_err(in_file)?;
+
         // In any case, so that a typo cannot give a listener the users of the general section.
         let find = |name: &&str| {
             all.get_key_value(*name)
@@ -84,6 +85,7 @@ impl JaasFile {
             .iter()
             .find_map(find)
             .ok_or_else(|| in_file(format!("it has no section {}; add one", sections.join(" or "))))?;
+
         let mut found: Vec<JaasEntry> = entries
             .iter()
             .filter(|entry| matches(entry) && check_supported(entry).is_ok())
@@ -94,6 +96,7 @@ impl JaasFile {
             let reason = unsupported.unwrap_or_else(|| format!("it has no {description}; add one"));
             return Err(in_file(format!("section {name}: {reason}")));
         }
+
         for (option, value) in found.iter_mut().flat_map(|entry| &mut entry.options) {
             *value = self.expand(value.expose()).ok_or_else(|| {
                 in_file(format!("section {name}: {option} refers to a ${{NAME}} that is not set; add -DNAME=VALUE to KAFKA_OPTS"))
@@ -146,6 +149,7 @@ mod tests {
                       B { Krb5LoginModule required; };
                       C { PlainLoginModule required username=c password="${hunter2}"; };"#;
         std::fs::write(&path, text).unwrap();
+
         let file =
             JaasFile::from_jvm_options(&format!("-Dp=x -D{PATH_PROPERTY}={}", path.display())).unwrap();
         let entry = file.listener_entry(&["D", "A", "C"], Mechanism::Plain).unwrap();
@@ -154,6 +158,7 @@ mod tests {
             [Some("1"), Some("3"), None]
         );
         assert_eq!(file.login_entry(&["A"], Mechanism::Plain).unwrap().option("password"), Some("<x>"));
+
         for (section, expected) in
             [("B", "no PlainLoginModule"), ("C", "-DNAME=VALUE"), ("D", "no section D")]
         {

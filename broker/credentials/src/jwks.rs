@@ -66,6 +66,7 @@ impl JwksSettings {
                 () = sleep(backoff.unwrap_or(interval).max(REQUEST_INTERVAL_MIN)) => {}
                 () = early_refresh => next_early_refresh = Instant::now() + EARLY_REFRESH_INTERVAL,
             }
+
             let next_backoff = backoff
                 .map_or(self.backoff_min, |last| (last.max(REQUEST_INTERVAL_MIN) * 2).min(self.backoff_max));
             backoff = (!self.load(keys).await).then_some(next_backoff);

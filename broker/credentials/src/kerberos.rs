@@ -123,6 +123,7 @@ impl<'a> Options<'a> {
                 "ticket caches of type {kind} cannot be read; set KRB5CCNAME=FILE:<path>, and run kinit again"
             )));
         }
+
         let id = std::fs::metadata("/proc/self").ok().map(|process| process.uid().to_string());
         let user = std::env::var("USER").ok();
         let temporary = Some(std::env::temp_dir().display().to_string());
@@ -134,6 +135,7 @@ impl<'a> Options<'a> {
                 path = path.replace(&format!("%{{{token}}}"), value);
             }
         }
+
         if path.contains("%{") {
             Err(in_entry(format!("cannot expand the ticket cache's name {name}; set KRB5CCNAME=FILE:<path>")))
         } else {
@@ -174,6 +176,7 @@ pub(crate) fn client_login(entry: &JaasEntry, lookup: Lookup<'_>) -> Result<Opti
     if entry.module_name() != MODULE {
         return Ok(None);
     }
+
     let options = Options::read(entry)?;
     let keytab = options.principal.clone().zip(options.keytab());
     let cache = match options.is_true("useTicketCache").then(|| options.ticket_cache()) {
@@ -186,6 +189,7 @@ pub(crate) fn client_login(entry: &JaasEntry, lookup: Lookup<'_>) -> Result<Opti
     if identities.is_empty() {
         return Ok(None);
     }
+
     let service = options.service_name(lookup)?.ok_or_else(missing_service_name)?;
     Ok(Some(Sasl::Gssapi(Arc::new(Tickets::new(identities, service, options.conf)))))
 }

@@ -93,6 +93,7 @@ fn token_source(entry: &JaasEntry, lookup: Lookup<'_>) -> Result<Option<Arc<dyn 
             format!("Java classes cannot be loaded; remove it and set {TOKEN_URL}"),
         ));
     }
+
     // A key, or the JAAS options of Kafka's and of Strimzi's handler.
     let setting = |key: &str, options: &[&str]| {
         given(lookup, key).or_else(|| options.iter().find_map(|name| entry.option(name)).map(str::to_owned))
@@ -100,19 +101,23 @@ fn token_source(entry: &JaasEntry, lookup: Lookup<'_>) -> Result<Option<Arc<dyn 
     if let Some(token) = entry.options.get("oauth.access.token") {
         return Ok(Some(Arc::new(token.clone())));
     }
+
     let file = entry.option("oauth.access.token.location").map(|path| format!("file:{path}"));
     let Some(url) = setting(TOKEN_URL, &["oauth.token.endpoint.uri"]).or(file) else {
         return unsecured_tokens(entry);
     };
+
     let in_entry =
         |key: &str| entry.option(key).or_else(|| entry.option(&format!("oauth.{key}"))).map(str::to_owned);
     let mut tls = TlsSettings::read(&in_entry, Default::default())
         .map_err(|error| KeyError::new(JAAS, format!("{}: {}", error.key, error.reason)))?;
     tls.policy = TlsPolicy { checks_names: true, ..tls.policy };
+
     let endpoint = Endpoint::parse(&url, tls).map_err(|reason| KeyError::new(TOKEN_URL, reason))?;
     if endpoint.is_file() {
         return Ok(Some(Arc::new(TokenFile(endpoint))));
     }
+
     let id = setting("sasl.oauthbearer.client.credentials.client.id", &["clientId", "oauth.client.id"]);
     let secret = setting(
         "sasl.oauthbearer.client.credentials.client.secret",
@@ -140,6 +145,7 @@ fn unsecured_tokens(entry: &JaasEntry) -> Result<Option<Arc<dyn TokenSource>>, K
     for (name, value) in entry.with_prefix("unsecuredLoginNumberClaim_") {
         claims.insert(name.to_owned(), value.expose().parse::<f64>().map_err(|_| not_a_number(name))?.into());
     }
+
     for (name, value) in entry.with_prefix("unsecuredLoginListClaim_") {
         // The first character is the delimiter.
         let items = value
@@ -150,6 +156,7 @@ fn unsecured_tokens(entry: &JaasEntry) -> Result<Option<Arc<dyn TokenSource>>, K
             .flat_map(|delimiter| value.expose().split(delimiter).skip(1));
         claims.insert(name.to_owned(), items.collect::<Value>());
     }
+
     let name = "unsecuredLoginLifetimeSeconds";
     let seconds = entry
         .option(name)

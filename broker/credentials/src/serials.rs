@@ -38,9 +38,11 @@ impl RefusedSerials {
                 Err(error) => outcome = outcome.and(Err(error.to_string())),
             }
         }
+
         if outcome.is_err() {
             serials.extend(self.list.borrow().iter().cloned());
         }
+
         if *self.list.borrow() != serials {
             let count = serials.len();
             self.list.send_replace(serials);

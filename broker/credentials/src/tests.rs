@@ -35,6 +35,7 @@ async fn serve(responses: Vec<(u16, String)>) -> (String, mpsc::UnboundedReceive
             while !is_whole(&request) {
                 assert_ne!(stream.read_buf(&mut request).await.unwrap(), 0);
             }
+
             sender.send(String::from_utf8(request).unwrap()).unwrap();
             let response = match status {
                 300..400 => format!("HTTP/1.1 {status} X\r\nlocation: {body}\r\ncontent-length: 0\r\n\r\n"),
@@ -101,6 +102,7 @@ fn a_key_that_does_not_fit_its_certificate_is_reported_until_both_are_replaced()
     let [old, new] = [(); 2].map(|()| rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap());
     std::fs::write(&key, old.signing_key.serialize_pem()).unwrap();
     std::fs::write(&certificate, old.cert.pem()).unwrap();
+
     let text = format!(
         "security.protocol=SSL\nssl.keystore.location={}\n{KEY_LOCATION}={}",
         certificate.display(),
@@ -109,6 +111,7 @@ fn a_key_that_does_not_fit_its_certificate_is_reported_until_both_are_replaced()
     let mut tls = ReloadingTls::open(read(&text).unwrap().tls.unwrap()).unwrap();
     std::fs::write(&certificate, new.cert.pem()).unwrap();
     assert!(tls.reload().unwrap_err().contains("the private key does not belong to the first certificate"));
+
     std::fs::write(&key, new.signing_key.serialize_pem()).unwrap();
     assert_eq!(tls.reload(), Ok(()));
 }
@@ -142,6 +145,7 @@ async fn an_unknown_key_refreshes_the_key_set_and_a_failing_endpoint_keeps_it() 
         [true, false, false]
     );
     assert_eq!(keys.borrow().key_count(), 1);
+
     unknown_key.notify_one();
     let mut changes = keys.subscribe();
     tokio::select! {
@@ -164,6 +168,7 @@ async fn a_token_is_requested_with_client_credentials_and_cached() {
     for _ in 0..2 {
         assert_eq!(tokens.token().await.unwrap().expose(), TOKEN);
     }
+
     let request = requests.recv().await.unwrap();
     assert!(
         request.contains("Basic YTpi\r\n") && request.ends_with("grant_type=client_credentials&scope=x%26y"),
@@ -179,11 +184,13 @@ async fn a_few_redirects_that_keep_the_scheme_are_followed() {
     let moves = [(301, "/a/b/c"), (302, "../d?x=../1#y"), (307, "?z"), (308, &other)];
     let (url, mut requests) = serve(moves.map(|(status, to)| (status, to.to_owned())).into()).await;
     assert_eq!(endpoint(&url).fetch(None).await.unwrap(), b"keys");
+
     for path in ["/path", "/a/b/c", "/a/d?x=../1", "/a/d?z"] {
         let request = requests.recv().await.unwrap();
         assert!(request.starts_with(&format!("GET {path} ")), "{request}");
         assert!(request.contains("user-agent: ottla/") && request.contains("application/jwk-set+json"));
     }
+
     for (target, post, expected) in [
         ("/path", None, "more than 5 times"),
         ("https://127.0.0.1:1/", None, "no http: URL"),

@@ -56,6 +56,7 @@ impl TlsSettings {
                 passwords: password_keys.iter().filter_map(|key| lookup(key)).map(Secret::from).collect(),
             })
         };
+
         for key in ["ssl.keystore.type", "ssl.truststore.type"] {
             if given(lookup, key)
                 .is_some_and(|kind| !["PEM", "PKCS12", "JKS"].contains(&kind.to_uppercase().as_str()))
@@ -63,6 +64,7 @@ impl TlsSettings {
                 return Err(KeyError::new(key, "must be PEM, PKCS12 or JKS"));
             }
         }
+
         for (inline, location) in [
             ("ssl.keystore.certificate.chain", "ssl.keystore.location"),
             ("ssl.truststore.certificates", "ssl.truststore.location"),
@@ -74,12 +76,14 @@ impl TlsSettings {
                 ));
             }
         }
+
         if given(lookup, "ssl.engine.factory.class").is_some() {
             return Err(KeyError::new(
                 "ssl.engine.factory.class",
                 "Java classes cannot be loaded; remove it",
             ));
         }
+
         let keystore =
             ["ssl.keystore.key", KEY_LOCATION, "ssl.keystore.certificate.chain", "ssl.keystore.location"];
         let keystore = keystore
@@ -89,18 +93,21 @@ impl TlsSettings {
         let truststore = ["ssl.truststore.certificates", "ssl.truststore.location"]
             .into_iter()
             .find_map(|key| store(key, &["ssl.truststore.password"]));
+
         if client_auth != ClientAuth::None && truststore.is_none() {
             return Err(KeyError::new(
                 "ssl.client.auth",
                 "needs ssl.truststore.location, with the CAs that sign client certificates",
             ));
         }
+
         let key = "ssl.endpoint.identification.algorithm";
         let checks_names = match lookup(key).map(|algorithm| algorithm.to_lowercase()).as_deref() {
             Some("") => false,
             None | Some("https") => true,
             Some(_) => return Err(KeyError::new(key, "must be https, or empty")),
         };
+
         // A client's file is often shared with Java programs, and may list only algorithms that are weaker than ours.
         let algorithms = Self::read_algorithms(lookup).unwrap_or_default();
         Ok(Self { keystore, truststore, policy: TlsPolicy { client_auth, checks_names }, algorithms })

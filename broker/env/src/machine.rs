@@ -78,6 +78,7 @@ where
         reserved: None,
         tasks: None,
     };
+
     // Run on a worker: on the calling thread, each of main's steps would cost a cross-thread wake-up.
     let main = main(machine);
     let result = runtime.block_on(async { tokio::spawn(main).await });

@@ -72,6 +72,7 @@ impl MetadataImage {
                         -1 => broker.fenced = false,
                         _ => {}
                     }
+
                     if r.in_controlled_shutdown == 1 {
                         broker.in_controlled_shutdown = true;
                     }
@@ -102,6 +103,7 @@ impl MetadataImage {
                     );
                     self.topics.by_name.remove(&replaced.name);
                 }
+
                 if let Some(hidden) = self.topics.by_name.insert(name, r.topic_id) {
                     self.not_applied(record, format_args!("name was already used by topic id {hidden}"));
                     self.topics.by_id.remove(&hidden);
@@ -275,6 +277,7 @@ impl MetadataImage {
             .filter(|(_, partition)| !partition.elr.is_empty() || !partition.last_known_elr.is_empty())
             .map(|(index, partition)| (*index, partition.clone()))
             .collect();
+
         let Some(topic) = self.topic_mut(id).filter(|_| !affected.is_empty()) else { return };
         for (index, mut partition) in affected {
             let cleared = Arc::make_mut(&mut partition);

@@ -235,10 +235,12 @@ fn a_snapshot_rebuilds_the_same_image() {
         let mut random = Random(0x9e37_79b9_7f4a_7c15 ^ seed);
         let mut image = MetadataImage::default();
         image.apply(&level(30));
+
         for _ in 0..120 {
             let record = random.record();
             kinds.insert(record.record_type());
             image.apply(&record);
+
             if random.below(10) == 0 {
                 match image.to_records() {
                     Ok(records) => {
@@ -251,6 +253,7 @@ fn a_snapshot_rebuilds_the_same_image() {
                 }
             }
         }
+
         // The two topic indexes agree.
         assert_eq!(image.topics.by_id.len(), image.topics.by_name.len(), "seed {seed}");
         for (name, id) in &image.topics.by_name {
@@ -267,6 +270,7 @@ fn a_delta_names_exactly_what_differs() {
         let mut random = Random(0x2545_f491_4f6c_dd1d ^ seed);
         let mut old = MetadataImage::default();
         (0..random.below(80)).for_each(|_| old.apply(&random.record()));
+
         let mut new = old.clone();
         (0..random.below(12)).for_each(|_| new.apply(&random.record()));
         let delta = MetadataDelta::between(&old, &new);
@@ -276,6 +280,7 @@ fn a_delta_names_exactly_what_differs() {
             let differs = old.cluster.controllers.get(&id) != new.cluster.controllers.get(&id);
             assert_eq!(delta.controllers.contains(&id), differs, "seed {seed}");
         }
+
         for id in (0..6).map(|last| Uuid([7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, last])) {
             let before = old.topic_by_id(id);
             let now = new.topic_by_id(id);
@@ -303,9 +308,11 @@ fn a_delta_names_exactly_what_differs() {
                 _ => assert!(named.is_empty(), "seed {seed}"),
             }
         }
+
         assert_eq!(delta.configs.is_empty(), old.configs == new.configs, "seed {seed}");
         assert_eq!(delta.features.is_empty(), old.features.levels == new.features.levels, "seed {seed}");
         assert_eq!(delta.client_quotas, old.client_quotas != new.client_quotas, "seed {seed}");
+
         let security =
             old.acls != new.acls || old.scram != new.scram || old.delegation_tokens != new.delegation_tokens;
         assert_eq!(delta.security, security, "seed {seed}");
@@ -329,10 +336,12 @@ fn a_transaction_becomes_visible_atomically() {
     image.apply(&topic("a", Uuid::ONE));
     assert!(image.topic("a").is_none());
     assert_eq!(image.to_records(), Err(TransactionOpen));
+
     let mut aborted = image.clone();
     image.apply(&EndTransactionRecord::default().into());
     assert_eq!(image.topic("a").map(|topic| topic.id), Some(Uuid::ONE));
     assert!(!image.in_transaction());
+
     aborted.apply(&AbortTransactionRecord::default().into());
     assert_eq!(aborted, before);
     assert_eq!((image.unapplied.count, aborted.unapplied.count), (0, 0));
@@ -353,15 +362,18 @@ fn a_partition_change_keeps_omitted_fields() {
         ..Default::default()
     };
     image.apply(&partition.into());
+
     let change = PartitionChangeRecord { partition_id: 0, topic_id: Uuid::ONE, ..Default::default() };
     image.apply(&PartitionChangeRecord { isr: Some(vec![2]), ..change.clone() }.into());
     let now = image.partition(Uuid::ONE, PartitionIndex(0)).unwrap();
     assert_eq!((now.leader, now.leader_epoch, now.partition_epoch), (NodeId(1), LeaderEpoch(0), 1));
     assert_eq!((&now.isr, now.directories.len()), (&vec![NodeId(2)], 2));
+
     // Naming the same leader again bumps the leader epoch.
     image.apply(&PartitionChangeRecord { leader: 1, ..change.clone() }.into());
     let now = image.partition(Uuid::ONE, PartitionIndex(0)).unwrap();
     assert_eq!((now.leader, now.leader_epoch, now.partition_epoch), (NodeId(1), LeaderEpoch(1), 2));
+
     image.apply(&PartitionChangeRecord { leader: -1, ..change }.into());
     let now = image.partition(Uuid::ONE, PartitionIndex(0)).unwrap();
     assert_eq!((now.leader, now.leader_epoch), (NodeId::NONE, LeaderEpoch(2)));
@@ -394,9 +406,11 @@ fn removing_a_topic_removes_its_configs() {
     };
     image.apply(&set(Some("5")).into());
     assert_eq!(image.config(&ConfigResource::topic("a")).get("retention.ms").map(String::as_str), Some("5"));
+
     let mut unset = image.clone();
     unset.apply(&set(None).into());
     assert!(unset.configs.is_empty(), "a resource without configuration is absent");
+
     image.apply(&RemoveTopicRecord { topic_id: Uuid::ONE }.into());
     assert!(image.configs.is_empty() && image.topics.by_name.is_empty());
 }
@@ -409,13 +423,16 @@ fn records_are_written_in_the_versions_of_the_level() {
         let expected = RecordVersions { register_broker, partition, partition_change: partition };
         assert_eq!(versions, expected, "level {level}");
     }
+
     assert_eq!(MetadataVersion::MAX.name(), Some("4.4-IV2"));
     assert_eq!(MetadataVersion(21).name(), Some("3.9-IV0"));
     assert_eq!((MetadataVersion(16).name(), MetadataVersion(34).name()), (None, None));
+
     // The log's own level determines the versions, and its record comes first.
     let mut image = MetadataImage::default();
     image.apply(&RegisterBrokerRecord { broker_id: 1, ..Default::default() }.into());
     image.apply(&level(23));
+
     let records = image.to_records().unwrap();
     assert_eq!(records[0], (level(23), 0));
     assert_eq!(records[1].1, 3);
@@ -434,6 +451,7 @@ fn kafkas_log_replays_to_kafkas_image() {
         if batch.header.attributes.is_control() {
             continue;
         }
+
         let bytes = Bytes::copy_from_slice(batch.bytes);
         for record in records::RecordIter::new(&bytes, 1 << 20).unwrap() {
             let value = record.unwrap().value.unwrap();
@@ -446,14 +464,17 @@ fn kafkas_log_replays_to_kafkas_image() {
             count += 1;
         }
     }
+
     assert_eq!(count, 140, "records besides control records");
     assert_eq!((image.unapplied.count, image.unapplied.last.clone()), (0, None));
     let names: Vec<_> = image.topics.by_name.keys().map(|name| &**name).collect();
     assert_eq!(names, ["__consumer_offsets", "a", "cord", "cordm", "m1", "x.y"]);
+
     let config = |resource: &ConfigResource, name: &str| image.config(resource).get(name).cloned();
     assert_eq!(config(&ConfigResource::topic("a"), "cleanup.policy").as_deref(), Some("compact"));
     assert_eq!(config(&ConfigResource::topic("dflt"), "cleanup.policy"), None, "it was deleted");
     assert_eq!(config(&ConfigResource::broker(NodeId(1)), "log.retention.ms").as_deref(), Some("80000"));
+
     let broker = &image.cluster.brokers[&NodeId(1)];
     assert_eq!((broker.epoch, broker.fenced, broker.in_controlled_shutdown), (BrokerEpoch(118), true, true));
     assert_eq!(broker.cordoned_log_dirs, Some(vec![]));
@@ -462,6 +483,7 @@ fn kafkas_log_replays_to_kafkas_image() {
         (1000, Some(MetadataVersion(30)))
     );
     assert_eq!(image.client_quotas.len(), 1);
+
     let a = image.topic("a").unwrap();
     let partition = &a.partitions[&PartitionIndex(3)];
     // Five changes of the leader: stopped, started, killed, started, stopped.

@@ -135,6 +135,7 @@ fn java_double(number: f64) -> String {
     if number == 0.0 || (1e-3..1e7).contains(&magnitude) {
         return format!("{number:?}");
     }
+
     if !number.is_finite() {
         return if number.is_nan() {
             "NaN".into()
@@ -144,6 +145,7 @@ fn java_double(number: f64) -> String {
             "-Infinity".into()
         };
     }
+
     let text = format!("{number:e}");
     let (digits, exponent) = text.split_once('e').unwrap_or((&text, "0"));
     let point = if digits.contains('.') { "" } else { ".0" };

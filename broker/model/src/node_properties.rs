@@ -34,6 +34,7 @@ pub fn node_id(properties: &Properties) -> Result<NodeId, ConfigError> {
         let invalid = |_| error(key, format!("invalid value '{text}' for {key}: not a number of type INT"));
         text.parse::<i32>().map(Some).map_err(invalid)
     };
+
     let (key, id) = match (given("node.id")?, given("broker.id")?) {
         (None, None) => return Err(error("node.id", "node.id is missing".to_owned())),
         (Some(node), Some(broker)) if node != broker => {
@@ -105,6 +106,7 @@ impl Directories {
         let error = |message| Err(ConfigError::at(properties, source, message));
         let mut sorted = BTreeSet::new();
         all.retain(|dir| sorted.insert(dir.clone()));
+
         // In this order, a directory is directly followed by those inside it.
         if let Some((outer, inner)) = sorted.iter().zip(sorted.iter().skip(1)).find(|(a, b)| b.starts_with(a))
         {
@@ -112,9 +114,11 @@ impl Directories {
             let inner = inner.display();
             return error(format!("{source} names {outer} and {inner}; log directories must not be nested"));
         }
+
         if all.is_empty() {
             return error(format!("{source} names no directory"));
         }
+
         let mut has_dedicated_metadata_dir = false;
         let metadata = properties.get("metadata.log.dir").map(|entry| entry.value.trim());
         if let Some(metadata) = metadata.filter(|name| !name.is_empty()).map(PathBuf::from) {
@@ -122,6 +126,7 @@ impl Directories {
             has_dedicated_metadata_dir = listed.is_none();
             all.insert(0, listed.unwrap_or(metadata));
         }
+
         Ok(Self { all, has_dedicated_metadata_dir })
     }
 
@@ -215,6 +220,7 @@ pub fn endpoints(properties: &Properties, key: &str) -> Result<Vec<Endpoint>, Co
         }
         endpoints.push(endpoint);
     }
+
     if endpoints.is_empty() && is_given { Err(error(format!("{key} is empty"))) } else { Ok(endpoints) }
 }
 

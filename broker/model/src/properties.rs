@@ -128,6 +128,7 @@ pub fn parse(bytes: &[u8]) -> Result<Properties, PropertiesError> {
     if bytes.len() > BYTES_MAX {
         return Err(PropertiesError::TooLarge);
     }
+
     let mut properties = Properties::new();
     let mut entry = String::new();
     let mut first_line = 0;
@@ -142,11 +143,13 @@ pub fn parse(bytes: &[u8]) -> Result<Properties, PropertiesError> {
             }
             first_line = number;
         }
+
         let continues = line.bytes().rev().take_while(|byte| *byte == b'\\').count() % 2 == 1;
         entry.push_str(&line[..line.len() - usize::from(continues)]);
         if entry.is_empty() || continues && lines.peek().is_some() {
             continue;
         }
+
         let (key, value) = split(&entry);
         let unescaped = |text| unescape(text).ok_or(PropertiesError::Escape { line: first_line });
         insert(&mut properties, &unescaped(key)?, &unescaped(value)?, Place::Line(first_line));

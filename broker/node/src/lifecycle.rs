@@ -136,6 +136,7 @@ impl<E: Env> Node<E> {
         let (sockets, listeners) = bind(&env, &config).await?;
         let log_dirs = lock_directories(&env, &config.log_dirs, config.node_id).await?;
         prepare_space(&env, &log_dirs, &mut config).await;
+
         let log_dir = &log_dirs[0];
         let mut bootstrap = bootstrap::Bootstrap::read(&env, &config, log_dir).await?;
         let files =
@@ -157,22 +158,26 @@ impl<E: Env> Node<E> {
             snapshot: config.metadata_snapshot,
             retention: config.metadata_retention,
         };
+
         let opening = raft.open::<StartError>(|image, earlier_changes| {
             bootstrap.keep(earlier_changes);
             bootstrap.check(image)
         });
         let raft = opening.await?;
         raft.with(|log| log.set_space(Arc::clone(log_dir.space()), ReserveAccess::All));
+
         let shutdown_state = ShutdownState::read_and_clear(&log_dirs).await?;
         let context = Arc::new(NodeContext::new(env, config, log_dir.cluster_id().to_owned()));
         let log_dirs = LogDirs::new(log_dirs, &shutdown_state);
         let (node, publisher) = Self::assemble(context, raft, log_dirs, files, listeners);
         publisher.start_provisional_credentials(&node.raft, &bootstrap.records);
+
         let previous_epoch = shutdown_state.previous_epoch;
         let is_clean = shutdown_state.is_clean;
         node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), shutdown_state));
         node.logs.start_measuring();
         node.server.start();
+
         // Controllers must reach each other before they can elect a leader.
         let of_controllers = |socket: &(_, BoundListener)| socket.1.role == ListenerRole::Controller;
         let (controllers, brokers): (Vec<_>, Vec<_>) = sockets.into_iter().partition(of_controllers);
@@ -180,6 +185,7 @@ impl<E: Env> Node<E> {
         if node.context.config.has_role(ListenerRole::Controller) {
             node.controller.local.start(bootstrap.records, node.membership.controller_registration());
         }
+
         tokio::select! {
             biased;
             reason = node.context.failed() => return Err(StartError::Failed(reason)),
@@ -192,6 +198,7 @@ impl<E: Env> Node<E> {
         if let Some(broker) = &node.broker {
             node.start_broker_tasks(broker);
         }
+
         node.server.serve(brokers);
         Ok(node)
     }
@@ -207,6 +214,7 @@ impl<E: Env> Node<E> {
             let env = &self.context.env;
             env.sleep(Duration::from_micros(env.random_u64() % 20_000)).await;
         }
+
         self.raft.caught_up().await;
         self.logs.unopened.idle().await;
         let tiered =
@@ -214,11 +222,13 @@ impl<E: Env> Node<E> {
         if !tiered.is_empty() {
             return Err(StartError::TieredTopics(tiered));
         }
+
         // The cluster that this node joins may have other feature levels than its own log had.
         check_finalized_features(&self.metadata.image(), self.context.config.remote.is_some())?;
         config_remarks::log_unused_bucket(&self.context.configs(&self.metadata.image()));
         self.warn_about_dynamic_security_keys();
         self.membership.register_controller().await?;
+
         let Some(broker) = &self.broker else { return Ok(()) };
         if !is_clean {
             broker.replicas.truncations.checkpoint_recovered().await;
@@ -226,6 +236,7 @@ impl<E: Env> Node<E> {
         for dir in &self.logs.dirs.all {
             self.logs.set_strays_aside(dir).await;
         }
+
         self.membership.register_broker(previous_epoch).await
     }
 

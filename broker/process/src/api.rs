@@ -50,6 +50,7 @@ pub async fn serve<Handshake, Stream, Peer, ExitError, Reply, Content>(
                     continue;
                 }
             };
+
             // Without it responses are only slower.
             let _ = stream.set_nodelay(true);
             let respond = respond.clone();
@@ -100,6 +101,7 @@ async fn connection<Reply, Content>(
     });
     let mut builder = hyper::server::conn::http1::Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(IDLE_LIMIT).max_buf_size(HEAD_BYTES_MAX);
+
     let mut connection = std::pin::pin!(builder.serve_connection(TokioIo::new(stream), service));
     let result = tokio::select! {
         result = connection.as_mut() => result,

@@ -29,6 +29,7 @@ fn limit(read: impl Fn(&Path) -> Option<String>) -> Option<u64> {
             }
         }
     }
+
     limits.into_iter().min().filter(|bytes| (1..UNLIMITED_BYTES_MIN).contains(bytes))
 }
 
@@ -104,9 +105,11 @@ mod tests {
                  32 22 0:28 {root} /my\\040memory rw - cgroup cgroup rw,memory\n"
             )
         };
+
         let own = "/my memory/pod/c/memory.limit_in_bytes";
         assert_eq!(limit_of(cgroups, &mounts("/"), &[(own, "500\n")]), Some(500));
         assert_eq!(limit_of(cgroups, &mounts("/"), &[(own, NONE_V1)]), None);
+
         let container = [
             ("/my memory/memory.limit_in_bytes", NONE_V1),
             ("/my memory/memory.stat", "rss 1\nhierarchical_memory_limit 700\n"),

@@ -145,10 +145,12 @@ mod tests {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
         let address = listener.local_addr().unwrap();
         tokio::spawn(serve_with_timeout(listener, |_, _| async { probe(None) }, Duration::from_millis(50)));
+
         let mut idle = Vec::new();
         for _ in 0..CONNECTION_COUNT_MAX {
             idle.push(TcpStream::connect(address).await.unwrap());
         }
+
         let mut stream = TcpStream::connect(address).await.unwrap();
         stream.write_all(b"GET / HTTP/1.1\r\nHost: a\r\n\r\n").await.unwrap();
         let mut response = String::new();

@@ -50,6 +50,7 @@ impl LogOptions {
         let (targets, handle) = reload::Layer::new(targets);
         let lines = tracing_subscriber::fmt::layer().with_writer(std::io::stderr);
         let registry = tracing_subscriber::registry().with(targets);
+
         match self.log_format {
             LogFormat::Json => registry.with(lines.json().flatten_event(true)).try_init()?,
             LogFormat::Text => {

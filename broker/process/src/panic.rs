@@ -28,6 +28,7 @@ mod tests {
             let _ = std::thread::spawn(|| panic!("broken invariant")).join();
             return;
         }
+
         let dir = tempfile::tempdir().unwrap();
         let child = Command::new(std::env::current_exe().unwrap())
             .args(["a_panic_in_one_thread_aborts_the_process", "--nocapture"])

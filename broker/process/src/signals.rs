@@ -42,6 +42,7 @@ impl Signals {
                 None => std::future::pending().await,
             }
         };
+
         let name = tokio::select! {
             biased;
             _ = self.terminate.recv() => "SIGTERM",

@@ -197,6 +197,7 @@ impl Leader {
                 .and_then(|progress| progress.caught_up_at)
                 .map_or(TimestampMs::NONE, wall),
         };
+
         let others = voters.iter().filter(|voter| voter.key.id != own_id);
         let observers = self.replicas.iter().filter(|(key, _)| !voters.contains(**key));
         (

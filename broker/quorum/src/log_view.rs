@@ -81,12 +81,14 @@ impl LogView {
             *self = Self::empty(start);
             return;
         }
+
         let newer = self.epochs.partition_point(|(_, from)| *from <= start.offset);
         // The epoch that contains the new start now begins there.
         if let Some(first) = newer.checked_sub(1) {
             self.epochs.drain(..first);
             self.epochs[0].1 = start.offset;
         }
+
         self.start = start;
         self.flushed_end = self.flushed_end.max(start.offset);
     }

@@ -342,12 +342,14 @@ impl Quorum {
         if boot.voters.current().is_empty() && config.bootstrap_servers.is_empty() {
             return Err(QuorumError::NoVoters);
         }
+
         let log = LogView::new(boot.log_start, boot.log_epochs, boot.log_end);
         let mut election = boot.election.unwrap_or(ElectionState::NONE);
         if log.last().epoch > election.epoch {
             // The log has a newer epoch than `quorum-state`, so that epoch's leader and vote are unknown.
             election = ElectionState { epoch: log.last().epoch, leader: None, voted: None };
         }
+
         let snapshot = SnapshotSchedule::new(config.snapshot, boot.snapshot, boot.bytes_since_snapshot, now);
         Ok(Quorum {
             config,
@@ -383,6 +385,7 @@ impl Quorum {
         assert!(self.withheld_actions.is_none(), "an election state was not persisted");
         let before = self.election;
         let mut actions = Vec::new();
+
         // After a snapshot, the driver holds the state at that snapshot's offset, not at the next one's; if another is
         // due, the next tick requests it. An append makes no snapshot due before it is flushed.
         let may_take_snapshot =
@@ -398,6 +401,7 @@ impl Quorum {
         if self.election == before {
             return Ok(Step::Act(actions));
         }
+
         self.withheld_actions = Some(actions);
         Ok(Step::Persist(Persist(self.election)))
     }
@@ -606,6 +610,7 @@ impl Quorum {
             voters.push(ReplicaDescription { key: own.key, log_end, last_fetch, last_caught_up: last_fetch });
             voters.sort_by_key(|voter| voter.key);
         }
+
         Some(QuorumDescription {
             leader: self.own_id(),
             epoch: leader.leadership.epoch,

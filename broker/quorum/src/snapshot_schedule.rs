@@ -68,12 +68,14 @@ impl SnapshotSchedule {
         if self.in_flight.is_some() || self.covers(committed) || now < self.not_before {
             return None;
         }
+
         let waited = now.saturating_since(self.interval_start);
         if self.bytes < self.policy.record_bytes_max
             && self.policy.interval_max.is_none_or(|max| waited < max)
         {
             return None;
         }
+
         let id = SnapshotId { end_offset: committed, epoch };
         self.in_flight = Some(id);
         self.bytes = 0;

@@ -105,6 +105,7 @@ pub fn cleanup(
         if !(too_big || too_old) || next.id.end_offset > high_watermark {
             break;
         }
+
         cleanup.delete.push(oldest.id);
         if next.id.end_offset > log_start {
             log_start = next.id.end_offset;

@@ -165,6 +165,7 @@ fn quorum_state_matches_kafka() {
     assert_eq!((&*data.cluster_id, data.applied_offset), ("", 0));
     assert_eq!(data.current_voters.as_ref().map(|voters| voters[0].voter_id), Some(1));
     assert_eq!(ElectionState::from_data(&data), elected);
+
     // With voters in the log: {"leaderId":1,"leaderEpoch":1,"votedId":-1,"votedDirectoryId":"AAAAAAAAAAAAAAAAAAAAAA",
     // "data_version":1}
     for state in [elected, ElectionState { leader: None, voted: Some(key()), ..elected }, ElectionState::NONE]
@@ -199,6 +200,7 @@ fn a_new_epoch_exceeds_those_of_the_log_and_of_quorum_state() {
         let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
         assert_eq!(persist(&mut quorum, Event::Start, at(0)).0.epoch, LeaderEpoch(expected));
     }
+
     let last = ElectionState { epoch: LeaderEpoch(i32::MAX), leader: None, voted: None };
     let mut quorum =
         Quorum::open(config(), RecoveredState { election: Some(last), ..boot() }, at(0)).unwrap();
@@ -241,6 +243,7 @@ fn malformed_requests_change_nothing() {
     let voters = VoterHistory::new(VoterSet::from_voters([voter(key()), voter(other)]).unwrap());
     let mut quorum = Quorum::open(config(), RecoveredState { voters, ..boot() }, at(0)).unwrap();
     act(quorum.step(Event::Start, at(0)).unwrap());
+
     let before = *quorum.election();
     let log_end = LogEnd { epoch: LeaderEpoch(0), offset: Offset(0) };
     let vote = |epoch, id, log_end| Request::Vote {
@@ -250,6 +253,7 @@ fn malformed_requests_change_nothing() {
         log_end,
         is_pre_vote: false,
     };
+
     let invalid_id = NodeId(-1);
     for request in [
         vote(i32::MAX, 2, log_end),
@@ -277,12 +281,15 @@ fn no_tick_is_scheduled_when_the_latest_snapshot_is_current() {
     act(quorum.step(appended(10, 100), at(1)).unwrap());
     act(quorum.step(Event::Flushed { end: Offset(10) }, at(1)).unwrap());
     assert_eq!(quorum.next_deadline(), Some(at(60_000)));
+
     let id = SnapshotId { end_offset: Offset(10), epoch: LeaderEpoch(1) };
     assert_eq!(act(quorum.step(Event::Tick, at(60_000)).unwrap()), [Action::TakeSnapshot(id)]);
     assert_eq!(quorum.next_deadline(), None, "one is being written");
+
     act(quorum.step(Event::SnapshotFailed(id), at(60_001)).unwrap());
     let retry = quorum.next_deadline().expect("it is tried again");
     assert_eq!(act(quorum.step(Event::Tick, retry).unwrap()), [Action::TakeSnapshot(id)]);
+
     act(quorum.step(Event::SnapshotWritten(id), retry).unwrap());
     assert_eq!(quorum.next_deadline(), None, "there is nothing to write");
     act(quorum.step(appended(11, 100), at(70_000)).unwrap());
@@ -292,6 +299,7 @@ fn no_tick_is_scheduled_when_the_latest_snapshot_is_current() {
         [],
         "an append never requests a snapshot"
     );
+
     let due = act(quorum.step(Event::Flushed { end: Offset(12) }, at(200_000)).unwrap());
     assert!(due.iter().any(|action| matches!(action, Action::TakeSnapshot(_))), "{due:?}");
 }
@@ -301,6 +309,7 @@ fn snapshots_are_due_by_bytes_and_by_time_and_one_at_a_time() {
     let mut quorum = Quorum::open(config(), boot(), at(0)).unwrap();
     let _ = persist(&mut quorum, Event::Start, at(0));
     assert_eq!(quorum.next_deadline(), None, "nothing is committed yet");
+
     let grow = |quorum: &mut Quorum, end, size_bytes, now| {
         assert_eq!(
             act(quorum.step(appended(end, size_bytes), at(now)).unwrap()),
@@ -309,19 +318,24 @@ fn snapshots_are_due_by_bytes_and_by_time_and_one_at_a_time() {
         );
         act(quorum.step(Event::Flushed { end: Offset(end) }, at(now)).unwrap())
     };
+
     let snapshot = |end| SnapshotId { end_offset: Offset(end), epoch: LeaderEpoch(1) };
     assert_eq!(grow(&mut quorum, 10, 999, 1), [Action::Commit(Offset(10))]);
     assert_eq!(grow(&mut quorum, 11, 1, 2), [Action::Commit(Offset(11)), Action::TakeSnapshot(snapshot(11))]);
+
     // Not another one while this one is being written.
     assert_eq!(grow(&mut quorum, 12, 5000, 3), [Action::Commit(Offset(12))]);
+
     // Completing a snapshot requests no other, because the driver could not take it at that point. The next tick does.
     assert_eq!(act(quorum.step(Event::SnapshotWritten(snapshot(11)), at(4)).unwrap()), []);
     assert_eq!(act(quorum.step(Event::Tick, at(4)).unwrap()), [Action::TakeSnapshot(snapshot(12))]);
+
     // A failed snapshot is retried after a backoff, at the offset that is committed by then.
     assert_eq!(act(quorum.step(Event::SnapshotFailed(snapshot(12)), at(5)).unwrap()), []);
     assert_eq!(grow(&mut quorum, 13, 1, 6), [Action::Commit(Offset(13))]);
     assert_eq!(act(quorum.step(Event::Tick, at(30_005)).unwrap()), [Action::TakeSnapshot(snapshot(13))]);
     assert_eq!(act(quorum.step(Event::SnapshotWritten(snapshot(13)), at(30_006)).unwrap()), []);
+
     // By time, but only if something was committed since.
     assert_eq!(act(quorum.step(Event::Tick, at(99_000)).unwrap()), []);
     assert_eq!(

@@ -276,6 +276,7 @@ impl BatchBuilder {
             base_sequence: self.base_sequence,
             record_count: self.record_count,
         };
+
         let mut batch = Vec::with_capacity(BATCH_HEADER_SIZE_BYTES + body.len());
         batch.extend_from_slice(&header.to_bytes());
         batch.extend_from_slice(body);

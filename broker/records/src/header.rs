@@ -147,11 +147,13 @@ impl BatchHeader {
         if available_bytes <= MAGIC_POSITION {
             return truncated(BATCH_HEADER_SIZE_BYTES);
         }
+
         match bytes[MAGIC_POSITION] as i8 {
             MAGIC => {}
             old @ (0 | 1) => return Err(BatchError::OldMagic(old)),
             unknown => return Err(BatchError::Magic(unknown)),
         }
+
         let mut fields = bytes;
         let base_offset = Offset(fields.get_i64());
         let batch_length = fields.get_i32();
@@ -161,6 +163,7 @@ impl BatchHeader {
         if available_bytes < BATCH_HEADER_SIZE_BYTES {
             return truncated(BATCH_HEADER_SIZE_BYTES);
         }
+
         let leader_epoch = LeaderEpoch(fields.get_i32());
         fields.advance(1);
         Ok(BatchHeader {
@@ -318,6 +321,7 @@ pub fn set_max_timestamp(batch: &mut [u8], timestamp_type: TimestampType, max_ti
     if new == old && batch[max_bytes.clone()] == max_timestamp.0.to_be_bytes() {
         return;
     }
+
     batch[attributes_bytes].copy_from_slice(&new.to_be_bytes());
     batch[max_bytes].copy_from_slice(&max_timestamp.0.to_be_bytes());
     write_crc(batch);

@@ -118,6 +118,7 @@ pub fn check_produced(records: &[u8], produce_version: i16) -> Result<Batch<'_>,
         Ok(_) => return Err(InvalidProduce::SeveralBatches),
         Err(error) => return Err(error.into()),
     }
+
     let header = &batch.header;
     if header.attributes.compression()? == Compression::Zstd && produce_version < 7 {
         return Err(InvalidProduce::ZstdUnsupported);
@@ -125,9 +126,11 @@ pub fn check_produced(records: &[u8], produce_version: i16) -> Result<Batch<'_>,
     if header.base_offset != Offset(0) {
         return Err(InvalidProduce::BaseOffset(header.base_offset));
     }
+
     batch.verify_crc()?;
     let record_count = header.record_count;
     let last_offset_delta = header.last_offset_delta;
+
     // Even if the records are not counted, a batch may not take more offsets than records could fit in it.
     let body_bytes_max = match header.attributes.compression()? {
         Compression::None => batch.body().len(),
@@ -139,15 +142,18 @@ pub fn check_produced(records: &[u8], produce_version: i16) -> Result<Batch<'_>,
     {
         return Err(InvalidProduce::OffsetRange { record_count, last_offset_delta });
     }
+
     if header.attributes.is_control() {
         return Err(InvalidProduce::Control);
     }
+
     if header.has_producer_id() && header.base_sequence < 0 {
         return Err(InvalidProduce::Sequence {
             base_sequence: header.base_sequence,
             producer_id: header.producer_id.0,
         });
     }
+
     if header.attributes.timestamp_type() == TimestampType::LogAppendTime {
         return Err(InvalidProduce::LogAppendTime);
     }
@@ -280,6 +286,7 @@ impl<'a> RecordCheck<'a> {
         if let Some(bounds) = &self.rules.timestamps {
             bounds.check(record.timestamp)?;
         }
+
         self.summary.max_timestamp = self.summary.max_timestamp.max(record.timestamp);
         self.batch_index += 1;
         Ok(())

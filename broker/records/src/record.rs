@@ -80,6 +80,7 @@ impl<'a> RecordViews<'a> {
         let (mut record, remaining) =
             self.rest.split_at_checked(length).ok_or("longer than the rest of the batch")?;
         self.rest = remaining;
+
         let (_attributes, fields) = record.split_first().ok_or(TRUNCATED)?;
         record = fields;
         let timestamp_delta = varint::take_i64(&mut record).ok_or(TRUNCATED)?;
@@ -91,6 +92,7 @@ impl<'a> RecordViews<'a> {
         if header_count as usize > record.len() {
             return Err("more headers than bytes");
         }
+
         let headers = record;
         for _ in 0..header_count {
             take_header(&mut record)?;
@@ -98,6 +100,7 @@ impl<'a> RecordViews<'a> {
         if !record.is_empty() {
             return Err("trailing bytes after its headers");
         }
+
         let header = &self.header;
         Ok(RecordView {
             offset: header.offset_at(offset_delta),
@@ -121,12 +124,14 @@ impl<'a> Iterator for RecordViews<'a> {
         if self.ended {
             return None;
         }
+
         let count = self.header.record_count;
         if i64::from(self.index) >= i64::from(count) {
             self.ended = true;
             let matches = count >= 0 && self.rest.is_empty();
             return (!matches).then_some(Err(BatchError::Count { count }));
         }
+
         let index = self.index;
         self.index += 1;
         let record = self.take_record().map_err(|problem| BatchError::Record { index, problem });
@@ -222,10 +227,12 @@ impl Iterator for RecordIter {
             index: self.index,
             ended: self.ended,
         };
+
         let view = views.next();
         self.position = self.body.len() - views.rest.len();
         self.index = views.index;
         self.ended = views.ended;
+
         let share = |part: Option<&[u8]>| part.map(|part| self.body.slice_ref(part));
         Some(view?.map(|view| {
             Record {

@@ -31,6 +31,7 @@ impl<'a> RecordStream<'a> {
             stream.whole = Some(Cow::Borrowed(body));
             return Ok(stream);
         }
+
         codec.check_block_size(body, buffer_bytes_max)?;
         // One step touches little of a window, however large it is declared.
         let mut reader = codec.reader(body, DECOMPRESSED_BYTES_MAX, DECOMPRESSED_BYTES_MAX)?;
@@ -60,6 +61,7 @@ impl<'a> RecordStream<'a> {
                 if !(next..=last).contains(&record.offset) {
                     return Err(BatchError::Record { index, problem: "its offset is out of order" });
                 }
+
                 next = record.offset.plus(1);
                 index = index + 1;
                 if let Err(stopped) = visit(record) {
@@ -71,6 +73,7 @@ impl<'a> RecordStream<'a> {
         if let Some(records) = &self.whole {
             return visit_run(&self.header, records);
         }
+
         let mut reader = self.codec.reader(self.body, DECOMPRESSED_BYTES_MAX, self.buffer_bytes_max)?;
         let mut buffer = Vec::new();
         let mut left = self.header.record_count;
@@ -81,18 +84,21 @@ impl<'a> RecordStream<'a> {
             if total_bytes > DECOMPRESSED_BYTES_MAX {
                 return Err(BatchError::TooLarge { codec: self.codec, limit_bytes: DECOMPRESSED_BYTES_MAX });
             }
+
             if read_bytes == 0 {
                 if left <= 0 && (left < 0 || !buffer.is_empty()) {
                     return Err(BatchError::Count { count: self.header.record_count });
                 }
                 return visit_run(&BatchHeader { record_count: left, ..self.header }, &buffer);
             }
+
             let (record_count, size_bytes) = whole_records(&buffer, left);
             if let Err(stopped) =
                 visit_run(&BatchHeader { record_count, ..self.header }, &buffer[..size_bytes])?
             {
                 return Ok(Err(stopped));
             }
+
             left -= record_count;
             buffer.drain(..size_bytes);
             if buffer.len() > self.buffer_bytes_max {
@@ -175,9 +181,11 @@ mod tests {
             });
             assert_eq!(visited, Ok(Ok(())));
             assert_eq!(stream.visit(|record| Err(record.offset.0)), Ok(Err(0)));
+
             let built = builder.build();
             Batch::parse(&built).unwrap().verify_crc().unwrap();
             codec.check_framing(Batch::parse(&built).unwrap().body()).unwrap();
+
             let records = |bytes| RecordIter::new(bytes, 1 << 30).unwrap().map(Result::unwrap);
             assert!(
                 records(&built).eq(records(&bytes).filter(|record| record.offset.0 % 3 > 0)),

@@ -235,6 +235,7 @@ fn duplicate_headers_keep_their_order() {
     let headers = [header(Some(b"1")), header(None), header(Some(b"1"))];
     let mut builder = BatchBuilder::new();
     builder.push(TimestampMs(0), None, None, &headers);
+
     let batch = builder.build();
     assert_eq!(records_of(&batch).unwrap()[0].headers, headers);
     let iter = RecordIter::new(&batch, 0).unwrap();
@@ -264,9 +265,11 @@ fn an_incomplete_tail_ends_the_batches_and_corruption_is_an_error() {
         assert_eq!(batches.by_ref().map(|batch| batch.unwrap().bytes.len()).collect::<Vec<_>>(), [first]);
         assert_eq!(batches.position(), first);
     }
+
     blob[first + 16] = 1;
     let errors: Vec<_> = Batches::new(&blob).filter_map(Result::err).collect();
     assert_eq!(errors, [BatchError::OldMagic(1)]);
+
     blob[first + 16] = 2;
     blob[first + 8..first + 12].copy_from_slice(&48i32.to_be_bytes());
     let errors: Vec<_> = Batches::new(&blob).filter_map(Result::err).collect();
@@ -426,6 +429,7 @@ fn a_cleaned_batch_keeps_its_offsets_producer_and_timestamps() {
         for (timestamp, value) in [(50, Some(&b"v"[..])), (60, None), (40, Some(b"w"))] {
             builder.push(TimestampMs(timestamp), Some(b"k"), value, &headers);
         }
+
         let whole = builder.build();
         let whole_header = BatchHeader::parse(&whole).unwrap();
         let all = records_of(&whole).unwrap();
@@ -433,9 +437,11 @@ fn a_cleaned_batch_keeps_its_offsets_producer_and_timestamps() {
             let mut left = BatchBuilder::remainder_of(&whole_header, horizon).unwrap();
             let records = RecordIter::new(&whole, DECOMPRESSED_BYTES_MAX).unwrap();
             records.views().skip(1).take(1).for_each(|record| left.push_view(&record.unwrap()));
+
             let left = left.build();
             verify_crc(&left).unwrap();
             assert_eq!(records_of(&left).unwrap(), all[1..2]);
+
             let header = BatchHeader::parse(&left).unwrap();
             assert_eq!(header.delete_horizon(), horizon);
             assert_eq!(header.max_timestamp, TimestampMs(if is_log_append_time { 70 } else { 60 }));
@@ -444,9 +450,11 @@ fn a_cleaned_batch_keeps_its_offsets_producer_and_timestamps() {
             assert_eq!(header.leader_epoch, LeaderEpoch(3));
             assert!(header.attributes.is_transactional());
         }
+
         let empty = whole_header.without_records();
         verify_crc(&empty).unwrap();
         assert_eq!(records_of(&Bytes::copy_from_slice(&empty)).unwrap(), []);
+
         let header = BatchHeader::parse(&empty).unwrap();
         assert_eq!((header.base_offset, header.next_offset()), (Offset(100), Offset(103)));
         assert_eq!((header.producer_id, header.last_sequence()), (ProducerId(7), 11));

@@ -90,30 +90,36 @@ impl<'a> RecordWalk<'a> {
         const FIXED_BYTES_MAX: usize = 31;
         let input = &mut self.input;
         input.fill_to(FIXED_BYTES_MAX).await?;
+
         let length = input.take(&mut { u64::MAX }, varint::take_i32)?;
         let mut left = u64::try_from(length).map_err(|_| Problem::Record("negative length"))?;
         self.record_bytes = left;
         input.take(&mut left, |bytes| bytes.split_off_first().copied())?;
+
         let timestamp_delta = input.take(&mut left, varint::take_i64)?;
         let offset_delta = input.take(&mut left, varint::take_i32)?;
         let has_key = input.skip_nullable(&mut left).await?;
         input.skip_nullable(&mut left).await?;
         input.fill_to(VARINT_BYTES_MAX).await?;
+
         let header_count = input.take(&mut left, varint::take_i32)?;
         let header_count =
             u64::try_from(header_count).map_err(|_| Problem::Record("negative count of headers"))?;
         if header_count > left {
             return Err(Problem::Record("more headers than bytes"));
         }
+
         for _ in 0..header_count {
             if !input.skip_nullable(&mut left).await? {
                 return Err(Problem::Record("a header without a key"));
             }
             input.skip_nullable(&mut left).await?;
         }
+
         if left > 0 {
             return Err(Problem::Record("trailing bytes after its headers"));
         }
+
         let header = &self.batch.header;
         Ok(RecordMetadata {
             offset: header.offset_at(offset_delta),
@@ -166,6 +172,7 @@ impl Input<'_> {
         self.position = 0;
         let held = self.buffer.len();
         self.buffer.resize(BUFFER_BYTES, 0);
+
         let count = self.reader.read(&mut self.buffer[held..]).map_err(|error| match error.kind() {
             ErrorKind::FileTooLarge => Problem::TooLarge(self.bytes_max),
             _ => Problem::Corrupt(error.to_string()),
@@ -176,6 +183,7 @@ impl Input<'_> {
         if self.read_bytes > self.bytes_max {
             return Err(Problem::TooLarge(self.bytes_max));
         }
+
         self.unpaused_bytes += count;
         if self.unpaused_bytes > PAUSE_BYTES {
             self.unpaused_bytes = 0;
@@ -208,6 +216,7 @@ impl Input<'_> {
         if length as u64 > *left {
             return Err(Problem::Record("a field is longer than its record"));
         }
+
         *left -= length as u64;
         let mut unskipped = length;
         loop {

@@ -175,6 +175,7 @@ impl Registry {
             #[serde(default)]
             messages: Vec<String>,
         }
+
         let version = version.map(|version| format!("/{version}")).unwrap_or_default();
         let path = format!("/compatibility/subjects/{}/versions{version}", encode(subject));
         Ok(match self.post(&path, "&verbose=true", schema).await? {

@@ -61,6 +61,7 @@ impl Registry {
         if framed.is_named_by_header() {
             return None;
         }
+
         let suffix = if is_key { "-key" } else { "-value" };
         let key = (framed.id, [topic, suffix].concat());
         let cached = self.verdicts.lock().get(&key).cloned();
@@ -69,11 +70,13 @@ impl Registry {
         {
             return verdict;
         }
+
         let verdict = self.check_subjects(framed.id, topic, suffix).await;
         let mut verdicts = self.verdicts.lock();
         if verdicts.len() >= VERDICTS_MAX {
             verdicts.clear();
         }
+
         verdicts.insert(key, verdict.clone());
         verdict
     }
@@ -84,6 +87,7 @@ impl Registry {
             let sentence = format!("This is a guess: the first bytes name schema {id}, {reason}.");
             Some(Doubt { sentence, is_unrelated, since: Instant::now() })
         };
+
         // More registries have this path than `/subjects`.
         let target = format!("/schemas/ids/{id}/versions?deleted=true&subject={}", encode(&own));
         let uses: Vec<Use> = match self.get(&target).await {
@@ -97,11 +101,13 @@ impl Registry {
         let Some(first) = uses.first() else {
             return doubt("for which the registry lists no subject".to_owned(), false);
         };
+
         let decoder = self.decoder(id, &own).await.ok();
         let is_record = |name: &str| decoder.as_ref().is_some_and(|decoder| decoder.has_record(name));
         if names().filter_map(|name| name.strip_prefix(topic)?.strip_prefix('-')).any(is_record) {
             return None;
         }
+
         let related = names().find(|name| {
             is_record(name) || name.strip_suffix(suffix).is_some_and(|source| is_copy(topic, source))
         });

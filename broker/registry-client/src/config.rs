@@ -56,6 +56,7 @@ impl Config {
                  percent-encode a user name and password in it"
             ))
         })?;
+
         let mut addresses = Vec::new();
         for (address, own) in &parsed {
             // Replicas usually share a login, but one that is given for TLS is never sent without it.
@@ -67,6 +68,7 @@ impl Config {
             let authorization = authorization(own.clone().or_else(shared), lookup)?;
             addresses.push(Address { authorization, ..address.clone() });
         }
+
         let tls = TlsSettings::read(&prefixed, ClientAuth::None)
             .map_err(|KeyError { key, reason }| Error::Config(format!("{PREFIX}{key}: {reason}")))?;
         Ok(Self { addresses, tls, timeout })

@@ -55,6 +55,7 @@ impl Transport {
             Ok(Err(error)) => return Err(connection_error(url, &error)),
             Err(_) => return Err(Error::Timeout { url, timeout }),
         };
+
         let status = response.status();
         let bytes = response.body();
         if status.is_success() {
@@ -63,6 +64,7 @@ impl Transport {
             return serde_json::from_slice(bytes)
                 .map_err(|error| Error::Malformed { url, reason: reason(error) });
         }
+
         let (code, message) = match serde_json::from_slice(bytes) {
             Ok(ErrorBody { error_code, message }) => (error_code, printable(&message)),
             // A proxy in front of a registry refuses a login in its own words.
@@ -99,6 +101,7 @@ impl Transport {
         if let Some(authorization) = &address.authorization {
             request = request.header(AUTHORIZATION, authorization);
         }
+
         connection
             .send(request, body.map(|body| body.to_string()).unwrap_or_default(), RESPONSE_BYTES_MAX)
             .await

@@ -97,6 +97,7 @@ impl Registry {
                         None => self.version(&reference.subject, version, true).await?,
                     };
                     bytes += used.schema.len();
+
                     if seen.len().max(used.references.len()) > DEPENDENCIES_MAX
                         || bytes > DEPENDENCY_BYTES_MAX
                     {
@@ -104,12 +105,14 @@ impl Registry {
                             "it has more than {DEPENDENCIES_MAX} references, or they exceed {DEPENDENCY_BYTES_MAX} bytes"
                         )));
                     }
+
                     steps.push(Step::Finish(reference.name, std::mem::take(&mut used.schema)));
                     steps.extend(fetches(&used));
                 }
                 Step::Fetch(_) => {}
             }
         }
+
         let dependencies: Vec<_> = finished.iter().map(|(name, text)| Dependency { name, text }).collect();
         Ok(Schema::parse(kind, &stored.schema, &dependencies)?)
     }

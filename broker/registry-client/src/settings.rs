@@ -58,11 +58,13 @@ impl Registry {
         if self.subject_config(subject).await?.others.is_empty() {
             return self.unset(setting, subject).await;
         }
+
         let removal = Some(json!({"compatibility": null}));
         match self.transport.call(Method::PUT, &setting.path(Some(subject)), removal).await {
             Err(Error::Refused { status: 422, .. }) => {}
             removed => return removed.map(|IgnoredAny| ()),
         }
+
         let context = subject.strip_prefix(":.").and_then(|rest| rest.split_once(':'));
         let context = context.map(|(context, _)| format!(":.{context}:"));
         let inherited = self.setting(setting, context.as_deref(), true).await?;

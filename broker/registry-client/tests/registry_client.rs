@@ -25,6 +25,7 @@ async fn serve(respond: fn(&str) -> (u16, String)) -> (String, Requests) {
             let mut stream = BufReader::new(stream);
             let mut head = String::new();
             while stream.read_line(&mut head).await.unwrap() > 2 {}
+
             let (status, body) = respond(head.split([' ', '?']).nth(1).unwrap());
             log.lock().push(head);
             let response = match status {
@@ -32,6 +33,7 @@ async fn serve(respond: fn(&str) -> (u16, String)) -> (String, Requests) {
                 300..400 => format!("HTTP/1.1 {status} X\r\nlocation: {body}\r\ncontent-length: 0\r\n\r\n"),
                 _ => format!("HTTP/1.1 {status} X\r\ncontent-length: {}\r\n\r\n{body}", body.len()),
             };
+
             // The client hangs up on a response that is too large.
             _ = stream.write_all(response.as_bytes()).await;
         }
@@ -78,6 +80,7 @@ async fn each_url_keeps_its_login_and_none_leaves_tls() {
     let (address, requests) = serve(|_| (200, "[]".into())).await;
     let socket = TcpSocket::new_v4().unwrap();
     socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+
     let closed = socket.local_addr().unwrap();
     for (urls, expected) in [
         (format!("http://a:1@{closed},http://b:2@{address}"), Some("Basic Yjoy")),
@@ -124,6 +127,7 @@ async fn a_schema_is_fetched_once_with_its_references() {
         (200, json!({"schema": schema.to_string(), "references": references}).to_string())
     })
     .await;
+
     let registry = registry(&address);
     let framed = Framed::new(&[0, 0, 0, 0, 7, 0, 0], None).unwrap();
     for _ in 0..2 {
@@ -132,6 +136,7 @@ async fn a_schema_is_fetched_once_with_its_references() {
             r#"{"B":{"a":"X"}}"#
         );
     }
+
     assert_eq!(requests.lock().len(), 3);
     assert!(requests.lock()[0].contains("/schemas/ids/7?subject=t-value "));
 }
@@ -151,6 +156,7 @@ async fn refusals_and_foreign_responses_are_told_apart() {
         _ => (404, r#"{"error_code":40408,"message":""}"#.into()),
     })
     .await;
+
     let registry = registry(&address);
     for (id, expected) in (1..).zip([
         "no [2J (error 40403",
@@ -166,6 +172,7 @@ async fn refusals_and_foreign_responses_are_told_apart() {
         let error = registry.schema(SchemaId::Id(id), None).await.unwrap_err().to_string();
         assert!(error.contains(expected) && !error.contains("if it uses TLS"), "{error}");
     }
+
     assert_eq!(registry.setting(Setting::Compatibility, Some("s"), false).await.unwrap(), None);
 }
 

@@ -69,6 +69,7 @@ impl Config {
         if let Some(key) = properties.keys().find(|key| !is_known(key)) {
             return Err(invalid(key, "the registry has no such key; remove it"));
         }
+
         let value = |key: &str| properties.get(key).map(|property| property.value.clone());
         let listeners = value("listeners").unwrap_or_else(|| "http://127.0.0.1:8081".to_owned());
         let listener = listeners
@@ -79,6 +80,7 @@ impl Config {
             .ok_or_else(|| {
                 invalid("listeners", "must be one address such as http://127.0.0.1:8081 or https://:8081")
             })?;
+
         let tls = (scheme == "https").then(|| TlsSettings::read(&value, ClientAuth::None)).transpose();
         let mut tls = tls.map_err(|error| invalid(error.key, &error.reason))?;
         let accepts_all_listeners = value(ALL_LISTENERS)
@@ -90,15 +92,18 @@ impl Config {
         if tls.as_ref().is_some_and(|tls| !tls.has_keystore()) {
             return Err(invalid("listeners", "https needs ssl.keystore.location"));
         }
+
         if properties.contains_key("ssl.client.auth") {
             return Err(invalid(
                 "ssl.client.auth",
                 "the brokers verify client certificates; replace it with authentication.all.listeners=true",
             ));
         }
+
         let topic = value("kafkastore.topic").unwrap_or_else(|| "_schemas".to_owned());
         model::validate_topic_name(&topic)
             .map_err(|error| invalid("kafkastore.topic", &error.to_string()))?;
+
         let key = "kafkastore.topic.replication.factor";
         let replication_factor = value(key).map(|text| {
             text.parse()
@@ -106,6 +111,7 @@ impl Config {
                 .filter(|count| *count > 0)
                 .ok_or_else(|| invalid(key, "must be a positive number"))
         });
+
         let key = "schema.compatibility.level";
         let level = compatibility::level(value(key).as_deref().unwrap_or("BACKWARD"))
             .map_err(|error| invalid(key, &error.message))?;
@@ -159,24 +165,28 @@ fn login(mut properties: Properties) -> Result<Login, ConfigError> {
     let mechanisms = node_properties::list(&properties, "sasl.mechanism").into_iter().map(str::parse);
     let mechanisms: Vec<Mechanism> =
         mechanisms.collect::<Result<_, String>>().map_err(|reason| invalid("sasl.mechanism", &reason))?;
+
     if mechanisms.contains(&Mechanism::Gssapi) {
         return Err(invalid(
             "sasl.mechanism",
             "callers of the registry cannot log in with Kerberos; list a mechanism with passwords or OAuth tokens",
         ));
     }
+
     if mechanisms.is_empty() {
         return Err(invalid(
             "sasl.mechanism",
             "is missing; list the mechanisms of the listener, such as SCRAM-SHA-512",
         ));
     }
+
     let transport =
         match properties.get("security.protocol").map(|protocol| protocol.value.to_uppercase()).as_deref() {
             Some("SASL_SSL") => "SSL",
             Some("SASL_PLAINTEXT") => "PLAINTEXT",
             _ => return Err(invalid("security.protocol", "must be SASL_SSL or SASL_PLAINTEXT")),
         };
+
     // The credentials are each caller's.
     properties.retain(|key, _| !key.starts_with("sasl."));
     properties::insert(&mut properties, "security.protocol", transport, properties::Place::CommandLine);

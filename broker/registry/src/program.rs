@@ -81,6 +81,7 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
         let env = properties.apply(env.clone(), &mut config).map_err(|error| invalid(what, &error))?;
         Client::new(env, config).map_err(|error| invalid(what, &error))
     };
+
     // With connections of its own, a check never waits behind a write.
     let brokers =
         config.accepts_all_listeners.then(|| connect("kafkastore", config.kafka.clone())).transpose()?;
@@ -95,6 +96,7 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
         tokio::spawn(reloading.follow());
         tls
     });
+
     let mut signals = Signals::new(arguments.stop_on_stdin_eof).map_err(|error| {
         FatalError::new(Exit::Other, format_args!("cannot install signal handlers: {error}"))
     })?;
@@ -105,6 +107,7 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
             std::future::ready(app.observe(request.uri().path()))
         }));
     }
+
     let follower = Arc::clone(&app);
     tokio::spawn(async move { follower.follow().await });
     let stop = async {

@@ -60,6 +60,7 @@ pub fn validate(subject: &str, may_be_context: bool) -> Result<()> {
     } else {
         return Ok(());
     };
+
     let shown = &subject[..subject.floor_char_boundary(100)];
     Err(ApiError::new(
         code::INVALID_SUBJECT,

@@ -121,10 +121,12 @@ impl ObjectBuilder {
             if header.last_offset() >= state.offset {
                 state.aborted.extend(state.producers.apply(header, body));
             }
+
             max_timestamp = max_timestamp.max(header.indexed_timestamp());
             if header.has_unset_max_timestamp() {
                 entry.retained_from = *now;
             }
+
             *is_compacted |= shows_compaction(header, entry.end);
             entry.end = header.next_offset();
             entry.last_crc = header.crc;
@@ -134,6 +136,7 @@ impl ObjectBuilder {
         state.aborted.extend(aborted);
         entry.data_bytes += batches.len() as u64;
         entry.max_timestamp = entry.max_timestamp.max(max_timestamp);
+
         let offsets = before.end..entry.end;
         let bytes = before.data_bytes..entry.data_bytes;
         self.blocks.push(Block { offsets, bytes, max_timestamp, crc });
@@ -147,11 +150,13 @@ impl ObjectBuilder {
         if entry.end <= state.offset.max(entry.start) {
             return None;
         }
+
         state.offset = entry.end;
         state.producers.remove_expired(now, producer_expiration_ms);
         state.aborted.retain(|it| it.overlaps(&(entry.start..entry.end)));
         state.aborted.sort_by_key(|it| (it.last_offset, it.first_offset));
         state.aborted.dedup_by_key(|it| it.last_offset);
+
         let footer = Footer { blocks, aborted: state.aborted.clone() }.encode(entry.random);
         let snapshot = state.producers.to_snapshot();
         entry.footer_bytes = footer.len() as u32;

@@ -104,6 +104,7 @@ impl Footer {
                     crc: fields.try_get_u32()?,
                 })
             })?;
+
             let aborted = codec::get_list(fields, |fields| {
                 Ok(AbortedTransaction {
                     producer_id: ProducerId(fields.try_get_i64()?),
@@ -114,11 +115,13 @@ impl Footer {
             })?;
             Ok(Self { blocks, aborted })
         })?;
+
         let mut next = (entry.start, 0);
         for Block { offsets, bytes, .. } in &mut footer.blocks {
             (offsets.start, bytes.start) = std::mem::replace(&mut next, (offsets.end, bytes.end));
             require(offsets.start < offsets.end && bytes.start < bytes.end, "its blocks are out of order")?;
         }
+
         require(next == (entry.end, entry.data_bytes), OTHER).map(|()| footer)
     }
 }

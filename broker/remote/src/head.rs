@@ -184,6 +184,7 @@ impl Head {
             if version == Version::V2 {
                 out.put_u8(flags);
             }
+
             codec::put_text(out, &self.topic);
             self.writer.put(out);
             out.put_u64(self.random);

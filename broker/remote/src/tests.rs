@@ -60,12 +60,15 @@ fn every_changed_or_missing_byte_is_detected() {
             assert!(!is_accepted(&changed) && !is_accepted(&bytes[..index]), "{index}");
         }
     }
+
     let BuiltObject { entry, parts, .. } = object(5..7, EndState::default(), &[]);
     let page = Page(head().objects);
     assert_eq!(Head::decode(&head().encode().unwrap()), Ok(head()));
+
     check(&head().encode().unwrap(), |bytes| Head::decode(bytes).is_ok());
     check(&page.encode(), |bytes| Page::decode(bytes, &page.entry(writer(1, 1), 2)).is_ok());
     check(&parts[2], |bytes| Footer::decode(bytes, &entry).is_ok());
+
     let footer = Footer::decode(&parts[2], &entry).unwrap();
     check(&parts[1], |bytes| footer.blocks[1].verify(bytes).is_ok());
     assert!(Footer::decode(&parts[2], &Entry { random: 8, ..entry }).is_err());

@@ -145,6 +145,7 @@ impl LeaderView {
             // The fetch is from an earlier incarnation of the broker.
             return None;
         }
+
         let has_start_changed = follower.log_start != log.start;
         let caught_up_at = if log.end >= leader_end {
             now
@@ -232,6 +233,7 @@ impl LeaderView {
         if !self.has_min_isr(isr_min) {
             return None;
         }
+
         let joining = &self.pending_isr;
         mistakes::inject!(JoiningReplicaIsNotAwaited => let joining = const { &BTreeSet::new() });
         let ends = self.assignment.isr.iter().chain(joining).map(|id| {
@@ -259,6 +261,7 @@ impl LeaderView {
         if self.is_request_in_flight {
             return None;
         }
+
         let belongs = |id: &&NodeId| {
             let Some(follower) = self.followers.get(*id) else { return true };
             if self.assignment.isr.contains(id) {
@@ -268,10 +271,12 @@ impl LeaderView {
                 self.has_caught_up_with(follower, high_watermark) && may_join(**id, follower.epoch)
             }
         };
+
         let mut isr: Vec<NodeId> = self.assignment.replicas.iter().filter(belongs).copied().collect();
         self.apply_full_disks(&mut isr, high_watermark, (lag_max, now), &may_join);
         // Sorted like Apache Kafka's, so that tools print the same.
         isr.sort_unstable();
+
         let is_same =
             isr.len() == self.assignment.isr.len() && isr.iter().all(|id| self.assignment.isr.contains(id));
         if !self.has_unknown_outcome {
@@ -280,12 +285,14 @@ impl LeaderView {
                 return None;
             }
         }
+
         // Once this request succeeds, even without a change, the outcome of earlier ones is known. Apache Kafka's
         // controllers treat a different order as a change and bump the partition epoch, which fences the earlier
         // requests.
         if isr == self.assignment.isr {
             isr.reverse();
         }
+
         self.is_request_in_flight = true;
         self.pending_isr.extend(&isr);
         let epoch = |id: &NodeId| self.followers.get(id).map_or(BrokerEpoch(-1), |follower| follower.epoch);

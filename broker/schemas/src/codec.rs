@@ -178,6 +178,7 @@ impl Encoder {
                 "the message {message} was chosen, but the schema is {kind} and has no messages"
             )));
         }
+
         let mut prefix = [&[0][..], &id.to_be_bytes()].concat();
         let encoding = match schema.0 {
             Language::Avro(schema) => Encoding::Avro(schema),

@@ -92,6 +92,7 @@ pub(crate) fn run<R: Rules>(rules: &R, reader: R::Node, writer: R::Node, ages: A
         path: Vec::new(),
         messages: Vec::new(),
     };
+
     loop {
         let failures = comparison.failed.len();
         comparison.assumed.clear();
@@ -102,6 +103,7 @@ pub(crate) fn run<R: Rules>(rules: &R, reader: R::Node, writer: R::Node, ages: A
             return Vec::new();
         }
     }
+
     comparison.is_explaining = true;
     comparison.require(reader, writer);
     if comparison.messages.is_empty() {
@@ -130,10 +132,12 @@ impl<R: Rules> Comparison<'_, R> {
         if !self.assumed.insert(pair) {
             return true;
         }
+
         let outer = (self.is_compatible, self.is_explaining);
         self.is_compatible = true;
         self.is_explaining = false;
         self.descend(reader, writer);
+
         let is_compatible = self.is_compatible && !self.is_exhausted;
         (self.is_compatible, self.is_explaining) = outer;
         if !is_compatible {

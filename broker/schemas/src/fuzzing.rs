@@ -55,12 +55,14 @@ pub fn exercise(input: &[u8]) {
         let parse = || Schema::parse(kind, &first, &[]).ok();
         let Some(schema) = parse() else { continue };
         check_forms(&schema, &[]);
+
         let references = [Dependency { name: "first", text: &first }];
         if let Ok(other) = Schema::parse(kind, &second, &references) {
             check_forms(&other, &references);
             assert!(schema.incompatibilities(&other, true).len() <= 100);
             assert!(other.incompatibilities(&schema, false).len() <= 100);
         }
+
         let Ok(decoder) = Decoder::new(schema) else { continue };
         let encoder = parse().and_then(|schema| Encoder::new(schema, 1, None).ok());
         let encoded = encoder.iter().flat_map(|it| [it.encode(&value), it.encode(&it.template())]).flatten();
@@ -79,6 +81,7 @@ fn check_forms(schema: &Schema, references: &[Dependency<'_>]) {
     if schema.validate().is_err() {
         return;
     }
+
     // Laying out a text must not change a verdict about it.
     let stored = Schema::parse(schema.kind(), &schema.canonical(), references).expect("it was validated");
     if schema.kind() == SchemaType::Protobuf {
@@ -87,6 +90,7 @@ fn check_forms(schema: &Schema, references: &[Dependency<'_>]) {
     for rewrite in [Rewrite::AllOptions, Rewrite::Confluent, Rewrite::Karapace] {
         assert_ne!(schema.rewritten(rewrite, false), Some(String::new()));
     }
+
     for form in [Schema::canonical, Schema::normalized] {
         let text = form(schema);
         match Schema::parse(schema.kind(), &text, references) {

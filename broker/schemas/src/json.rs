@@ -38,9 +38,11 @@ impl Object {
                 is_repeat[pair[1]] = true;
             }
         }
+
         if !is_repeat.contains(&true) {
             return Self { members, sorted };
         }
+
         let mut is_repeat = is_repeat.into_iter();
         members.retain(|_| is_repeat.next() == Some(false));
         Self::new(members)

@@ -205,6 +205,7 @@ fn check_sizes(text: &str, dependencies: &[Dependency<'_>]) -> Result<(), Invali
             text.len()
         )));
     }
+
     let bytes: usize = dependencies.iter().map(|dependency| dependency.text.len()).sum();
     if dependencies.len() > DEPENDENCIES_MAX || bytes > DEPENDENCY_BYTES_MAX {
         return Err(Invalid::new(format!(

@@ -27,11 +27,13 @@ fn height(
     if depth > NESTING_MAX {
         return None;
     }
+
     heights[node] = Some(0);
     let mut highest = 0;
     for child in children(node) {
         highest = highest.max(height(child, depth + 1, heights, children)?);
     }
+
     heights[node] = Some(highest + 1);
     (highest < NESTING_MAX).then_some(highest + 1)
 }

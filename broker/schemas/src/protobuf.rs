@@ -67,9 +67,11 @@ impl Protobuf {
             options::keep_essential(&mut file);
             files.push(Cow::Owned(file));
         }
+
         let Some(bytes) = descriptor::from_base64(text) else {
             return Ok(Self { source: text.to_owned(), ..Self::new(files, source::parse(text)?)? });
         };
+
         let schema = Self::from_descriptor(files, descriptor::decode_portable(&bytes)?)?;
         Ok(Self { descriptor: Some(bytes), ..schema })
     }
@@ -81,6 +83,7 @@ impl Protobuf {
         if indexes::has_groups(schema.root()) && !schema.has_same_indexes(&text) {
             text = schema.print_in_index_order();
         }
+
         crate::check_sizes(&text, &[])?;
         let file = source::parse(&text).map_err(|error| {
             Invalid::new(format!("the FileDescriptorProto is not a valid .proto file: {error}"))
@@ -90,6 +93,7 @@ impl Protobuf {
                 "no .proto file has the order of messages and groups of this FileDescriptorProto; compile it with protoc",
             ));
         }
+
         schema.files.pop();
         Ok(Self { source: text, ..Self::new(schema.files, file)? })
     }
@@ -127,6 +131,7 @@ impl Protobuf {
         let text = self.canonical();
         crate::check_sizes(&text, &[])?;
         source::parse(&text)?;
+
         let tokens: Vec<_> = tokens::split(&text).collect();
         // Confluent's registry refuses such a text, but accepts its descriptor.
         if self.descriptor.is_none()
@@ -138,11 +143,13 @@ impl Protobuf {
                 group.head.join(" ")
             )));
         }
+
         if tokens.contains(&"/") {
             return Err(Invalid::new(
                 "an option writes an Any as [URL] { ... }, which Java's deserializer cannot parse; set its type_url and value instead",
             ));
         }
+
         let mut undefined = None;
         link::visit_type_names(&mut self.root().clone(), &self.symbols, &mut |scope, name, _| {
             if undefined.is_none() && self.symbols.resolve_type(scope, name).is_none() {

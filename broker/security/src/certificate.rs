@@ -96,6 +96,7 @@ fn attribute(attribute: &AttributeTypeAndValue<'_>) -> Option<String> {
     if let (Some(keyword), Some(text)) = (keyword, text) {
         return Some(format!("{keyword}={}", escape(&text)));
     }
+
     let mut printed = format!("{}=#", keyword.unwrap_or(&oid));
     value.to_der_vec().ok()?.iter().try_for_each(|byte| write!(printed, "{byte:02x}")).ok()?;
     Some(printed)

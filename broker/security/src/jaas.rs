@@ -48,6 +48,7 @@ impl JaasEntry {
         if !FLAGS.iter().any(|known| known.eq_ignore_ascii_case(flag)) {
             return Err(format!("the login module is not followed by 'required'; {FORM}"));
         }
+
         let mut entry = Self { module: module.clone(), options: BTreeMap::new() };
         let mut rest = rest;
         let mut last = flag;
@@ -196,6 +197,7 @@ mod tests {
                 "{text}"
             );
         }
+
         let entry = JaasEntry::parse("M required user_a-1=x.9 user_b=\"\";").unwrap();
         let users: Vec<_> =
             entry.with_prefix("user_").map(|(name, password)| (name, password.expose())).collect();

@@ -75,6 +75,7 @@ fn trusted_certificates(store: &[u8], password: &str) -> Result<String, String> 
         let bags = archive.certs.iter().filter(|bag| bag.trusted || bag.local_key_id.is_some() || has_no_key);
         bags.map(|bag| pem(CERTIFICATE, bag.cert.as_der())).collect()
     };
+
     let error = match Pkcs12Archive::from_pkcs12(store, password) {
         Ok(archive) => return Ok(trusted(archive, true)),
         Err(error) => pkcs12_error(&error),
@@ -83,6 +84,7 @@ fn trusted_certificates(store: &[u8], password: &str) -> Result<String, String> 
     else {
         return Err(error);
     };
+
     let archive = Pkcs12Archive::from_pkcs12(&parts.archive, "").map_err(|error| pkcs12_error(&error))?;
     Some(trusted(archive, parts.is_whole))
         .filter(|certificates| !certificates.is_empty())
@@ -102,6 +104,7 @@ fn pem_text(bytes: &[u8]) -> Result<Option<String>, String> {
                 .to_owned(),
         );
     }
+
     // PEM is ASCII, so this also decodes UTF-16 and drops a byte order mark.
     let text: String =
         bytes.iter().filter(|byte| (1..0x80).contains(*byte)).copied().map(char::from).collect();
@@ -124,6 +127,7 @@ fn blocks(text: &str) -> Result<Vec<(&str, Vec<u8>)>, String> {
                 "its key has OpenSSL's legacy encryption; convert it with: openssl pkcs8 -topk8 -in OLD -out NEW",
             );
         }
+
         let der = STANDARD
             .decode(body.split_whitespace().collect::<String>())
             .map_err(|_| "a PEM block is not valid Base64")?;
@@ -136,6 +140,7 @@ fn decrypt(label: &str, der: &[u8], password: &str) -> Result<String, String> {
     if label != "ENCRYPTED PRIVATE KEY" {
         return Ok(pem(label, der));
     }
+
     let key = match pkcs8::EncryptedPrivateKeyInfoRef::try_from(der) {
         Ok(key) if key.encryption_algorithm.pbes2().is_some() => {
             key.encryption_algorithm.decrypt(password, key.encrypted_data.as_bytes()).ok()
@@ -153,6 +158,7 @@ fn decrypt(label: &str, der: &[u8], password: &str) -> Result<String, String> {
             );
         }
     };
+
     // One wrong password in 256 leaves a valid padding.
     let key = key.filter(|key| pkcs8::PrivateKeyInfoRef::try_from(key.as_slice()).is_ok());
     Ok(pem(

@@ -39,6 +39,7 @@ impl MappingRules {
                     "rule {number} is neither DEFAULT nor RULE:pattern/replacement/ with an optional L or U"
                 )
             };
+
             if let Some(after) = rest.strip_prefix("DEFAULT") {
                 rules.push(Rule::Default);
                 rest = after;
@@ -51,11 +52,14 @@ impl MappingRules {
                 rules.push(Rule::Replace { whole, pattern, replacement: replacement.to_owned(), case });
                 rest = &after[usize::from(case.is_some())..];
             }
+
             if rest.starts_with(|next| !is_separator(next)) {
                 return Err(malformed());
             }
+
             rest = rest.trim_start_matches(is_separator);
         }
+
         Ok(if rules.is_empty() { Self::default() } else { Self(rules) })
     }
 
@@ -134,6 +138,7 @@ fn expand(replacement: &str, groups: &Captures<'_>) -> String {
             rest[..length].parse().ok().filter(|group| *group < groups.len()).map(|group| (group, length))
         };
         let named = rest.strip_prefix('{').and_then(|inner| inner.split_once('}'));
+
         match (character, (1..=digit_count).rev().find_map(number), named) {
             ('$', Some((group, length)), _) => {
                 name.push_str(groups.get(group).map_or("", |found| found.as_str()));

@@ -112,6 +112,7 @@ impl Validator {
         if token.len() > TOKEN_BYTES_MAX {
             return Err(invalid(format!("is longer than {TOKEN_BYTES_MAX} bytes")));
         }
+
         let malformed = || invalid("is not a JSON Web Token");
         let (signed, signature) = token.rsplit_once('.').ok_or_else(malformed)?;
         let (header, claims) = signed.split_once('.').ok_or_else(malformed)?;
@@ -127,6 +128,7 @@ impl Validator {
                 keys.verify(text(&header, "kid"), algorithm, signed.as_bytes(), &signature)?
             }
         }
+
         self.check_claims(&object(claims).ok_or_else(malformed)?, now)
     }
 
@@ -135,6 +137,7 @@ impl Validator {
         if !self.is_unsecured {
             check_types(claims)?;
         }
+
         let skew = i64::try_from(self.clock_skew.as_millis()).unwrap_or(i64::MAX);
         let expires_at = time(claims, "exp").ok_or_else(|| missing("exp"))?;
         if !self.is_unsecured && time(claims, "iat").is_none() {
@@ -152,23 +155,27 @@ impl Validator {
         if let Some(name) = ["iat", "nbf"].into_iter().find(|name| time(claims, name) > Some(expires_at)) {
             return Err(invalid(format!("expires before its '{name}'")));
         }
+
         if let Some(issuer) = self.issuer.as_deref().filter(|issuer| text(claims, "iss") != Some(issuer)) {
             return Err(invalid(format!(
                 "has the issuer {:?}, not {issuer:?}",
                 text(claims, "iss").unwrap_or_default()
             )));
         }
+
         let audiences = texts(claims, "aud");
         if !self.audiences.is_empty()
             && !self.audiences.iter().any(|audience| audiences.contains(&audience.as_str()))
         {
             return Err(invalid(format!("has the audience {audiences:?}, none of {:?}", self.audiences)));
         }
+
         let scopes: Vec<_> =
             texts(claims, &self.scope_claim).into_iter().flat_map(str::split_ascii_whitespace).collect();
         if let Some(scope) = self.required_scopes.iter().find(|scope| !scopes.contains(&scope.as_str())) {
             return Err(invalid(format!("lacks the scope {scope:?}")));
         }
+
         let subject = text(claims, &self.subject_claim).filter(|subject| !trim_like_java(subject).is_empty());
         // Kafka's unsecured validator does not trim.
         let subject =
@@ -177,6 +184,7 @@ impl Validator {
         if subject.contains(char::REPLACEMENT_CHARACTER) {
             return Err(invalid(format!("has a claim '{}' that is not valid Unicode", self.subject_claim)));
         }
+
         Ok(ValidToken { subject, expires_at: TimestampMs(expires_at) })
     }
 }

@@ -30,6 +30,7 @@ pub(crate) async fn follow(node: &Node<Machine>, options: &Options, certificates
             // A client that learns a new address must find it in the certificate.
             certificates.iter().for_each(SharedTls::reload);
         }
+
         let outcome = node.advertise(&listeners).await;
         if let Some(error) = outcome.as_ref().err().filter(|_| !has_failed) {
             tracing::warn!(%error, "failed to register the changed advertised.listeners with the controller; retrying");

@@ -115,6 +115,7 @@ impl Settings {
         let memory = MemoryBudget::read(&entries, cgroup_bytes)?;
         entries.defaults = memory.map(|budget| budget.defaults(&entries)).unwrap_or_default();
         entries.reject_unsupported()?;
+
         let remote = remote::read(&entries, memory, &mut remarks)?;
         let node_id = node_properties::node_id(properties)?;
         let http_listener = match entries.own_text(keys::HTTP_LISTENER) {
@@ -126,6 +127,7 @@ impl Settings {
                 Some(HttpListener { host, port })
             }
         };
+
         let only_role = listeners::only_role(&entries)?;
         let listeners = listeners::read(&entries, only_role, listeners::local_host_name)?;
         let (config, security) = security::read(&entries, &listeners, &mut remarks)?;
@@ -135,6 +137,7 @@ impl Settings {
             node.memory.arriving_request_bytes =
                 node.memory.arriving_request_bytes.min(node.request_memory_bytes / 4);
         }
+
         remarks.extend(memory.and_then(|budget| budget.check(&entries, &node)));
         remarks.extend(consumer_group_warnings(&entries));
         let reloads_advertised_listeners = entries.own_boolean(keys::RELOAD_ADVERTISED)?;
@@ -338,11 +341,13 @@ fn consumer_group_warnings(entries: &Entries<'_>) -> Vec<Remark> {
             "{ASSIGNORS} lists the custom assignor {name}, which is ignored; use uniform or range"
         ));
     }
+
     if entries.int(CONSUMER_SESSION) <= entries.int(CONSUMER_HEARTBEAT) {
         warnings.push(format!(
             "{CONSUMER_HEARTBEAT} must be less than {CONSUMER_SESSION}, or a third of the session timeout is used"
         ));
     }
+
     warnings.into_iter().map(Remark::Warning).collect()
 }
 
@@ -352,6 +357,7 @@ fn consumer_group_config(entries: &Entries<'_>) -> Result<ConsumerGroupConfig, C
     if assignors.is_empty() {
         assignors = ConsumerGroupConfig::default().assignors;
     }
+
     let policy = entries.text("group.consumer.migration.policy").unwrap_or_default().to_lowercase();
     Ok(ConsumerGroupConfig {
         is_enabled: entries

@@ -32,6 +32,7 @@ pub async fn serve(listener: TcpListener, node: Arc<impl Observed>) {
             if path != "/metrics" {
                 return respond(&method, &path, &*node);
             }
+
             // A scrape visits every partition, which must not hold a worker. One at a time bounds their memory.
             let turn = scrapes.lock_owned().await;
             let scrape = tokio::task::spawn_blocking(move || {
@@ -99,6 +100,7 @@ mod tests {
             let listener = bind("127.0.0.1", 0).await.unwrap();
             let address = listener.local_addr().unwrap();
             tokio::spawn(serve(listener, Arc::new(Unready)));
+
             for (request, status, body) in [
                 ("GET /healthz", "HTTP/1.1 200 OK", "ok\n"),
                 ("GET /readyz", "HTTP/1.1 503 Service Unavailable", "starting\n"),

@@ -129,6 +129,7 @@ fn broker_topics(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     for partition in &view.partitions {
         *topics.entry(&partition.topic_partition.topic).or_default() += partition.traffic;
     }
+
     for (name, help, kind) in [
         ("messagesin", "Records received from producers.", Traffic::MessagesIn),
         ("bytesin", "Bytes of record batches received from producers.", Traffic::BytesIn),
@@ -190,6 +191,7 @@ fn replica_manager(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     ] {
         text.gauge(name, help).sample(&[], value);
     }
+
     for (name, help, count) in [
         ("isrshrinks", "Replicas removed from the ISR of partitions led by this node.", &metrics.isr_shrinks),
         ("isrexpands", "Replicas added to the ISR of partitions led by this node.", &metrics.isr_expands),
@@ -197,6 +199,7 @@ fn replica_manager(text: &mut Text, view: &NodeView, metrics: &Metrics) {
     ] {
         text.counter(&format!("kafka_server_replicamanager_{name}_total"), help).sample(&[], count.get());
     }
+
     text.gauge(
         "kafka_server_replicafetchermanager_maxlag",
         "The largest lag of a follower replica on this node, in committed records.",
@@ -361,6 +364,7 @@ fn requests(text: &mut Text, metrics: &Metrics, recent: &RecentTimes) {
             }
         }
     }
+
     recent.write(text, metrics, &used_apis, Instant::now());
 }
 
@@ -378,6 +382,7 @@ fn network(text: &mut Text, view: &NodeView, metrics: &Metrics, workers: WorkerL
         "Time that the worker threads have worked, summed over them.",
     )
     .sample(&[], workers.busy.as_secs_f64());
+
     if let Some(idle) = workers.idle {
         for name in [
             "kafka_network_socketserver_networkprocessoravgidle_percent",
@@ -387,6 +392,7 @@ fn network(text: &mut Text, view: &NodeView, metrics: &Metrics, workers: WorkerL
                 .sample(&[], idle);
         }
     }
+
     text.gauge("kafka_server_delayedoperationpurgatory_purgatorysize", "Delayed requests, by operation.")
         .sample(&[("delayedOperation", &"Fetch")], metrics.waiting_fetches.get());
     text.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Open fetch sessions.")
@@ -406,11 +412,13 @@ fn groups(text: &mut Text, view: &NodeView) {
     ] {
         text.gauge(&format!("kafka_coordinator_group_groupmetadatamanager_{name}"), help).sample(&[], count);
     }
+
     let mut family =
         text.gauge("ottla_consumer_groups", "Groups of the consumer protocol that this node coordinates.");
     for (state, count) in coordinator::ConsumerGroupState::ALL.into_iter().zip(groups.consumer) {
         family.sample(&[("state", &state.name())], count);
     }
+
     text.gauge("ottla_share_groups", "Share groups that this node coordinates.").sample(&[], groups.share);
     text.gauge("ottla_streams_groups", "Streams groups that this node coordinates.")
         .sample(&[], groups.streams);
@@ -469,6 +477,7 @@ fn consumer_lag(text: &mut Text, view: &NodeView, positions: &GroupPositions) {
     for group in &positions.groups {
         family.sample(&[("consumergroup", &group.group_id)], group.member_count);
     }
+
     let high_watermarks: BTreeMap<(&str, i32), i64> = view
         .partitions
         .iter()
@@ -478,6 +487,7 @@ fn consumer_lag(text: &mut Text, view: &NodeView, positions: &GroupPositions) {
         })
         .chain(positions.remote_ends.iter().map(|((topic, partition), end)| ((&**topic, *partition), *end)))
         .collect();
+
     let mut family =
         text.gauge("kafka_consumergroup_current_offset", "A group's committed offset for a partition.");
     for group in &positions.groups {
@@ -488,6 +498,7 @@ fn consumer_lag(text: &mut Text, view: &NodeView, positions: &GroupPositions) {
             );
         }
     }
+
     let mut family = text.gauge(
         "kafka_consumergroup_lag",
         "A group's lag on a partition: the high watermark minus the committed offset.",
@@ -508,11 +519,13 @@ fn consumer_lag(text: &mut Text, view: &NodeView, positions: &GroupPositions) {
             );
         }
     }
+
     let mut family =
         text.gauge("kafka_consumergroup_lag_sum", "A group's lag, summed over a topic's partitions.");
     for ((group, topic), lag) in sums {
         family.sample(&[("consumergroup", &group), ("topic", &topic)], lag);
     }
+
     text.gauge(
         "ottla_consumergroup_lag_unknown_partitions",
         "Committed offsets that the lag series lack, because no leader has reported the partition's end.",
@@ -527,17 +540,20 @@ fn raft(text: &mut Text, view: &NodeView) {
         text.gauge("kafka_server_metadataloader_currentmetadataversion", "The finalized metadata.version.")
             .sample(&[], level.0);
     }
+
     text.gauge(
         "kafka_server_brokermetadatametrics_metadata_apply_error_count",
         "Metadata records that could not be applied.",
     )
     .sample(&[], view.unapplied_record_count);
+
     let place = &view.quorum_state;
     text.gauge(
         "kafka_server_raftmetrics_current_state",
         "Always 1; the label holds this node's state in the quorum.",
     )
     .sample(&[("current_state", &place.role.name())], 1);
+
     let id = |node: Option<NodeId>| i64::from(node.unwrap_or(NodeId::NONE).0);
     for (name, help, value) in [
         ("current_leader", "The node id of the quorum leader; -1 if unknown.", id(place.leader)),
@@ -556,6 +572,7 @@ fn raft(text: &mut Text, view: &NodeView) {
     ] {
         text.gauge(&format!("kafka_server_raftmetrics_{name}"), help).sample(&[], value);
     }
+
     let Some(quorum) = &view.quorum else { return };
     for (name, help, count) in [
         ("number_of_voters", "Voters.", quorum.voters.len()),
@@ -585,6 +602,7 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
     ] {
         text.gauge(name, help).sample(&[], value);
     }
+
     text.counter("ottla_lock_waits_total", "How often a thread has waited for a lock that partitions share.")
         .sample(&[("lock", &"open_files")], view.file_lock_wait_count)
         .sample(&[("lock", &"fetch_sessions")], view.session_lock_wait_count);
@@ -601,6 +619,7 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
     text.counter("ottla_producer_ids_evicted_total", "Producer ids that were evicted before they expired.")
         .sample(&[("reason", &"idle")], view.producers.evicted)
         .sample(&[("reason", &"overflow")], view.producers.dropped);
+
     let mut for_pools = |name, help, value: fn(&MemoryPoolView) -> usize| {
         let mut family = text.gauge(name, help);
         for pool in &view.memory_pools {
@@ -614,6 +633,7 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
     for_pools("ottla_memory_pool_waiting_requests", "Requests that wait for a pool.", |pool| {
         pool.waiting_count
     });
+
     if let Some(bytes) = limits.memory_bytes {
         text.gauge(
             "ottla_memory_limit_bytes",
@@ -621,6 +641,7 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
         )
         .sample(&[], bytes);
     }
+
     text.counter(
         "ottla_delayed_replica_fetches_total",
         "Followers' fetches that waited half a second for memory.",
@@ -628,6 +649,7 @@ fn limits_and_usage(text: &mut Text, view: &NodeView, metrics: &Metrics, limits:
     .sample(&[], metrics.delayed_replica_fetches.get());
     text.counter("ottla_connections_refused_total", "Connections refused by a limit.")
         .sample(&[], metrics.connections_refused.get());
+
     for (name, help, counter) in [
         (
             "ottla_successful_authentications_total",

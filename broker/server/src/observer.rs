@@ -53,6 +53,7 @@ impl<E: Env> Observed for Observer<E> {
             State::Running(node) => Some(node.group_positions()),
             State::Starting | State::Stopping(_) => None,
         };
+
         // Outside the lock, which a worker may be waiting for.
         let positions = positions.and_then(|positions| positions.blocking_recv().ok()).unwrap_or_default();
         match &*self.state.read() {

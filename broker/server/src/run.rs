@@ -196,9 +196,11 @@ async fn load_security(
         tokio::spawn(tls.clone().follow());
         certificates.push(tls);
     }
+
     for (name, keytab) in sources.keytabs {
         keytab.follow().map_err(|error| config_failure(format!("Kerberos on listener {name}: {error}")))?;
     }
+
     for serials in sources.refused_serials {
         if let Err(error) = serials.load() {
             tracing::error!(
@@ -208,11 +210,13 @@ async fn load_security(
         }
         tokio::spawn(serials.follow());
     }
+
     for (jwks, listener) in sources.jwks {
         // An identity provider that is down must not keep the other listeners from starting.
         jwks.load(&listener.signing_keys).await;
         tokio::spawn(async move { jwks.follow(&listener.signing_keys, &listener.unknown_signing_key).await });
     }
+
     Ok((env.with_tls_listeners(listeners), certificates))
 }
 
@@ -235,6 +239,7 @@ async fn stop(env: &Machine, node: Arc<Node<Machine>>, failure: Option<String>) 
         },
     };
     tracing::info!(is_clean, stop_ms = began.elapsed().as_millis() as u64, "stopped");
+
     match failure {
         Some(reason) => Err(FatalError::new(ExitCode::Running, format_args!("the node failed: {reason}"))),
         None if is_clean => Ok(()),
@@ -272,6 +277,7 @@ impl ShutdownTriggers {
                 eof.notify_one();
             })?;
         }
+
         let terminate = signal(SignalKind::terminate())?;
         let interrupt = signal(SignalKind::interrupt())?;
         let hang_up = signal(SignalKind::hangup())?;

@@ -134,6 +134,7 @@ fn page() -> String {
     page.push_str(
         "| key | type | default | values | dynamic update | description |\n|---|---|---|---|---|---|\n",
     );
+
     let mut keys: Vec<&ConfigKey> = broker_keys().filter(|key| !key.internal).collect();
     keys.sort_by_key(|key| key.name);
     let is_unsupported = |key: &ConfigKey| UNSUPPORTED.iter().any(|(name, _)| *name == key.name);
@@ -146,6 +147,7 @@ fn page() -> String {
         };
         row(&mut page, key, &[changed]);
     }
+
     page.push_str("\nApache Kafka also updates these keys dynamically; in Ottla they need a change in the file and a restart:\n\n");
     let needs_restart =
         |key: &&ConfigKey| has_effect(key) && key.update != UpdateMode::ReadOnly && !applies_at_run_time(key);
@@ -159,6 +161,7 @@ fn page() -> String {
         let default = key.default_text().filter(|text| !text.is_empty()).unwrap_or("empty");
         writeln!(page, "| `{}` | {default} | {} |", key.name, key.doc).unwrap();
     }
+
     page.push_str("\n## Topic configs\n\n");
     page.push_str(
         "All topic configs can be changed at any time. A topic that does not set a key inherits the value \
@@ -171,6 +174,7 @@ fn page() -> String {
         let broker: Vec<String> = key.synonyms.iter().map(|(name, _)| format!("`{name}`")).collect();
         row(&mut page, key, &[&broker.join(", ")]);
     }
+
     page.push_str("\n## Configs that must keep their default\n\n");
     page.push_str("In this version, any other value is a fatal error at startup.\n\n");
     list(&mut page, keys.iter().filter(|key| is_unsupported(key)).copied());
@@ -180,12 +184,14 @@ fn page() -> String {
         writeln!(page, "| `{name}` | {refused} |").unwrap();
         keys.retain(|key| key.name != *name);
     }
+
     page.push_str("\n## Configs that have no effect in this version\n\nBroker configs:\n\n");
     list(&mut page, keys.iter().filter(|key| !has_effect(key) && !is_unsupported(key)).copied());
     assert!(
         topic_keys().all(|key| key.internal || topic_key_has_effect(key)),
         "list the topic configs without an effect"
     );
+
     page.push_str(EXIT_CODES);
     page
 }
@@ -200,6 +206,7 @@ fn row(page: &mut String, key: &ConfigKey, columns: &[&str]) {
     if CLUSTER_DEFAULTS.contains(&format!("| `{}` |", key.name)) {
         default.push_str("; [differs in a KafkaCluster](#defaults-of-a-kafkacluster)");
     }
+
     let name = key.name;
     let kind = key.kind.name().to_lowercase();
     let columns = columns.join(" | ");

@@ -60,6 +60,7 @@ impl Agreement {
                 "two leaders: nodes {other} and {leader} lead the quorum in epoch {epoch} (reported by node {node})"
             );
         }
+
         for led in &view.led_partitions {
             let other = *reports.partition_leaders.entry(*led).or_insert(node);
             let (topic, partition, epoch) = led;
@@ -68,15 +69,18 @@ impl Agreement {
                 "two leaders: nodes {other} and {node} lead {topic}-{partition} in epoch {epoch}"
             );
         }
+
         let latest = (view.metadata_end, view.broker_epoch);
         if reports.latest.insert(node, latest) == Some(latest) {
             return;
         }
+
         if tracing::enabled!(tracing::Level::DEBUG)
             && let Some((_, newest)) = reports.metadata.range(..view.metadata_end).next_back()
         {
             log_changes(newest, view);
         }
+
         let known = reports.metadata.entry(view.metadata_end).or_insert_with(|| Arc::clone(&view.metadata));
         // State that a snapshot omits may differ.
         assert!(
@@ -84,6 +88,7 @@ impl Agreement {
             "metadata: the image of node {node} at offset {} differs from other nodes'",
             view.metadata_end
         );
+
         for (topic, index, partition) in view.metadata.topics.partitions() {
             let count = partition.replicas.len();
             assert!(
@@ -92,6 +97,7 @@ impl Agreement {
                 topic.name
             );
         }
+
         while reports.metadata.len() > IMAGES_MAX {
             reports.metadata.pop_first();
         }
@@ -143,6 +149,7 @@ impl Agreement {
         if latest.len() < nodes_count {
             return Some(format!("{} of {nodes_count} nodes are running", latest.len()));
         }
+
         let is_active = |(id, (_, epoch)): &(&NodeId, &(Offset, BrokerEpoch))| {
             let registered = image.cluster.brokers.get(*id);
             registered.is_some_and(|broker| broker.is_active() && broker.epoch == *epoch)
@@ -151,6 +158,7 @@ impl Agreement {
         if let Some((inactive, _)) = brokers.find(|latest| !is_active(latest)) {
             return Some(format!("broker {inactive} is unregistered or fenced"));
         }
+
         let mut partitions = image.topics.partitions();
         let lagging = partitions.find(|(_, _, partition)| {
             partition.isr.len() < partition.replicas.len()

@@ -86,6 +86,7 @@ impl Cluster {
             stopped_count: AtomicU64::default(),
             clean_stop_count: AtomicU64::default(),
         });
+
         let cluster = Self {
             world: world.clone(),
             members: members.collect(),
@@ -94,20 +95,24 @@ impl Cluster {
             bucket: plan.is_tiered.then(|| crate::tiered::bucket(world, plan, &agreement.checker)),
             is_healed: Arc::default(),
         };
+
         if let Some((bucket, (objects, _))) = cluster.bucket.as_ref().zip(restore.as_ref()) {
             bucket.with_objects(|stored| stored.clone_from(objects));
             objects
                 .keys()
                 .for_each(|key| agreement.checker.heads.lock().check_change(objects, key, None, false));
         }
+
         for (index, member) in cluster.members.iter().enumerate() {
             if plan.has_drifting_clocks {
                 let drift = world.random(|rng| rng.below(2 * DRIFT_MAX as u64) as i32 - DRIFT_MAX);
                 member.host.drift_clocks(drift);
             }
+
             let formatted = format(plan, member.id).run(&member.host.boot()).await;
             formatted.unwrap_or_else(|error| panic!("failed to format a healthy disk: {error}"));
             agreement.checker.watch(member.id, &member.host);
+
             let mut config = plan.node_config(world, member.id);
             cluster
                 .bucket
@@ -116,6 +121,7 @@ impl Cluster {
             if let Some(remote) = &mut config.remote {
                 remote.restore = restore.as_ref().map(|(_, config)| config.clone());
             }
+
             cluster.supervise(index, config, history.clone());
         }
         cluster
@@ -150,6 +156,7 @@ impl Cluster {
                 if member.clean_stop_count.load(Ordering::Relaxed) == clean_stops_before {
                     history.crashed();
                 }
+
                 let pause = env.random_u64()
                     % RESTART_DELAY.end.saturating_sub(RESTART_DELAY.start).as_nanos() as u64;
                 env.sleep(RESTART_DELAY.start + Duration::from_nanos(pause)).await;
@@ -170,6 +177,7 @@ impl Cluster {
                 return;
             }
         };
+
         let marker = env.disk().read(&Path::new(LOG_DIR).join(".kafka_cleanshutdown")).await;
         assert!(marker.is_err(), "clean shutdown marker: running node {} still has it", member.id);
         loop {
@@ -179,11 +187,13 @@ impl Cluster {
                 tracing::info!(node = member.id.0, reason, "the node failed; exiting");
                 return;
             }
+
             assert!(
                 !is_healed || node.metrics().delayed_replica_fetches.get() == delayed_count,
                 "request memory: a follower's fetch waited for it on healthy node {}",
                 member.id
             );
+
             let view = node.cluster_view();
             self.agreement.record_view(member.id, &view);
             if member.stop.swap(false, Ordering::Relaxed) {
@@ -205,6 +215,7 @@ impl Cluster {
         let began = self.world.now();
         // Only reports from now on show that a node is running.
         self.agreement.reset_liveness();
+
         loop {
             let Some(reason) = self.agreement.unhealthy_reason(self.members.len(), self.brokers_count) else {
                 self.is_healed.fetch_or(limit == SYNC_LIMIT, Ordering::Relaxed);

@@ -423,6 +423,7 @@ impl Disk for SimDisk {
             file.sync().await?;
             self.rename(&temporary, path).await
         };
+
         match replaced.await {
             Ok(()) => self.sync_dir(path.parent().unwrap_or(Path::new("/"))).await,
             Err(error) => {
@@ -559,6 +560,7 @@ impl File for SimFile {
         self.require_writable(|| io::Error::from_raw_os_error(BAD_DESCRIPTOR))?;
         let size_bytes: usize = buffers.iter().map(|buffer| buffer.len()).sum();
         self.note_modified();
+
         let fails = self.injected(DiskFault::Write);
         self.disk.inline("write", size_bytes as u64, |disk, rng| {
             if fails {
@@ -567,9 +569,11 @@ impl File for SimFile {
                 disk.files.write(self.id, position, &[IoSlice::new(part)])?;
                 return Err(input_output_error("write"));
             }
+
             if self.lossy && rng.one_in(LOST_ONE_IN) {
                 return Ok(());
             }
+
             let end = position + size_bytes as u64;
             disk.bad_sectors.retain(|(file, bad)| *file != self.id || bad.start < position || end < bad.end);
             disk.files.write(self.id, position, buffers)
@@ -615,10 +619,12 @@ impl File for SimFile {
         if self.injected(DiskFault::Read) {
             return Err(input_output_error("read"));
         }
+
         let mut state = self.disk.shared.lock();
         let disk = self.disk.alive(&mut state)?;
         disk.check_readable(self.id, position, size_bytes)?;
         disk.files.warm(self.id);
+
         let bytes = Bytes::copy_from_slice(disk.files.read(self.id, position, size_bytes)?);
         state.event("read", &[self.disk.process, bytes.len() as u64]);
         Ok(bytes)
@@ -632,6 +638,7 @@ impl File for SimFile {
         };
         self.disk.while_stalled(&self.dir).await;
         self.disk.pass_time(SYNC, dirty_bytes).await;
+
         let fails = self.injected(DiskFault::Sync);
         let mut state = self.disk.shared.lock();
         let disk = self.disk.alive(&mut state)?;
@@ -639,6 +646,7 @@ impl File for SimFile {
             disk.files.fail_sync(self.id, point);
             return Err(input_output_error("sync"));
         }
+
         *disk.sync_counts.entry(self.dir.to_path_buf()).or_default() += 1;
         let synced = if disk.ignores_syncs { Ok(()) } else { disk.files.end_sync(self.id, point) };
         state.event("sync", &[self.disk.process, dirty_bytes]);

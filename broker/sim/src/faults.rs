@@ -188,6 +188,7 @@ pub(crate) async fn inject_faults(
         if world.now() >= end {
             break;
         }
+
         let fault = *rng.choose(&plan.faults);
         let gap = if rng.one_in(4) { FAULT_GAP_SHORT } else { FAULT_GAP };
         let mut gap = rng.duration(gap);
@@ -197,6 +198,7 @@ pub(crate) async fn inject_faults(
             Fault::CorruptRecords | Fault::LostSegment | Fault::EmptyDisk => true,
             _ => false,
         };
+
         if loses_records && plan.brokers_count > 1 {
             ends.drain(..).for_each(|(_, undo)| undo());
             lose_data_on_one_node(world, cluster, plan, fault, &mut rng, &read_corrupt).await;
@@ -208,9 +210,11 @@ pub(crate) async fn inject_faults(
                 ends.drain(..).for_each(|(_, undo)| undo());
                 isolate_successive_leaders(world, cluster, &mut rng).await;
             }
+
             let length = LENGTH_MIN * (1 << rng.below(DOUBLINGS_MAX)) as u32;
             let length = rng.duration(length..length * 2);
             tracing::info!(at = ?world.now().since_origin(), ?fault, ?length, "injecting a fault");
+
             let undo = start_fault(world, cluster, clients, plan, fault, &mut rng);
             ends.push((world.now() + length, undo));
             if matches!(fault, Fault::KillAll | Fault::PowerLossOfAll) {
@@ -219,6 +223,7 @@ pub(crate) async fn inject_faults(
         }
         next = world.now() + gap;
     }
+
     ends.drain(..).for_each(|(_, undo)| undo());
 }
 
@@ -235,6 +240,7 @@ async fn lose_data_on_one_node(
     if cluster.in_sync(RECOVERY_LIMIT).await.is_err() {
         return;
     }
+
     // A leader may have requested a smaller ISR before the cluster became healthy.
     world.sleep(SETTLE_TIME).await;
     if cluster.in_sync(RECOVERY_LIMIT).await.is_ok() {
@@ -244,6 +250,7 @@ async fn lose_data_on_one_node(
         while world.now() < latest && !cluster.checker().partitions.lock().has_just_rolled(member.id) {
             world.sleep(Duration::from_millis(1)).await;
         }
+
         tracing::info!(at = ?world.now().since_origin(), node = member.id.0, ?fault, "cutting the power of one node of a healthy cluster");
         member.host.lose_power();
         let keeps_flushed_end = matches!(fault, Fault::PowerLoss | Fault::LostSegment);
@@ -258,6 +265,7 @@ async fn lose_data_on_one_node(
         if fault == Fault::CorruptRecords {
             member.host.corruption(is_partition_segment);
         }
+
         let began = world.now();
         while member.host.is_corrupt(is_partition_segment) {
             let waited = world.now().saturating_since(began);
@@ -271,6 +279,7 @@ async fn lose_data_on_one_node(
             }
             world.sleep(POLL_INTERVAL).await;
         }
+
         if let Err(reason) = cluster.in_sync(RECOVERY_LIMIT).await {
             panic!("not in sync {RECOVERY_LIMIT:?} after node {} lost power: {reason}", member.id);
         }
@@ -282,10 +291,12 @@ async fn pause_until_failover(world: &World, cluster: &Cluster, rng: &mut Rng) {
     if cluster.in_sync(RECOVERY_LIMIT).await.is_err() {
         return;
     }
+
     let member = &cluster.members()[victim(cluster, rng)];
     let began = world.now();
     tracing::info!(at = ?began.since_origin(), node = member.id.0, "pausing one node of a healthy cluster");
     member.host.pause();
+
     let InvariantChecker { voters, partitions, .. } = cluster.checker();
     let is_replaced =
         || voters.lock().has_failed_over_from(member.id) && partitions.lock().is_fenced(member.id);
@@ -311,6 +322,7 @@ async fn isolate_successive_leaders(world: &World, cluster: &Cluster, rng: &mut 
         others.iter().for_each(|other| world.partition(&own[0].host, &other.host));
         Some(leader)
     };
+
     let Some(first) = isolate_leader() else { return };
     let with_partitions = rng.one_in(2);
     let deadline = world.now() + FAULT_GAP.end;
@@ -354,12 +366,14 @@ fn start_fault(
         let others = cluster.members().iter().filter(|other| other.id != member.id);
         others.map(|other| other.host.clone()).collect::<Vec<Host>>()
     };
+
     // A node that must not lose data is killed instead.
     let cut_power = |member: &Member| {
         let is_allowed = plan.flush == Flush::EveryRecord
             || cluster.checker().partitions.lock().try_allow_loss(member.id, plan.lossy_brokers_max());
         if is_allowed { member.host.lose_power() } else { member.host.kill() }
     };
+
     let heal = {
         let world = world.clone();
         Box::new(move || world.heal())

@@ -186,6 +186,7 @@ impl FileSystem {
             let Some(Node::Dir(dir)) = self.nodes.get_mut(dir) else {
                 unreachable!("names are in directories")
             };
+
             let before = match target {
                 Some(id) => dir.names.insert(name.clone(), *id),
                 None => dir.names.remove(name),
@@ -219,6 +220,7 @@ impl FileSystem {
         let mut used = HashSet::with_capacity_and_hasher(self.nodes.len(), Default::default());
         let mut open: Vec<FileId> = vec![ROOT];
         open.extend(self.changes.iter().flat_map(|change| change.names.iter().filter_map(|name| name.2)));
+
         while let Some(id) = open.pop() {
             used.insert(id);
             if let Some(dir) = self.dir(id) {
@@ -226,6 +228,7 @@ impl FileSystem {
                 open.extend(inner.filter(|id| !used.contains(*id)));
             }
         }
+
         self.nodes
             .retain(|id, node| used.contains(id) || matches!(node, Node::File(file) if file.opens_count > 0));
         self.unlinked_count = 0;
@@ -273,6 +276,7 @@ impl FileSystem {
         if from.starts_with(to) {
             return Err(io::ErrorKind::DirectoryNotEmpty.into());
         }
+
         if let Ok(target) = self.resolve(to) {
             match (self.dir(id), self.dir(target)) {
                 (None, Some(_)) => return Err(io::ErrorKind::IsADirectory.into()),
@@ -283,6 +287,7 @@ impl FileSystem {
                 _ => {}
             }
         }
+
         let from_name = from_name.to_owned();
         let to_name = to_name.to_owned();
         self.change(vec![(to_dir, to_name, Some(id)), (from_dir, from_name, None)]);
@@ -303,6 +308,7 @@ impl FileSystem {
         let id = self.resolve(path)?;
         let (parent, name) = self.resolve_parent(path)?;
         let dir = self.dir(id).ok_or_else(|| io::Error::from(io::ErrorKind::NotADirectory))?;
+
         // Entry by entry, like a real file system, so that a power loss can leave part of the directory.
         for (inner, inner_id) in sorted(dir.names.clone()) {
             if self.dir(inner_id).is_some() {
@@ -311,6 +317,7 @@ impl FileSystem {
                 self.change(vec![(id, inner, None)]);
             }
         }
+
         self.change(vec![(parent, name.to_owned(), None)]);
         Ok(())
     }
@@ -330,6 +337,7 @@ impl FileSystem {
                 later.push(change);
             }
         }
+
         later.reverse();
         self.changes = later;
         durable.into_iter().rev().for_each(|change| self.make_durable(change));
@@ -428,6 +436,7 @@ impl FileSystem {
         if size == 0 {
             return Ok(());
         }
+
         let start = usize::try_from(position).map_err(|_| io::ErrorKind::FileTooLarge)?;
         if self.speculates
             && position >= SPECULATION_BYTES_MIN
@@ -435,6 +444,7 @@ impl FileSystem {
         {
             self.reserve(id, 2 * position);
         }
+
         let allocated = self.allocate(id, position + size as u64)?;
         let file = self.file_mut(id)?;
         let end = (start + size).min(usize::try_from(allocated).unwrap_or(usize::MAX));
@@ -450,6 +460,7 @@ impl FileSystem {
             }
             file.mark_dirty(start..end);
         }
+
         if end < start + size { Err(io::ErrorKind::StorageFull.into()) } else { Ok(()) }
     }
 
@@ -478,10 +489,12 @@ impl FileSystem {
         if size as u64 > self.allocate(id, size as u64)? {
             return Err(io::ErrorKind::StorageFull.into());
         }
+
         let file = self.file_mut(id)?;
         let before = file.bytes.len();
         file.bytes.resize(size, 0);
         file.mark_dirty(before.min(size)..before.max(size));
+
         let unused = file.allocated_bytes - round_up_to_blocks(size as u64);
         file.allocated_bytes -= unused;
         self.used_bytes -= unused;
@@ -536,6 +549,7 @@ impl FileSystem {
                 self.make_durable(change);
             }
         }
+
         for id in sorted(self.nodes.keys().copied()) {
             match self.nodes.get_mut(&id).expect("none is removed meanwhile") {
                 Node::Dir(dir) => dir.names = dir.durable.clone(),
@@ -546,6 +560,7 @@ impl FileSystem {
                 }
             }
         }
+
         self.sweep();
         let named: Vec<FileId> = self
             .nodes
@@ -553,11 +568,13 @@ impl FileSystem {
             .filter_map(|node| if let Node::Dir(dir) = node { Some(dir) } else { None })
             .flat_map(|dir| dir.names.values().copied())
             .collect();
+
         for id in named {
             if let Some(Node::File(file)) = self.nodes.get_mut(&id) {
                 file.names_count += 1;
             }
         }
+
         self.count_used();
         lost
     }
@@ -605,6 +622,7 @@ impl FileSystem {
         if files.is_empty() {
             return false;
         }
+
         let id = *rng.choose(&files);
         let other = *rng.choose(&files);
         let misdirected = match self.file(other) {
@@ -613,6 +631,7 @@ impl FileSystem {
             }
             _ => Vec::new(),
         };
+
         let Ok(file) = self.file_mut(id) else { return false };
         let sectors_count = file.bytes.len().div_ceil(SECTOR_BYTES);
         let position = rng.below(sectors_count as u64) as usize * SECTOR_BYTES;
@@ -621,11 +640,13 @@ impl FileSystem {
         if misdirected.len() >= bytes.len() && misdirected[..bytes.len()] != file.bytes[position..end] {
             bytes = misdirected[..bytes.len()].to_vec();
         }
+
         file.bytes[position..end].copy_from_slice(&bytes);
         let durable_end = file.durable.len().min(end);
         if let Some(durable) = file.durable.get_mut(position..durable_end) {
             durable.copy_from_slice(&bytes[..durable_end - position]);
         }
+
         self.corruption = Some(Corruption { file: id, position, bytes });
         true
     }
@@ -657,6 +678,7 @@ impl FileSystem {
         if files.is_empty() {
             return false;
         }
+
         if let Ok(file) = self.file_mut(*rng.choose(&files)) {
             let at = rng.below(file.bytes.len() as u64) as usize;
             let bit = 1 << rng.below(8);
@@ -703,6 +725,7 @@ impl FileBytes {
                 _ => self.with_sectors(&dirty, rng),
             }
         };
+
         let same = self.bytes.iter().zip(&survived).filter(|(before, after)| before == after).count();
         let lost = self.bytes.len().max(survived.len()) - same;
         self.bytes.clone_from(&survived);
@@ -720,11 +743,13 @@ impl FileBytes {
             if end < range.end {
                 end = (end / SECTOR_BYTES * SECTOR_BYTES).max(range.start);
             }
+
             count -= (end - range.start).min(count);
             if end == range.end && range.end > self.bytes.len() {
                 // The file was truncated by this change or a later one, and the truncation survived.
                 survived.resize(self.bytes.len().max(range.start), 0);
             }
+
             self.copy(&mut survived, range.start..end);
             if end < range.end {
                 break;
@@ -748,6 +773,7 @@ impl FileBytes {
                 at = sector_end;
             }
         }
+
         let size = match rng.below(3) {
             0 => least,
             1 => most,

@@ -137,10 +137,12 @@ impl History {
             inner.partitions.entry(partition.clone()).or_default().unlocated.extend(values);
             return;
         };
+
         let Some(first) = values.first() else { return };
         if base.0 < 0 {
             panic!("spurious offset: {first} acknowledged at {partition}@{base}");
         }
+
         let last = inner.last_acknowledged.insert((first.writer, partition.clone()), base);
         if last.is_some_and(|last| last >= base) {
             panic!(
@@ -148,9 +150,11 @@ impl History {
                 last.unwrap_or(base)
             );
         }
+
         for (index, value) in values.iter().enumerate() {
             inner.record_value(partition, Offset(base.0 + index as i64), *value, "acknowledged");
         }
+
         let known = inner.partitions.entry(partition.clone()).or_default();
         known.acknowledged_end = known.acknowledged_end.max(base.plus(values.len() as i64));
     }
@@ -207,18 +211,21 @@ impl History {
         let crashes_count = inner.crashes_count;
         let may_go_back = inner.allows_start_regression;
         let partition_known = inner.partitions.entry(partition.clone()).or_default();
+
         // Bounds from before a crash do not apply to a response that may come from after it.
         let known_start = if known.crashes_count == crashes_count { known.start } else { Offset(0) };
         let least = known_start.min(partition_known.start);
         if start < least && !may_go_back {
             panic!("log start: {partition} starts at {start}, but started at {least} before");
         }
+
         if start > partition_known.delete_requested_to {
             panic!(
                 "lost: {partition} starts at {start}, but deletion was requested only up to {}",
                 partition_known.delete_requested_to
             );
         }
+
         // A response that arrives after a crash may have been produced before it.
         if known.crashes_count == crashes_count {
             partition_known.start = partition_known.start.max(start);
@@ -274,11 +281,13 @@ impl History {
                 panic!("lost: {partition} has nothing at {}", start.0 + index as i64);
             }
         }
+
         for (offset, value) in known.values.range(start..) {
             if records.get(offset) != Some(value) {
                 panic!("lost: {partition}@{offset} was {value} and is {:?}", records.get(offset));
             }
         }
+
         let present: HashSet<&Value> = records.values().collect();
         if let Some(value) = known.unlocated.iter().find(|value| !present.contains(value)) {
             panic!("lost: {value} was acknowledged and is not in {partition}");
@@ -297,6 +306,7 @@ impl History {
         let mut inner = self.inner.lock();
         let group = inner.groups.entry(group.to_owned()).or_default();
         group.generation = group.generation.max(generation);
+
         for partition in partitions {
             let owner =
                 group.owners.entry((generation, partition.clone())).or_insert_with(|| member.to_owned());
@@ -356,6 +366,7 @@ impl History {
                 "committed offset: {group} committed {known} in {partition}, but the broker returned {fetched:?}"
             );
         }
+
         let mut inner = self.inner.lock();
         let group = inner.groups.entry(group.to_owned()).or_default();
         // An offset that a broker has reported must not decrease, whichever member committed it.
@@ -363,6 +374,7 @@ impl History {
             let known = group.committed.entry(partition.clone()).or_default();
             *known = fetched.max(*known);
         }
+
         let read = group.read.get(partition);
         // Every record before a committed offset was delivered.
         let unread = (0..fetched.map_or(0, |offset| offset.0))
@@ -397,6 +409,7 @@ impl Inner {
             Some(_) => return,
             None => known.values.insert(offset, value),
         };
+
         if self.idempotent_writers.contains(&value.writer)
             && let Some((other, at)) = self.locations.insert(value, (partition.clone(), offset))
         {

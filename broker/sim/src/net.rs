@@ -194,10 +194,12 @@ impl State {
         if pipe.reset_at.is_some() {
             return;
         }
+
         pipe.reset_at = Some(at);
         let writer = conn.ends[1 - end].inbound.writer.clone();
         self.event("reset", &[id, end as u64]);
         self.wake_reader_at(at, id, end);
+
         // The writer of that end may be waiting for buffer space at the other end.
         if let Some(writer) = writer {
             self.timers.wake_at(at, writer);
@@ -315,14 +317,17 @@ impl State {
         } else {
             SEGMENT_BYTES_MAX
         };
+
         let Some(conn) = self.net.conns.get_mut(&id) else {
             return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
         };
+
         let blocked =
             conn.is_silent || self.net.blocked.contains(&(conn.ends[to].host, conn.ends[1 - to].host));
         if conn.ends[1 - to].inbound.has_reset(now) && !blocked || !conn.ends[1 - to].writer_open {
             return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
         }
+
         let direction = (conn.ends[1 - to].host, conn.ends[to].host);
         let line_rate = self.net.line_rates.get(&direction).copied();
         let (latency, buffer_bytes) = match self.net.distances.get(&direction) {
@@ -332,17 +337,20 @@ impl State {
         let far = &mut conn.ends[to];
         let gone = !far.reader_open;
         let powered = self.hosts[far.host].powered;
+
         if far.forgotten && powered || gone && !far.forgotten {
             // The peer is closed: the bytes are discarded, and a reset comes back.
             bytes.clear();
             self.send_reset(id, 1 - to);
             return Poll::Ready(Ok(()));
         }
+
         let free_bytes = buffer_bytes - far.inbound.size_bytes;
         if free_bytes == 0 {
             far.inbound.writer = Some(context.waker().clone());
             return Poll::Pending;
         }
+
         let segment_bytes_max = line_rate
             .map_or(segment_bytes_max, |rate| segment_bytes_max.min(rate.div_ceil(SLOW_SEGMENTS_PER_SECOND)));
         let piece = bytes.split_to(bytes.len().min(free_bytes).min(segment_bytes_max as usize));
@@ -351,6 +359,7 @@ impl State {
         let arrival = (now + latency).max(far.inbound.last_arrival) + transmission;
         far.inbound.last_arrival = arrival;
         far.inbound.size_bytes += piece.len();
+
         let hash = TraceHash::EMPTY.with(&piece).value();
         let size = piece.len() as u64;
         far.inbound.segments.push_back((arrival, piece));
@@ -370,6 +379,7 @@ impl State {
         let Some(conn) = self.net.conns.get_mut(&id) else {
             return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
         };
+
         let blocked =
             conn.is_silent || self.net.blocked.contains(&(conn.ends[1 - end].host, conn.ends[end].host));
         let pipe = &mut conn.ends[end].inbound;
@@ -381,6 +391,7 @@ impl State {
         if pipe.has_reset(now) {
             return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
         }
+
         let mut count = 0;
         while let Some((arrival, segment)) = pipe.segments.front_mut()
             && *arrival <= now
@@ -394,6 +405,7 @@ impl State {
                 pipe.segments.pop_front();
             }
         }
+
         if count > 0 {
             pipe.size_bytes -= count;
             pipe.read_bytes += count as u64;
@@ -401,9 +413,11 @@ impl State {
             self.event("receive", &[id, end as u64, count as u64]);
             return Poll::Ready(Ok(count));
         }
+
         if pipe.segments.is_empty() && pipe.end_at.is_some_and(|at| at <= now) {
             return Poll::Ready(Ok(0));
         }
+
         pipe.reader = Some(context.waker().clone());
         let next = pipe.segments.front().map(|(arrival, _)| *arrival).or(pipe.end_at);
         if let Some(at) = next.into_iter().chain(pipe.reset_at).min() {
@@ -465,6 +479,7 @@ impl SimNet {
         if is_unreachable {
             return None;
         }
+
         let near_port = state.net.free_port(self.host);
         let id = state.net.conns_next;
         let Some(listener) = state.net.listeners.get_mut(&(to, port)) else {
@@ -473,6 +488,7 @@ impl SimNet {
         if listener.waiting.len() >= BACKLOG_MAX {
             return None;
         }
+
         listener.waiting.push_back(id);
         listener.waker.take().into_iter().for_each(Waker::wake);
         let end = |host, process, port| End {
@@ -484,6 +500,7 @@ impl SimNet {
             forgotten: false,
             inbound: Pipe::default(),
         };
+
         let ends = [end(self.host, self.process, near_port), end(to, listener.process, port)];
         state.net.conns_next += 1;
         state.net.conns.insert(id, ConnState { ends, is_silent: false });
@@ -506,11 +523,13 @@ impl Net<SimFile> for SimNet {
         if !state.processes.contains_key(&self.process) {
             return Err(io::Error::other("the process has exited"));
         }
+
         let port = if port == 0 { state.net.free_port(self.host) } else { port };
         let key = (self.host, port);
         if state.net.listeners.contains_key(&key) {
             return Err(io::ErrorKind::AddrInUse.into());
         }
+
         let listener = ListenerState { process: self.process, waiting: VecDeque::new(), waker: None };
         state.net.listeners.insert(key, listener);
         Ok(SimListener { shared: Arc::clone(&self.shared), process: self.process, key })
@@ -651,6 +670,7 @@ impl ConnWriter<SimFile> for SimWriter {
         if let [Part::Bytes(bytes)] = &parts[..] {
             return self.send(bytes.clone()).await;
         }
+
         // Headers are sent together with the data after them, as on a real machine.
         let mut gathered = BytesMut::new();
         for part in parts {
@@ -697,6 +717,7 @@ impl SimFile {
             }
             None => self.read_at(position, size_bytes).await?,
         };
+
         if bytes.len() < size_bytes {
             return Err(io::Error::new(
                 io::ErrorKind::UnexpectedEof,

@@ -145,6 +145,7 @@ impl Plan {
             let out = rng.below(faults.len() as u64) as usize;
             faults.swap_remove(out);
         }
+
         let mut millis = |range: std::ops::Range<u64>| Duration::from_millis(rng.range(range));
         let session = millis(1_500..4_000);
         let election = millis(300..1_000);
@@ -161,16 +162,19 @@ impl Plan {
             replica_lag_max: millis(1_000..5_000),
             ..ClusterConfig::default()
         };
+
         let latency_max = millis(1..6);
         let flush = if rng.one_in(2) { Flush::EveryRecord } else { Flush::ByOs };
         let drawn = if rng.one_in(TRANSACTIONAL_ONE_IN) { Workload::Transactional } else { Workload::Basic };
         let workload = workload.unwrap_or(drawn);
+
         // Transactions guarantee nothing once records are lost.
         let allows_data_loss =
             flush == Flush::ByOs && replicas_count > 1 && rng.one_in(6) && workload == Workload::Basic;
         if allows_data_loss {
             faults.extend([Fault::PowerLoss, Fault::PowerLossOfAll]);
         }
+
         let log_dirs = &LOG_DIRS[..*rng.choose(&LOG_DIRS_COUNTS)];
         if log_dirs.len() > 1 {
             // Corruption would move with its log to another directory, where the simulated disk cannot track it.
@@ -179,6 +183,7 @@ impl Plan {
                 .filter(|fault| **fault == Fault::CorruptRecords)
                 .for_each(|fault| *fault = Fault::EmptyDisk);
         }
+
         Self {
             log_dirs,
             brokers_count,
@@ -274,6 +279,7 @@ impl Plan {
             advertised_host: host_name(node_id),
             advertised_port: port,
         };
+
         let mut static_config = BTreeMap::from([
             ("node.id".to_owned(), node_id.to_string()),
             ("min.insync.replicas".to_owned(), self.isr_min.to_string()),
@@ -293,6 +299,7 @@ impl Plan {
         if self.flush == Flush::EveryRecord {
             static_config.insert("log.flush.interval.messages".to_owned(), "1".to_owned());
         }
+
         if self.workload == Workload::Queue {
             let session_ms = CONSUMER_SESSION_TIMEOUT.as_millis();
             static_config.extend(
@@ -315,6 +322,7 @@ impl Plan {
                 .map(|(key, value)| (key.to_owned(), value.to_string())),
             );
         }
+
         if self.has_backup {
             static_config.insert("ottla.remote.backup.enable".to_owned(), "true".to_owned());
             static_config.insert("ottla.remote.upload.interval.ms".to_owned(), "1500".to_owned());
@@ -322,12 +330,14 @@ impl Plan {
         if self.has_unclean_elections {
             static_config.insert("unclean.leader.election.enable".to_owned(), "true".to_owned());
         }
+
         if self.brokers().all(|id| id != node_id) {
             // These would lose or refuse records if they ever applied to a broker.
             let unfit =
                 [("log.retention.bytes", "1"), ("message.max.bytes", "1"), ("cordoned.log.dirs", "*")];
             static_config.extend(unfit.map(|(key, value)| (key.to_owned(), value.to_owned())));
         }
+
         let mut listeners = Vec::new();
         if self.brokers().any(|id| id == node_id) {
             listeners.push(listener("PLAINTEXT", ListenerRole::Broker, PORT));
@@ -335,6 +345,7 @@ impl Plan {
         if self.controllers().any(|id| id == node_id) {
             listeners.push(listener("CONTROLLER", ListenerRole::Controller, CONTROLLER_PORT));
         }
+
         let controller = |id| ControllerAddress { host: host_name(id), port: CONTROLLER_PORT };
         let span = |from: u64, to: u64| world.random(|rng| Duration::from_millis(rng.range(from..to)));
         let names = listeners.iter().map(|listener| listener.name.clone());
@@ -390,12 +401,14 @@ impl Plan {
             cluster: self.cluster,
             ..NodeConfig::new(node_id, PathBuf::from(LOG_DIR))
         };
+
         if let Some(bytes) = self.pool_bytes {
             config.request_memory_bytes = bytes;
             config.memory.node_request_bytes = bytes;
             config.memory.login_request_bytes = bytes;
             config.memory.uncounted_bytes_max = UNCOUNTED_BYTES_MAX;
         }
+
         config.groups.consumer.session_timeout_max = CONSUMER_SESSION_TIMEOUT;
         let transactions = &mut config.transactions;
         transactions.topic_partition_count = TRANSACTIONS_PARTITIONS_COUNT;

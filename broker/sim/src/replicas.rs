@@ -51,11 +51,13 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
         let deleted = dir.read_checkpoint(OffsetCheckpoint::LogStart).await;
         let deleted = deleted.unwrap_or_else(|error| panic!("unreadable: {error}"));
         let found = dir.list().await.unwrap_or_else(|error| panic!("unreadable: {error}"));
+
         for found in found.partitions {
             let path = dir.partition_path(&found.partition);
             if found.state != PartitionDirState::Current {
                 continue;
             }
+
             let Ok(Some(topic_id)) = read_partition_metadata(&env, &path).await else { continue };
             let high_watermark = committed.get(&found.partition).copied().unwrap_or_default();
             let deleted_to = deleted.get(&found.partition).copied().unwrap_or_default();
@@ -71,6 +73,7 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
             replicas.push(replica);
         }
     }
+
     partitions.retain(|_, replicas| replicas.len() > 1);
     for ((partition, _), replicas) in &partitions {
         let committed = replicas.iter().map(|replica| replica.high_watermark).min().unwrap_or_default();
@@ -78,6 +81,7 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
         let bounds = start.unwrap_or_default()..committed;
         let is_compacted = ["__consumer_offsets", "__transaction_state", COMPACTED_TOPIC, LEDGER_TOPIC]
             .contains(&&*partition.topic);
+
         // If a key has a newer uncommitted value, a replica may already have compacted the older one away.
         let newer = replicas.iter().filter(|_| is_compacted);
         let newer = newer.flat_map(|replica| records(replica, committed..Offset(i64::MAX)));
@@ -91,6 +95,7 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
                 hashes(replica, bounds.clone())
             }
         };
+
         // Some replicas may have deleted more, if their leader failed before the others learned of it.
         let deleted_to = history.deleted_to(partition);
         if replicas.iter().any(|replica| replica.deleted_to < deleted_to) {
@@ -100,6 +105,7 @@ pub(crate) async fn compare(cluster: &Cluster, plan: &Plan, history: &History) -
                 starts.collect::<Vec<_>>()
             );
         }
+
         let first = content(&replicas[0]);
         for other in &replicas[1..] {
             let content = content(other);
@@ -133,6 +139,7 @@ async fn read(env: &SimEnv, dir: &Path) -> (Offset, Vec<Bytes>) {
         env.disk().list(dir).await.unwrap_or_default().into_iter().map(|entry| entry.name).collect();
     names.retain(|name| name.ends_with(".log") || name.ends_with(".log.swap"));
     names.sort();
+
     let start = names.first().and_then(|name| name.split('.').next()?.parse().ok()).unwrap_or_default();
     let mut all = Vec::new();
     for name in names {
@@ -143,6 +150,7 @@ async fn read(env: &SimEnv, dir: &Path) -> (Offset, Vec<Bytes>) {
             all.push(segment.slice_ref(batch.bytes));
         }
     }
+
     // The segments that a `.swap` file replaces may still exist.
     all.sort_by_key(base_offset);
     (Offset(start), all)
@@ -182,6 +190,7 @@ fn unaborted(replica: &Replica) -> Vec<&Bytes> {
             kept.push(batch);
         }
     }
+
     kept.reverse();
     kept
 }

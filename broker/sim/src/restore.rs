@@ -63,15 +63,18 @@ impl Disaster {
             member.host.lose_power();
             member.host.lose_dirs(Path::new("/"), |_| true);
         }
+
         let (plan, takes_over) = world.random(|rng| (plan.restored(rng), rng.one_in(2)));
         let is_exact = read_point(&objects, &point).0.is_immutable() && world.random(|rng| rng.one_in(2));
         tracing::info!(?plan, takes_over, is_exact, point, "restoring");
+
         let config = RestoreConfig {
             takes_over,
             is_exact,
             broker_count: plan.brokers().count(),
             ..RestoreConfig::new(PointChoice::Named(point.clone()))
         };
+
         let history = History::new();
         let agreement = Agreement::new(&plan);
         let cluster =
@@ -79,6 +82,7 @@ impl Disaster {
         let bucket = cluster.bucket.clone().expect("a restore has a bucket");
         let phase = || cluster.checker().partitions.lock().image().restore_phase();
         bucket.set_mode(BucketMode::Unreliable);
+
         for _ in 0..world.random(|rng| rng.below(FAULT_COUNT_MAX)) {
             world.sleep(world.random(|rng| rng.duration(Duration::ZERO..Duration::from_secs(8)))).await;
             let host = &world.random(|rng| rng.choose(cluster.members())).host;
@@ -89,6 +93,7 @@ impl Disaster {
                 host.kill()
             }
         }
+
         bucket.set_mode(BucketMode::Healthy);
         let context = WorkloadContext::new(world.host("clients").boot(), history, agreement, &plan, None);
         let deadline = world.now() + RESTORE_LIMIT;
@@ -100,6 +105,7 @@ impl Disaster {
             }
             world.sleep(POLL_INTERVAL).await;
         }
+
         cluster
             .in_sync(3 * SYNC_LIMIT)
             .await
@@ -108,6 +114,7 @@ impl Disaster {
         if let Some(original) = original {
             original.check_restored(&context, &promise).await;
         }
+
         assert!(
             takes_over || bucket.with_objects(|now| *now == objects),
             "restore: a drill has changed the bucket"
@@ -169,9 +176,11 @@ fn add_saved_offsets(promise: &mut Promise, objects: &Objects, name: &str, confi
                     .entry(partition.clone())
                     .and_modify(|offset| *offset = saved.end.min(*offset));
             }
+
             if let Some(log) = saved.saved().filter(|log| log.manifest.is_some()) {
                 promise.starts.insert(partition.clone(), log.start);
             }
+
             promise.uploaded.insert(partition, restored_end(objects, topic, index, config));
         }
     }

@@ -124,15 +124,18 @@ pub fn run_in(
     if plan.has_backup && world.seed().is_multiple_of(2) {
         plan.delete_delay = DELETE_DELAY;
     }
+
     tracing::info!(?plan, "starting a run");
     if plan.buggifies {
         world.buggify();
     }
+
     world.set_latency(Duration::from_micros(20), plan.latency_max);
     let history = History::new();
     if plan.replicas_count > 1 {
         history.allow_start_regression();
     }
+
     let clients = world.host("clients");
     let agreement = Agreement::new(&plan);
     let context = WorkloadContext::new(clients.boot(), history.clone(), agreement.clone(), &plan, planted);
@@ -271,6 +274,7 @@ None
         }
         rate
     });
+
     let report = RunReport {
         seed: world.seed(),
         hash: world.trace_hash(),
@@ -281,6 +285,7 @@ None
         operations: history.operations(),
         operations_per_second: rate,
     };
+
     let shown = format!("seed {}: {} faults, {rate:.0} operations/s", report.seed, report.faults_count());
     assert!(
         report.faults_count() >= FAULTS_MIN && rate >= OPERATIONS_PER_SECOND_MIN,
@@ -359,10 +364,12 @@ fn start_other_workloads(
     for _ in 0..2 {
         context.start("group-fetch", consume_in_group(context.clone(), GROUP.to_owned(), events.clone()));
     }
+
     context.history.expect("commit-offset");
     if context.replicas_count > 1 && context.env.random_u64().is_multiple_of(3) {
         context.start("commit-and-peek", commit_and_peek(context.clone(), events.clone()));
     }
+
     context.start("change-topic", change_topics(context.clone(), expected.topics.clone()));
     for table in &expected.tables {
         context.start("write-table", table.clone().run(context.clone()));

@@ -104,11 +104,13 @@ fn unsettled(objects: &Objects, plan: &Plan, checker: &InvariantChecker) -> Opti
         if head.topic.starts_with(TRANSIENT_TOPIC_PREFIX) {
             continue;
         }
+
         folders.push(folder);
         let is_own = |partition: &model::TopicPartition| {
             partition.topic == head.topic && folder.ends_with(&format!("/{}/", partition.partition))
         };
         let committed = checker.partitions.lock().committed_count(is_own);
+
         if head.end().0 != committed && !plan.allows_data_loss {
             return Some(format!(
                 "{} in {folder} ends at {}, and its log at {committed}",
@@ -116,12 +118,14 @@ fn unsettled(objects: &Objects, plan: &Plan, checker: &InvariantChecker) -> Opti
                 head.end()
             ));
         }
+
         named.extend(heads::named_keys(objects, folder, &head));
         // After a truncation, a clock that has jumped decides when they go.
         named.extend(
             objects.keys().filter(|key| head.protected_until.0 >= 0 && key.starts_with(folder)).cloned(),
         );
     }
+
     folders.extend((!plan.has_backup).then_some(keys::TOPICS));
     let mut stored = objects
         .keys()

@@ -105,6 +105,7 @@ impl Future for Sleep {
             );
             return Poll::Ready(());
         }
+
         match &sleep.timer {
             Some((_, waker)) if waker.will_wake(context.waker()) => {}
             _ => {

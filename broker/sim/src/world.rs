@@ -163,6 +163,7 @@ impl World {
             ended_sleeps: (start, 0),
             time_limit: start + TIME_LIMIT,
         };
+
         let woken = Arc::default();
         Self {
             shared: Arc::new(Shared {
@@ -211,6 +212,7 @@ impl World {
             queued: AtomicBool::new(false),
             woken: Arc::clone(&self.shared.woken),
         });
+
         let main_waker = Waker::from(Arc::clone(&handle));
         main_waker.wake_by_ref();
         let mut ready = Vec::new();
@@ -227,6 +229,7 @@ impl World {
                 self.shared.poll_task(task);
             }
         };
+
         // Tasks that were ready stay ready for the next call.
         self.shared.woken.tasks.lock().extend(ready.into_iter().filter(|task| *task != MAIN));
         output
@@ -399,6 +402,7 @@ impl Host {
             state.hosts[self.id].powered = true;
             state.reset_forgotten_connections(self.id);
         }
+
         let tasks = BTreeSet::new();
         let process = ProcessState {
             host: self.id,
@@ -431,6 +435,7 @@ impl Host {
         for process in self.processes() {
             self.shared.end_process(process, "lost");
         }
+
         let mut state = self.shared.lock();
         let state = &mut *state;
         let lost = state.hosts[self.id].disk.lose_power(&mut state.rng);
@@ -657,6 +662,7 @@ impl Shared {
             drop(state);
             return;
         };
+
         owner.tasks.insert(id);
         state.tasks_next += 1;
         let handle =
@@ -675,16 +681,20 @@ impl Shared {
             let now = state.now;
             state.timers.fire(now);
             ready.append(&mut self.woken.tasks.lock());
+
             if ready.is_empty() {
                 let deadline = state.timers.next_deadline()?;
                 state.now = state.now.max(deadline);
                 assert!(state.now <= state.time_limit, "the time limit has passed: no progress");
                 continue;
             }
+
             assert!(state.now <= state.time_limit, "the time limit has passed: no progress");
+
             // The wake-up order must not influence the seed's choice.
             ready.sort_unstable();
             ready.dedup();
+
             let task = ready.remove(state.rng.below(ready.len() as u64) as usize);
             if !state.blocked.contains_key(&task) && !state.hold_back(task) {
                 state.running = task;
@@ -709,6 +719,7 @@ impl Shared {
             tracing::error_span!("at", host = host.map_or("", |host| &host.name), ?now).entered()
         });
         drop(state);
+
         let ended = future.as_mut().poll(&mut Context::from_waker(&waker)).is_ready();
         let mut state = self.lock();
         if ended {
@@ -721,6 +732,7 @@ impl Shared {
             task.future = Some(future);
             return;
         }
+
         drop(state);
         // The task completed or its process was killed. Drop it outside the lock, which its destructors take.
         drop(future);

@@ -72,10 +72,12 @@ fn metadata_of(value: TransactionLogValue) -> Result<TransactionMetadata, Decode
         what: "transaction state",
         number: value.transaction_status.into(),
     })?;
+
     let mut partitions = Partitions::default();
     for topic in value.transaction_partitions.into_iter().flatten().filter(|_| state.is_open()) {
         partitions.0.entry(topic.topic).or_default().extend(topic.partition_ids);
     }
+
     let producer_id = |id: i64| (id >= 0).then_some(ProducerId(id));
     Ok(TransactionMetadata {
         producer: Producer::new(value.producer_id, value.producer_epoch),
@@ -106,6 +108,7 @@ fn value_of(metadata: &TransactionMetadata, version: i16) -> TransactionLogValue
         transaction_start_timestamp_ms: metadata.started.0,
         ..TransactionLogValue::default()
     };
+
     if version > 0 {
         value.previous_producer_id = metadata.previous_producer_id.unwrap_or(ProducerId::NONE).0;
         value.next_producer_id = metadata.next_producer_id.unwrap_or(ProducerId::NONE).0;

@@ -154,11 +154,13 @@ fn init(
         let producer = Producer::new(unused_producer_id(context)?.0, 0);
         return success(Some(TransactionMetadata::empty(producer, timeout_ms, context.now)), producer);
     };
+
     // The client has missed the response that gave it the current epoch.
     let is_retry = current.is_some_and(|current| {
         let is_rotated = Some(current.id) == known.previous_producer_id && current.is_exhausted();
         (current.id == known.producer.id || is_rotated) && Some(current.epoch) == known.last_epoch
     });
+
     // Before the state is considered, so that a fenced producer cannot abort its successor's transaction.
     if current.is_some_and(|current| current != known.producer) && !is_retry {
         return Err(ErrorCode::ProducerFenced.into());
@@ -166,11 +168,13 @@ fn init(
     if known.state.is_prepared() {
         return Err(ErrorCode::ConcurrentTransactions.into());
     }
+
     if known.state == State::Ongoing {
         // The client retries, and gets its epoch once the abort is complete.
         let aborted = known.fenced(context.cluster_version, context.now);
         return Ok((Some(aborted), Err(ErrorCode::ConcurrentTransactions)));
     }
+
     let (producer, previous_producer_id) = if is_retry && known.producer.epoch.0 < i16::MAX {
         (known.producer, known.previous_producer_id)
     } else if known.producer.is_exhausted() {
@@ -281,15 +285,18 @@ fn end_with_epoch_bump(
             Err(ErrorCode::ProducerFenced.into())
         };
     }
+
     check_writer(known, producer)?;
     // A client that aborts cannot know whether any of its writes has added a partition.
     if is_commit && known.state != State::Ongoing {
         return Err(ErrorCode::InvalidTxnState.into());
     }
+
     let mut next = known.prepared(is_commit, TransactionVersion::V2, context.now);
     if known.producer.is_exhausted() {
         next.next_producer_id = Some(unused_producer_id(context)?);
     }
+
     let producer = next.next_producer();
     success(Some(next), producer)
 }

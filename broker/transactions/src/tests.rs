@@ -139,14 +139,17 @@ fn the_original_protocol_keeps_the_epoch_and_repeats_only_the_same_result() {
     let mut world = World::new(V0);
     let producer = world.init(None).unwrap();
     assert_eq!(world.end(producer, ABORT), Err(InvalidTxnState));
+
     for index in [2, 0, 2] {
         world.add(producer, index).unwrap();
     }
+
     assert_eq!(world.log.len(), 3, "a partition that is added again needs no record");
     assert_eq!(world.end(producer, COMMIT), Ok(producer));
     assert_eq!(world.end(producer, COMMIT), Err(ConcurrentTransactions));
     assert_eq!(world.end(producer, ABORT), Err(InvalidTxnState));
     assert_eq!(world.add(producer, 1), Err(ConcurrentTransactions));
+
     let topics = vec![("orders".to_owned(), vec![0, 2])];
     assert_eq!(world.complete(), Markers { producer, is_commit: true, version: V0, topics });
     assert_eq!(world.end(producer, COMMIT), Ok(producer));
@@ -185,6 +188,7 @@ fn a_new_producer_aborts_and_fences_the_previous_one() {
         let old = world.begin();
         assert_eq!(world.init(None), Err(ConcurrentTransactions));
         assert_eq!(world.init(None), Err(ConcurrentTransactions));
+
         let markers = world.complete();
         assert_eq!((markers.producer, markers.is_commit), (old.bumped(), false));
         let new = world.begin();
@@ -213,9 +217,11 @@ fn unknown_ids_and_producers_and_invalid_requests_are_rejected() {
     let mut world = World::new(V2);
     let stranger = Producer::new(9, 0);
     assert_eq!(world.add(stranger, 0), Err(InvalidProducerIdMapping));
+
     world.begin();
     assert_eq!(world.end(stranger, COMMIT), Err(InvalidProducerIdMapping));
     assert_eq!(world.init(Some(stranger)), Err(ProducerFenced));
+
     let validate = |id, timeout_ms| {
         Request::Init { timeout_ms, current: None }.validate(id, &TransactionConfig::default())
     };
@@ -277,9 +283,11 @@ fn a_timeout_counts_from_the_first_partition_and_survives_a_reload() {
         world.reload();
         world.advance(10);
         assert_eq!(world.state().unwrap(), "Ongoing");
+
         world.advance(10);
         let markers = world.complete();
         assert_eq!((markers.producer, markers.is_commit), (producer.bumped(), false));
+
         let (commit, recovery) = match version {
             V0 => (ProducerFenced, Err(ProducerFenced)),
             _ => (InvalidTxnState, Ok(producer.bumped())),
@@ -309,20 +317,25 @@ fn idle_ids_expire_in_bounded_batches_and_open_ones_stay() {
         world.id = format!("idle-{number}");
         world.init(None).unwrap();
     }
+
     world.id = "open".to_owned();
     let producer = world.begin();
     world.end(producer, COMMIT).unwrap();
     world.advance(7 * 24 * 3600 - 3600);
     assert_eq!(world.coordinator.ids.len(), 5001);
+
     world.elapsed += Duration::from_secs(3600);
     let first = world.coordinator.on_timer(world.now(), world.wall_clock(), V2).unwrap();
     assert!((1..5000).contains(&first.records().len()));
+
     world.advance(0);
     world.reload();
     assert_eq!(world.coordinator.ids.len(), 1);
+
     world.complete();
     world.advance(7 * 24 * 3600);
     assert_eq!(world.state(), Err(TransactionalIdNotFound));
+
     world.advance(3600);
     assert_eq!(world.coordinator.next_deadline(), None);
 }

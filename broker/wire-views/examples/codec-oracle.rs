@@ -82,9 +82,11 @@ fn check_instance(line: &str) -> Result<()> {
     let mut decoder = Decoder::new(unhex(bytes)?.into(), Limits::RECORD);
     let value = (message.decode)(&mut decoder, version)?;
     decoder.finish()?;
+
     let ours = value.json(version);
     let theirs: Value = serde_json::from_str(json)?;
     ensure!(is_same(&ours, &theirs), "we read {ours}");
+
     let mut encoder = Encoder::new();
     value.encode(&mut encoder, version)?;
     let again = hex(&encoder.into_bytes()?);

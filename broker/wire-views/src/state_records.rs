@@ -62,6 +62,7 @@ impl StateTopic {
         else {
             return Ok(None);
         };
+
         let version = *key_message.versions.end();
         let key = (key_message.decode)(&mut decoder, version)?.json(version);
         let mut record = StateRecord { name: key_message.name.trim_end_matches("Key"), key, value: None };

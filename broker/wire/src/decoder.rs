@@ -209,9 +209,11 @@ impl Decoder {
         if length > i16::MAX as usize {
             return Err(self.invalid_length(length as i32));
         }
+
         self.require(length)?;
         let bytes = &self.bytes[self.at..self.at + length];
         self.at += length;
+
         let text = match std::str::from_utf8(bytes) {
             Ok(text) => {
                 charge(&mut self.budget_bytes, self.at, length)?;
@@ -283,9 +285,11 @@ impl Decoder {
         {
             return Err(DecodeError::TooManyElements { at: self.at as u32, count: count as u32 });
         }
+
         // The generator proves that every element takes at least a byte.
         self.require(count)?;
         charge(&mut self.budget_bytes, self.at, count * size_of::<T>())?;
+
         let mut elements = Vec::with_capacity(count);
         let is_nested = std::mem::replace(&mut self.is_nested, true);
         let enclosing = self.enclosing_text_bytes;
@@ -296,6 +300,7 @@ impl Decoder {
             elements.push(element(self)?);
             self.enclosing_text_bytes = enclosing;
         }
+
         self.is_nested = is_nested;
         Ok(Some(elements))
     }
@@ -332,17 +337,21 @@ impl Decoder {
         if count > TAGGED_FIELDS_MAX {
             return Err(DecodeError::TooManyTaggedFields { at: self.at as u32, count });
         }
+
         for _ in 0..count {
             let tag = self.unsigned_varint()?;
             let size = self.unsigned_varint()? as usize;
             self.require(size)?;
+
             let outer_end = self.end;
             let value_end = self.at + size;
             self.end = value_end;
+
             let read = known(self, tag)?;
             if read && self.at != value_end {
                 return Err(DecodeError::TaggedFieldSize { at: self.at as u32, tag });
             }
+
             self.at = value_end;
             self.end = outer_end;
         }
@@ -443,6 +452,7 @@ mod tests {
             assert_eq!(decoder.take_shape(), shape);
             decoder = decoder.restart(0, limits);
         }
+
         decoder.limit_elements(1);
         decoder.string(true).unwrap();
         assert_eq!(decoder.array(true, Decoder::i8), Err(DecodeError::TooManyElements { at: 3, count: 2 }));

@@ -64,6 +64,7 @@ impl Encoder {
             }
             chunks.push(chunk);
         }
+
         if !rest.is_empty() {
             chunks.push(Chunk::Bytes(rest));
         }

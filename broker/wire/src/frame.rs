@@ -80,11 +80,13 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHead, Decoder), DecodeErro
     if api_key != ApiKey::ApiVersions && !api_key.versions().contains(&api_version) {
         return Err(DecodeError::UnknownVersion { message: api_key.name(), version: api_version });
     }
+
     let correlation_id = decoder.i32()?;
     let client_id = decoder.nullable_string(false)?;
     if api_key.request_header_version(api_version) >= 2 {
         decoder.skip_tagged_fields()?;
     }
+
     // The header is no part of the body's shape.
     decoder.take_shape();
     Ok((RequestHead { api_key, api_version, correlation_id, client_id }, decoder))

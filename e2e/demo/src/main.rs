@@ -43,12 +43,14 @@ fn main() -> ExitCode {
             }
         }
     }
+
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.args(command.split(' ')).args(std::env::args_os().skip(1).filter(|word| word != "--"));
     if command == LOCAL {
         // Leaves out AWS-LC's largest tables and assembly files.
         cargo.env("AWS_LC_SYS_SMALL", "1");
     }
+
     // `cargo run` set these. Build scripts that watch them would run again after each build from a shell.
     for (name, _) in std::env::vars_os() {
         if name
@@ -58,6 +60,7 @@ fn main() -> ExitCode {
             cargo.env_remove(name);
         }
     }
+
     eprintln!("error: cannot run `cargo {command}`: {}", cargo.exec());
     ExitCode::FAILURE
 }

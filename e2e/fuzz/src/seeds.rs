@@ -60,13 +60,16 @@ pub fn remote_objects() {
     let mut batch = BatchBuilder::new();
     let mut epochs = LeaderEpochs::default();
     batch.push(now, None, Some(b"value"), &[]);
+
     let mut builder = remote::ObjectBuilder::new(Offset(0), Default::default(), (writer, 7), now);
     builder.push(batch.build(), Offset(1), &[], &epochs).expect("the batch is valid");
     let remote::BuiltObject { entry, parts, .. } = builder.finish(1).expect("it has a batch");
     epochs.assign(writer.epoch, Offset(0));
+
     let mut head = remote::Head::empty("t", writer, Offset(0));
     let page = remote::Page(vec![entry]);
     head.push(entry, &epochs);
+
     let objects = vec![remote::Entry { start: Offset(1), end: Offset(2), ..entry }];
     let paged = remote::Head { pages: vec![page.entry(writer, 8)], objects, ..head.clone() };
     let [head, paged] = [head, paged].map(|head| head.encode().expect("it has no gap"));
@@ -79,6 +82,7 @@ pub fn remote_objects() {
     let text = || "t".to_owned();
     let manifest = remote::ManifestName { point: POINT_NAME.to_owned(), random: 7 };
     write(&dir, "manifest-name", manifest.key("").as_bytes());
+
     let log = remote::SavedLog { start: Offset(0), fingerprint: 1, manifest: Some(manifest) };
     let contents = [remote::PointContent::LowerBound, remote::PointContent::Stale(log, now)];
     let partitions = contents.map(|content| remote::PointPartition { end: offset, epoch, content }).into();
@@ -89,6 +93,7 @@ pub fn remote_objects() {
         is_tiered: true,
         partitions,
     }]);
+
     let (_, metadata) = point.add_part(&[remote::SavedRecord(text().into())]);
     let (_, offsets) = point.add_part(&[remote::GroupOffset {
         is_share: false,
@@ -99,6 +104,7 @@ pub fn remote_objects() {
         epoch,
         metadata: text(),
     }]);
+
     let mut immutable = point.clone();
     immutable.details = Some(remote::PointDetails {
         finished: now,
@@ -107,14 +113,17 @@ pub fn remote_objects() {
         excluded_topics: vec![text()],
         delete_delay_ms: 1,
     });
+
     let mut pins = remote::Pins::default();
     pins.add("pin", POINT_NAME).expect("the pin is valid");
     write(&dir, "name", POINT_NAME.as_bytes());
     write(&dir, "time", b"2027-01-31T12:00:01Z");
     write(&dir, "listed-time", b"2027-01-31T12:00:01.5Z");
+
     let restore = "unfinished/ID=Records\nID/source=t\nID/source-id=AAAAAAAAAAAAAAAAAAAAAQ\nID/points=a b\n\
                    ID/point-time=1\nID/until=2\nID/live-heads=true\nID/epoch=3\nID/bytes=4\nID/limit/0=5\nID/group/0=g";
     write(&dir, "topic-restore", restore.as_bytes());
+
     for (name, framed) in [
         ("pins", vec![pins.encode()]),
         ("immutable", vec![immutable.encode(), topics.clone()]),
@@ -142,6 +151,7 @@ pub fn cli_input() {
     );
     write(&dir, "condition", br#"not (a.b[0] > 1e2 or header["x"] contains 'y') and key == null"#);
     write(&dir, "columns", b"a[*].b, .key\n{\"a\": [{\"b\": \"\\ud83d\\ude00\\n\"}], \"key\": 1}");
+
     for (name, text) in [("plan", plan), ("printed", &printed), ("topics", r#"{"topics":[{"topic":"t"}]}"#)] {
         write(&dir, name, text.as_bytes());
         let utf16: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -178,12 +188,14 @@ pub fn registration() -> BrokerRegistrationRequest {
         min_supported_version,
         max_supported_version,
     };
+
     let features = [
         ("metadata.version", 7, 30),
         ("eligible.leader.replicas.version", 0, 1),
         ("kraft.version", 0, 1),
         ("ottla.mirror.version", 0, 1),
     ];
+
     BrokerRegistrationRequest {
         broker_id: 2,
         cluster_id: CLUSTER_ID.to_owned(),
@@ -218,6 +230,7 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
         }
         input
     };
+
     for message in MESSAGES {
         let Kind::Request(key) = message.kind else { continue };
         let version = *message.versions.end();
@@ -225,6 +238,7 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
         else {
             continue;
         };
+
         for seed in 0..EACH {
             let mut frame = BytesMut::new();
             frame.put_i16(key);
@@ -239,12 +253,14 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
             write(&dir, &format!("{}-{seed}", message.name), &encode(&[(0, frame.clone()), (1, frame)]));
         }
     }
+
     let partition = |index| FetchPartition {
         partition: index,
         partition_max_bytes: 1 << 20,
         replica_directory_id: Uuid([2; 16]),
         ..FetchPartition::default()
     };
+
     let fetch = |topic: &str, version| {
         let topics = vec![FetchTopic {
             topic: topic.to_owned(),
@@ -257,6 +273,7 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
             version,
         )
     };
+
     let moved = ReassignableTopic {
         name: TOPIC.to_owned(),
         partitions: vec![ReassignablePartition { partition_index: 0, replicas: Some(vec![2, 1]) }],
@@ -272,6 +289,7 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
         }],
         topic_id,
     };
+
     let alter_partition = AlterPartitionRequest { broker_id: 2, broker_epoch, topics: vec![changed] };
     let voter = AddRaftVoterRequest {
         cluster_id: Some(CLUSTER_ID.to_owned()),
@@ -279,6 +297,7 @@ pub fn conversations(Known { broker_epoch, topic_id }: Known) {
         voter_directory_id: Uuid([2; 16]),
         ..AddRaftVoterRequest::default()
     };
+
     let removed =
         RemoveRaftVoterRequest { cluster_id: Some(CLUSTER_ID.to_owned()), voter_id: 1, ..Default::default() };
     let conversation = [
@@ -310,6 +329,7 @@ fn mirroring(codec: Compression) -> [(u8, Bytes); 2] {
         }
         records.put_slice(&builder.build());
     }
+
     let records = Some(records.freeze().into());
     let partitions = vec![MirrorAppendPartition { expected_end_offset: 0, records, ..Default::default() }];
     let topics = vec![MirrorAppendTopic { name, partitions, ..Default::default() }];
@@ -353,6 +373,7 @@ pub fn keyed_records() {
             "ShareSnapshotValue" | "ShareUpdateValue" => 2,
             _ => 0,
         };
+
         let mut input = BytesMut::new();
         input.put_u8(topic);
         input.put_u16(2 + key_body.len() as u16);
@@ -405,6 +426,7 @@ pub fn group_log() {
         subscription: Bytes::from_static(b"\0\0\0\0\0\x01\0\x01t\xff\xff\xff\xff"),
         ..MemberMetadata::default()
     };
+
     let group = |generation, members: Vec<MemberMetadata>| GroupRecord::Group {
         group_id: "g".to_owned(),
         value: Some(GroupMetadataValue {
@@ -416,6 +438,7 @@ pub fn group_log() {
             members,
         }),
     };
+
     let offset = |offset: Option<i64>| GroupRecord::Offset {
         key: OffsetCommitKey { group: "g".to_owned(), topic: "t".to_owned(), partition: 0 },
         value: offset.map(|offset| OffsetCommitValue { offset, ..OffsetCommitValue::default() }),
@@ -428,6 +451,7 @@ pub fn group_log() {
         ("deleted", vec![group(1, members()), offset(Some(5)), offset(None), deleted()]),
         ("consumer", consumer_group()),
     ];
+
     for (name, records) in logs {
         for flags in [0, 2, 6, 14] {
             let mut input = BytesMut::new();
@@ -458,6 +482,7 @@ fn consumer_group() -> Vec<GroupRecord> {
             assignment_epochs: Some(vec![2]),
         }]
     };
+
     let records: [(Key, Value); 3] = [
         (
             wire::ConsumerGroupMetadataKey { group_id: group_id() }.into(),
@@ -483,6 +508,7 @@ fn consumer_group() -> Vec<GroupRecord> {
             }),
         ),
     ];
+
     let record = |(key, value): (Key, Value)| {
         let key = key.encode().expect("a seed's key");
         let value = value.encode(0).expect("a seed's value");
@@ -498,6 +524,7 @@ pub fn storage_files() {
     for (epoch, start) in [(0, 0), (3, 17), (4, 1 << 40)] {
         epochs.assign(LeaderEpoch(epoch), Offset(start));
     }
+
     let mut producers = ProducerState::default();
     for id in 1..=3 {
         let mut builder = BatchBuilder::new().producer(ProducerId(id), ProducerEpoch(1), 0);
@@ -506,6 +533,7 @@ pub fn storage_files() {
         let batch = Batch::parse(&batch).expect("a seed can be read");
         producers.apply(&batch.header, batch.body());
     }
+
     let segments = SegmentList { bases: [0, 17, 1 << 40].map(Offset).into(), cleaned_end: Offset(17) };
     for (which, name, file) in [
         (0, "no-producers", ProducerState::default().to_snapshot()),
@@ -574,6 +602,7 @@ pub fn plugin_archives() {
     header.set_entry_type(tar::EntryType::Symlink);
     archive.append_link(&mut header, format!("{long}.1"), format!("../{long}")).expect("it is in memory");
     write(&dir, "tar", &archive.into_inner().expect("it is in memory"));
+
     let zip = || {
         let mut archive = rawzip::ZipArchiveWriter::new(Vec::new());
         let (mut entry, config) = archive.new_file("lib/a.jar").start()?;
@@ -623,6 +652,7 @@ pub fn manifests() {
                            &t {metadata: {name: a}, spec: {cluster: !!str c}}, {<<: [*t], status: {}}]}\n...\n";
     const JSON: &str = r#"{"apiVersion": "v1", "kind": "Namespace"}
         {"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "a"}, "spec": {"cluster": "c"}}"#;
+
     let Some(dir) = folder() else { return };
     let files = [include_str!("../../valid/everything.yaml"), include_str!("../../valid/config-values.yaml")];
     let strimzi = include_str!("../../../operator/import/tests/strimzi.yaml");
@@ -639,6 +669,7 @@ pub fn mirror() {
                         target: {bootstrapServers: 'b:9092'}\ntopics: {include: ['(a|b)+\\..*']}\n\
                         mirrorMaker2: {sourceAlias: a, takeOver: {}}\nmaxBytesPerSecond: 1Mi\n";
     record_batches();
+
     let Some(dir) = folder() else { return };
     write(&dir, "file", FILE.as_bytes());
     write(
@@ -648,6 +679,7 @@ pub fn mirror() {
     );
     write(&dir, "state", br#"{"next":9,"epochs":[[0,0],[3,5]],"skipped":[1,2,3]}"#);
     write(&dir, "mark", br#"{"link":"dr","stage":"Promoted","sourceClusterId":"a","origins":["a"]}"#);
+
     let records: [(&str, &[u8], &[u8]); 3] = [
         (
             "progress",

@@ -54,6 +54,7 @@ fn log_in(mechanism: Mechanism, input: &[u8], keys: &KeySet) {
         subject_claim: "sub".to_owned(),
         clock_skew: Duration::ZERO,
     };
+
     let config = ServerConfig { oauth: Some(oauth), ..Default::default() };
     let mut context = ServerContext {
         config: &config,

@@ -57,9 +57,11 @@ fn with_node<T>(talk: impl AsyncFnOnce(&SimEnv, Known) -> T) -> T {
             panic!("{}", node.failed().await);
         });
         world.sleep(Duration::from_secs(1)).await;
+
         let broker_epoch = call(&client, &seeds::registration(), 4).await.broker_epoch;
         let heartbeat = call(&client, &seeds::heartbeat(broker_epoch), 1).await;
         assert!(heartbeat.error_code == 0 && !heartbeat.is_fenced, "{heartbeat:?}");
+
         let on = |partition_index, broker_ids| CreatableReplicaAssignment { partition_index, broker_ids };
         let topic = CreatableTopic {
             name: seeds::TOPIC.to_owned(),
@@ -71,8 +73,10 @@ fn with_node<T>(talk: impl AsyncFnOnce(&SimEnv, Known) -> T) -> T {
         let create = CreateTopicsRequest { topics: vec![topic], timeout_ms: 1000, validate_only: false };
         let created = call(&client, &create, 7).await.topics.remove(0);
         assert_eq!(created.error_code, 0, "{created:?}");
+
         talk(&client, Known { broker_epoch, topic_id: created.topic_id }).await
     });
+
     // The world's parts hold reference cycles.
     world.end();
     outcome
@@ -103,6 +107,7 @@ async fn send(client: &SimEnv, port: u16, request: &Bytes) -> Option<Bytes> {
         sent.put_i32(request.len() as i32);
         sent.put_slice(request);
         writer.write(vec![Part::Bytes(sent.freeze())]).await.ok()?;
+
         let mut response = BytesMut::new();
         while response.len() < SIZE_PREFIX_BYTES
             || response.len() - SIZE_PREFIX_BYTES < (&response[..]).get_i32() as usize

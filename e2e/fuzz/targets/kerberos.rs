@@ -92,6 +92,7 @@ fn logs_in(tokens: &[&[u8]]) -> bool {
         AcceptorSettings { service: "kafka".into(), principal: None, rules, conf: Krb5Conf::default() };
     let acceptor = Acceptor::new(settings, Default::default());
     acceptor.set_keytab(keytab()).expect("it has the key");
+
     let mut context = ServerContext {
         config: &ServerConfig { kerberos: Some(Arc::new(acceptor)), ..Default::default() },
         credential: &|_, _| None,

@@ -34,6 +34,7 @@ fn check_batch(batch: &Batch<'_>) {
     let views: Vec<_> = iterator.views().collect();
     let records: Vec<_> = iterator.clone().collect();
     assert_eq!(views.len(), records.len());
+
     for (view, record) in views.iter().zip(&records) {
         match (view, record) {
             (Ok(view), Ok(record)) => {
@@ -44,15 +45,18 @@ fn check_batch(batch: &Batch<'_>) {
             (view, record) => assert_eq!(view.is_err(), record.is_err()),
         }
     }
+
     if let Ok(stream) = records::RecordStream::new(&batch.header, batch.body(), DECOMPRESSED_BYTES_MAX) {
         let mut expected = views.iter().flatten();
         let visited = stream.visit(|view| if expected.next() == Some(&view) { Ok(()) } else { Err(()) });
         assert_ne!(visited, Ok(Err(())), "a streamed record differs");
     }
+
     // As if the producer had computed the CRC over the corruption.
     let mut sealed = batch.bytes.to_vec();
     let header = &batch.header;
     set_producer(&mut sealed, header.producer_id, header.producer_epoch, header.base_sequence);
+
     let sealed_batch = Batch::parse(&sealed).expect("the header is as it was");
     assert_eq!(sealed_batch.verify_crc(), Ok(()));
     if let Ok(produced) = check_produced(&sealed, 9) {

@@ -32,6 +32,7 @@ fn check_choice(text: &str) {
     assert!(ManifestName::parse(text).is_none_or(|name| name.key("") == text));
     assert!(keys::ObjectName::parse(text).is_none_or(|name| name.to_string() == text));
     assert_eq!(PointChoice::Latest.allows(text), remote::is_point_name(text));
+
     match text.parse() {
         Ok(choice @ PointChoice::Named(_)) => assert!(choice.allows(text) && !text.contains(['/', '.'])),
         Ok(choice @ PointChoice::Before(_)) => {
@@ -62,15 +63,18 @@ fn check(mut input: &[u8]) {
     assert!(Owner::decode(&first).ok().is_none_or(|owner| owner.encode() == first));
     assert!(DeletionMark::decode(&first).ok().is_none_or(|mark| mark.encode() == first));
     assert!(Pins::decode(&first).ok().is_none_or(|pins| pins.encode() == first));
+
     let point = RecoveryPoint::decode(POINT_NAME, &first).ok();
     assert!(point.as_ref().is_none_or(|point| point.encode() == first));
     check_part::<SavedRecord>(point.as_ref(), &second);
     check_part::<GroupOffset>(point.as_ref(), &second);
+
     let topics = check_part::<PointTopic>(point.as_ref(), &second);
     let Ok(head) = Head::decode(&first) else { return };
     for end in topics.iter().flat_map(|topic| &topic.partitions) {
         assert!(end.within(1, Some(&head)).ok() <= Some(end.end));
     }
+
     if let Ok(live) = Head::decode(&second)
         && live.pages.is_empty()
     {
@@ -78,20 +82,24 @@ fn check(mut input: &[u8]) {
         let restored = continued(&head, &live, later);
         assert!(restored.encode().is_ok() && restored.end() >= head.end());
     }
+
     assert_eq!(head.encode().expect("what was read can be written"), first);
     assert!(head.divergence(&head.epochs, Offset(0)..head.end()) < Some(head.end()));
     let everything = Retention { expired_before: None, excess_bytes: head.size_bytes() };
     assert_eq!(everything.log_start(&head.objects), head.objects.last().map(|last| last.end));
+
     for entry in head.entries().take(8) {
         if entry.writer.epoch.0 >= 0 {
             assert_eq!(keys::parse_name(&entry.data_key("")), Some((entry.start, entry.writer)));
         }
+
         let _ = entry.verify(input);
         let ends = [entry.start, entry.end.plus(-1)];
         if let Ok(page) = Page::decode(&second, entry) {
             assert_eq!(page.encode(), second);
             assert!(ends.iter().all(|offset| containing(&page.0, *offset).is_some()));
         }
+
         if let Ok(footer) = Footer::decode(&second, entry) {
             assert!(ends.iter().all(|offset| footer.blocks_from(*offset)[0].offsets.contains(offset)));
             assert_eq!(footer.blocks.iter().map(|block| block.size_bytes()).sum::<u64>(), entry.data_bytes);

@@ -49,6 +49,7 @@ fn open(socket: TcpStream, pem: &str, is_server: bool) -> Result<Box<dyn Stream>
     if pem == "-" {
         return Ok(Box::new(socket));
     }
+
     let chain = CertificateDer::pem_file_iter(pem)?.collect::<Result<Vec<_>, _>>()?;
     let provider = Arc::new(aws_lc_rs::default_provider());
     if is_server {
@@ -59,6 +60,7 @@ fn open(socket: TcpStream, pem: &str, is_server: bool) -> Result<Box<dyn Stream>
         let socket = Buffered(BufReader::with_capacity(128 << 10, socket));
         return Ok(Box::new(StreamOwned::new(ServerConnection::new(Arc::new(config))?, socket)));
     }
+
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(chain);
     let config = ClientConfig::builder_with_provider(provider)
@@ -84,6 +86,7 @@ fn main() -> Result<()> {
         println!("listening");
         source = Some(open(listener.accept()?.0, pem, true)?);
     }
+
     let mut peers =
         peers.iter().map(|it| open(TcpStream::connect(it)?, pem, false)).collect::<Result<Vec<_>>>()?;
     let mut batch = Vec::from_iter((0..size.parse::<usize>()?).map(|index| (index % 251) as u8));
@@ -96,9 +99,11 @@ fn main() -> Result<()> {
         }
         peers.iter_mut().try_for_each(|peer| peer.write_all(&batch).and_then(|()| peer.flush()))?;
     }
+
     peers.iter_mut().try_for_each(|peer| peer.read_exact(&mut [0]))?;
     source.iter_mut().try_for_each(|source| source.write_all(&[0]).and_then(|()| source.flush()))?;
     println!("done");
+
     // Its CPU time is read from outside, and then it is killed.
     loop {
         std::thread::park();

@@ -356,6 +356,7 @@ fn produce(
     broker.create_topic(TOPIC, partitions, &[])?;
     let records = 2_000_000 / scale.divisor;
     load::touch_memory(records * RECORD_BYTES)?;
+
     let linger = format!("linger.ms={linger_ms}");
     let batch = format!("batch.size={batch_bytes}");
     let mut load = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
@@ -363,6 +364,7 @@ fn produce(
     if partitions == 1 {
         load.options(&["-p", "0"]);
     }
+
     let measured = measure(&broker, load)?;
     let (volume, ..) = broker.stop(&[])?;
     let mut readings = measured.per_gigabyte(records * RECORD_BYTES, "produced");
@@ -381,6 +383,7 @@ fn mean_batch_bytes(volume: &Volume, partitions: i32) -> Result<f64> {
         if !dir.exists() {
             continue;
         }
+
         for entry in std::fs::read_dir(dir)? {
             let path = entry?.path();
             if path.extension().is_some_and(|extension| extension == "log") {
@@ -395,6 +398,7 @@ fn mean_batch_bytes(volume: &Volume, partitions: i32) -> Result<f64> {
             }
         }
     }
+
     ensure!(batches > 0, "the logs hold no batches");
     Ok(bytes as f64 / batches as f64)
 }
@@ -404,9 +408,11 @@ fn one_record_requests(context: &Context, kind: Kind, scale: Scale) -> Result<Ve
     broker.create_topic(TOPIC, 1, &[])?;
     let records = 300_000 / scale.divisor;
     load::touch_memory(records * RECORD_BYTES)?;
+
     let mut load = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
     load.options(&["-p", "0", "-a", "1", "-X", "linger.ms=0", "-X", "batch.num.messages=1"]);
     load.options(&["-X", "max.in.flight=5"]);
+
     let measured = measure(&broker, load)?;
     broker.stop(&[])?.0.remove()?;
     let micros = |time: Duration| time.as_secs_f64() * 1e6 / records as f64;
@@ -423,12 +429,15 @@ fn catch_up(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
     broker.create_topic(TOPIC, 1, &[])?;
     let records = 4_000_000 / scale.divisor;
     load::touch_memory(records * RECORD_BYTES)?;
+
     let mut fill = Load::produce(&broker, TOPIC, records, RECORD_BYTES);
     fill.options(&["-p", "0", "-a", "1", "-X", "linger.ms=50", "-X", "batch.size=1000000"]);
     measure(&broker, fill)?;
+
     let mut load = Load::consume(&broker, TOPIC, records);
     load.options(&["-p", "0", "-o", "beginning", "-X", "fetch.message.max.bytes=1048576"]);
     load.options(&["-X", "queued.max.messages.kbytes=262144"]);
+
     let measured = measure(&broker, load)?;
     broker.stop(&[])?.0.remove()?;
     Ok(measured.per_gigabyte(records * RECORD_BYTES, "fetched"))
@@ -494,6 +503,7 @@ fn timed_start(context: &Context, kind: Kind, volume: Volume) -> Result<(Broker,
             started.elapsed() < Duration::from_secs(60),
             "the broker did not acknowledge a record within 60 s of its start"
         );
+
         running.alive()?;
         if let Ok(mut probe) = Probe::connect(address, Duration::from_secs(10)) {
             if metadata.is_none()
@@ -547,6 +557,7 @@ pub fn measure(broker: &Broker, load: Load) -> Result<Measured> {
         }
         client.status()
     })?;
+
     let took = started.elapsed();
     let broker = broker.cpu()?.since(before);
     load.check(&mut client)?;

@@ -92,6 +92,7 @@ impl Chart {
                 svg,
                 "<polyline points=\"{points}\" fill=\"none\" stroke=\"{colour}\" stroke-width=\"2\"/>"
             );
+
             for (index, (value, other)) in values.iter().zip(others).enumerate() {
                 let x = x(index);
                 let y = y(*value);

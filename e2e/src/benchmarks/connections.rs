@@ -19,6 +19,7 @@ pub fn connections(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Re
     let broker = Broker::start(context, kind, &[])?;
     let count = 5000 / scale.divisor;
     broker.create_topic(TOPIC, 16, &[])?;
+
     let connect = |_| {
         let mut probe = broker.probe()?;
         probe.api_versions()?;
@@ -28,6 +29,7 @@ pub fn connections(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Re
         // Warms up the JIT compiler.
         (0..4 * count).try_for_each(|index| connect(index).map(drop))?;
     }
+
     let before = broker.cpu()?;
     let open: Vec<Probe> = (0..count).map(connect).collect::<Result<_>>()?;
     let cpu = broker.cpu()?.since(before).total();

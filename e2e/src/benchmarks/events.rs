@@ -114,9 +114,11 @@ pub fn compressed(context: &Context, kind: Kind, scale: Scale, codec: &str) -> R
     let mut plan = Plan::bulk(2_000_000 / scale.divisor);
     plan.producer.insert("compression.type", codec.to_owned());
     broker.create_topic("warm-up", PARTITION_COUNT, &[])?;
+
     let warm_up = Plan { records: (2_000_000 / load::warm_up_divisor(kind, scale)).max(1), ..plan.clone() };
     warm_up.send(&mut clients, &broker, "warm-up", PARTITION_COUNT)?;
     load::touch_memory(plan.records * RECORD_BYTES / 4)?;
+
     let before = broker.cpu()?;
     plan.send(&mut clients, &broker, TOPIC, PARTITION_COUNT)?;
     let cpu = broker.cpu()?.since(before).total();
@@ -142,11 +144,13 @@ pub fn latency(context: &Context, _: Kind, scale: Scale) -> Result<Vec<Reading>>
         let mut send =
             |plan: Plan| Plan { consumes: true, ..plan }.send(&mut clients, &broker, TOPIC, PARTITION_COUNT);
         let unpaced = Plan { per_second: 0, ..Plan::paced(50_000, 10, scale) };
+
         // The first run warms up the JIT compilers.
         send(unpaced.clone())?;
         let maximum = unpaced.records as f64 / send(unpaced)?.seconds;
         let rate = *rate.get_or_insert((maximum / 2.0) as u64);
         send(Plan::paced(rate, 15, scale))?;
+
         let (sent, pauses) = Pauses::during(|| send(Plan::paced(rate, 30, scale)))?;
         broker.stop(&[])?.0.remove()?;
         let rates = [reading("highest rate", "1/s", maximum), reading("rate", "1/s", rate as f64)];
@@ -173,13 +177,16 @@ pub fn cold_reader(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Re
     let plan = Plan::paced(10_000, 15, scale);
     broker.create_topic(BACKLOG, 1, &[])?;
     Plan::bulk(records).send(&mut clients, &broker, BACKLOG, 1)?;
+
     let mut reader = Load::consume(&broker, BACKLOG, records);
     reader.options(&["-p", "0", "-o", "beginning"]);
     let dir = broker.volume().partition(BACKLOG, 0);
     let read_cold = || logs::evict(&dir).and_then(|()| load::finish(&reader));
+
     // Warms up the JIT compilers, and writes the backlog to the disk.
     read_cold()?;
     plan.send(&mut clients, &broker, TOPIC, PARTITION_COUNT)?;
+
     let alone = plan.send(&mut clients, &broker, TOPIC, PARTITION_COUNT)?;
     let is_done = AtomicBool::new(false);
     let beside = std::thread::scope(|scope| {

@@ -21,6 +21,7 @@ pub fn run(context: &Context, kind: Kind, _: Scale) -> Result<Vec<Reading>> {
     let volume = Volume::new(context, &[])?;
     let empty = context.scratch("empty")?;
     volume.configure(&[("controller.quorum.voters", &format!("1@{}", volume.controller_address()))])?;
+
     let text = std::fs::read_to_string(volume.properties())?;
     let variables = text.lines().filter_map(|line| line.split_once('='));
     let variables =
@@ -31,6 +32,7 @@ pub fn run(context: &Context, kind: Kind, _: Scale) -> Result<Vec<Reading>> {
         Kind::Kafka => context.kafka()?.java(256),
     };
     first.envs(variables).env("CLUSTER_ID", CLUSTER_ID).env("TMPDIR", &empty);
+
     let started = Instant::now();
     let command = match kind {
         Kind::Ottla => first.arg("start"),
@@ -40,6 +42,7 @@ pub fn run(context: &Context, kind: Kind, _: Scale) -> Result<Vec<Reading>> {
             &mut broker
         }
     };
+
     let mut node = Process::spawn("the broker", command, &volume.file("log"))?;
     let record = batch::batch(0, &[b"first"]);
     let mut is_created = false;
@@ -50,6 +53,7 @@ pub fn run(context: &Context, kind: Kind, _: Scale) -> Result<Vec<Reading>> {
         }
         probe.produce(TOPIC, 0, &record)
     };
+
     while let Err(error) = produce() {
         ensure!(
             started.elapsed() < LIMIT && node.status()?.is_none(),
@@ -57,6 +61,7 @@ pub fn run(context: &Context, kind: Kind, _: Scale) -> Result<Vec<Reading>> {
         );
         std::thread::sleep(STEP);
     }
+
     let took = started.elapsed();
     Ok(vec![
         reading("empty volume to first ack", "ms", took.as_secs_f64() * 1e3),

@@ -199,6 +199,7 @@ fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = Stri
             json!(topic)
         )
     };
+
     let file = context.scratch("fleet")?.join("requests");
     std::fs::write(&file, topics.map(request).collect::<Vec<_>>().join("next\n"))?;
     let mut curl = Command::new("curl");
@@ -228,6 +229,7 @@ fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
         if is_over.load(Ordering::Relaxed) {
             break;
         }
+
         let started = Instant::now();
         let patch = json!({"spec": {"config": {"retention.ms": retention_ms}}}).to_string();
         let generation = api.request("PATCH", &path, &patch)?["metadata"]["generation"].clone();
@@ -242,6 +244,7 @@ fn edit(api: &Api, is_over: &AtomicBool) -> Result<Vec<Duration>> {
             }
             ensure!(started.elapsed() < LIMIT, "the edited topic did not become ready: {status}");
         }
+
         took.push(started.elapsed());
         std::thread::sleep(Duration::from_millis(100));
     }

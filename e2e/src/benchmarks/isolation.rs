@@ -67,6 +67,7 @@ pub fn idle(context: &Context, kind: Kind, scale: Scale, idle_count: u64) -> Res
         let max = latencies[latencies.len() - 1].as_secs_f64() * 1e3;
         Ok([each(latencies.iter().sum()), p99, each(cpu(cluster)?.since(before).total()), max])
     };
+
     let alone = measure(&cluster)?;
     let memory_before = resident(&cluster)?;
     let count = idle_count / scale.divisor;
@@ -74,9 +75,11 @@ pub fn idle(context: &Context, kind: Kind, scale: Scale, idle_count: u64) -> Res
         cluster
             .create_topic(&format!("idle-{first}"), (count - first).min(PARTITIONS_PER_TOPIC_MAX) as i32)?;
     }
+
     cluster.wait_until_in_sync()?;
     // The brokers may still be opening the logs.
     produce_for(&cluster, duration * if kind == Kind::Kafka { 3 } else { 1 })?;
+
     let beside = measure(&cluster)?;
     let grown_kib = resident(&cluster)?.saturating_sub(memory_before) as f64 / 1024.0;
     Ok(vec![

@@ -153,10 +153,12 @@ pub fn touch_memory(size_bytes: u64) -> Result<()> {
         .and_then(|rest| rest.split_whitespace().next())
         .and_then(|kib| kib.parse().ok())
         .unwrap_or(0);
+
     let mut pages = vec![0u8; (free_kib * 1024 / 4 * 3).min(usize::try_from(size_bytes)? * 2)];
     for page in pages.chunks_mut(4096) {
         page[0] = 1;
     }
+
     std::hint::black_box(&pages);
     Ok(())
 }

@@ -46,12 +46,14 @@ pub fn compaction(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
     let broker = Broker::start(context, kind, &[("log.cleaner.enable", "false")])?;
     let segment_bytes = ((128 << 20) / scale.divisor).max(1 << 20).to_string();
     broker.create_topic(TOPIC, 1, &[("cleanup.policy", "compact"), ("segment.bytes", &segment_bytes)])?;
+
     let plan = Plan { record_bytes: 200, keys: records / 10, ..Plan::bulk(records) };
     plan.send(&mut load::java_clients(context)?, &broker, TOPIC, 1)?;
     let (volume, ..) = broker.stop(&["log.cleaner.enable"])?;
     let dir = volume.partition(TOPIC, 0);
     let before = size_bytes(&dir)?;
     volume.configure(&[("log.cleaner.backoff.ms", "100")])?;
+
     let checkpoint = volume.log_dir().join("cleaner-offset-checkpoint");
     let (broker, readings) = start_until(context, kind, volume, |_| {
         std::fs::read_to_string(&checkpoint).is_ok_and(|text| text.contains(TOPIC))

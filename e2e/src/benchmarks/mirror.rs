@@ -102,6 +102,7 @@ pub fn run(context: &Context, first: Kind, scale: Scale) -> Result<Vec<Reading>>
     context.mirror()?; // built before anything is timed
     let volume = Volume::new(context, SETTINGS)?;
     volume.format_as(context, Kind::Ottla, TARGET_CLUSTER_ID, &[])?.success("storage format")?;
+
     let mut target = volume.start(context, Kind::Ottla)?;
     let clients = Clients::start(context)?;
     let source = Broker::start(context, Kind::Ottla, SETTINGS)?;
@@ -110,6 +111,7 @@ pub fn run(context: &Context, first: Kind, scale: Scale) -> Result<Vec<Reading>>
     if first == Kind::Kafka {
         order.reverse();
     }
+
     let mut readings = Vec::new();
     for contender in order {
         let flow = bench.start(contender, "bulk", 16)?;
@@ -142,6 +144,7 @@ pub fn run(context: &Context, first: Kind, scale: Scale) -> Result<Vec<Reading>>
             }
         }
     }
+
     bench.source.kill()?.remove()?;
     target.kill()?.remove()?;
     Ok(readings)
@@ -155,6 +158,7 @@ impl Bench<'_> {
         let source = &self.source.bootstrap();
         let target = &self.target;
         self.source.create_topic(&topic, partitions, &[])?;
+
         let link = |mut config: serde_json::Value| {
             // The default interval applies.
             config["groups"] = json!({});
@@ -228,6 +232,7 @@ impl Bench<'_> {
             let before = usage::cpu(process.id());
             let started = Instant::now();
             process.signal(Signal::CONT)?;
+
             let filled = filled?;
             self.wait_until_copied(flow)?;
             if !is_warm_up {
@@ -236,6 +241,7 @@ impl Bench<'_> {
                 bytes += filled;
             }
         }
+
         Ok([cpu.as_secs_f64() * 1e9 / bytes as f64, bytes as f64 / 1e6 / elapsed.as_secs_f64()])
     }
 

@@ -38,6 +38,7 @@ fn median_ms(cluster: &Cluster, node: u8, duration: Duration) -> Result<f64> {
     let record = batch::batch(0, &[&[7; RECORD_BYTES as usize]]);
     let mut offset = producer.produce(TOPIC, 0, &record)? + 1;
     let began = Instant::now();
+
     let mut latencies = Vec::new();
     while began.elapsed() < duration {
         latencies.push(std::thread::scope(|scope| {
@@ -54,6 +55,7 @@ fn median_ms(cluster: &Cluster, node: u8, duration: Duration) -> Result<f64> {
         })?);
         offset += 1;
     }
+
     latencies.sort_unstable();
     Ok(latencies[latencies.len() / 2].as_secs_f64() * 1e3)
 }

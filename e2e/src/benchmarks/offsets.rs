@@ -39,6 +39,7 @@ pub fn load(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
         }
         Ok(())
     })?;
+
     let (volume, ..) = broker.stop(&[])?;
     let broker = volume.start(context, kind)?;
     let started = Instant::now();
@@ -47,6 +48,7 @@ pub fn load(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
         ensure!(found.len() == PARTITION_COUNT as usize, "{} offsets are left", found.len());
         Ok(())
     })?;
+
     let record_count = rounds * PARTITION_COUNT as u64;
     let load_ms = match kind {
         // Ottla may finish loading before it accepts requests, so take the time from its log.

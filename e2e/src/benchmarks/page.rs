@@ -34,6 +34,7 @@ pub fn set_rows(page: &str, case: &str, results: impl Fn(&str) -> Result<[String
             _ => text += &format!("{line}\n"),
         }
     }
+
     ensure!(
         row_count > 0,
         "docs/reference/benchmarks.md has no row for case {case}; add `| {case}: LOAD | FIGURE |` to a table"
@@ -51,6 +52,7 @@ pub fn set_setup(page: &str, case: &str, setup: &str) -> String {
             text += &format!("{line}\n");
             continue;
         };
+
         let mut cases = Vec::from_iter(cases.split(", ").filter(|other| *other != case));
         cases.extend((listed == setup).then_some(case));
         cases.sort_by_key(|case| (case.trim_end_matches(char::is_alphabetic).len(), *case));
@@ -59,6 +61,7 @@ pub fn set_setup(page: &str, case: &str, setup: &str) -> String {
             text += &format!("{SETUP_START}{}: {listed}\n", cases.join(", "));
         }
     }
+
     if is_listed { text } else { format!("{text}{SETUP_START}{case}: {setup}\n") }
 }
 

@@ -45,6 +45,7 @@ pub fn cost(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
         let topic = format!("{TOPIC}-{count}");
         let count = i32::try_from((count / scale.divisor).max(1))?;
         broker.create_topic(&topic, count, &[])?;
+
         // Creates the partitions' files, and warms up the JIT compilers.
         plan(if kind == Kind::Kafka && index == 0 { 30 } else { 5 }).send(
             &mut clients,
@@ -52,13 +53,16 @@ pub fn cost(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
             &topic,
             count,
         )?;
+
         let before = broker.cpu()?;
         let measured = plan(10);
         measured.send(&mut clients, &broker, &topic, count)?;
+
         let micros = broker.cpu()?.since(before).total().as_secs_f64() * 1e6;
         cpu.push(reading(CPU[index], "µs", micros / measured.records as f64));
         memory.push(reading(MEMORY[index], "MiB", mebibytes(broker.memory()?.resident)));
     }
+
     // Apache Kafka's clean shutdown would flush every partition.
     broker.kill()?.remove()?;
     Ok(cpu.into_iter().chain(memory).collect())

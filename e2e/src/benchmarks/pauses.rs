@@ -49,11 +49,13 @@ fn watch(core: usize, is_done: &AtomicBool) -> Result<Vec<Range<f64>>> {
     let mut cores = CpuSet::new();
     cores.set(core);
     sched_setaffinity(None, &cores)?;
+
     if let Err(error) = rustix::process::setpriority_process(Some(gettid()), -20) {
         println!(
             "  failed to raise a thread's priority ({error}); core {core} may count as paused when it is busy"
         );
     }
+
     let now_ms = || SystemTime::UNIX_EPOCH.elapsed().map(|since| since.as_secs_f64() * 1e3);
     let mut last = now_ms()?;
     let mut pauses = Vec::new();

@@ -30,6 +30,7 @@ fn write_to(root: &Path, report: &Report, case: &Case, setup: &str) -> Result<()
         let (ottla, kafka): (Vec<_>, Vec<_>) = medians.collect::<Result<_>>()?;
         fs::write(docs.join(chart.file), chart.svg(&ottla, &kafka))?;
     }
+
     let scale = report.scale();
     let load = if scale.divisor == 1 { String::new() } else { format!("; `--divisor {}`", scale.divisor) };
     let rounds = scale.rounds.map_or(String::new(), |rounds| format!("; `--rounds {rounds}`"));
@@ -37,6 +38,7 @@ fn write_to(root: &Path, report: &Report, case: &Case, setup: &str) -> Result<()
         let text = page::set_rows(text, number, |figure| report.results(case, figure))?;
         Ok(page::set_setup(&text, number, &format!("{setup}{rounds}{load}.")))
     })?;
+
     // The README does not state the load, so it takes only the full one.
     for headline in HEADLINES.iter().filter(|headline| headline.case == *number && scale.divisor == 1) {
         let (medians, unit) = report.medians(case, headline.metric)?;
@@ -58,6 +60,7 @@ fn hardware() -> Result<String> {
         .find_map(|line| line.strip_prefix("model name"))
         .and_then(|rest| rest.split_once(':'))
         .map_or("unknown", |(_, model)| model.trim());
+
     let memory = fs::read_to_string("/proc/meminfo")?;
     let kib: f64 = memory
         .lines()
@@ -65,6 +68,7 @@ fn hardware() -> Result<String> {
         .and_then(|rest| rest.split_whitespace().next())
         .and_then(|kib| kib.parse().ok())
         .unwrap_or(0.0);
+
     let kernel = fs::read_to_string("/proc/sys/kernel/osrelease")?;
     let count = std::thread::available_parallelism()?;
     Ok(format!(
@@ -95,6 +99,7 @@ mod tests {
         fs::create_dir_all(&docs).unwrap();
         fs::write(docs.join("benchmarks.md"), page("old | old")).unwrap();
         fs::write(&readme, format!("| {} | old | old |\n", HEADLINES[3].label)).unwrap();
+
         let [case, recovery] =
             ["latency", HEADLINES[3].case].map(|name| parts::select(&[name.to_owned()]).unwrap()[0]);
         for (divisor, headline) in [(4, "| old | old |"), (1, "| 2 ms | 20 ms |")] {
@@ -108,6 +113,7 @@ mod tests {
             }
             assert!(fs::read_to_string(&readme).unwrap().contains(headline));
         }
+
         let new = fs::read_to_string(docs.join("benchmarks.md")).unwrap();
         assert_eq!(new, page("2 ms | 20 ms") + "- Cases 14, 21a: 2 cores; `--rounds 3`.\n");
         assert!(docs.join("benchmarks-latency.svg").exists());

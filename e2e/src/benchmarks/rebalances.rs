@@ -151,9 +151,11 @@ impl Bench {
         });
         self.clients.call::<()>("open-group", &self.broker.bootstrap(), request)?;
         std::thread::sleep(pause);
+
         let before = self.broker.cpu()?;
         let formed = self.resize(shape.members)?;
         std::thread::sleep(pause);
+
         let grown = self.resize(shape.members + 1)?;
         std::thread::sleep(pause);
         let shrunk = self.resize(shape.members)?;

@@ -41,14 +41,17 @@ pub fn load(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
     if kind == Kind::Kafka && scale.divisor == 1 {
         return Ok(Vec::new());
     }
+
     let count = (100_000 / scale.divisor).max(FEW);
     let broker = Broker::start(context, kind, &[])?;
     broker.create_topic(TOPIC, 1, &[("cleanup.policy", "compact")])?;
     store(&broker, 0..FEW)?;
+
     let few = start(context, &broker, FEW)?;
     store(&broker, FEW..count)?;
     let many = start(context, &broker, count)?;
     broker.stop(&[])?.0.remove()?;
+
     let text = mebibytes((0..count).map(|number| schema(number).len() as u64).sum());
     Ok(vec![
         reading("text of the schemas", "MiB", text),
@@ -80,6 +83,7 @@ fn store(broker: &Broker, numbers: std::ops::Range<u64>) -> Result<()> {
             let record = ProducerRecord { topic: TOPIC.to_owned(), key, value, ..Default::default() };
             deliveries.push(producer.send(record).await?);
         }
+
         for delivery in deliveries {
             delivery.wait().await?;
         }
@@ -93,6 +97,7 @@ fn start(context: &Context, broker: &Broker, count: u64) -> Result<Start> {
     let address = SocketAddr::from(([127, 0, 0, 1], port.number()));
     let config = format!("listeners=http://{address}\nkafkastore.bootstrap.servers={}\n", broker.bootstrap());
     std::fs::write(dir.join("properties"), config)?;
+
     let mut command = Command::new(context.registry()?);
     let look_up = |number: u64| http::get(address, &format!("/schemas/ids/{}/schema", number + 1));
     let started = Instant::now();
@@ -101,12 +106,14 @@ fn start(context: &Context, broker: &Broker, count: u64) -> Result<Start> {
     let last = process::wait_for("the last schema", LIMIT, || Ok(look_up(count - 1).ok()))?;
     let load = started.elapsed();
     ensure!(last == schema(count - 1), "the last schema is {last}");
+
     let timed = |index: u64| {
         let started = Instant::now();
         look_up(index * 7_919 % count).map(|_| started.elapsed())
     };
     let mut times = (0..LOOKUPS).map(timed).collect::<Result<Vec<_>>>()?;
     times.sort_unstable();
+
     let resident_peak = usage::memory(registry.id())?.resident_peak;
     registry.stop(LIMIT)?;
     Ok(Start { load, resident_peak, lookup: times[times.len() / 2] })

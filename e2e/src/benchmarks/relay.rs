@@ -36,6 +36,7 @@ pub fn measure(
         } else {
             "-".as_ref()
         });
+
         let mut relay = Process::spawn("ottla-relay", command.args(arguments), &dir.join(&arguments[0]))?;
         process::wait_for(&format!("a relay to print '{awaited}'"), LIMIT, || {
             let status = relay.status()?;

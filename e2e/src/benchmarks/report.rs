@@ -137,6 +137,7 @@ impl Row {
             }
             None => (String::new(), None),
         };
+
         let is_within = |ours: f64, bound: f64, factor: f64| {
             if is_minimum { ours * factor >= bound } else { ours <= bound * factor }
         };

@@ -34,9 +34,11 @@ pub fn tls(context: &Context, kind: Kind, scale: Scale, group_count: usize) -> R
     let trusted = volume.file("ca.pem");
     std::fs::write(&store, authority.issue("broker")?)?;
     std::fs::write(&trusted, &authority.certificate)?;
+
     let mut listeners = Listeners::reserve(&[("SSL", "SSL")])?;
     listeners.set("SSL", "ssl.keystore.type", "PEM");
     listeners.set("SSL", "ssl.keystore.location", store.display());
+
     let broker = start(context, kind, volume, &listeners, &[("group.initial.rebalance.delay.ms", "0")])?;
     let address = listeners.address("SSL").to_string();
     let trust = format!("ssl.ca.location={}", trusted.display());
@@ -50,6 +52,7 @@ pub fn tls(context: &Context, kind: Kind, scale: Scale, group_count: usize) -> R
             let mut load = Load::consume_in(&address, &group, topic, records, broker.volume().file(&group));
             consumers.push((load.options(&secured).start()?, load));
         }
+
         let mut load = Load::produce_to(&address, topic, records, RECORD_BYTES, broker.volume().file("load"));
         load.options(&secured);
         load.options(&[
@@ -62,6 +65,7 @@ pub fn tls(context: &Context, kind: Kind, scale: Scale, group_count: usize) -> R
             "-X",
             "batch.size=131072",
         ]);
+
         let mut measured = measure(&broker, load)?;
         for (mut consumer, load) in consumers {
             consumer.wait(Duration::from_secs(600))?;
@@ -74,6 +78,7 @@ pub fn tls(context: &Context, kind: Kind, scale: Scale, group_count: usize) -> R
         // The JIT compiler has to see the code of TLS too.
         produce("warm-up")?;
     }
+
     let measured = produce(TOPIC)?;
     broker.stop(&[])?.0.remove()?;
     let bytes = records * RECORD_BYTES;
@@ -99,6 +104,7 @@ pub fn acls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
         ensure!(is_visible == settings.is_empty(), "the authorizer is not as configured: {settings:?}");
         brokers.push((broker, listeners));
     }
+
     let records = (30_000 / scale.divisor).max(300);
     let mut used = [Duration::ZERO; 2];
     // Turn 0 is a warm-up.
@@ -115,9 +121,11 @@ pub fn acls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
             }
         }
     }
+
     for (broker, _) in brokers {
         broker.stop(&[])?.0.remove()?;
     }
+
     let [without, with] = used.map(|cpu| cpu.as_secs_f64() * 1e6 / (TURNS * records) as f64);
     Ok(vec![
         reading("broker CPU per request, no authorizer", "µs", without),

@@ -56,13 +56,16 @@ pub fn run(context: &Context, kind: Kind, scale: Scale, acquire_mode: &str) -> R
             nodes.bootstrap(),
             LIMIT.as_millis()
         );
+
         let mut java = nodes.network.wrap(&context.kafka()?.java(1024));
         let before = cluster::cpu(&nodes)?;
         let output = process::run(group, java.args(words.split(' ')), LIMIT)?.success(&words)?.stdout;
         let cpu = cluster::cpu(&nodes)?.since(before).total();
+
         // The tool counts deliveries, and ignores failed acknowledgements.
         let [[_, lag]]: [[u64; 2]; 1] = admin.call("positions", json!({}))?;
         ensure!(lag == 0, "group {group} has the lag {lag} after:\n{output}");
+
         let rate = output.lines().last().and_then(|line| line.split(", ").nth(4)?.parse().ok());
         Ok((
             cpu.as_secs_f64() * 1e6 / record_count as f64,

@@ -27,6 +27,7 @@ pub fn run(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
     if kind == Kind::Kafka {
         return Ok(Vec::new());
     }
+
     context.mirror()?; // built before anything is timed
     let main = start_broker(context, Kind::Ottla, CLUSTER_ID)?;
     let standby = start_broker(context, Kind::Ottla, TARGET_CLUSTER_ID)?;
@@ -64,12 +65,14 @@ fn promotion(context: &Context, main: &Broker, standby: &Broker, count: usize) -
         }
         Ok(())
     })?;
+
     let mut file = offset_preserving("apps", &main.bootstrap(), &standby.bootstrap(), "app-.*");
     file["groups"] = json!({});
     let worker = Worker::start(context, &file)?;
     wait_until_copied(&worker, count)?;
     file["state"] = "Promoted".into();
     worker.configure(&file)?;
+
     let logged = |text: &str, count| {
         process::wait_every(Duration::from_millis(20), text, LIMIT, || {
             Ok((std::fs::read_to_string(worker.process.log())?.matches(text).count() >= count)

@@ -34,6 +34,7 @@ pub fn produce(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Readin
     let store = Store::start(context, kind)?;
     let records = 2_000_000 / scale.divisor;
     let broker = store.warm_broker(scale, &[])?;
+
     // Apache Kafka uploads only rolled segments.
     let (config, left) = match kind {
         Kind::Ottla => (SHORT_INTERVAL, 0),
@@ -49,6 +50,7 @@ pub fn produce(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Readin
         // The kernel counts in ticks.
         Ok(per_gigabyte(broker.cpu()?.since(before).total().max(Duration::from_millis(10))))
     };
+
     let plain = cpu("plain", &[config], 0)?;
     let before = store.cpu()?;
     let tiered = cpu(TOPIC, &[config, TIERED], records.saturating_sub(left + PARTITIONS as u64))?;
@@ -85,6 +87,7 @@ pub fn replica(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Readin
         with_client(&leader, |client| async move {
             Ok(client.create_topics(&[topic], false).await.pop().context("no outcome")?.1?)
         })?;
+
         // In steps, so that the disk never holds much of the log twice.
         let step = (1 << 30) / RECORD_BYTES / scale.divisor;
         for done in 1..=gibibytes {
@@ -92,6 +95,7 @@ pub fn replica(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Readin
             let remote = (done * step).saturating_sub(segment_bytes * 6 / RECORD_BYTES);
             wait_for_offsets(&leader, TOPIC, OffsetSpec::EarliestLocal, if is_tiered { remote } else { 0 })?;
         }
+
         readings.push(reading(name, "s", add_replica(&leader)?.as_secs_f64()));
         store.remove([follower, leader])?;
     }
@@ -119,19 +123,23 @@ pub fn outage(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading
     if kind == Kind::Kafka {
         return Ok(Vec::new());
     }
+
     let mut store = Store::start(context, kind)?;
     let minute = Duration::from_secs(60) / scale.divisor.min(20) as u32;
     let broker = store.broker(&[])?;
     broker.create_topic(TOPIC, 1, &[TIERED, SHORT_INTERVAL])?;
     load::touch_memory((1 << 30) / scale.divisor)?;
+
     let up = ack_p99_ms(&broker, minute / 3)?;
     let minio = store.minio.as_mut().context("Ottla has no store")?;
     minio.stop()?;
+
     let down = ack_p99_ms(&broker, minute)?;
     minio.restart()?;
     let restarted = Instant::now();
     let end = broker.probe()?.list_offset(TOPIC, 0, -1)?;
     wait_for_offsets(&broker, TOPIC, OffsetSpec::LatestTiered, end.unsigned_abs() - 1)?;
+
     let caught_up = restarted.elapsed();
     store.remove([broker])?;
     Ok(vec![
@@ -160,6 +168,7 @@ fn ack_p99_ms_until(broker: &Broker, is_done: impl Fn() -> bool) -> Result<f64> 
         probe.produce(TOPIC, 0, &batch)?;
         latencies.push(due.elapsed());
     }
+
     latencies.sort_unstable();
     Ok(latencies[latencies.len() * 99 / 100].as_secs_f64() * 1e3)
 }

@@ -38,11 +38,13 @@ fn per_record(broker: Broker, scale: Scale, codec: &str) -> Result<(f64, f64)> {
         load.options(&["-p", "0", "-a", "1", "-z", codec, "-X", "linger.ms=5", "-X", "batch.size=16384"]);
         measure(&broker, load)
     };
+
     let records = 5_000_000 / scale.divisor;
     if broker.kind() == Kind::Kafka {
         // The JIT compiler has to see this codec.
         produce("warm-up", records)?;
     }
+
     let cpu = produce(TOPIC, records)?.broker.total();
     let (volume, ..) = broker.stop(&[])?;
     let mut stored_bytes = 0;
@@ -52,6 +54,7 @@ fn per_record(broker: Broker, scale: Scale, codec: &str) -> Result<(f64, f64)> {
             stored_bytes += path.metadata()?.len();
         }
     }
+
     volume.remove()?;
     Ok((cpu.as_secs_f64() * 1e9 / records as f64, stored_bytes as f64 / records as f64))
 }

@@ -20,9 +20,11 @@ pub fn lock_waits(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
     if kind == Kind::Kafka {
         return Ok(Vec::new());
     }
+
     let mut volume = Volume::formatted(context, kind, &[])?;
     volume.configure(&[("ottla.http.listener", &volume.http_address().to_string())])?;
     volume.add_ottla_option(&format!("--worker-threads={WORKER_COUNT}"));
+
     let broker = volume.start(context, kind)?;
     broker.create_topic(TOPIC, WORKER_COUNT, &[])?;
     let deadline = Instant::now() + Duration::from_secs(20) / u32::try_from(scale.divisor)?;
@@ -35,6 +37,7 @@ pub fn lock_waits(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
             .map(|client| client.join().ok().context("a client panicked")?)
             .sum::<Result<u64>>()
     })?;
+
     let metrics = http::get(broker.volume().http_address(), "/metrics")?;
     broker.stop(&[])?.0.remove()?;
     let per_million = |lock: &str| {
@@ -42,6 +45,7 @@ pub fn lock_waits(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Rea
         let count = metrics.lines().find_map(|line| line.strip_prefix(&series)?.parse::<f64>().ok());
         count.map(|count| count * 1e6 / requests as f64).with_context(|| format!("there is no {series}"))
     };
+
     Ok(vec![
         reading("requests", "", requests as f64),
         reading("waits for the open files", "per million requests", per_million("open_files")?),

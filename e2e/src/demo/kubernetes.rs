@@ -42,6 +42,7 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
             "the cluster of your kubeconfig needs Ottla's image in a registry: write it with `cargo dist`, push \
              it, and pass --image REGISTRY/ottla:TAG; or set KUBECONFIG=/dev/null to boot a cluster for the demo",
         )?;
+
         // Two operators would work on the same resources.
         let installed = cluster.kubectl(&[
             "get",
@@ -63,14 +64,17 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
             "Ottla is already installed in this cluster: try `kubectl apply -f examples/quickstart.yaml`, or remove it as \
              charts/ottla/README.md says"
         );
+
         let done = cluster.demo(context, image);
         let removed = if keep { Ok(()) } else { cluster.remove() };
         return done.and(removed);
     }
+
     ensure!(
         image.is_none(),
         "--image needs an existing Kubernetes cluster, but no kubeconfig names a reachable one"
     );
+
     println!("no kubeconfig names a reachable cluster; booting one on this machine");
     // Before the build, which takes minutes.
     let missing = Need::Kubernetes.missing();
@@ -87,6 +91,7 @@ pub fn run_on_own(context: &Context, keep: bool) -> Result<()> {
     let tar = context.scratch("demo")?.join("ottla.tar");
     let reference = image::reference();
     image::write(context, &reference, &tar)?;
+
     let kubernetes = Kubernetes::up(context, Options { nodes: 1, ..Options::default() })?;
     kubernetes.load_image(&tar)?;
     let cluster = Cluster {
@@ -95,6 +100,7 @@ pub fn run_on_own(context: &Context, keep: bool) -> Result<()> {
         kubeconfig: Some(kubernetes.kubeconfig()),
     };
     cluster.demo(context, &reference)?;
+
     if keep {
         println!("export KUBECONFIG={}", kubernetes.kubeconfig().display());
         println!("kubectl is {}; serving until Ctrl-C", cluster.kubectl.display());
@@ -114,6 +120,7 @@ impl Cluster {
         if named.is_none() && !default().is_some_and(|file| file.exists()) {
             return Ok(None);
         }
+
         let program = |name: &str, build: fn(&Context) -> Result<PathBuf>| match require::find(name) {
             Some(path) => Ok(path),
             None => build(context),
@@ -124,6 +131,7 @@ impl Cluster {
         if !process::run("kubectl", &mut version, LIMIT)?.status.success() {
             return Ok(None);
         }
+
         Ok(Some(Cluster { kubectl, helm: program("helm", kubernetes::helm)?, kubeconfig: None }))
     }
 

@@ -30,6 +30,7 @@ pub fn batch(timestamp_ms: i64, values: &[&[u8]]) -> Vec<u8> {
         varint(&mut records, record.len() as i64);
         records.extend_from_slice(&record);
     }
+
     let mut checked = Vec::with_capacity(HEADER_BYTES + records.len());
     checked.extend(0i16.to_be_bytes()); // attributes
     checked.extend((values.len() as i32 - 1).to_be_bytes()); // last offset delta
@@ -40,6 +41,7 @@ pub fn batch(timestamp_ms: i64, values: &[&[u8]]) -> Vec<u8> {
     checked.extend((-1i32).to_be_bytes()); // base sequence
     checked.extend((values.len() as i32).to_be_bytes());
     checked.extend(records);
+
     let mut batch = Vec::with_capacity(21 + checked.len());
     batch.extend(0i64.to_be_bytes()); // base offset
     batch.extend((9 + checked.len() as i32).to_be_bytes()); // batch length

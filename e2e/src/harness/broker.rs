@@ -106,6 +106,7 @@ impl Volume {
         ]
         .into();
         properties.extend(overrides.iter().map(|(key, value)| (*key, (*value).to_owned())));
+
         let text: String = properties.iter().map(|(key, value)| format!("{key}={value}\n")).collect();
         std::fs::write(self.properties(), text)?;
         Ok(())
@@ -293,6 +294,7 @@ impl Broker {
         if error != 0 {
             bail!("creating topic {name} failed with error code {error}");
         }
+
         process::wait_for("the topic's leaders", REQUEST_LIMIT, || {
             let metadata = probe.metadata(Some(&[name]))?;
             let ready = metadata.topics.iter().any(|topic| {
@@ -323,6 +325,7 @@ impl Broker {
         if !unexpected.is_empty() {
             bail!("{} logged unexpected warnings or errors:\n{}", self.kind, unexpected.join("\n"));
         }
+
         // A JVM exits with 143 after SIGTERM.
         let clean = status.success() || (self.kind == Kind::Kafka && status.code() == Some(143));
         if !clean {

@@ -24,9 +24,11 @@ pub fn product(name: &str, inputs: &[&str], build: impl FnOnce(&Path) -> Result<
     fs::create_dir_all(&root).with_context(|| root.display().to_string())?;
     let mut hasher = DefaultHasher::new();
     inputs.hash(&mut hasher);
+
     let dir = root.join(format!("{name}-{:016x}", hasher.finish()));
     let lock = File::create(root.join(format!("{name}.lock")))?;
     lock.lock().context("cannot lock the cache")?;
+
     if !dir.join(COMPLETE).exists() {
         println!("  building {name} (kept in {})", dir.display());
         let started = Instant::now();

@@ -222,6 +222,7 @@ fn score(context: &Context, suite: &Suite, selection: &Selection, checks: &mut C
         checks.check("the brokers are healthy afterwards", brokers.stop());
         (suite.name.to_owned(), cases)
     };
+
     let score = check_cases(&name, &list, cases, checks);
     if selection.only.is_empty() {
         check_exclusions(&list, &score, checks);
@@ -247,6 +248,7 @@ fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -
             score.failed += 1;
         }
     }
+
     for Case { name, outcome } in cases {
         if list.excludes(&name) {
             continue;
@@ -267,6 +269,7 @@ fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -
             score.failed += 1;
         }
     }
+
     let excluded = list.exclusions.len();
     println!("  {}: {} passed, {} failed, {excluded} excluded", score.name, score.passed, score.failed);
     score

@@ -48,6 +48,7 @@ impl Context {
         let root = workspace()?;
         let scratch = tempfile::Builder::new().prefix("ottla-e2e-").tempdir()?;
         process::remove_on_signal(scratch.path());
+
         let bin = scratch.path().join("bin");
         std::fs::create_dir(&bin)?;
         let depth = Depth::Standard;
@@ -198,18 +199,21 @@ impl Context {
         if std::env::var_os("OTTLA_TARGET_HELD").is_some() {
             return Ok(()); // .ci/run holds the lock
         }
+
         let target = self.target_directory()?;
         std::fs::create_dir_all(&target)?;
         let lock = File::create(target.join(".ottla-run.lock"))?;
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             println!("waiting: another run uses {}", target.display());
         }
+
         lock.lock().with_context(|| format!("cannot lock {}", target.display()))?;
         // This run invalidates the modification times of the copy that .ci/copy-sources made.
         match std::fs::remove_file(target.join(".ottla-sources")) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
             _ => {}
         }
+
         // Hold the lock until this process exits.
         std::mem::forget(lock);
         Ok(())

@@ -22,6 +22,7 @@ fn request(address: SocketAddr, path: &str, version: &str) -> Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, LIMIT)?;
     stream.set_read_timeout(Some(LIMIT))?;
     write!(stream, "GET {path} {version}\r\nHost: {address}\r\nConnection: close\r\n\r\n")?;
+
     let mut response = String::new();
     stream.read_to_string(&mut response)?;
     match response.split_once("\r\n\r\n") {

@@ -44,10 +44,12 @@ impl JavaDriver {
             let log = std::fs::read_to_string(self.process.log())?;
             bail!("the Java clients exited at {request}:\n{}", process::tail(&log, 30));
         }
+
         let mut response: Value = serde_json::from_str(&line).with_context(|| line.clone())?;
         if let Some(error) = response["error"].as_str() {
             bail!("{request} failed: {error}");
         }
+
         Ok(serde_json::from_value(response["ok"].take())?)
     }
 }

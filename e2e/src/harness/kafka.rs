@@ -83,6 +83,7 @@ impl Kafka {
         for entry in std::fs::read_dir(dir).with_context(|| dir.display().to_string())? {
             sources.push(entry?.path());
         }
+
         sources.retain(|path| path.extension().is_some_and(|extension| extension == "java"));
         sources.sort();
         let texts: Vec<String> = sources.iter().map(std::fs::read_to_string).collect::<Result<_, _>>()?;

@@ -79,12 +79,14 @@ impl Kdc {
              [logging]\ndefault = FILE:{dir}/kdc.log\n"
         );
         std::fs::write(kdc.dir.join("kdc.conf"), profile)?;
+
         let config = format!(
             "[libdefaults]\ndefault_realm = {realm}\ndns_lookup_kdc = false\ndns_lookup_realm = false\n\
              dns_canonicalize_hostname = false\nqualify_shortname = \"\"\nrdns = false\nudp_preference_limit = 1\n\
              [realms]\n{realm} = {{\nkdc = {address}\n}}\n"
         );
         std::fs::write(kdc.config(), config)?;
+
         let mut create = kdc.command("/usr/sbin/kdb5_util");
         process::run("kdb5_util", create.args(["create", "-s", "-P", "master"]), LIMIT)?
             .success("kdb5_util")?;

@@ -73,6 +73,7 @@ impl Listeners {
                 controllers += &format!(",{name}");
             }
         }
+
         let mut all = vec![
             ("listeners", listeners.as_str()),
             ("advertised.listeners", &listeners),

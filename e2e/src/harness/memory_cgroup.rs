@@ -24,6 +24,7 @@ impl MemoryCgroup {
         let cgroup =
             Self { dir: root.join(format!("ottla-memory-{}-{limit_bytes}", std::process::id())), is_v2 };
         fs::create_dir_all(cgroup.child()).with_context(|| cgroup.dir.display().to_string())?;
+
         let (limit, swap) = if is_v2 {
             ("memory.max", "memory.swap.max")
         } else {

@@ -83,6 +83,7 @@ impl Minio {
         command.env("MINIO_KMS_SECRET_KEY", format!("{KMS_KEY}:{}=", "A".repeat(43)));
         command.args(["server", "--quiet", "--certs-dir", "certs", "--address", &self.address().to_string()]);
         command.args(["--console-address", &format!("{}:{}", self.ip, self.ports[1].number())]);
+
         let log = self.dir.join("log");
         self.process = Some(Process::spawn("minio", command.arg(self.dir()).current_dir(&self.dir), &log)?);
         process::wait_for_slowly("MinIO", LIMIT, || {
@@ -176,6 +177,7 @@ impl Minio {
             "",
             &["-d", "Action=AssumeRole&Version=2011-06-15", "--data-urlencode", &policy],
         )?;
+
         let names = [
             ("AWS_ACCESS_KEY_ID", "<AccessKeyId>"),
             ("AWS_SECRET_ACCESS_KEY", "<SecretAccessKey>"),
@@ -203,6 +205,7 @@ impl Minio {
         if let Some(path) = &self.truststore {
             curl.arg("--cacert").arg(path);
         }
+
         Ok(process::run("curl", curl.args(arguments), LIMIT)?.success("curl")?.stdout)
     }
 }

@@ -134,26 +134,31 @@ impl Image<'_> {
             let name = program.file_name().context("a program without a name")?.to_string_lossy();
             let bytes = fs::read(program).with_context(|| program.display().to_string())?;
             layer.add(&format!("usr/bin/{name}"), 0o755, &bytes)?;
+
             if name == "ottla" {
                 super::scripts::link_names()
                     .try_for_each(|link| layer.link(&format!("usr/bin/{link}"), "ottla"))?;
                 if !self.programs.iter().any(|program| program.ends_with(LINKED_PROGRAM)) {
                     layer.link(&format!("usr/bin/{LINKED_PROGRAM}"), "ottla")?;
                 }
+
                 layer.directory("tmp", 0o1777, 0)?;
                 for parent in ["var", "var/lib", "var/lib/kafka"] {
                     layer.directory(parent, 0o755, 0)?;
                 }
+
                 // Group 0 is that of an arbitrary `--user`.
                 layer.directory(DATA, 0o775, USER)?;
                 // `ottla up` writes below the working directory.
                 layer.link(".ottla", DATA)?;
             }
         }
+
         for library in self.libraries {
             let bytes = fs::read(library).with_context(|| library.display().to_string())?;
             layer.add(library.to_string_lossy().trim_start_matches('/'), 0o755, &bytes)?;
         }
+
         files.iter().try_for_each(|(name, content)| layer.add(name, 0o755, content))?;
         Ok(layer.finish())
     }
@@ -191,6 +196,7 @@ mod tests {
             let dir = tempfile::tempdir().unwrap();
             let program = dir.path().join("program");
             fs::write(&program, content).unwrap();
+
             let image = Image {
                 reference: "docker.io/library/x:1",
                 entrypoint: &["program"],

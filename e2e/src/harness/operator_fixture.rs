@@ -89,10 +89,12 @@ impl Fixture {
         let dir = context.scratch("operator")?;
         let certificates = Certificates::issue()?;
         certificates.write(&dir)?;
+
         let broker = PodBroker::start_with(context, &dir, setup)?;
         kubernetes.install_crds(context)?;
         let rules = std::fs::read_to_string(context.root().join("operator/reconciler/rbac.yaml"))?;
         kubernetes.apply(&account(&serde_yaml::from_str(&rules)?, setup.is_cluster_wide)?)?;
+
         let kubeconfig = kubeconfig(&kubernetes, &dir)?;
         let mut fixture = Fixture {
             kubernetes,
@@ -152,11 +154,13 @@ impl Fixture {
             Ok(pod.filter(|pod| pod["metadata"]["deletionTimestamp"].is_null()).map(drop))
         })
         .with_context(|| self.events())?;
+
         let secret = format!("{cluster}-certificates");
         let own = self.certificates_patch();
         let arguments = ["-n", NAMESPACE, "patch", "secret", &secret, "--type=merge", "-p", &own];
         self.kubernetes.kubectl(&arguments)?.success("kubectl patch")?;
         self.set_status(&name, &running_pod_status(self.broker.pod_address()))?;
+
         // Without a kubelet an evicted pod is deleted at once, which the disruption controller may miss. It would then
         // mistake the new pod for the evicted one for two minutes.
         let patch = r#"{"status":{"disruptedPods":null}}"#;
@@ -276,6 +280,7 @@ impl Fixture {
         if !self.is_cluster_wide {
             command.args(["--namespaces", NAMESPACE]);
         }
+
         command.args(["--lease-namespace", NAMESPACE, "--image", self.image]);
         command.args(["--upgrade-clusters", "--topic-deletion-delay-seconds=2"]);
         command.args(["--name", name, "--log-format", "text", "--http", &address.to_string()]);
@@ -291,6 +296,7 @@ impl Fixture {
         {
             bail!("the operator exited ({status}):\n{}", self.log_tail());
         }
+
         let log = std::fs::read_to_string(self.log())?;
         let is_bad = |line: &&str| {
             ["WARN", "ERROR", "panicked", "ottla-operator:"].iter().any(|field| line.contains(field))
@@ -351,6 +357,7 @@ impl PodBroker {
             listeners += &format!(",{name}://{}:{port}", Ipv4Addr::LOCALHOST);
             protocols += &format!(",{name}:{protocol}");
         }
+
         let mut settings = certificates::settings("replication", certificates);
         settings.extend(setup.settings.clone());
         settings.extend([
@@ -359,6 +366,7 @@ impl PodBroker {
             ("listener.security.protocol.map".to_owned(), protocols),
             ("inter.broker.listener.name".to_owned(), "REPLICATION".to_owned()),
         ]);
+
         let settings: Vec<(&str, &str)> =
             settings.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();
         volume.configure(&settings)?;
@@ -411,6 +419,7 @@ fn account(rules: &Value, is_cluster_wide: bool) -> Result<String> {
         }}),
         json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata("operator")}),
     ];
+
     for (name, is_global) in [("watched", is_cluster_wide), ("own", false), ("nodes", true)] {
         ensure!(rules[name].is_array(), "no rules '{name}'");
         let (kind, metadata) =
@@ -424,6 +433,7 @@ fn account(rules: &Value, is_cluster_wide: bool) -> Result<String> {
             "subjects": [{"kind": "ServiceAccount", "name": "operator", "namespace": NAMESPACE}],
         }));
     }
+
     Ok(objects.iter().map(|object| format!("---\n{object}\n")).collect())
 }
 

@@ -29,6 +29,7 @@ pub fn files(dir: &Path) -> Result<Vec<PathBuf>> {
             all.extend(files(&path)?)
         }
     }
+
     all.sort();
     Ok(all)
 }

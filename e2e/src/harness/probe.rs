@@ -97,10 +97,12 @@ impl Probe {
         let mut size = [0; 4];
         let response = || format!("no response to API {api_key} v{version}");
         self.stream.read_exact(&mut size).with_context(response)?;
+
         let size = usize::try_from(i32::from_be_bytes(size))?;
         ensure!((4..=RESPONSE_BYTES_MAX).contains(&size), "invalid response size: {size} bytes");
         let mut response = vec![0; size];
         self.stream.read_exact(&mut response)?;
+
         let body = response.split_off(4);
         let correlation = i32::from_be_bytes(response.try_into().expect("4 bytes"));
         ensure!(
@@ -129,6 +131,7 @@ impl Probe {
                 names.iter().for_each(|name| body.string(name));
             }
         }
+
         let response = self.request(3, 1, &body.0)?;
         let mut read = Reader(&response);
         let brokers = read.array(|read| {
@@ -169,6 +172,7 @@ impl Probe {
             body.string(key);
             body.string(value);
         }
+
         body.i32(30_000);
         body.i8(0); // validate_only
         let response = self.request(19, 2, &body.0)?;
@@ -198,11 +202,13 @@ impl Probe {
                 body.i8(acl.operation);
                 body.i8(if acl.is_allowed { 3 } else { 2 });
             }
+
             let response = self.request(30, 1, &body.0)?;
             let mut read = Reader(&response);
             read.i32()?; // throttle
             let results = read.array(|read| Ok((read.i16()?, read.string()?)))?;
             ensure!(results.len() == acls.len(), "{} results for {} ACLs", results.len(), acls.len());
+
             for (acl, (error, message)) in acls.iter().zip(results) {
                 ensure!(error == 0, "creating {acl:?} failed with error code {error}: {message:?}");
             }
@@ -265,6 +271,7 @@ impl Probe {
         body.i32(1);
         body.string(topic);
         body.i32(positions.len().try_into()?);
+
         for (partition, offset) in positions {
             body.i32(*partition);
             body.i64(*offset);
@@ -301,6 +308,7 @@ impl Probe {
         // no session, one topic
         [0, -1, 1].into_iter().for_each(|value| body.i32(value));
         body.string(topic);
+
         // one partition, without a leader epoch
         [1, 0, -1].into_iter().for_each(|value| body.i32(value));
         body.i64(offset);
@@ -312,12 +320,14 @@ impl Probe {
         let mut read = Reader(&response);
         read.i32()?; // throttle
         no_error("Fetch", read.i16()?)?;
+
         let _session_topic_and_partition =
             (read.i32()?, read.i32()?, read.string()?, read.i32()?, read.i32()?);
         match read.i16()? {
             OFFSET_NOT_AVAILABLE => return Ok(Vec::new()),
             error => no_error("Fetch", error)?,
         }
+
         let _offsets = (read.i64()?, read.i64()?, read.i64()?);
         read.array(|read| Ok((read.i64()?, read.i64()?)))?;
         read.i32()?; // preferred replica
@@ -337,6 +347,7 @@ impl Probe {
                 Ok((fetched.error != NOT_LEADER_OR_FOLLOWER).then_some(fetched))
             })?;
             no_error("Fetch", fetched.error)?;
+
             for (_, batch) in crate::harness::batch::split(&fetched.records) {
                 let next = crate::harness::batch::next_offset(batch);
                 if next <= offset {
@@ -345,9 +356,11 @@ impl Probe {
                 all.extend_from_slice(batch);
                 offset = next;
             }
+
             if offset >= fetched.high_watermark {
                 return Ok(all);
             }
+
             ensure!(!fetched.records.is_empty(), "nothing at {offset} below {}", fetched.high_watermark);
         }
     }
@@ -361,6 +374,7 @@ impl Probe {
         body.i32(1);
         body.i32(partition);
         body.i64(timestamp);
+
         let response = self.request(2, 1, &body.0)?;
         let mut read = Reader(&response);
         let offsets = read.array(|read| {

@@ -178,15 +178,18 @@ pub fn run_with_input(name: &str, command: &mut Command, input: Stdio, limit: Du
     let stdout = reader(child.stdout.take());
     let stderr = reader(child.stderr.take());
     let deadline = Instant::now() + limit;
+
     let mut exit = None;
     while exit.is_none() && Instant::now() < deadline {
         exit = child.try_wait()?;
         std::thread::sleep(POLL);
     }
+
     // Also kill anything left in its group, so that the pipes close.
     kill_group(child.id());
     let status = child.wait()?;
     forget(child.id());
+
     let stdout = join(stdout);
     let stderr = join(stderr);
     match exit {
@@ -283,6 +286,7 @@ pub fn guard() {
             _ => {}
         }
     }
+
     live.into_iter().for_each(kill_group);
     for dir in scratch {
         let _ = std::fs::remove_dir_all(dir);
@@ -309,6 +313,7 @@ pub fn terminate_all_on_signals() -> Result<()> {
             std::process::exit(if expected { 0 } else { 128 + signal });
         }
     });
+
     let default = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
         terminate_all();
@@ -327,10 +332,12 @@ fn terminate_all() {
     for id in &live {
         let _ = rustix::process::kill_process_group(pid(*id), Signal::TERM);
     }
+
     let deadline = Instant::now() + GRACE;
     while live.iter().any(|id| is_running(*id)) && Instant::now() < deadline {
         std::thread::sleep(POLL);
     }
+
     live.into_iter().for_each(kill_group);
     let scratch = SCRATCH.lock().map(|dirs| dirs.clone()).unwrap_or_default();
     for dir in scratch {

@@ -59,6 +59,7 @@ impl Build {
             Build::Dev | Build::Profiling => cargo.arg("--workspace"),
         };
         cargo.args(names.iter().flat_map(|name| ["--bin", name]));
+
         let mut dir = context.target_directory()?;
         // Only packaging requires static programs, and it checks for the library itself.
         if self == Build::Release && require::static_libc().is_ok() {
@@ -68,6 +69,7 @@ impl Build {
             cargo.args(["--target", &host]).env("RUSTFLAGS", format!("{flags} -Ctarget-feature=+crt-static"));
             dir.push(host);
         }
+
         process::run_visibly(&format!("cargo build of {}", names.join(", ")), &mut cargo, BUILD_LIMIT)?;
         Ok(dir.join(if self == Build::Dev { "debug" } else { self.profile() }))
     }

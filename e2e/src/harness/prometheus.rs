@@ -29,6 +29,7 @@ impl Prometheus {
         let mut command = Command::new("prometheus");
         command.arg("--config.file").arg(config).arg("--storage.tsdb.path").arg(dir.join("data"));
         command.arg(format!("--web.listen-address=127.0.0.1:{}", port.number()));
+
         let log = dir.join("log");
         let mut process = Process::spawn("prometheus", &mut command, &log)?;
         process::wait_for_slowly("Prometheus to be ready", LIMIT, || {

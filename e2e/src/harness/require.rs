@@ -52,11 +52,13 @@ pub fn python() -> Result<()> {
     if numbers(&output) < vec![3, 11] {
         bail!("python3 is too old, install {hint}: {output}");
     }
+
     // Debian's `venv` cannot create an environment without the package python3-venv.
     let probe = &["-c", "import venv, ensurepip"];
     if version("python3", probe, hint).is_err() {
         install(&["python3-venv"])?;
     }
+
     version("python3", probe, hint).map(drop)
 }
 
@@ -166,6 +168,7 @@ pub fn rust_component(component: &str, subcommand: &str) -> Result<()> {
     {
         return Ok(());
     }
+
     let mut rustup = Command::new("rustup");
     rustup.args(["component", "add", component]);
     process::run("rustup", &mut rustup, Duration::from_secs(600))

@@ -59,6 +59,7 @@ impl Step {
             let found = stdout.lines().count();
             ensure!(found == lines, "{found} lines instead of {lines}:\n{stdout}");
         }
+
         if let Some(values) = &expected.json {
             let documents = serde_json::Deserializer::from_str(stdout).into_iter::<Value>();
             let documents: Value = documents

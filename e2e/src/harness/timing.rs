@@ -34,6 +34,7 @@ fn render(readings: &[Reading]) -> String {
             None => rows.push(reading),
         }
     }
+
     let mut table = "| what | measured | target | reached |\n|---|---|---|---|\n".to_owned();
     for Reading { what, took, target } in rows {
         let reached = if took <= target { "yes" } else { "no" };

@@ -47,6 +47,7 @@ impl Wan {
             ))?;
             sites.push(Site { network, address });
         }
+
         Ok(Wan { sites, forwarding: Forwarding::start(devices, line) })
     }
 

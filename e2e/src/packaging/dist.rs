@@ -51,10 +51,12 @@ pub fn write(context: &Context, dir: &Path) -> Result<Release> {
     };
     image::write(context, &image::with_tag(&release.tag), &release.image)?;
     write_tarball(context, &release.tarball)?;
+
     let mut checksums = String::new();
     for file in [&release.tarball, &release.image, &release.chart] {
         checksums += &format!("{}  {}\n", sha256(&read(file)?), file_name(file)?);
     }
+
     write_file(&dir.join(CHECKSUMS), checksums.as_bytes())?;
     Ok(release)
 }
@@ -96,12 +98,14 @@ fn add_directory(archive: &mut Archive, dir: &Path, name_in_archive: &str) -> Re
     let entries = fs::read_dir(dir).with_context(|| format!("cannot list {}", dir.display()))?;
     let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<Result<Vec<PathBuf>>>()?;
     paths.sort();
+
     for path in paths {
         let name = file_name(&path)?;
         // The patterns of the chart's `.helmignore`.
         if name.starts_with('.') || [".orig", ".tgz", "~"].iter().any(|suffix| name.ends_with(suffix)) {
             continue;
         }
+
         let name = format!("{name_in_archive}/{name}");
         if path.is_dir() {
             add_directory(archive, &path, &name)?

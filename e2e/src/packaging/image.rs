@@ -64,6 +64,7 @@ pub fn write_with(context: &Context, built: &[PathBuf], reference: &str, to: &Pa
         programs: &programs,
         libraries: &libraries(&programs)?,
     };
+
     let written = image.write(to)?;
     ensure!(
         context.build() != Build::Release || written.compressed_bytes <= COMPRESSED_BYTES_MAX,

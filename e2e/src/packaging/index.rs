@@ -56,6 +56,7 @@ pub fn merge(archives: &[PathBuf], reference: Option<String>, to: &Path) -> Resu
             to.canonicalize().ok().is_none_or(|to| path.canonicalize().ok() != Some(to)),
             "{file} is both an input and the output: choose another --output"
         );
+
         let found = read(path).with_context(|| {
             format!("cannot merge {file} (use an archive that `image` or `cargo dist` wrote, and copy it again if it is damaged)")
         })?;
@@ -128,10 +129,12 @@ fn read(path: &Path) -> Result<Vec<PlatformImage>> {
         ensure!(bytes.len() as u64 <= ARCHIVE_BYTES_MAX, "it is larger than 1 GiB");
         Ok(bytes)
     };
+
     let mut bytes = bounded(&mut fs::File::open(path)?)?;
     if bytes.starts_with(&[0x1f, 0x8b]) {
         bytes = bounded(&mut flate2::read::MultiGzDecoder::new(&bytes[..]))?;
     }
+
     let mut files = Files(BTreeMap::new());
     for entry in tar::Archive::new(&bytes[..]).entries()? {
         // The library's message quotes the file's bytes.
@@ -141,6 +144,7 @@ fn read(path: &Path) -> Result<Vec<PlatformImage>> {
             files.0.insert(name, bounded(&mut entry)?);
         }
     }
+
     let index =
         files.0.get("index.json").context("it has no index.json, so it is not a complete OCI archive")?;
     let images = files.images(&serde_json::from_slice(index).context("index.json is not JSON")?, None, 1)?;
@@ -180,6 +184,7 @@ impl Files {
             let (digest, bytes) = self.blob(part)?;
             blobs.insert(digest.to_owned(), bytes.to_vec());
         }
+
         let labels = &config["config"]["Labels"];
         ensure!(labels["org.opencontainers.image.title"] == "Ottla", "its image is not Ottla's");
         let version =
@@ -189,12 +194,14 @@ impl Files {
             field("os").zip(field("architecture")).context("its image names no platform")?;
         let mut platform = json!({"os": os, "architecture": architecture});
         let mut name = format!("{os}/{architecture}");
+
         // v8 is the default of arm64.
         if let Some(variant) = field("variant").filter(|variant| (architecture, *variant) != ("arm64", "v8"))
         {
             platform["variant"] = variant.into();
             name += &format!("/{variant}");
         }
+
         Ok(PlatformImage {
             platform: name,
             descriptor: json!({
@@ -233,6 +240,7 @@ mod tests {
         let program = dir.join("ottla");
         let to = dir.join(format!("{architecture}-{version}.tar"));
         fs::write(&program, architecture).unwrap();
+
         let image = Image {
             reference: "example.com/ottla:1",
             entrypoint: &["ottla"],
@@ -267,6 +275,7 @@ mod tests {
         let good = fs::read(archive(dir.path(), "arm64", "1")).unwrap();
         let mut flipped = good.clone();
         flipped[530] ^= 1;
+
         for (bytes, expected) in [
             (fs::read(&amd).unwrap(), "both have an image for linux/amd64"),
             (fs::read(archive(dir.path(), "arm64", "2")).unwrap(), "has version 2"),
@@ -280,6 +289,7 @@ mod tests {
             let error = format!("{:#}", merge(&[amd.clone(), bad], None, &to).unwrap_err());
             assert!(error.contains(expected) && error.contains("bad.tar"), "{error}");
         }
+
         let inputs = [amd];
         assert!(merge(&inputs, None, &inputs[0]).unwrap_err().to_string().contains("another --output"));
         assert!(

@@ -38,6 +38,7 @@ pub fn programs(context: &Context) -> Result<Vec<PathBuf>> {
         };
         run("git clone", Command::new("git").args(["clone", "--no-checkout"]).arg(context.root()).arg("."))?;
         run("git checkout", Command::new("git").args(["checkout", COMMIT])).context(HISTORY_NEEDED)?;
+
         // With an explicit target, the flags do not apply to build scripts and procedural macros.
         let target = format!("{}-unknown-linux-gnu", std::env::consts::ARCH);
         let mut cargo = context.cargo(&["build", "--locked", "--target", &target, "--target-dir", "target"]);

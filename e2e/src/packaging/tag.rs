@@ -49,9 +49,11 @@ fn list(root: &Path, relative: &Path, listing: &mut String) -> Result<()> {
         *listing += &format!("{} {}\n", file_hash(&path)?, relative.display());
         return Ok(());
     }
+
     let entries = fs::read_dir(&path).with_context(|| format!("cannot list {}", path.display()))?;
     let mut names = entries.map(|entry| Ok(entry?.file_name().into())).collect::<Result<Vec<PathBuf>>>()?;
     names.sort();
+
     for name in names {
         let text = name.to_string_lossy();
         if !text.starts_with('.') && !text.ends_with('~') && text != "target" {

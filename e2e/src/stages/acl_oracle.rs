@@ -81,6 +81,7 @@ fn matrix(context: &Context, mut requests: Vec<Request>, users: &[&str]) -> Vec<
             request.versions = request.versions.pop().into_iter().collect();
         }
     }
+
     // Apache Kafka serves more APIs than the matrix has.
     if context.broker_kind() == Kind::Ottla {
         requests.extend(["broker", "controller"].map(|listener| Request {

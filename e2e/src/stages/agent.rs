@@ -38,6 +38,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     context.cli()?;
     context.broker()?;
     context.agent()?;
+
     let mut checks = Checks::new();
     lifecycle(context, &mut checks)?;
     checks.check("an interrupted format is completed", format_again(context));
@@ -45,6 +46,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check("a broker waits for its rack, and the volume remembers it", waits_for_rack(context));
     checks.check("a volume that is lost under a running pod is not formatted again", loses_volume(context));
     checks.check("pre-stop does not wait for an unresponsive or absent agent", pre_stop_alone(context));
+
     for refusal in REFUSALS {
         checks.check(format_args!("refused: {}", refusal.what), refuse(context, refusal));
     }
@@ -75,6 +77,7 @@ impl Pod {
         for dir in ["volume", "run"] {
             std::fs::create_dir(pod.dir.join(dir))?;
         }
+
         std::fs::write(pod.termination_log(), "")?;
         Certificates::issue()?.write(&pod.dir.join("certificates"))?;
         pod.annotate("node-spec", &json!({}))?;
@@ -285,6 +288,7 @@ fn metrics(pod: &Pod) -> Result<()> {
         .filter_map(|line| line.split_once(' '))
         .filter_map(|(name, value)| Some((name, value.parse().ok()?)))
         .collect();
+
     let value = |name: &str| series.get(name).copied().with_context(|| format!("no {name} in {page}"));
     ensure!(value("ottla_agent_up")? == 1.0 && value("ottla_agent_broker_ready")? == 1.0, "{page}");
     let bytes = |what: &str| value(&format!(r#"ottla_agent_volume_{what}_bytes{{volume="data"}}"#));
@@ -312,11 +316,13 @@ fn changes(context: &Context) -> Result<()> {
     let pod = Pod::new(context)?;
     pod.start_agent(context)?;
     pod.annotate("node-spec", &json!({"config": {"num.partitions": "7"}}))?;
+
     let agent = pod.start_agent(context)?;
     ensure!(
         std::fs::read_to_string(pod.properties())?.contains("\nnum.partitions=7\n"),
         "server.properties was not updated"
     );
+
     let log = std::fs::read_to_string(agent.log())?;
     ensure!(
         log.contains("WARN") && log.contains("the configuration has changed"),
@@ -355,6 +361,7 @@ fn loses_volume(context: &Context) -> Result<()> {
     let pod = Pod::new(context)?;
     pod.start_agent(context)?;
     std::fs::remove_dir_all(pod.data())?;
+
     let refused = process::run("ottla-agent", &mut pod.agent(context)?, LIMIT)?;
     ensure!(
         refused.status.code() == Some(21),
@@ -376,10 +383,12 @@ fn pre_stop_alone(context: &Context) -> Result<()> {
         Ok(())
     };
     check("the agent does not respond: ")?;
+
     let unresponsive = TcpListener::bind(("127.0.0.1", pod.agent.number()))?;
     check("the agent does not respond: ")?;
     // Each request has its own connection, which is still in the accept queue.
     unresponsive.set_nonblocking(true)?;
+
     let requests = unresponsive.incoming().map_while(Result::ok).count();
     ensure!(requests == 1, "pre-stop sent {requests} requests to an unresponsive agent, expected 1");
     Ok(())
@@ -487,9 +496,11 @@ fn refuse(context: &Context, refusal: &RefusalCase) -> Result<()> {
     let text = refused.stderr.trim_end();
     ensure!(code == Some(refusal.code), "the process exited with {}: {text}", refused.status);
     ensure!(text.lines().count() == 1, "expected one line, got: {text}");
+
     for part in refusal.says {
         ensure!(text.contains(part), "the output lacks '{part}': {text}");
     }
+
     let message = std::fs::read_to_string(pod.termination_log())?;
     ensure!(text == format!("ottla-agent: {message}"), "the termination message is '{message}'");
     ensure!(!pod.properties().exists(), "the agent wrote a configuration");
@@ -516,6 +527,7 @@ fn files(dir: &Path) -> Result<BTreeMap<PathBuf, (SystemTime, Vec<u8>)>> {
     if !dir.exists() {
         return Ok(found);
     }
+
     found.insert(dir.to_owned(), (modified(dir)?, Vec::new()));
     for entry in std::fs::read_dir(dir)? {
         let path = entry?.path();

@@ -51,6 +51,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let file = context.root().join(RULES);
     let mut checks = Checks::new();
     checks.check("promtool accepts the rules", promtool("check", &file));
+
     let groups: Value = serde_yaml::from_str(&fs::read_to_string(&file)?)?;
     let groups = groups["groups"].as_array().context("the rules file has no groups")?;
     let mut cases = cases(context)?;
@@ -68,6 +69,7 @@ pub fn run(context: &Context) -> Result<Tally> {
                 format_args!("{name} fires only when it should"),
                 test(context, rule, &needed, &cases),
             );
+
             let url = &rule["annotations"]["runbook_url"];
             let expected = format!("{RUNBOOK}#{}", name.to_lowercase());
             checks.that(
@@ -79,6 +81,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             );
         }
     }
+
     checks.that("every case has an alert", cases.is_empty(), format_args!("{:?}", cases.keys()));
     checks.that("every runbook entry has an alert", entries.is_empty(), format_args!("{entries:?}"));
     Ok(checks.tally())
@@ -93,6 +96,7 @@ fn test(context: &Context, rule: &Value, rules: &[&Value], cases: &[Case]) -> Re
         let is_present = firing.iter().any(|labels| labels.contains(&format!("{label}=")));
         ensure!(is_present, "its description uses the label {label}, which the alert does not have");
     }
+
     let test = |case: &Case| {
         let alerts = r#"ALERTS{alertstate="firing"}"#;
         let (query, samples) = match &case.fires {
@@ -102,6 +106,7 @@ fn test(context: &Context, rule: &Value, rules: &[&Value], cases: &[Case]) -> Re
             ),
             None => (format!("max_over_time({alerts}[1d])"), json!([])),
         };
+
         let series = case.series.iter().map(|(series, values)| json!({"series": series, "values": values}));
         json!({
             "name": case.name,
@@ -110,6 +115,7 @@ fn test(context: &Context, rule: &Value, rules: &[&Value], cases: &[Case]) -> Re
             "promql_expr_test": [{"expr": query, "eval_time": case.at, "exp_samples": samples}],
         })
     };
+
     let dir = context.scratch("alert")?;
     fs::write(dir.join("rules.json"), json!({"groups": [{"name": "test", "rules": rules}]}).to_string())?;
     let tests: Vec<Value> = cases.iter().map(test).collect();

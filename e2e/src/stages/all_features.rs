@@ -75,6 +75,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             lab,
             Kafka::fetch("connect-jars", &context.root().join("e2e/connect/pom.xml"))?.directory(),
         )?;
+
         let minio = start_minio(lab)?;
         let shell = Shell::new(lab, context.root())?;
         let mut scenario = Scenario {
@@ -85,6 +86,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             early_orders: Vec::new(),
             saved: BTreeMap::new(),
         };
+
         for (name, step) in STEPS {
             let started = Instant::now();
             step(&mut scenario).context(*name).with_context(|| links::describe(lab))?;
@@ -169,6 +171,7 @@ fn created(scenario: &mut Scenario) -> Result<()> {
         ("$ENDPOINT", &format!("\"http://{}\"", scenario.minio.address())),
         ("$PLUGIN", &format!("\"{}\"", images::PLUGIN)),
     ];
+
     let manifest = fs::read_to_string(lab.context.root().join("e2e/all-features/resources.yaml"))?;
     lab.apply(&variables.iter().fold(manifest, |text, (name, value)| text.replace(name, value)))?;
     scenario.wait_all_ready()?;
@@ -248,21 +251,25 @@ fn linked_back(scenario: &mut Scenario) -> Result<()> {
     let lab = scenario.lab;
     let mut reverse = Command::new(scenario.lab.context.cli()?);
     reverse.args(["mirror", "reverse", "-f", "-", "--name", "back"]);
+
     let link = process::input(&lab.get(LINK)?.to_string())?;
     lab.apply(
         &process::run_with_input("ottla", &mut reverse, link, LIMIT)?.success("mirror reverse")?.stdout,
     )?;
+
     let topics = [ORDERS, INVOICES, TICKS];
     let recopy = eventually("the link to list the diverged topics", || {
         let recopy = lab.get(LINK_BACK)?["status"]["recopy"].take();
         ensure!(topics.iter().all(|topic| recopy["topics"][topic].as_u64() > Some(0)), "it lists {recopy}");
         Ok(recopy)
     })?;
+
     let dir = lab.context.scratch("saved")?;
     as_user(lab, MAIN, &["mirror", "save", "back", "--dir", &dir.display().to_string()], "")?;
     for topic in topics {
         scenario.saved.insert(topic, fs::read_to_string(dir.join(format!("{topic}.jsonl")))?);
     }
+
     as_user(
         lab,
         STANDBY,
@@ -299,6 +306,7 @@ fn restored(scenario: &mut Scenario) -> Result<()> {
     spec["restore"] = json!({"point": next_point(lab, CLUSTER)?});
     apply(lab, "KafkaCluster", "drill", &spec)?;
     lab.wait_ready("kafkacluster/drill")?;
+
     for topic in [ORDERS, INVOICES, TICKS, "_schemas"] {
         let original = records(lab, MAIN, topic)?;
         let restored = records(lab, "drill", topic)?;

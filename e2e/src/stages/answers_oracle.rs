@@ -138,11 +138,13 @@ fn compare(
             request.name
         );
     }
+
     let lines: Vec<String> = requests.iter().map(serde_json::to_string).collect::<Result<_, _>>()?;
     let mut java = context.kafka()?.program("AnswersOracle", &context.root().join("e2e/oracle/answers"))?;
     for addresses in brokers {
         java.arg(serde_json::to_string(&addresses)?);
     }
+
     let output =
         process::run_with_input("AnswersOracle", &mut java, process::input(&lines.join("\n"))?, LIMIT)?;
     Ok(verdicts(&output.success("AnswersOracle")?.stdout))

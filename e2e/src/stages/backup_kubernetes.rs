@@ -135,6 +135,7 @@ fn drill(shop: &Lab, minio: &Minio) -> Result<()> {
     let point = next_point(shop, MAIN)?;
     shop.ottla("main", &["topics", "delete", "deleted", "--yes"], "")?;
     apply(shop, "KafkaCluster", "drill", &cluster(minio, 1, json!({"point": point, "topics": ["deleted"]})))?;
+
     let spec = json!({"source": {"cluster": "drill"}, "target": {"cluster": "main"}, "mode": "OffsetPreserving", "topics": {"include": ["deleted"]}});
     apply(shop, "KafkaMirrorLink", "undelete", &spec)?;
     apply(shop, "KafkaConnect", "sinks", &json!({"cluster": "drill"}))?;
@@ -147,6 +148,7 @@ fn drill(shop: &Lab, minio: &Minio) -> Result<()> {
     patch(shop, link, &json!({"state": "Promoted", "writersStopped": true}))?;
     shop.wait(link, "condition=Promoted")?;
     ensure!(shop.consume("main", "deleted")? == records(0..100), "the topic has other records");
+
     shop.wait_reason(MAIN, "RemoteStorageReady", "AsWanted")
 }
 
@@ -214,10 +216,12 @@ fn owners(rescue: &Lab, other: &Lab, old_password: &str) -> Result<()> {
     ] {
         wait(other, resource, reason)?;
     }
+
     apply_all(rescue, ("rescue", "second"), &[RELEASED, SURVIVOR])?;
     wait(rescue, RELEASED, "TopicExists")?;
     wait(rescue, SURVIVOR, "UserExists")?;
     ensure!(secret(rescue, "app", "password")? != old_password, "the password is the same");
+
     logs_in(rescue, "app")?;
     let configs = rescue.ottla("second", &["configs", "describe", "topic", "notes", "--all"], "")?.stdout;
     ensure!(configs.contains("3600000000"), "the original's retention is lost: {configs}");
@@ -233,6 +237,7 @@ fn late_takeover(rescue: &Lab, team: &Lab, minio: &Minio) -> Result<()> {
     shop.wait_reason(MAIN, "Restored", "RestoreDrill")?;
     wait(team, SURVIVOR, "Ready")?;
     ensure!(secret(team, "team.survivor", "password")? == password, "the password has changed");
+
     logs_in(team, "team.survivor")?;
     patch(shop, MAIN, &json!({"restore": {"takeOver": true}}))?;
     shop.wait_reason(MAIN, "Restored", "RestoreComplete")?;

@@ -23,6 +23,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     {
         return Ok(checks.tally());
     }
+
     let of_tests = build(context, &["test", "--workspace", "--no-run"])?;
     let aliases = std::fs::read_to_string(context.root().join(".cargo/config.toml"))?;
     let programs = names.iter().flat_map(|name| ["--bin", name]).collect();

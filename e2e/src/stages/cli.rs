@@ -28,12 +28,14 @@ pub fn run(context: &Context) -> Result<Tally> {
         let result = run_step(context, &broker.bootstrap(), &broker.volume().log_dir(), step);
         checks.check(&step.name, result);
     }
+
     for (name, signal) in [("sigint", Signal::INT), ("sigterm", Signal::TERM), ("sighup", Signal::HUP)] {
         checks.check(
             format_args!("groups: a consumer that gets {name} commits and leaves"),
             leaves_group(context, &broker, name, signal),
         );
     }
+
     checks.check("the broker's log", broker.stop(&[]).map(drop));
     special(context, &mut checks)?;
     let dir = context.scratch("cli-cluster")?;
@@ -52,6 +54,7 @@ fn special(context: &Context, checks: &mut Checks) -> Result<()> {
     for step in &Step::read(&context.root().join("e2e/cli/special.yaml"))? {
         checks.check(&step.name, run_step(context, &broker.bootstrap(), &dir, step));
     }
+
     let is_named = broker.log()?.contains(&format!("{KEY} is 3"));
     checks.check(
         "no coordinator: the broker's log names the setting",
@@ -70,6 +73,7 @@ fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Resul
             checks.check(&step.name, run_step(context, &bootstrap, dir, step));
         }
     };
+
     let unhealthy = |option: &str, exit: i32| {
         process::wait_for(&format!("exit code {exit} of {option}"), LIMIT, || {
             let mut ottla = Command::new(context.cli()?);
@@ -77,17 +81,20 @@ fn cluster(context: &Context, up: &Up, dir: &Path, checks: &mut Checks) -> Resul
             Ok((process::run(option, &mut ottla, LIMIT)?.status.code() == Some(exit)).then_some(()))
         })
     };
+
     // In the format of Kafka's tool.
     let plan =
         r#"{"version":1,"partitions":[{"topic":"waiting","partition":0,"replicas":[2],"log_dirs":["any"]}]}"#;
     std::fs::write(dir.join("waiting.json"), plan)?;
     run_steps("three brokers");
+
     let last = Pid::from_raw(up.text("/nodes/2/pid")?.parse()?).context("no process")?;
     kill_process(last, Signal::STOP)?;
     let unavailable = unhealthy("--unavailable", 3);
     if unavailable.is_ok() {
         run_steps("one stopped");
     }
+
     kill_process(last, Signal::CONT)?;
     unavailable?;
     unhealthy("--unhealthy", 0)?;
@@ -128,18 +135,22 @@ fn leaves_group(context: &Context, broker: &Broker, group: &str, signal: Signal)
         command.args(arguments).env("OTTLA_BOOTSTRAP", &bootstrap);
         Ok(command)
     };
+
     let log = context.scratch("leaves")?.join("log");
     let input = log.with_file_name("input");
     std::fs::write(&input, "one\ntwo\n")?;
+
     let mut produce = ottla(&["produce", group, "--partition", "0"])?;
     process::run_with_input("produce", &mut produce, File::open(&input)?.into(), LIMIT)?
         .success("produce")?;
+
     let consume = ["consume", group, "--from-beginning", "--group", group];
     let mut member = Process::spawn("consume", &mut ottla(&consume)?, &log)?;
     process::wait_for("the records", LIMIT, || {
         Ok(std::fs::read_to_string(&log)?.contains("two").then_some(()))
     })?;
     member.signal(signal)?;
+
     let status = member.wait(LIMIT)?;
     ensure!(status.success(), "the process exited with {status}: {}", std::fs::read_to_string(&log)?);
     let described = process::run("groups", &mut ottla(&["groups", "describe", group, "-o", "json"])?, LIMIT)?

@@ -44,6 +44,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         ("group.consumer.min.heartbeat.interval.ms", "200"),
         ("group.consumer.heartbeat.interval.ms", "200"),
     ];
+
     let broker = Broker::start(context, context.broker_kind(), &settings)?;
     let connection = [("bootstrap.servers", broker.bootstrap())];
     for (name, driver) in &CLIENTS {
@@ -56,6 +57,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             checks.check(format_args!("{name}: batches keep their codec and producer id"), stored);
         }
     }
+
     checks.check("kafka-clients: transactions commit, abort and fence", transactions(context, &broker));
     checks.check(
         "kafka-clients: a group migrates to the consumer protocol and back",
@@ -89,6 +91,7 @@ fn play(name: &str, driver: &mut Command, scenario: &Scenario, checks: &mut Chec
     for (step, result) in scenario.steps.iter().zip(&results) {
         checks.check(format_args!("{name}: {}", step.name), step.check(result));
     }
+
     ensure!(
         output.status.success() && results.len() == scenario.steps.len(),
         "the driver exited ({}) at \"{}\":\n{}",
@@ -158,6 +161,7 @@ fn check_batches(broker: &Broker, topic: &str, scenario: &Scenario) -> Result<()
             let is_idempotent = bytes[43] & 0x80 == 0;
             stored.extend((base_offset..batch::next_offset(bytes)).map(|_| (codec, is_idempotent)));
         }
+
         let expected: Vec<_> =
             records.iter().map(|record| (record.codec.id(), record.is_idempotent)).collect();
         ensure!(

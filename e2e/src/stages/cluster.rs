@@ -52,6 +52,7 @@ pub fn run_with_faults(
     let plan = Plan { kind, settings: &settings, voters, has_node_tls, disk_bytes: DISK_BYTES };
     let mut cluster = Cluster::start(context, &plan)?;
     cluster.create_topic(TOPIC, PARTITION_COUNT)?;
+
     let workload = Workload::start(context, &cluster.network, &cluster.bootstrap())?;
     workload.wait_for_progress()?;
     for (what, fault) in faults {
@@ -67,6 +68,7 @@ pub fn run_with_faults(
             took.as_secs_f64(),
             gap.as_secs_f64()
         );
+
         if !checks.check(what, outcome) {
             for member in &cluster.members {
                 println!("  log of node {}:\n{}", member.host.number, process::tail(&member.log()?, 30));
@@ -74,6 +76,7 @@ pub fn run_with_faults(
             return Ok(checks.tally());
         }
     }
+
     let (read, acknowledged) = match workload.finish() {
         Ok(acknowledged) => (Ok(()), acknowledged),
         Err(error) => (Err(error), Acknowledged::default()),
@@ -81,6 +84,7 @@ pub fn run_with_faults(
     if !checks.check("the consumer has read everything", read) {
         return Ok(checks.tally());
     }
+
     println!("  {} records were acknowledged", acknowledged.count());
     cluster.wait_until_in_sync()?;
     for member in &mut cluster.members {
@@ -90,6 +94,7 @@ pub fn run_with_faults(
             Kind::Kafka => member.kill()?,
         }
     }
+
     for partition in 0..PARTITION_COUNT {
         let logs = cluster.members.iter().map(|member| member.partition_log(TOPIC, partition));
         let logs = logs.collect::<Result<Vec<_>>>()?;

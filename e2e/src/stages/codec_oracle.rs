@@ -49,6 +49,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     for difference in report.differences.iter().take(SHOWN_MAX) {
         println!("  differs: {difference}");
     }
+
     let differing: BTreeSet<&str> =
         report.differences.iter().map(|line| line.split(':').next().unwrap_or_default()).collect();
     let mut checks = Checks::new();
@@ -117,6 +118,7 @@ fn failures(instances: &[&str], results: &Path) -> Result<Vec<String>> {
         results.len(),
         instances.len()
     );
+
     let bad = instances.iter().zip(results).filter(|(_, result)| *result != "ok");
     let describe = |(instance, result): (&&str, &str)| {
         let bytes = instance.split('\t').nth(2).unwrap_or_default();

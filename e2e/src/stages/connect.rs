@@ -41,6 +41,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let file = context.scratch("source")?.join("lines");
     let mut application = start(context, &testbed)?;
     testbed.call::<()>("feed-file", json!({"file": file}))?;
+
     let has_passed = checks.check("the connectors are created", create_connectors(&mut testbed, &file))
         && application.survives_kills(context, &mut testbed, &mut checks)
         && checks.check("every line is copied exactly once", check_copies(&mut testbed, &file))
@@ -68,6 +69,7 @@ fn start(context: &Context, testbed: &Testbed) -> Result<Application> {
         command.arg(file);
         instances.push(Instance::start(format!("Connect worker {address}"), command, dir.join("log"))?);
     }
+
     Ok(Application {
         instances,
         group: GROUP,
@@ -122,6 +124,7 @@ fn check_copies(testbed: &mut Testbed, file: &Path) -> Result<()> {
         })?;
         let copy: Vec<&str> = copy.iter().map(|record| record.value.as_str()).collect();
         same(&lines, &copy).with_context(|| format!("topic {connector}"))?;
+
         // A stored position before the end would repeat lines at the task's next start.
         let url = format!("http://{}/connectors/{connector}/offsets", WORKERS[0]);
         eventually("the stored position to be the end of the file", || {
@@ -131,6 +134,7 @@ fn check_copies(testbed: &mut Testbed, file: &Path) -> Result<()> {
             Ok(())
         })?;
     }
+
     println!("  {} lines were copied by each connector", lines.len());
     Ok(())
 }

@@ -53,6 +53,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         scenarios::installs(lab)?;
         let shop = Shop::prepare(lab)?;
         check(&shop, checks, ("a missing right is named, and no worker starts", missing_right));
+
         let is_running = check(&shop, checks, ("the example becomes ready and copies the table", example));
         for step in steps {
             if is_running {
@@ -162,9 +163,11 @@ fn states(shop: &Shop) -> Result<()> {
     };
     let port = shop.postgres.port.number().to_string();
     set("Running", "none")?;
+
     let invalid =
         shop.wait(CONNECTOR, "Stalled", &["database.port"]).and_then(|()| shop.ready_metric(Some("0")));
     set("Paused", &port)?;
+
     let paused = shop.wait(CONNECTOR, "Paused", &[]);
     set("Running", &port)?;
     invalid.and(paused).and(shop.wait_ready()).and_then(|()| shop.ready_metric(Some("1")))
@@ -181,10 +184,12 @@ fn upgraded_and_scaled(shop: &Shop) -> Result<()> {
     let workers = shop.running(WORKERS)?;
     let session = task_session(shop)?;
     upgrades::upgrade_operator(shop.lab)?;
+
     // A new generation shows that the new operator has reconciled the connector.
     shop.lab.kubectl(&["patch", CONNECTOR, "--type=merge", "--patch", r#"{"spec": {"adopt": true}}"#])?;
     shop.wait_ready()?;
     ensure!(task_session(shop)? == session, "the task has restarted");
+
     shop.postgres.while_changing(|| {
         [3, 2].into_iter().try_for_each(|count| {
             shop.lab.kubectl(&["scale", CONNECT, &format!("--replicas={count}")])?;

@@ -27,6 +27,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             Command::new("npm").current_dir(dir).args(["ci", "--ignore-scripts", "--no-audit", "--no-fund"]),
         )
     })?;
+
     let node = || {
         let mut node = Command::new("node");
         node.current_dir(context.root()).env("OTTLA_NODE", &packages);
@@ -46,12 +47,14 @@ pub fn run(context: &Context) -> Result<Tally> {
             finish(name, node().arg(packages.join("node_modules").join(program)).args(arguments)),
         );
     }
+
     let chromium = require::find("chromium").context("chromium is not on the PATH")?;
     let suites: &[&str] = if context.full() {
         &["pages", "records", "actions", "schemas", "logins", "awkward", "hardships", "tiered", "backup"]
     } else {
         &["pages", "records", "actions", "schemas"]
     };
+
     for suite in suites {
         let mut test = node();
         test.arg("--test-reporter=spec").arg(sources.join(format!("{suite}.test.js")));

@@ -80,12 +80,14 @@ fn deployed(lab: &Lab) -> Result<()> {
     {
         lab.wait_ready(resource)?;
     }
+
     let browser = Browser::at_pod(lab)?;
     browser.expect("topics", None, "/kind", "login")?;
     ensure!(
         text(&browser.call("open", "topics", None)?, "/message").contains("allowAnonymous"),
         "open is shown"
     );
+
     browser.log_in("guest")?;
     browser.expect("changes", None, "/operatorFailure/kind", "denied")?;
     browser.log_in("admin")?;
@@ -99,10 +101,12 @@ fn writable(lab: &Lab) -> Result<()> {
     lab.kubectl(&["create", "namespace", "gone"])?;
     lab.install(&[values, &format!("--set=watchNamespaces={{gone,{NAMESPACE}}}")])?;
     lab.kubectl(&["delete", "namespace", "gone"])?;
+
     let browser = Browser::at_pod(lab)?;
     let site = browser.call("main", "clusters", None)?;
     ensure!(site["unlistedNamespaces"]["gone"].is_string(), "the deleted namespace is not named: {site}");
     ensure!(browser.call("open", "topics", None)?["count"] == 0, "open is not shown");
+
     browser.log_in("admin")?;
     browser.expect("produce?topic=orders", Some(record()), "/offset", "0")?;
     browser.expect(
@@ -111,8 +115,10 @@ fn writable(lab: &Lab) -> Result<()> {
         "/kind",
         "conflict",
     )?;
+
     let created = browser.call("main", "create-topic", Some(json!({"name": "scratch"})))?;
     ensure!(created == json!({"warnings": []}), "{created}");
+
     // A resource that adopts a topic protects it at once.
     let spec = json!({"cluster": "main", "adopt": true});
     let topic = json!({"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "scratch"}, "spec": spec});
@@ -131,6 +137,7 @@ fn rolling_restart(lab: &Lab) -> Result<()> {
     let patch =
         json!([{"op": "add", "path": "/spec/pools/0/resources", "value": {"requests": {"memory": "200Mi"}}}]);
     lab.kubectl(&["patch", CLUSTER, "--type=json", "--patch", &patch.to_string()])?;
+
     let wait_for = |what: &str, holds: fn(&[&str]) -> bool| {
         process::wait_for_slowly(what, LIMIT * 2, || {
             let changes = browser.call("main", "changes", None)?;
@@ -139,11 +146,13 @@ fn rolling_restart(lab: &Lab) -> Result<()> {
             Ok(holds(&states).then(|| changes.clone()))
         })
     };
+
     let planned = wait_for("all nodes to wait for their restart", |states| states == ["waiting"; 3])?;
     ensure!(
         planned["operator"]["reason"] == "WaitingForApproval" && planned["nodes"][0]["reasons"] != json!([]),
         "{planned}"
     );
+
     lab.kubectl(&[
         "annotate",
         CLUSTER,
@@ -161,6 +170,7 @@ fn through_kubectl(lab: &Lab) -> Result<()> {
     browser.expect("records?topic=orders", Some(json!({})), "/records/0/value/text", "hello")?;
     browser.expect("topics", None, "/rows/0/owner/name", "orders")?;
     browser.expect("changes", None, "/nodes/2/pod", "main-nodes-2")?;
+
     let subjects = browser.call("main", "subjects", None)?;
     ensure!(subjects["count"] == 0, "{subjects}");
     let set_state = |state: &str| {
@@ -198,6 +208,7 @@ fn start<'a>(lab: &'a Lab, arguments: &[&str]) -> Result<(Process, Browser<'a>)>
     command
         .env("KUBECONFIG", lab.kubernetes.kubeconfig())
         .env("PATH", kubectl.parent().context("kubectl has no directory")?);
+
     let console = Process::spawn("ottla console", &mut command, &log)?;
     let printed: Value = process::wait_for_slowly("the console's URL", LIMIT, || {
         Ok(std::fs::read_to_string(&log)?.lines().find_map(|line| serde_json::from_str(line).ok()))

@@ -35,19 +35,23 @@ fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()
     if !check("the CRDs are accepted", api.install_crds(context)) {
         return Ok(());
     }
+
     let invalid = manifests(&context.root().join("e2e/invalid"))?;
     for (file, rejected) in invalid.iter().zip(api.rejects_all(&invalid)) {
         check(&format!("rejected: {}", name(file)), rejected);
     }
+
     let valid = manifests(&context.root().join("e2e/valid"))?;
     for file in valid.into_iter().chain(manifests(&context.root().join("examples"))?) {
         check(&format!("accepted: {}", name(&file)), api.accepts(&file));
     }
+
     check("defaults are filled in", api.defaults());
     check("config values are stored as the operator reads them", api.config_values(context));
     for change in CHANGES {
         check(&format!("a change: {}", change.patch), api.changes(change));
     }
+
     check("kubectl get shows the printer columns", api.columns());
     Ok(())
 }
@@ -305,6 +309,7 @@ impl Api<'_> {
             let arguments = ["--dry-run=server", "-f", &file.to_string_lossy()];
             return self.0.apply_without_warning(&arguments).map(drop);
         }
+
         let expected = text.lines().next().and_then(|line| line.strip_prefix("# refused: "));
         let (field, words) =
             expected.and_then(|line| line.split_once(": ")).context("no '# refused: FIELD: WORDS'")?;
@@ -342,6 +347,7 @@ impl Api<'_> {
         // Server-side apply, which Argo CD and Flux use, has its own view of the schema.
         let file = context.root().join("e2e/valid/config-values.yaml").display().to_string();
         self.0.kubectl(&["apply", "--server-side", "-f", &file])?.success("kubectl apply --server-side")?;
+
         let topic = self.0.get(&["okt", "values"])?.context("no topic")?;
         let expected = json!({
             "cleanup.policy": ["compact", "delete"],
@@ -379,6 +385,7 @@ impl Api<'_> {
                 "lastTransitionTime": "2026-01-01T00:00:00Z"
             }]
         }}"#;
+
         let patch = ["patch", "okc/smallest", "--subresource=status", "--type=merge", "-p", status];
         self.0.kubectl(&patch)?.success("kubectl patch")?;
         for (arguments, expected) in [

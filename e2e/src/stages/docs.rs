@@ -26,6 +26,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let mut linked = BTreeSet::new();
     let own_kinds = own_kinds(&root)?;
+
     for file in &files {
         let bytes = std::fs::read(file).with_context(|| file.display().to_string())?;
         let text = String::from_utf8_lossy(&bytes);
@@ -36,6 +37,7 @@ pub fn run(context: &Context) -> Result<Tally> {
                 resolve(&root.join("README.md"), target).map(drop),
             );
         }
+
         // The tests run kubectl only against their own clusters.
         if !file.starts_with(root.join("e2e")) {
             let mut ambiguous = kinds::ambiguous_commands(&text, &own_kinds);
@@ -46,11 +48,13 @@ pub fn run(context: &Context) -> Result<Tally> {
                 checks.that(format_args!("{name}: {command}"), false, "add .ottla.dev to the kind");
             }
         }
+
         if is_markdown(file) || file.starts_with(root.join("examples")) {
             for line in regions::lines_without_region(&text) {
                 checks.that(format_args!("{name}:{line}"), false, "the S3 bucket has no region");
             }
         }
+
         if is_markdown(file) {
             for (example, block) in manifests::shown(&text) {
                 checks.check(
@@ -64,6 +68,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             }
         }
     }
+
     for page in files.iter().filter(|file| is_markdown(file) && file.starts_with(root.join(DOCS))) {
         checks.that(page.strip_prefix(&root)?.display(), linked.contains(page), "no other page links to it");
     }

@@ -101,11 +101,13 @@ pub fn run(context: &Context) -> Result<Tally> {
     let cluster = Cluster::start(context, &plan)?;
     let rotations: [&[i32]; 3] = [&[1, 2, 3], &[2, 3, 1], &[3, 1, 2]];
     create(&cluster, TOPIC, &rotations.repeat(2))?;
+
     let dir = context.scratch("writer")?;
     let mut command = client_script(context, &cluster)?;
     let writer = Process::spawn("writer", command.args(["write", TOPIC]).arg(&dir), &dir.join("log"))?;
     let mut lab = Lab { context, cluster, writer, dir };
     lab.wait_for_progress()?;
+
     let mut checks = Checks::new();
     for (what, step) in STEPS {
         if !checks.check(what, step(&mut lab)) {

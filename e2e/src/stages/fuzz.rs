@@ -55,6 +55,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let programs = build(context)?;
     let mut checks = Checks::new();
     let targets: Vec<&str> = TARGETS.into_iter().chain(context.full().then_some(CONVERSATIONS)).collect();
+
     // A fuzzer has one thread.
     for targets in targets.chunks(std::thread::available_parallelism()?.get()) {
         let fuzz = |target: &str| fuzz(context, &programs.join(target), target, seconds_each);
@@ -90,21 +91,25 @@ fn fuzz(context: &Context, program: &Path, target: &str, seconds: u64) -> Result
     let failures = dir.join("failures");
     std::fs::create_dir(&corpus)?;
     std::fs::create_dir(&failures)?;
+
     let mut fuzzer = Command::new(program);
     fuzzer.env("OTTLA_FUZZ_SEEDS", &corpus);
     fuzzer.arg(format!("-max_total_time={seconds}")).arg(format!("-max_len={INPUT_BYTES_MAX}"));
     fuzzer.args(["-len_control=0", "-timeout=60", "-rss_limit_mb=1024", "-print_final_stats=1"]);
     fuzzer.arg(format!("-artifact_prefix={}/", failures.display())).arg(&corpus);
+
     let output = process::run(target, &mut fuzzer, Duration::from_secs(seconds) + GRACE)?;
     let log = output.text();
     if !output.status.success() {
         bail!("{}\ninput: {}", process::tail(&log, 40), first_failure(&failures)?);
     }
+
     let counters = number_before(&log, "inline 8-bit counters").context("no counters")?;
     let executions = number_after(&log, "stat::number_of_executed_units:").context("no statistics")?;
     let covered =
         log.lines().rev().find_map(|line| number_after(line, "DONE   cov:")).context("no coverage")?;
     ensure!(counters >= COUNTERS_MIN && covered > 0, "{covered} of {counters} counters reached");
+
     Ok(format!("{executions} inputs, {covered} of {counters} counters reached"))
 }
 

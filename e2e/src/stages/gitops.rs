@@ -87,19 +87,23 @@ fn apply_twice(lab: &Lab, path: &str) -> Result<()> {
         let all = [&["-n", lab.namespace.as_str()], arguments, &["-f", path]].concat();
         Ok(lab.kubernetes.kubectl(&all)?.success(&format!("kubectl {}", arguments.join(" ")))?.stdout)
     };
+
     // A controller may write a status meanwhile, so a new resourceVersion counts only if the status is the same.
     let objects = || -> Result<Vec<Value>> {
         let mut list: Value = serde_json::from_str(&kubectl(&["get", "-o", "json"])?)?;
         Ok(serde_json::from_value(list["items"].take())?)
     };
+
     for mode in ["--server-side=false", "--server-side=true", "--server-side=false"] {
         kubectl(&["apply", mode])?;
         let before = objects()?;
         kubectl(&["diff", mode])?;
+
         let applied = kubectl(&["apply", mode])?;
         // kubectl always sends a list whose items have got defaults, although that changes nothing.
         let mut others = applied.lines().filter(|line| !line.starts_with("kafkacluster."));
         ensure!(!others.any(|line| line.ends_with(" configured")), "{mode}: {applied}");
+
         for (before, after) in before.iter().zip(&objects()?) {
             let is_same = |field: &str| before["metadata"][field] == after["metadata"][field];
             ensure!(

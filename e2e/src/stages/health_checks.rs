@@ -34,12 +34,15 @@ pub fn run(context: &Context) -> Result<Tally> {
             serde_json::from_slice(&fs::read(&path)?).with_context(|| name.to_string())?;
         covered.insert(format!("{expected} {}", object["kind"].as_str().unwrap_or_default()));
         checks.check(&name, expect(context, &object, expected));
+
         object["metadata"]["generation"] =
             (object["metadata"]["generation"].as_i64().unwrap_or(0) + 1).into();
         checks.check(format_args!("{name} with a newer spec"), expect(context, &object, "Progressing"));
+
         object["status"].take();
         checks.check(format_args!("{name} without a status"), expect(context, &object, "Progressing"));
     }
+
     for kind in ["KafkaCluster", "KafkaTopic", "KafkaUser", "KafkaMirrorLink"] {
         let suspended = ["KafkaCluster", "KafkaMirrorLink"].contains(&kind).then_some("Suspended");
         for health in ["Healthy", "Progressing", "Degraded"].into_iter().chain(suspended) {
@@ -47,6 +50,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             checks.that(&case, covered.contains(&case), "e2e/health has no such resource");
         }
     }
+
     outages(context, &mut checks)?;
     Ok(checks.tally())
 }
@@ -71,9 +75,11 @@ fn outages(context: &Context, checks: &mut Checks) -> Result<()> {
             condition["status"] = "False".into();
             condition["reason"] = reason.into();
         }
+
         if !has_been_ready {
             object["status"]["image"].take();
         }
+
         checks.check(
             format_args!("a cluster with {ready} and {available}"),
             expect(context, &object, expected),

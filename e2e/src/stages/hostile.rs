@@ -83,6 +83,7 @@ fn at_default_settings(context: &Context, checks: &mut Checks) -> Result<()> {
         let held = endless_fetches(&victim.broker);
         let opened = held.as_ref().map(drop).map_err(|error| anyhow::anyhow!("{error:#}"));
         checks.check(format_args!("{FETCHER_COUNT} connections send fetches that wait without end"), opened);
+
         victim.check(checks, "fetches that wait without end");
         drop(held);
         // Apache Kafka decompresses on its shared request threads, without a size limit.
@@ -133,6 +134,7 @@ impl Victim {
             timing::record(&format!("broker: slowest response after {what}"), slowest, SERVICE_TARGET);
         });
         checks.check(format_args!("alive after {what}"), served);
+
         // A JVM sizes its own heap, so the bound applies only to Ottla.
         if self.is_ours() {
             let bounded = self.broker.memory().and_then(|memory| {
@@ -175,10 +177,12 @@ fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
     let mut bomb = BatchBuilder::new().compression(codec, None);
     bomb.push(TimestampMs(1_000), Some(b"key"), Some(&vec![0; value_bytes]), &[]);
     bomb.push(EXPECTED, Some(b"key"), None, &[]);
+
     let bomb = bomb.build();
     // The broker must read the records of a compacted topic to validate their keys.
     let topic = format!("{TOPIC}-{}", codec.name());
     broker.create_topic(&topic, 1, &[("cleanup.policy", "compact")])?;
+
     let attack = || -> Result<()> {
         let mut probe = broker.probe()?;
         probe.produce(&topic, 0, &bomb)?;
@@ -186,6 +190,7 @@ fn decompression(broker: &Broker, codec: Compression) -> Result<()> {
         ensure!(found == 1, "found at offset {found}");
         Ok(())
     };
+
     std::thread::scope(|scope| {
         let attackers: Vec<_> = (0..ATTACKER_COUNT).map(|_| scope.spawn(attack)).collect();
         let mut slowest = Duration::ZERO;
@@ -211,6 +216,7 @@ fn malformed_frames(broker: &Broker) -> Result<()> {
         })
         .collect();
     ensure!(targets.len() < FRAMES, "{} targets", targets.len());
+
     let mut random = Random(0x9e37_79b9_7f4a_7c15);
     let mut connection = None;
     for index in 0..FRAMES {
@@ -242,6 +248,7 @@ fn malformed(random: &mut Random, key: i16, version: i16, round: usize) -> Vec<u
             random.bytes(count)
         }
     };
+
     let mut frame = probe::frame(key, version, 1, &body);
     if round.is_multiple_of(7) {
         // Flip a bit after the API key and version, where the header's client id and tagged fields are.
@@ -323,9 +330,11 @@ fn stop_reading(broker: &Broker) -> Result<()> {
         let offset = probe.produce(TOPIC, 0, &batch::batch(0, &[&value]))?;
         first.get_or_insert(offset);
     }
+
     let first = first.context("produced")?;
     let mut stream = connect(broker.address())?;
     stream.set_nonblocking(true)?;
+
     for correlation in 0..200 {
         let frame = probe::frame(1, 4, correlation, &probe::fetch_body(TOPIC, 0, first, UNREAD_BYTES));
         // Once the broker stops reading, the write would block: enough has been requested.
@@ -333,6 +342,7 @@ fn stop_reading(broker: &Broker) -> Result<()> {
             break;
         }
     }
+
     let local = stream.local_addr()?.port();
     let remote = broker.address().port();
     process::wait_for("the connection to be closed", Duration::from_secs(120), || {

@@ -30,15 +30,18 @@ pub fn from_tarball(context: &Context) -> Result<()> {
     let release = dist::write(context, &downloads)?;
     let mut sha256sum = Command::new("sha256sum");
     sha256sum.current_dir(&downloads).args(["--check", "--strict", dist::CHECKSUMS]);
+
     let verified = process::run("sha256sum", &mut sha256sum, LIMIT)?.success("sha256sum")?.stdout;
     let file_count = std::fs::read_dir(&downloads)?.count();
     ensure!(verified.lines().count() == file_count - 1, "not every file has a checksum:\n{verified}");
+
     chart_names_its_own_image(context, &release)?;
     process::unpack(&release.tarball, &installed)?;
     for name in crate::harness::scripts::link_names() {
         let link = installed.join(dist::tarball_directory()).join(&name);
         process::run(&name, Command::new(link).arg("--version"), LIMIT)?.success(&name)?;
     }
+
     use_programs(context, &installed.join(dist::tarball_directory()))
 }
 
@@ -64,6 +67,7 @@ fn from_clone(context: &Context) -> Result<()> {
     let mut git = Command::new("git");
     process::run("git clone", git.arg("clone").arg(context.root()).arg(&clone), LIMIT)?
         .success("git clone")?;
+
     let readme = std::fs::read_to_string(clone.join("README.md"))?;
     let line = readme.lines().find(|line| line.starts_with("cargo install "));
     let line = line.context("README.md has no line that starts with `cargo install`")?;
@@ -86,6 +90,7 @@ fn use_programs(context: &Context, bin: &Path) -> Result<()> {
         let example = process::run("ottla example", &mut ottla(&["example", name]), LIMIT)?;
         std::fs::write(home.join(file), example.success("ottla example")?.stdout)?;
     }
+
     for (arguments, cluster, topic) in [
         (&["up"][..], "quickstart", "greetings"),
         (&["up", "-f", "cluster.yaml"], "three", "orders"),

@@ -48,6 +48,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     let mut kinds = BTreeSet::from([context.broker_kind()]);
     kinds.extend(context.full().then_some(Kind::Kafka));
+
     for kind in kinds {
         let mut lab = Lab::start(context, kind)?;
         for (name, part) in STANDARD.iter().chain(FULL.iter().filter(|_| context.full())) {
@@ -57,6 +58,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         if kind == Kind::Ottla {
             lab.check("the log has no key and no HMAC", lab.find_no_secret());
         }
+
         checks.add(lab.tally());
         let stopped = if context.full() {
             tokens::survive_a_change_of_broker(lab)

@@ -133,6 +133,7 @@ fn link_copies(lab: &Lab, kdc: &Kdc) -> Result<()> {
         "keytab": {"name": "link", "key": "keytab"},
         "kdcs": [kdc.address().to_string()],
     });
+
     let source = json!({"bootstrapServers": "main-bootstrap.kafka.svc:9092", "authentication": login});
     let link = json!({
         "apiVersion": "ottla.dev/v1alpha1",

@@ -61,6 +61,7 @@ impl<'a> Site<'a> {
         let kdc = Kdc::start(context, REALM, Ipv4Addr::LOCALHOST.into())?;
         kdc.add_principal(SERVICE, &[])?;
         kdc.add_principal("mirror", &["-maxlife", "15s"])?;
+
         let mut volume = Volume::new(context, &[])?;
         volume.add_java_option(&kdc.java_option());
         let mut listeners = Listeners::reserve(&[("TICKETS", "SASL_PLAINTEXT")])?;
@@ -70,10 +71,12 @@ impl<'a> Site<'a> {
             "gssapi.sasl.jaas.config",
             jaas_entry(&kdc.keytab(&[SERVICE])?, &kdc.principal(SERVICE)),
         );
+
         // Otherwise a connection outlasts its ticket.
         let settings = [("connections.max.reauth.ms", "5000"), ("sasl.kerberos.service.name", "kafka")];
         listeners.configure(&volume, &settings)?;
         volume.format(context, Kind::Ottla)?.success("storage format")?;
+
         let source = volume.start(context, Kind::Kafka)?;
         let mut clients = Clients::start(context)?;
         clients.create(&source.bootstrap(), TOPIC, 2, json!({}))?;
@@ -171,11 +174,13 @@ data: {{keytab: '{for_link}'}}
         let address = up.text("/listeners/1/bootstrap")?;
         let produce = ["produce", TOPIC, "-b", &address, "--command-config", &file.display().to_string()];
         eventually("the promotion", || up.ottla(self.context, &produce, "moved\n"))?;
+
         let target = up.text("/bootstrap")?;
         let old = self.clients.read(&self.source.bootstrap(), TOPIC)?;
         let new = self.clients.read(&target, TOPIC)?;
         let is_complete = new.len() == old.len() + 1 && old.iter().all(|record| new.contains(record));
         ensure!(is_complete, "Ottla's {} records are not Kafka's {} and the new one", new.len(), old.len());
+
         let offset = self.clients.committed(&target, "billing", TOPIC)?;
         ensure!(offset == Some(3), "the group's offset is {offset:?}");
         Ok(())

@@ -229,11 +229,13 @@ impl Check<'_> {
         let node = self.0.node(&name);
         let before = self.exec("pod-1", &["read", "/data/journal"])?.lines().count();
         node.stop()?;
+
         let kubelet = SocketAddr::from((self.0.node_address(&name)?, 10250));
         ensure!(
             TcpStream::connect_timeout(&kubelet, CONNECT_LIMIT).is_err(),
             "the stopped node's kubelet still accepts connections"
         );
+
         let started = Instant::now();
         node.start()?;
         // Its Ready status may be stale, so wait until the pod has started again.
@@ -329,6 +331,7 @@ fn killed(context: &Context) -> Result<()> {
     let mut command = Command::new("/proc/self/exe");
     command.current_dir(context.root());
     command.args(["kubernetes", "up", "--nodes", "1", "--name", &name]);
+
     let mut up = Process::spawn("kubernetes up", &mut command, &log)?;
     let instance = process::wait_for("a half-booted Kubernetes", LIMIT, || {
         if let Some(status) = up.status()? {
@@ -338,10 +341,12 @@ fn killed(context: &Context) -> Result<()> {
         Ok(traces_of(&instance, &["process", "mount", "link", "namespace"]).is_ok().then_some(instance))
     })?;
     ensure!(!instance.ready().exists(), "the boot finished before the kill");
+
     let traces = traces_of(&instance, &["process", "link"])?;
     up.kill()?;
     process::wait_for("its removal", LIMIT, || Ok((!instance.dir().exists()).then_some(())))?;
     check_gone(&traces)?;
+
     let registry = Registry::lock()?;
     ensure!(registry.find(&name)?.is_none(), "the instance is still registered");
     kubernetes::shut_down(&instance)

@@ -94,17 +94,20 @@ pub fn run(context: &Context) -> Result<Tally> {
             checks.that(name, false, "is not in the table of docs/ARCHITECTURE.md");
             continue;
         };
+
         checks.that(
             format_args!("{name} is where the table says"),
             row.folder == krate.folder,
             format_args!("it is in {}, not in {}", krate.folder, row.folder),
         );
+
         let forbidden: Vec<&String> = krate.uses.difference(&row.may_use).collect();
         checks.that(
             format_args!("{name} uses only the crates of its row"),
             forbidden.is_empty(),
             format_args!("it also uses {forbidden:?}"),
         );
+
         if krate.folder == "broker" {
             let is_outside = |used: &&String| crates.get(*used).is_some_and(|used| used.folder != "broker");
             let outside: Vec<&String> = krate.uses.iter().filter(is_outside).collect();
@@ -115,9 +118,11 @@ pub fn run(context: &Context) -> Result<Tally> {
             );
         }
     }
+
     for name in rows.keys() {
         checks.that(format_args!("row {name}"), crates.contains_key(name), "there is no such crate");
     }
+
     checks.check("the table has no cycle", acyclic(&rows));
     checks.check("no folder of node uses one above it", node::check(&context.root().join("broker/node/src")));
     checks.check(
@@ -133,26 +138,31 @@ pub fn run(context: &Context) -> Result<Tally> {
         injected_bugs::check(&context.root().join("broker")),
     );
     checks.check("`cargo test` runs every test", unrun_tests::check(context));
+
     for (call, files) in DESTRUCTIVE_CALLS {
         checks.check(
             format_args!("the callers of {call}"),
             is_called_only_in(&context.root().join("operator"), call, files),
         );
     }
+
     for (name, krate) in &crates {
         checks.that(
             format_args!("{name} uses env's feature machine only if it is a program"),
             !krate.has_machine || MACHINE_USERS.contains(&name.as_str()),
             "it has env's feature machine",
         );
+
         if FRAME_USERS.contains(&name.as_str()) {
             continue;
         }
+
         let dir = context.root().join(&krate.folder).join(if krate.folder == *name { "" } else { name });
         let mut users = Vec::new();
         for part in ["src", "tests"].map(|part| dir.join(part)).iter().filter(|part| part.exists()) {
             users.extend(files_matching(part, &names_frame)?);
         }
+
         users.retain(|file| !file.ends_with(FRAME_TEST));
         checks.that(
             format_args!("{name} does not use wire::frame"),
@@ -197,6 +207,7 @@ fn crates(context: &Context) -> Result<BTreeMap<String, Crate>> {
                 .as_os_str()
                 .to_string_lossy()
                 .into_owned();
+
             let dependencies = package["dependencies"].as_array().context("no dependencies")?;
             let used = || dependencies.iter().filter(|dependency| dependency["kind"].as_str() != Some("dev"));
             let uses = used()
@@ -239,9 +250,11 @@ fn is_called_only_in(operator: &Path, call: &str, files: &[&str]) -> Result<()> 
         }
         found.extend(files_matching(&sources, &|text| text.contains(call))?);
     }
+
     found.sort();
     let files: Vec<String> = files.iter().map(|file| operator.join(file).display().to_string()).collect();
     ensure!(found == files, "it is in {found:?}");
+
     for file in files {
         let count = std::fs::read_to_string(&file)?.matches(call).count();
         ensure!(count == 1, "{file} has it {count} times");
@@ -286,6 +299,7 @@ fn names_after<'a>(text: &'a str, prefix: &str) -> Vec<&'a str> {
         });
         names.extend(words(&list[..end.unwrap_or(0)]));
     }
+
     names.retain(|name| !name.is_empty());
     names
 }

@@ -49,6 +49,7 @@ fn under_limit(context: &Context, limit_mib: u64, checks: &mut Checks) -> Result
         let peak_mib = peak_bytes as f64 / f64::from(1 << 20);
         let seconds = began.elapsed().as_secs();
         println!("  {limit_mib} MiB, {name}: peak of anonymous memory {peak_mib:.1} MiB ({seconds} s)");
+
         let survived = cgroup.oom_kills().and_then(|count| {
             ensure!(count == 0, "the kernel killed the broker for lack of memory");
             outcome

@@ -21,13 +21,16 @@ pub fn run(context: &Context) -> Result<Tally> {
     let to = target.bootstrap();
     let formats = formats::run(context, &mut clients, &from, &to);
     checks.check("MirrorMaker 2's classes read what a link writes", formats);
+
     let kills = context.by_depth(0, 3, 30);
     let once = exactly_once::run(context, &mut clients, (&from, &to), "once", kills);
     checks.check("exactlyOnce copies each committed record once", once);
+
     if kills > 0 {
         let once = exactly_once::run(context, &mut clients, (&to, &from), "once-to-kafka", kills);
         checks.check("exactlyOnce from Ottla to Apache Kafka", once);
     }
+
     kafka_source::run(context, &mut clients, &from, &to, &mut checks)?;
     Ok(checks.tally())
 }

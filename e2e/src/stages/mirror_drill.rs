@@ -37,6 +37,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let main = start_broker(context, Kind::Ottla, CLUSTER_ID)?;
     let standby = start_broker(context, Kind::Ottla, TARGET_CLUSTER_ID)?;
     [INPUT, OUTPUT].iter().try_for_each(|topic| main.create_topic(topic, PARTITION_COUNT, &[]))?;
+
     let a = &main.bootstrap();
     let b = &standby.bootstrap();
     let mut drill = Drill { context, clients: BTreeMap::new(), line_count: 0, lost_count: 0 };
@@ -154,6 +155,7 @@ impl Drill<'_> {
             self.feed_until_purge(source)?;
             worker.configure(&file)?;
         }
+
         wait_for_groups(&worker)?;
         application.stop(LIMIT)?;
         self.line_count += self.stop_feed(source)?;

@@ -24,6 +24,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         ("killed workers in mode OffsetPreserving", crashes::offset_preserving),
         ("killed workers in mode MirrorMaker2", crashes::mirror_maker2),
     ];
+
     let mut checks = Checks::new();
     for (name, scenario) in scenarios {
         let started = Instant::now();

@@ -84,6 +84,7 @@ fn run_moves(context: &Context, testbed: &mut Testbed, checks: &mut Checks) -> R
         levels[0].1.extend(OTHER_WAY_ROUND);
         levels.insert(1, (1, ONE_WAY_ROUND.to_vec()));
     }
+
     testbed.cluster.replace(&[KAFKA], Kind::Kafka, context)?;
     let mut queue = Queue::start(context, Some(&testbed.cluster.network))?;
     queue.bootstrap = testbed.cluster.bootstrap();
@@ -92,6 +93,7 @@ fn run_moves(context: &Context, testbed: &mut Testbed, checks: &mut Checks) -> R
         "the coordinator of a streams group",
         share_and_streams::streams_group(context, testbed, &mut queue),
     );
+
     drop(queue);
     let mut transactions = Transactions::new(testbed)?;
     let mut group = Group::join(testbed)?;
@@ -121,6 +123,7 @@ fn hand_over(
     if let Move::Kill { from, to } = step {
         placement::elect_with_successor(testbed, from, to)?;
     }
+
     let members = group.wait_until_stable(testbed)?;
     let open = transactions.begin(testbed)?;
     let coordinators = match step {
@@ -138,6 +141,7 @@ fn hand_over(
     transactions.check_open(testbed, &open, coordinators.transactions)?;
     transactions.end(testbed, &open)?;
     group.rebalance(testbed, &members)?;
+
     let found = placement::coordinators(testbed)?;
     ensure!(found == coordinators, "the coordinators have moved again, to {found:?}");
     if let Move::Kill { from, .. } = step {

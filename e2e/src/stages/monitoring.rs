@@ -184,26 +184,31 @@ fn healthy(lab: &Lab) -> Result<()> {
         &["groups", "reset-offsets", "workers", "--share", "--topic", "orders", "--to-earliest", "--execute"],
         "",
     )?;
+
     let prometheus = scrape::start(lab)?;
     produce(&shop)?;
     // The lag is complete although the group's coordinator leads only some of the partitions.
     prometheus.wait(r#"ottla:consumergroup_lag:sum{kafka_cluster="main", consumergroup="billing"} == 30"#)?;
     prometheus
         .wait(r#"sum(kafka_consumergroup_lag{kafka_cluster="main", consumergroup="billing"}) == 30"#)?;
+
     let dashboards = dashboards::read(lab)?;
     wait_for_none("data for every dashboard query and alert", || {
         // A mean request time needs recent requests.
         produce(&shop)?;
         Ok([dashboards::without_data(&prometheus, &dashboards)?, missing_inputs(lab, &prometheus)?].concat())
     })?;
+
     // An alert that is not even pending cannot fire, however long it must hold first.
     wait_for_none("no alert to be pending", || {
         Ok(prometheus.query("ALERTS")?.iter().map(|(labels, _)| labels.to_string()).collect())
     })?;
+
     let groups = prometheus.api("rules", &[])?;
     for rule in items(&groups["groups"]).iter().flat_map(|group| items(&group["rules"])) {
         ensure!(rule["health"] == "ok", "a rule was not evaluated: {rule}");
     }
+
     let fired = prometheus.query(r#"max_over_time(ALERTS{alertstate="firing"}[1h])"#)?;
     ensure!(fired.is_empty(), "alerts fired: {fired:?}");
     Ok(())
@@ -214,10 +219,12 @@ fn missing_inputs(lab: &Lab, prometheus: &Prometheus) -> Result<Vec<String>> {
     let mut cases = alerts::cases(lab.context)?;
     // Its series exists only after a failure, which another scenario causes.
     cases.remove(failed_volume::ALERT);
+
     // Theirs need a bucket, so the stages `tiered-kubernetes` and `backup` check them.
     cases.retain(|alert, _| {
         !["KafkaRemote", "KafkaBackup", "KafkaRestore"].iter().any(|it| alert.starts_with(it))
     });
+
     let firing = cases.values().flatten().filter(|case| case.fires.is_some());
     let selector = |series: &String| {
         let (name, labels) = series.trim_end_matches('}').split_once('{').unwrap_or((series, ""));
@@ -227,6 +234,7 @@ fn missing_inputs(lab: &Lab, prometheus: &Prometheus) -> Result<Vec<String>> {
         };
         format!("{name}{{{}}}", labels.split(", ").map(matcher).collect::<Vec<_>>().join(", "))
     };
+
     let mut missing = Vec::new();
     for selector in firing.flat_map(|case| case.series.keys()).map(selector).collect::<BTreeSet<_>>() {
         if prometheus.query(&selector)?.is_empty() {
@@ -243,6 +251,7 @@ fn crashed(lab: &Lab) -> Result<()> {
     prometheus.wait(
         r#"ALERTS{alertname="KafkaContainerRestarted", alertstate="firing", kafka_cluster="standby"}"#,
     )?;
+
     let alerts = prometheus.api("alerts", &[])?;
     let says = |alert: &Value| {
         text(alert, "/annotations/description").contains("pod shop/standby-nodes-0 crashed")

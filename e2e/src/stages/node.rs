@@ -92,6 +92,7 @@ fn refusals(context: &Context, checks: &mut Checks) -> Result<()> {
         if !ours && *what == UNKNOWN_KEY {
             continue;
         }
+
         let refused = refuse(context, says, *prepare);
         if let Ok(code) = refused {
             let known = *groups.entry(code).or_insert(group);
@@ -101,6 +102,7 @@ fn refusals(context: &Context, checks: &mut Checks) -> Result<()> {
                 format_args!("{code} is also that of '{known}'"),
             );
         }
+
         checks.check(format_args!("{what} is refused"), refused.map(drop));
     }
     Ok(())
@@ -113,6 +115,7 @@ fn refuse(context: &Context, says: &str, prepare: fn(&Volume) -> Result<Option<T
     let output = process::run("broker", &mut volume.command(context, kind)?, LIMIT)?;
     let code = output.status.code().context("the broker was killed by a signal")?;
     ensure!(code != 0, "the broker exited with code 0");
+
     if kind == Kind::Ottla {
         let lines: Vec<&str> = output.stderr.lines().filter(|line| !line.trim().is_empty()).collect();
         ensure!(lines.len() == 1, "not one line but {}:\n{}", lines.len(), output.stderr);
@@ -145,12 +148,15 @@ fn serves_and_stops(context: &Context, checks: &mut Checks) -> Result<()> {
     let kind = context.broker_kind();
     let volume = Volume::new(context, &[])?;
     let http = volume.http_address();
+
     // Apache Kafka treats the key as a plug-in setting and ignores it.
     volume.configure(&[("ottla.http.listener", &http.to_string())])?;
     volume.format(context, kind)?.success("format")?;
+
     let broker = volume.start(context, kind)?;
     broker.create_topic(TOPIC, 1, &[])?;
     broker.probe()?.produce(TOPIC, 0, &batch::batch(0, &[b"one"]))?;
+
     if kind == Kind::Ottla {
         checks.check("/healthz", get(http, "/healthz").map(drop));
         checks.check("/readyz", get(http, "/readyz").map(drop));
@@ -168,12 +174,14 @@ fn serves_and_stops(context: &Context, checks: &mut Checks) -> Result<()> {
             checks.that(format_args!("/metrics has {series}"), is_present, "the series is missing");
         }
     }
+
     let stopped = broker.stop(&[]);
     if let Ok((volume, _, took)) = &stopped {
         timing::record("broker: SIGTERM to exit", *took, STOP_TARGET);
         let marker = volume.log_dir().join(".kafka_cleanshutdown");
         checks.that("the broker writes its clean shutdown marker", marker.exists(), "there is none");
     }
+
     checks.check("the broker stops cleanly on SIGTERM", stopped.map(drop));
     Ok(())
 }
@@ -183,11 +191,13 @@ fn survives_kill(context: &Context) -> Result<()> {
     let kind = context.broker_kind();
     let broker = Broker::start(context, kind, &[])?;
     broker.create_topic(TOPIC, 1, &[])?;
+
     let mut probe = broker.probe()?;
     let mut offsets = Vec::new();
     for number in 0..200u32 {
         offsets.push(probe.produce(TOPIC, 0, &batch::batch(i64::from(number), &[&number.to_be_bytes()]))?);
     }
+
     let before = probe.fetch_all(TOPIC, 0, 0)?;
     let broker = broker.kill()?.start(context, kind).context("the restart after the kill failed")?;
     let mut probe = broker.probe()?;
@@ -196,6 +206,7 @@ fn survives_kill(context: &Context) -> Result<()> {
         if end < offsets.len() as i64 { Ok(None) } else { probe.fetch_all(TOPIC, 0, 0).map(Some) }
     })?;
     ensure!(before == after, "{} bytes before, {} after", before.len(), after.len());
+
     let next = probe.produce(TOPIC, 0, &batch::batch(0, &[b"next"]))?;
     ensure!(next == offsets.len() as i64, "the next record got offset {next}");
     broker.stop(&[])?;

@@ -25,6 +25,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let programs = context.cli()?.parent().context("ottla has no directory")?.to_owned();
     script.env("PATH", format!("{}:{}", programs.display(), std::env::var("PATH")?));
     script.env_remove("SOURCE_URL").env_remove("OPENSEARCH_URL").arg("--free-ports");
+
     let mut script = Part::start(context, "run.sh", script)?;
     let summary = process::wait_for_slowly("run.sh to print its summary", LIMIT * 5, || {
         ensure!(script.process.status()?.is_none(), "run.sh exited: {}", script.log());
@@ -36,12 +37,14 @@ pub fn run(context: &Context) -> Result<Tally> {
     };
     checks.check("run.sh leads to results", has_results(printed("counts")?, printed("documents")?));
     checks.check("the query in Flink SQL", flink(context, &dir, printed("brokers")?));
+
     let (status, _) = script.process.stop(Duration::from_secs(60))?;
     checks.that(
         "run.sh stops all its parts",
         status.success() && curl(printed("documents")?, &[]).is_err(),
         status,
     );
+
     kills::run(context, &dir, &mut checks)?;
     Ok(checks.tally())
 }
@@ -69,6 +72,7 @@ fn flink(context: &Context, dir: &Path, bootstrap: &str) -> Result<()> {
             .success("ottla")?
             .stdout)
     };
+
     let consume =
         |topic| records(&ottla(&["consume", topic, "--from-beginning", "--exit-at-end", "-o", "jsonl"])?);
     let by_user = || -> Result<BTreeMap<String, String>> {
@@ -76,15 +80,18 @@ fn flink(context: &Context, dir: &Path, bootstrap: &str) -> Result<()> {
         Ok(count_edits(&events, |edit| edit["user"].as_str().unwrap_or_default().to_owned()))
     };
     ottla(&["topics", "create", "wiki.edits-by-user", "--config", "cleanup.policy=compact"])?;
+
     let query = dir.join("query.sql");
     let sources = dir.join("flink");
     std::fs::write(
         &query,
         std::fs::read_to_string(sources.join("edits-by-user.sql"))?.replace("127.0.0.1:9092", bootstrap),
     )?;
+
     let mut java = Kafka::fetch("flink-jars", &sources.join("pom.xml"))?.program("RunSql", &sources)?;
     java.arg(query)
         .env("JAVA_TOOL_OPTIONS", format!("-Djava.io.tmpdir={}", context.scratch("flink")?.display()));
+
     let before = by_user()?;
     let flink = Part::start(context, "flink", java)?;
     let counted = eventually("Flink's counts", || {

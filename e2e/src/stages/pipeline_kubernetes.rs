@@ -86,17 +86,20 @@ fn with_local_java(lab: &Lab) -> Result<Value> {
     for dir in ["bin", "libs"] {
         std::fs::create_dir(home.join(dir))?;
     }
+
     std::fs::write(home.join("bin/connect-distributed.sh"), script)?;
     std::fs::copy(lab.context.cli()?, home.join("ottla"))?;
     for path in ["", "bin", "bin/connect-distributed.sh"] {
         std::fs::set_permissions(home.join(path), std::fs::Permissions::from_mode(0o755))?;
     }
+
     let mut paths =
         vec![("/opt/kafka".into(), home), ("/opt/kafka/libs".into(), jars.trim_end_matches("/*").into())];
     let configuration = std::fs::read_dir("/etc")?.flatten().map(|entry| entry.path());
     let system = configuration.filter(|path| path.to_string_lossy().starts_with("/etc/java"));
     let system = system.chain(["/usr", "/bin", "/lib", "/lib64"].map(std::path::PathBuf::from));
     paths.extend(system.filter(|path| path.is_dir()).map(|path| (path.clone(), path)));
+
     let (mounts, volumes): (Vec<Value>, Vec<Value>) = (paths.iter().enumerate())
         .map(|(index, (inside, outside))| {
             let name = format!("host-{index}");

@@ -19,6 +19,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             .filter(|file| file.extension().is_some_and(|it| it == "java"))
             .collect())
     };
+
     let finish =
         |name: &str, command: &mut Command| process::run(name, command, LIMIT)?.success(name).map(drop);
     let mut checks = Checks::new();
@@ -37,6 +38,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             .arg(context.scratch("classes")?);
         checks.check(format_args!("javac {}", dir.display()), finish("javac", javac.args(sources(dir)?)));
     }
+
     let mut checkstyle = checkstyle::command(context)?;
     checkstyle.args(sources(&example)?);
     checkstyle.args(
@@ -44,6 +46,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             .map(|it| context.root().join("e2e").join(it)),
     );
     checks.check("Checkstyle", finish("checkstyle", &mut checkstyle));
+
     let scripts =
         [example.join("run.sh"), context.root().join(".ci/run"), context.root().join(".ci/copy-sources")];
     checks.check("ShellCheck", finish("shellcheck", Command::new("shellcheck").args(scripts)));

@@ -21,6 +21,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     demo.args(["demo", "--records", &count.to_string()]);
     checks.check("the demo produces and consumes its records", round_trip(&mut demo, count));
     checks.check("`cargo demo` compiles no new package", packages(context));
+
     let manifest = std::fs::read_to_string(context.root().join("Cargo.toml"))?;
     let inherited = &overrides(&manifest, "dev") - &overrides(&manifest, "demo");
     checks.that(
@@ -45,6 +46,7 @@ fn packages(context: &Context) -> Result<()> {
     let mut tree =
         context.cargo(&["tree", "--edges", "no-dev", "--prefix", "none", "--package", "ottla-cli"]);
     tree.args(["--no-default-features", "--features", "broker", "--target", "x86_64-unknown-linux-gnu"]);
+
     let tree = process::run("cargo tree", &mut tree, LIMIT)?.success("cargo tree")?.stdout;
     let built: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
     let listed = std::fs::read_to_string(context.root().join(PACKAGES))?;

@@ -68,6 +68,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let started = Instant::now();
     let mut lab = Lab { fixture: Fixture::up(context)? };
     println!("  {:5.1} s  a cluster is ready", started.elapsed().as_secs_f64());
+
     for (name, scenario) in SCENARIOS {
         if *name == NEWER_POD_FIELD && !lacks_newer_pod_field(&lab) {
             println!("  not run, because it needs Kubernetes 1.31: {name}");
@@ -77,6 +78,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         checks.check(name, scenario(&mut lab));
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
     }
+
     // The Kubernetes client logs the API server's response to the unknown field.
     let expected = lacks_newer_pod_field(&lab).then_some("failed with status 500");
     checks.check("nothing unexpected in the operator's log", lab.fixture.check_log(expected.as_slice()));
@@ -200,11 +202,13 @@ fn objects(lab: &mut Lab) -> Result<()> {
         ("networkpolicy", "demo"),
         ("statefulset", "demo-nodes"),
     ];
+
     for (kind, name) in owned {
         let object = lab.object(kind, name)?;
         ensure!(object["metadata"]["ownerReferences"][0]["uid"] == uid, "{kind} {name} has another owner");
         ensure!(object["metadata"]["labels"]["ottla.dev/cluster"] == CLUSTER, "{kind} {name} has no label");
     }
+
     let cluster = lab.object("kafkacluster", CLUSTER)?;
     let claim = lab.object("persistentvolumeclaim", "data-demo-nodes-1")?;
     let annotations = &claim["metadata"]["annotations"];
@@ -214,6 +218,7 @@ fn objects(lab: &mut Lab) -> Result<()> {
     );
     ensure!(annotations["ottla.dev/formed"] == "true", "the PVC has the annotations {annotations}");
     ensure!(cluster["status"]["nodes"] == "1/1", "{}", cluster["status"]);
+
     let memory = lab.fixture.operator_memory()?.resident;
     println!(
         "  the operator's RSS, with the code of a release, is {:.1} MiB",
@@ -255,13 +260,16 @@ fn live_config(lab: &mut Lab) -> Result<()> {
     let uid = lab.pod_uid()?;
     lab.apply("  config: {log.retention.ms: 3600000}")?;
     lab.fixture.wait_cluster("Ready")?;
+
     let live = lab.fixture.broker_default("log.retention.ms")?;
     ensure!(live.as_deref() == Some("3600000"), "the brokers' default is {live:?}");
     ensure!(lab.pod_uid()? == uid, "the pod was restarted");
+
     lab.apply("")?;
     lab.fixture.wait_cluster("Ready")?;
     let live = lab.fixture.broker_default("log.retention.ms")?;
     ensure!(live.is_none(), "the brokers' default is still {live:?}");
+
     // The second event with the same reason must not repeat the message of the first.
     let events = lab.kubectl(&["get", "events", "-o", "jsonpath={.items[*].message}"])?;
     for value in ["3600000", "the value that the brokers started with"] {
@@ -278,14 +286,17 @@ fn rejected_config(lab: &mut Lab) -> Result<()> {
          log.roll.ms: x, log.flush.interval.ms: x, log.flush.interval.messages: x, message.max.bytes: x, \
          log.index.interval.bytes: x, log.index.size.max.bytes: x, min.insync.replicas: x}",
     )?;
+
     let (reason, message) = lab.fixture.wait_cluster("Stalled")?;
     ensure!(reason == "InvalidConfiguration", "{reason}: {message}");
     ensure!(message.matches("spec.config.").count() == 10, "{message}");
     ensure!(message.contains("spec.config.log.retention.ms: "), "{message}");
+
     let now = lab.object("statefulset", "demo-nodes")?["spec"].clone();
     ensure!(now["template"] == before["template"], "the invalid config reached the pod template");
     let owner = &lab.object("persistentvolumeclaim", "data-demo-nodes-1")?["metadata"]["ownerReferences"][0];
     ensure!(owner["kind"] == "KafkaCluster", "the PVC would outlive the cluster");
+
     lab.apply("")?;
     lab.fixture.wait_cluster("Ready")?;
     ensure!(lab.object("statefulset", "demo-nodes")?["spec"] == before, "the StatefulSet was not restored");
@@ -300,10 +311,12 @@ fn features(lab: &mut Lab) -> Result<()> {
     };
     let blocked_since = || for_cluster("blocked_since", r#",condition="FeaturesReady""#);
     lab.apply("  features: {metadata.version: 29}")?;
+
     let (reason, message) = lab.fixture.wait_cluster("Stalled")?;
     ensure!(reason == "FeatureRefused" && message.contains("could lose metadata"), "{reason}: {message}");
     let days = (for_cluster("certificate_expiration", "")? - blocked_since()?) / 86_400.0;
     ensure!((364.0..366.0).contains(&days), "certificates expire {days} days after it was refused");
+
     for level in [0, 1] {
         lab.apply(&format!("  features: {{{ELR}: {level}}}"))?;
         lab.fixture.wait_cluster("Ready")?;
@@ -312,6 +325,7 @@ fn features(lab: &mut Lab) -> Result<()> {
         lab.fixture.wait_cluster("Ready")?;
         lab.wait("kafkacluster", CLUSTER, |cluster| cluster["status"]["features"][ELR]["level"] == level)?;
     }
+
     ensure!(blocked_since()? == 0.0, "the metric still reports the blocked condition");
     Ok(())
 }
@@ -364,6 +378,7 @@ fn conflict(lab: &mut Lab) -> Result<()> {
         "-p",
         &patch(0),
     ])?;
+
     let (reason, message) = lab.fixture.wait_cluster("Stalled")?;
     ensure!(reason == "FieldConflict", "{reason}: {message}");
     ensure!(message.contains("somebody") && message.contains("maxUnavailable"), "{message}");
@@ -371,6 +386,7 @@ fn conflict(lab: &mut Lab) -> Result<()> {
         lab.object("poddisruptionbudget", "demo")?["spec"]["maxUnavailable"] == 0,
         "the operator overwrote the field"
     );
+
     lab.kubectl(&[
         "patch",
         "poddisruptionbudget",
@@ -409,6 +425,7 @@ fn expansion_rejected(lab: &mut Lab) -> Result<()> {
     // An unbound PVC cannot be expanded. The API server rejects the change, and the status passes its error on.
     let (reason, message) = lab.fixture.wait_cluster("Stalled")?;
     ensure!(reason == "Refused" && message.contains("data-demo-nodes-1"), "{reason}: {message}");
+
     lab.kubectl(&["delete", "kafkacluster", CLUSTER])?;
     lab.kubectl(&["delete", "persistentvolumeclaim", "--all", "--wait=false"])?;
     lab.wait_gone("pod", POD)?;
@@ -427,10 +444,12 @@ fn newer_pod_field(lab: &mut Lab) -> Result<()> {
     const ADD: &str = r#"[{"op": "add", "path": "/spec/pools/0/template",
         "value": {"spec": {"securityContext": {"seLinuxChangePolicy": "Recursive"}}}}]"#;
     const REMOVE: &str = r#"[{"op": "remove", "path": "/spec/pools/0/template"}]"#;
+
     let uid = lab.pod_uid()?;
     lab.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=json", "-p", ADD])?;
     let stalled = lab.fixture.wait_cluster("Stalled");
     lab.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=json", "-p", REMOVE])?;
+
     let (reason, message) = stalled?;
     ensure!(reason == "Refused" && message.contains("seLinuxChangePolicy"), "{reason}: {message}");
     lab.fixture.wait_cluster("Ready")?;
@@ -467,6 +486,7 @@ fn foreign(lab: &mut Lab) -> Result<()> {
     let before = lab.object("service", "other-bootstrap")?["metadata"]["resourceVersion"].clone();
     let manifest = lab.fixture.cluster("").replace("name: demo", "name: other");
     lab.fixture.kubernetes().apply(&manifest)?;
+
     let other = lab.wait("kafkacluster", "other", |cluster| {
         cluster["status"]["conditions"]
             .as_array()
@@ -474,8 +494,10 @@ fn foreign(lab: &mut Lab) -> Result<()> {
     })?;
     let message = other["status"]["conditions"][0]["message"].as_str().unwrap_or_default();
     ensure!(message.contains("Service other-bootstrap already exists"), "{message}");
+
     let after = lab.object("service", "other-bootstrap")?["metadata"]["resourceVersion"].clone();
     ensure!(before == after, "the operator changed the Service");
+
     // The conflict can be resolved without touching the cluster.
     lab.kubectl(&["delete", "service", "other-bootstrap"])?;
     lab.wait("service", "other-bootstrap", |service| {
@@ -532,6 +554,7 @@ fn killed(lab: &mut Lab) -> Result<()> {
         lab.fixture.kill_operator()?;
         lab.fixture.start_operator()?;
     }
+
     let uid = lab.object("kafkacluster", CLUSTER)?["metadata"]["uid"].clone();
     lab.wait("statefulset", "demo-nodes", |set| set["metadata"]["ownerReferences"][0]["uid"] == uid)?;
     lab.wait("pod", POD, |pod| pod["metadata"]["deletionTimestamp"].is_null())?;
@@ -571,9 +594,11 @@ fn applied_again(lab: &mut Lab) -> Result<()> {
     let id = lab.object("kafkacluster", CLUSTER)?["status"]["clusterId"].clone();
     let claim = lab.object("persistentvolumeclaim", "data-demo-nodes-1")?["metadata"]["uid"].clone();
     lab.kubectl(&["delete", "kafkacluster", CLUSTER])?;
+
     // At once, while Kubernetes still deletes what the first one owned.
     lab.apply("")?;
     lab.wait("secret", "demo-identity", |secret| secret["metadata"]["deletionTimestamp"].is_null())?;
+
     let uid = lab.object("kafkacluster", CLUSTER)?["metadata"]["uid"].clone();
     lab.wait("statefulset", "demo-nodes", |set| set["metadata"]["ownerReferences"][0]["uid"] == uid)?;
     lab.wait("pod", POD, |pod| {
@@ -583,6 +608,7 @@ fn applied_again(lab: &mut Lab) -> Result<()> {
     lab.fixture.start_pod()?;
     lab.fixture.wait_cluster("Ready")?;
     ensure!(lab.object("kafkacluster", CLUSTER)?["status"]["clusterId"] == id, "the cluster id changed");
+
     let now = lab.object("persistentvolumeclaim", "data-demo-nodes-1")?["metadata"]["uid"].clone();
     ensure!(now == claim, "the PVC was replaced");
     Ok(())

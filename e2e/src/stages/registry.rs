@@ -22,6 +22,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let suite = Suite::new(context)?;
     let mut checks = Checks::new();
     checks.check("ruff", finish("ruff", suite.python().args(["-m", "ruff", "check", "--no-cache", "."])));
+
     let example = context.root().join("examples/schema-registry.yaml");
     let dir = context.scratch("registry")?;
     let up = Up::start(context, &example, &dir.join("plain"))?;
@@ -33,12 +34,14 @@ pub fn run(context: &Context) -> Result<Tally> {
             cli::run_step_with(context, ottla.env("OTTLA_SCHEMA_REGISTRY", &url), &dir, step),
         );
     }
+
     checks.check("the serializers of confluent-kafka", suite.pytest(&up, "test_serializers.py"));
     checks.check("the API and bad input", suite.pytest(&up, "test_api.py"));
     checks.check("passwords, tokens and certificates", suite.pytest(&up, "test_logins.py"));
     checks.check("franz-go's client", suite.franz_go(&url));
     checks.check("the cluster stops cleanly", up.stop(Signal::INT));
     checks.check("KafkaSchemas are checked and registered", manifests::lifecycle(context));
+
     if context.full() {
         checks.check("KafkaSchemas wait on a secured standby", manifests::standby(context));
         let up = Up::start(context, &suite.sources.join("secured.yaml"), &dir.join("secured"))?;

@@ -67,13 +67,16 @@ fn enabled(lab: &Lab) -> Result<()> {
     lab.apply(MANIFEST)?;
     lab.wait_ready(CLUSTER)?;
     lab.wait_ready(&format!("kafkauser/{USER}"))?;
+
     let broker = || Ok::<_, anyhow::Error>(lab.get("pod/main-nodes-0")?["metadata"]["uid"].take());
     let before = broker()?;
     set_enabled(lab, true)?;
+
     let status = lab.get(CLUSTER)?["status"].take();
     ensure!(broker()? == before && status["plan"].is_null(), "the broker restarts: {status}");
     let registry = &status["schemaRegistry"];
     ensure!(registry["readyReplicas"] == 2 && registry["url"] == entry(lab, USER, URL)?, "{registry}");
+
     let slices = lab.get_list("endpointslices", &format!("kubernetes.io/service-name={NAME}"))?;
     let endpoints = slices.iter().filter_map(|slice| slice["endpoints"].as_array()).flatten().count();
     ensure!(endpoints == 2, "the Service has {endpoints} endpoints");
@@ -99,6 +102,7 @@ fn exposed(lab: &Lab) -> Result<()> {
             Ok(Some(entry(lab, "partner", URL)?).filter(|url| is_expected(url)))
         })
     };
+
     let url = change(json!({"service": {"type": "NodePort"}}), |url| !url.contains(NAME))?;
     let dir = lab.context.scratch("partner")?;
     let mut curl = Command::new("curl");
@@ -107,6 +111,7 @@ fn exposed(lab: &Lab) -> Result<()> {
         std::fs::write(dir.join(file), entry(lab, "partner", file)?)?;
         curl.arg(flag).arg(dir.join(file));
     }
+
     let mut last = String::new();
     let read = process::wait_for_slowly("the subject's versions", LIMIT, || {
         let output = process::run("curl", &mut curl, LIMIT)?;
@@ -142,6 +147,7 @@ fn renewed(lab: &Lab) -> Result<()> {
         };
         replicas(lab)?.iter().map(container).collect()
     };
+
     let presented = |pod: &Value| {
         let output = curl(lab, pod, "/", &["--output", "/dev/null", "--write-out", "%{certs}"])?;
         ensure!(output.contains("BEGIN CERTIFICATE"), "curl shows no certificate: {output}");
@@ -156,6 +162,7 @@ fn renewed(lab: &Lab) -> Result<()> {
         Ok((!authorities()?.contains(&old_ca)).then_some(()))
     })?;
     lab.kill(&lab.get("pod/main-nodes-0")?, "broker")?;
+
     for pod in replicas(lab)? {
         process::wait_for_slowly("a new certificate", LIMIT, || Ok((presented(&pod)? != old).then_some(())))?;
         let mut error = String::new();
@@ -164,6 +171,7 @@ fn renewed(lab: &Lab) -> Result<()> {
         });
         written.context(error)?;
     }
+
     ensure!(containers()? == before, "the registry was restarted");
     Ok(())
 }
@@ -174,11 +182,13 @@ fn disabled(lab: &Lab) -> Result<()> {
         let kinds = "deployments,services,poddisruptionbudgets,networkpolicies,pods";
         Ok(lab.get_list(kinds, "app.kubernetes.io/name=ottla-registry")?.is_empty().then_some(()))
     })?;
+
     let properties = entry(lab, USER, "client.properties")?;
     ensure!(
         !properties.contains("schema.registry") && !properties.contains("basic.auth"),
         "the Secret has its settings"
     );
+
     set_enabled(lab, true)?;
     expect_schema(lab, &replicas(lab)?[0], 1, "int")
 }

@@ -89,20 +89,24 @@ fn volumes(lab: &Lab) -> Result<()> {
     let mut items = backup.items()?;
     items.retain(|item| is_claim_or_resource(item) && item["metadata"]["name"] != "data-c-nodes-2");
     lab.kubectl(&["create", "namespace", &lab.namespace])?;
+
     for item in &mut items {
         if let Some(volume) = item["spec"]["volumeName"].as_str() {
             lab.kubectl(&["patch", "pv", volume, "-p", r#"{"spec": {"claimRef": null}}"#])?;
             item["metadata"] = json!({"name": item["metadata"]["name"]});
         }
     }
+
     lab.apply(&json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string())?;
     lab.wait(
         "kafkacluster/c",
         r#"jsonpath={.status.conditions[?(@.type=="Ready")].reason}=WaitingForAdoption"#,
     )?;
+
     let status = lab.get("kafkacluster/c")?["status"].to_string();
     let parts = ["other replicas: data-c-nodes-2;", "keeps its image"];
     ensure!(parts.iter().all(|part| status.contains(part)), "{status}");
+
     backup.follow("Restore from volumes alone", lab)?;
     backup.check(lab)
 }

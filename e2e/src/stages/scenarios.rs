@@ -72,6 +72,7 @@ pub fn chart(lab: &Lab) -> Result<()> {
         let field = typo.split(['=', '.']).next().unwrap_or(typo);
         ensure!(format!("{refused:#}").contains(field), "{typo}: {refused:#}");
     }
+
     let secrets = render("imagePullSecrets[0].name=one,imagePullSecrets[1].name=two")?;
     ensure!(secrets.contains(r#"{name: OTTLA_IMAGE_PULL_SECRETS, value: "one,two"}"#), "{secrets}");
     let deletes = |value: &str| -> Result<usize> {
@@ -79,16 +80,19 @@ pub fn chart(lab: &Lab) -> Result<()> {
     };
     ensure!(deletes("false")? + 2 == deletes("true")?, "false must remove delete from exactly two rules");
     ensure!(deletes("null")? == deletes("true")?, "a missing value must keep the permission to delete");
+
     let kinds = |values: &str| -> Result<Vec<String>> {
         let rendered = render(values)?;
         Ok(rendered.lines().filter_map(|line| Some(line.strip_prefix("kind: ")?.to_owned())).collect())
     };
     let cluster_wide = kinds("replicas=2")?;
     ensure!(cluster_wide.iter().any(|kind| kind == "ClusterRole"), "no ClusterRole among {cluster_wide:?}");
+
     let namespaced = kinds("watchNamespaces={one,two},metrics.podMonitor.enabled=true")?;
     ensure!(!namespaced.iter().any(|kind| kind == "ClusterRole"), "a ClusterRole among {namespaced:?}");
     let roles = namespaced.iter().filter(|kind| *kind == "Role").count();
     ensure!(roles == 3, "{roles} Roles, not one for each namespace");
+
     let with_nodes = kinds("watchNamespaces={one,two},readNodes=true")?;
     ensure!(with_nodes.iter().any(|kind| kind == "ClusterRole"), "no ClusterRole among {with_nodes:?}");
     Ok(())
@@ -112,6 +116,7 @@ fn quickstart(lab: &Lab) -> Result<()> {
     let started = Instant::now();
     lab.apply(&manifest)?;
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
+
     let took = started.elapsed();
     lab.wait_ready("kafkatopic/greetings")?;
     println!(
@@ -121,6 +126,7 @@ fn quickstart(lab: &Lab) -> Result<()> {
     );
     crate::harness::timing::record("quickstart: kubectl apply to Ready", took, READY_MAX);
     lab.produce(CLUSTER, "greetings", &["hello".to_owned()])?;
+
     let read = lab.consume(CLUSTER, "greetings")?;
     ensure!(read == ["hello"], "read back: {read:?}");
     Ok(())
@@ -132,6 +138,7 @@ pub fn clients(lab: &Lab) -> Result<()> {
     for name in &names {
         lab.wait_ready(&format!("kafkatopic/{name}"))?;
     }
+
     let bootstrap = lab.bootstrap(CLUSTER)?;
     let before = lab.versions()?;
     for ((client, round_trip), topic) in clients::CLIENTS.into_iter().zip(&names) {
@@ -139,6 +146,7 @@ pub fn clients(lab: &Lab) -> Result<()> {
         round_trip(lab.context, &bootstrap, topic).with_context(|| client.to_owned())?;
         println!("         {client}: {:.1} s", started.elapsed().as_secs_f64());
     }
+
     let after = lab.versions()?;
     ensure!(before == after, "the operator changed objects: {}", difference(&before, &after));
     Ok(())
@@ -181,17 +189,20 @@ pub fn topic_elsewhere(lab: &Lab) -> Result<()> {
         lab.kubernetes.kubectl(&all)?.success(&arguments.join(" ")).map(drop).with_context(|| lab.describe())
     };
     shop(&["create", "namespace", "shop"])?;
+
     let orders =
         topic("orders", 1).replace("metadata: {name: orders}", "metadata: {name: orders, namespace: shop}");
     let orders = orders.replace("partitions: 1", &format!("clusterNamespace: {NAMESPACE}, partitions: 1"));
     lab.kubernetes.apply(&orders)?;
     shop(&["wait", "kafkatopic/orders", "--for=condition=Stalled", "--timeout=60s"])?;
     ensure!(!has_topic(lab, "orders")?, "the topic was created");
+
     let grant = r#"{"spec":{"topicNamespaces":["shop"]}}"#;
     lab.kubectl(&["patch", "kafkacluster", CLUSTER, "--type=merge", "--patch", grant])?;
     shop(&["wait", "kafkatopic/orders", "--for=condition=Ready", "--timeout=60s"])?;
     shop(&["delete", "namespace", "shop", "--timeout=60s"])?;
     ensure!(has_topic(lab, "orders")?, "the topic was deleted with its namespace");
+
     lab.ottla(CLUSTER, &["topics", "delete", "orders"], "").map(drop)
 }
 
@@ -231,12 +242,14 @@ pub fn upgraded(lab: &Lab) -> Result<()> {
     let older = lab.context.scratch("older-chart")?.join("ottla");
     let copy = process::run("cp", Command::new("cp").arg("-r").arg(lab.chart()).arg(&older), LIMIT)?;
     copy.success("cp")?;
+
     let template = older.join("templates/crd-kafkatopics.ottla.dev.yaml");
     let crd = fs::read_to_string(&template)?;
     let column = "    - jsonPath: .spec.cluster\n      name: Cluster\n      type: string\n";
     fs::write(&template, crd.replace(column, ""))?;
     lab.install_chart(&older.display().to_string(), &[])?;
     ensure!(columns(lab)? < all, "the older chart did not change the CRD");
+
     lab.install(&[])?;
     ensure!(columns(lab)? == all, "the chart upgrade did not update the CRD");
     ensure!(text(&lab.get(POD)?, "/metadata/uid") == pod, "the broker was restarted");
@@ -256,9 +269,11 @@ pub fn removed(lab: &Lab) -> Result<()> {
     lab.install(&["--set", &format!("watchNamespaces={{{NAMESPACE}}}")])?;
     let roles = lab.kubernetes.kubectl(&["get", "clusterrole", "-o", "name"])?.success("kubectl get")?.stdout;
     ensure!(!roles.contains("ottla"), "the operator has a ClusterRole: {roles}");
+
     lab.kubectl(&["delete", "kafkatopic,kafkacluster", "--all", "--timeout=60s"])?;
     lab.uninstall()?;
     check_crds(lab)?;
+
     let ours = "pods,statefulsets,services,secrets,serviceaccounts,poddisruptionbudgets,networkpolicies,\
                 deployments,roles,rolebindings,leases,configmaps,kafkaclusters,kafkatopics";
     let left = || -> Result<Vec<String>> {

@@ -63,6 +63,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let ottla = Side::start(context)?;
     let mut checks = Checks::new();
     checks.check("install-scripts creates the links of a release", has_all_links(&scripts));
+
     for step in steps.iter().filter(|step| step.gate || context.full()) {
         let (tool, arguments, input) = kafka.prepare(step.kafka.as_ref().unwrap_or(&step.run), step)?;
         let printed =
@@ -79,10 +80,12 @@ pub fn run(context: &Context) -> Result<Tally> {
             format_args!("Apache Kafka: {expected:#?}\nOttla: {found:#?}\n{}", output.stderr),
         );
     }
+
     checks.check(
         "kafka-server-start runs a broker that kafka-storage formatted",
         starts_a_broker(context, &scripts),
     );
+
     if context.full() {
         checks.check("kafka-server-stop stops only the selected node", stops_a_broker(context, &scripts));
         checks.check(
@@ -147,6 +150,7 @@ impl Side {
             r"(TopicId: |topicId.:.|directory\.id=)[\w-]{22}|[\w-]{8}-[\w-]{4}-[\w-]{4}-[\w-]{4}-\w{12}|\d{13}",
         )?;
         let text = random.replace_all(&text, "$1{random}");
+
         let mut lines: Vec<String> = match &step.only {
             Some(only) => Regex::new(only)?.find_iter(&text).map(|found| found.as_str().to_owned()).collect(),
             None => text.split_inclusive('\n').map(str::to_owned).collect(),
@@ -155,10 +159,12 @@ impl Side {
             // The sides have different addresses, so this fails the step.
             lines.push(format!("`only` matches nothing on {} in: {text}", self.broker.bootstrap()));
         }
+
         lines.retain(|line| !line.contains("is deprecated and will be removed"));
         if step.is_unordered {
             lines.sort();
         }
+
         lines.push(format!("exit code {code}"));
         Ok(lines)
     }
@@ -172,6 +178,7 @@ fn outlasts_a_restart(context: &Context, scripts: &Scripts) -> Result<()> {
         process::run_with_input("producer", command.args(flags).arg("--sync"), process::input(line)?, LIMIT)?
             .success("producer")
     };
+
     let mut consumers = Vec::new();
     for more in [&["--from-beginning"][..], &["--from-beginning", "--group", "g"]] {
         let mut command = Command::new(scripts.path("console-consumer"));
@@ -181,6 +188,7 @@ fn outlasts_a_restart(context: &Context, scripts: &Scripts) -> Result<()> {
             &context.scratch("consumer")?.join("log"),
         )?);
     }
+
     let all_print = |text: &str| {
         let has_printed =
             |consumer: &Process| std::fs::read_to_string(consumer.log()).is_ok_and(|log| log.contains(text));
@@ -188,6 +196,7 @@ fn outlasts_a_restart(context: &Context, scripts: &Scripts) -> Result<()> {
     };
     produce("first record\n")?;
     all_print("first record")?;
+
     let volume = broker.kill()?;
     all_print("retrying")?;
     let _restarted = volume.start(context, Kind::Ottla)?;
@@ -206,6 +215,7 @@ fn stops_a_broker(context: &Context, scripts: &Scripts) -> Result<()> {
         SIGNAL=KILL ./kafka-server-stop --process-role=broker
         ./kafka-server-stop --node-id=1
         wait $!"#;
+
     let volume = Volume::new(context, &[])?;
     let mut command = Command::new("unshare");
     command.args(["--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"]);
@@ -220,6 +230,7 @@ fn starts_a_broker(context: &Context, scripts: &Scripts) -> Result<()> {
     let volume = Volume::new(context, &[])?;
     let mut start = Command::new(scripts.path("server-start"));
     start.arg(volume.properties()).args(["--override", "num.partitions=4"]);
+
     let unformatted = process::run("kafka-server-start", &mut start, LIMIT)?;
     ensure!(
         unformatted.status.code() == Some(1),
@@ -227,9 +238,11 @@ fn starts_a_broker(context: &Context, scripts: &Scripts) -> Result<()> {
         unformatted.status,
         unformatted.stderr
     );
+
     let mut format = Command::new(scripts.path("storage"));
     format.args(["format", "--standalone", "-t", CLUSTER_ID, "-c"]).arg(volume.properties());
     process::run("kafka-storage", &mut format, LIMIT)?.success("kafka-storage")?;
+
     let mut node = Process::spawn("kafka-server-start", &mut start, &volume.file("start.log"))?;
     process::wait_for("the broker", LIMIT, || Ok(broker::ready(volume.address()).then_some(())))?;
     let mut configs = Command::new(scripts.dir().join("kafka-configs"));
@@ -241,6 +254,7 @@ fn starts_a_broker(context: &Context, scripts: &Scripts) -> Result<()> {
         "--bootstrap-server",
         &volume.address().to_string(),
     ]);
+
     let described = process::run("kafka-configs", &mut configs, LIMIT)?.success("kafka-configs")?;
     ensure!(described.stdout.contains("  num.partitions=4 "), "--override had no effect");
     let (status, _) = node.stop(LIMIT)?;

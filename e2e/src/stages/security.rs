@@ -29,6 +29,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     // Before the threads, which would otherwise copy the program at the same time.
     context.cli()?;
+
     let running = Secured::start(context)?;
     let secured = &running;
     std::thread::scope(|scope| {
@@ -40,12 +41,14 @@ pub fn run(context: &Context) -> Result<Tally> {
                 checks.tally()
             })
         };
+
         let mut threads: Vec<_> = clients::names().map(|name| spawn(name, clients::run)).collect();
         threads.push(spawn("tools", administer));
         for thread in threads {
             checks.add(thread.join().expect("a panic ends the process"));
         }
     });
+
     // Last, because it withdraws the key of the clients' token.
     let rotated = oauth::check(secured, &mut checks);
     checks.check("the identity provider rotates its key", rotated);

@@ -49,6 +49,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             scenarios.extend(OTTLA_ONLY);
         }
     }
+
     let mut checks = Checks::new();
     let mut queue = Queue::start(context, None)?;
     let settings = [&SETTINGS[..], &[("log.cleaner.backoff.ms", "100")]].concat();
@@ -58,6 +59,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         queue.name = format!("jobs-{index}");
         checks.check(what, scenario(context, &mut queue).and(queue.leave()));
     }
+
     checks.check("the broker's log", broker.stop(&[]).map(drop));
     Ok(checks.tally())
 }

@@ -47,11 +47,13 @@ pub fn run(context: &Context) -> Result<Tally> {
     let summary = summary(&output)?;
     let mut checks = Checks::new();
     checks.add(Tally { passed: summary.passed, failed: summary.failed.len() as u64 });
+
     if !summary.failed.is_empty() {
         for (seed, verdict) in verdicts(&output) {
             println!("  seed {seed}: {verdict}");
         }
     }
+
     println!("  {} simulated hours, {} times as fast as real time", summary.cluster_hours, summary.factor);
     let ran = summary.passed + summary.failed.len() as u64;
     checks.that("every seed is run", ran == count, format_args!("{ran} of {count}"));
@@ -75,6 +77,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         TRANSACTIONAL_OPERATIONS.iter().all(|kind| summary.operations.contains_key(*kind)),
         format_args!("the operations are {:?}", summary.operations),
     );
+
     let queue = simulator.run(context.by_depth(2, 100, 2_000), &["--workload", "queue"])?;
     let Summary { failed, operations, .. } = self::summary(&queue)?;
     let is_covered = ["share-fetch", "streams-heartbeat"].iter().all(|kind| operations.contains_key(*kind));
@@ -83,6 +86,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         failed.is_empty() && is_covered,
         format_args!("{:?} after {operations:?}", verdicts(&queue)),
     );
+
     let first = hashes(&output);
     let again = hashes(&again);
     let differing: Vec<&u64> = again.keys().filter(|seed| first.get(seed) != again.get(seed)).collect();

@@ -86,12 +86,14 @@ pub fn run(context: &Context) -> Result<Tally> {
             bail!("OTTLA_WORKLOAD is `{other}`; set it to `basic` or `transactional`, or unset it")
         }
     };
+
     let simulator = Simulator::build(context)?;
     let mut checks = Checks::new();
     let seeds_count = context.by_depth(300, 300, 2_000);
     if has_basic {
         check_planted(&simulator, &mut checks)?;
     }
+
     println!("  | area | mistake | first detected | as |");
     if has_basic {
         check_basic(
@@ -102,6 +104,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         )?;
         check_directed(context, &mut checks)?;
     }
+
     if has_transactional {
         for (mistake, expected) in TRANSACTIONAL_MISTAKES {
             let found = detect(&simulator, *mistake, "transactional", seeds_count)?;
@@ -125,6 +128,7 @@ fn check_planted(simulator: &Simulator, checks: &mut Checks) -> Result<()> {
         println!("  {bug} is found in {found_count} of {SEEDS_PLANTED} seeds");
         checks.that("a planted bug is found", found_count > 0, format_args!("{bug}: {verdicts:?}"));
     }
+
     // The invariant checker detects `lost-commits` before any client does; only clients can detect this loss.
     let mistake = Mistake::OneRecordOfEachBatchIsLoaded.to_string();
     let arguments = ["--workload", "basic", "--until-failure", "--mistake", &mistake];
@@ -173,6 +177,7 @@ fn check_basic(
             missed.push(mistake);
         }
     }
+
     checks.that(
         "deliberate mistakes are detected",
         (count - missed.len()) * 100 >= count * DETECTED_PERCENT_MIN,

@@ -37,6 +37,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         has_node_tls: false,
         disk_bytes: 64 << 20,
     };
+
     let mut cluster = Cluster::start(context, &plan)?;
     cluster.create_led_by_first(TOPIC, PARTITION_COUNT)?;
     let mut checks = Checks::new();
@@ -69,6 +70,7 @@ fn while_stalled(
         let partition = *partition;
         waiting.push(std::thread::spawn(move || probe.produce(TOPIC, partition, &record)));
     }
+
     let mut probe = cluster.probe_first()?;
     let began = Instant::now();
     while began.elapsed() < STALL_MIN {
@@ -86,23 +88,28 @@ fn while_stalled(
             "a fetch of a stalled partition got {fetched:?}"
         );
     }
+
     // Otherwise the new partition may be placed in the stalled directory.
     if stalled.len() == 1 {
         cluster.create_led_by_first(&format!("created-{node}"), 1)?;
     }
+
     ensure!(
         waiting.iter().all(|client| !client.is_finished()),
         "a write to a stalled partition was not held"
     );
+
     stall.release()?;
     for client in waiting {
         client.join().ok().context("a client panicked")?.context("a write to a stalled partition")?;
     }
+
     let after = epochs(cluster)?;
     ensure!(
         before == after,
         "the epochs of the quorum and the partitions were {before:?}, and are {after:?}"
     );
+
     for member in &cluster.members {
         ensure!(!member.log()?.contains("fenced"), "a broker was fenced: {}", member.log()?);
     }

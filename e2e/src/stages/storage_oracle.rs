@@ -34,9 +34,11 @@ pub fn run(context: &Context) -> Result<Tally> {
     let volume = open_by_both(context, &mut checks, ours, Kind::Kafka)?;
     check_files(context.kafka()?, &mut checks, &format!("{ours} then kafka"), &volume)?;
     check_damage(context, &mut checks, &volume)?;
+
     let volume = open_by_both(context, &mut checks, Kind::Kafka, ours)?;
     check_files(context.kafka()?, &mut checks, &format!("kafka then {ours}"), &volume)?;
     checks.check("logs move between directories on both brokers", move_logs(context, ours));
+
     if ours == Kind::Ottla {
         checks.check("Apache Kafka serves a mirror topic with gaps", mirror::open_by_kafka(context));
     }
@@ -53,6 +55,7 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
     let named = format!("{},{}", dirs[0].display(), dirs[1].display());
     volume.configure(&[("log.dirs", &named), ("log.segment.bytes", "1048576")])?;
     volume.format(context, ours)?.success("format")?;
+
     let file = volume.file("moves.json").display().to_string();
     let mut written = None::<Vec<Vec<u8>>>;
     for (kind, dir) in [(ours, Some(&dirs[1])), (Kind::Kafka, Some(&dirs[0])), (ours, None)] {
@@ -61,6 +64,7 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
             broker.create_topic(TOPIC, PARTITIONS, &[])?;
             produce(kafka, &broker, TOPIC, "none")?;
         }
+
         let read = || {
             (0..PARTITIONS)
                 .map(|index| broker.probe()?.fetch_all(TOPIC, index, 0))
@@ -68,11 +72,13 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
         };
         let before = read()?;
         ensure!(*written.get_or_insert_with(|| before.clone()) == before, "{kind} serves other records");
+
         if let Some(dir) = dir {
             let partition =
                 |index| json!({"topic": TOPIC, "partition": index, "replicas": [1], "log_dirs": [dir]});
             let partitions: Vec<_> = (0..PARTITIONS).map(partition).collect();
             std::fs::write(&file, json!({"version": 1, "partitions": partitions}).to_string())?;
+
             let tool = |verb| {
                 let arguments =
                     ["--bootstrap-server", &broker.bootstrap(), "--reassignment-json-file", &file, verb];
@@ -83,6 +89,7 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
                 let done = tool("--verify")?.stdout.matches("completed successfully").count();
                 Ok((done == PARTITIONS as usize).then_some(()))
             })?;
+
             for (index, other) in
                 (0..PARTITIONS).flat_map(|index| dirs.iter().map(move |other| (index, other)))
             {
@@ -93,6 +100,7 @@ fn move_logs(context: &Context, ours: Kind) -> Result<()> {
                     log.display()
                 );
             }
+
             ensure!(read()? == before, "{kind} serves other records after the move");
         }
         (volume, ..) = broker.stop(&[])?;
@@ -173,6 +181,7 @@ impl View {
             offsets_by_time: Vec::new(),
             committed: committed(kafka, broker)?,
         };
+
         for partition in 0..PARTITIONS {
             let start = probe.list_offset(TOPIC, partition, -2)?;
             let records = probe.fetch_all(TOPIC, partition, start)?;
@@ -281,6 +290,7 @@ fn committed(kafka: &Kafka, broker: &Broker) -> Result<Vec<String>> {
             &["--bootstrap-server", &broker.bootstrap(), "--describe", "--group", GROUP],
         )?
         .success("ConsumerGroupCommand")?;
+
     let mut lines: Vec<String> = output
         .stdout
         .lines()
@@ -311,6 +321,7 @@ fn check_files(kafka: &Kafka, checks: &mut Checks, name: &str, volume: &Volume) 
             }
         }
     }
+
     for (what, files, decoder) in [
         ("topics", plain, None),
         ("offsets", offsets, Some("--offsets-decoder")),
@@ -323,6 +334,7 @@ fn check_files(kafka: &Kafka, checks: &mut Checks, name: &str, volume: &Volume) 
             kinds("log") > 0,
             format_args!("only {files:?}"),
         );
+
         if what == "topics" {
             checks.that(
                 format_args!("{name}: several segments with all their files"),
@@ -333,6 +345,7 @@ fn check_files(kafka: &Kafka, checks: &mut Checks, name: &str, volume: &Volume) 
                 format_args!("only {files:?}"),
             );
         }
+
         let dumped = dump(kafka, &files, decoder).map(|dump| dump.records);
         let records = *dumped.as_ref().unwrap_or(&0);
         if checks.check(format_args!("{name}: Kafka reads our files of {what}"), dumped.map(drop)) {
@@ -357,6 +370,7 @@ fn check_damage(context: &Context, checks: &mut Checks, volume: &Volume) -> Resu
         (&topic, "snapshot", Damage::Flip { at: 0.7 }, None),
         (&metadata, "log", Damage::FlipInBatch, Some("--cluster-metadata-decoder")),
     ];
+
     for (dir, extension, damage, decoder) in cases {
         let copy = context.scratch("damaged")?.join(dir.file_name().context("a partition")?);
         copy_dir(dir, &copy)?;
@@ -364,6 +378,7 @@ fn check_damage(context: &Context, checks: &mut Checks, volume: &Volume) -> Resu
         let first = files.first().with_context(|| format!("no .{extension} in {}", dir.display()))?;
         let before = dump(kafka, std::slice::from_ref(first), decoder);
         checks.check(format_args!("a copied .{extension} is read"), before.map(drop));
+
         damage.inflict(first)?;
         let after = dump(kafka, std::slice::from_ref(first), decoder);
         checks.that(
@@ -461,6 +476,7 @@ fn parse_dump(text: &str, files: usize) -> Result<Dump> {
             );
         }
     }
+
     ensure!(dumped == files, "{dumped} of {files} files were dumped");
     Ok(Dump { records })
 }

@@ -27,6 +27,7 @@ fn run_with(context: &Context, protocol: &str) -> Result<Tally> {
     let mut testbed = Testbed::start(context, kills::SETTINGS)?;
     testbed.cluster.create_topic(INPUT, PARTITION_COUNT)?;
     testbed.cluster.create_topic(OUTPUT, PARTITION_COUNT)?;
+
     let mut application = start(context, &testbed, protocol)?;
     testbed.call::<()>("feed-topic", json!({"topic": INPUT}))?;
     let has_passed = application.survives_kills(context, &mut testbed, &mut checks)

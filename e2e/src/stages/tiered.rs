@@ -57,6 +57,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             checks.check(format_args!("{name}: {what}"), outcome);
         }
     };
+
     let minio = Store::Minio(Minio::start(context)?);
     if context.full() {
         let rotation: Scenario =

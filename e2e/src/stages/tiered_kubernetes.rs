@@ -55,6 +55,7 @@ fn mistakes(lab: &Lab, minio: &mut Minio) -> Result<()> {
     apply_cluster(lab, 1, &storage(minio, "mistyped"))?;
     lab.wait_ready(CLUSTER)?;
     lab.wait_reason(CLUSTER, CONDITION, "InvalidBucketCredentials")?;
+
     let before = container(lab)?;
     for (key, reason) in [
         (SECRET_KEY, "BucketNotFound"),
@@ -69,6 +70,7 @@ fn mistakes(lab: &Lab, minio: &mut Minio) -> Result<()> {
         lab.kubectl(&["annotate", "--overwrite", BROKER, &format!("example.com/expected={reason}")])?;
         lab.wait_reason(CLUSTER, CONDITION, reason)?;
     }
+
     ensure!(container(lab)? == before, "the broker was restarted");
     apply_cluster(lab, 1, &storage(minio, BUCKET))?;
     lab.wait_ready(CLUSTER)?;
@@ -86,6 +88,7 @@ fn records_move(lab: &Lab, _: &mut Minio) -> Result<()> {
     lab.wait_ready(TOPIC)?;
     lab.produce("main", "events", &records(0..1000))?;
     are_remote(lab, 1000)?;
+
     let metrics =
         http::get(SocketAddr::new(text(&lab.get(BROKER)?, "/status/podIP").parse()?, 9404), "/metrics")?;
     for file in ["rules/alerts.yaml", "dashboards/cluster.json", "dashboards/topics.json"] {
@@ -123,10 +126,12 @@ fn holds(lab: &Lab, minio: &mut Minio) -> Result<()> {
         )?;
         lab.wait_ready(CLUSTER)?;
     }
+
     for (value, reason) in [(None, "NotPossible"), (Some(true), "Ready")] {
         patch(lab, TOPIC, &json!({"config": {"remote.storage.enable": value}}))?;
         lab.wait_reason(TOPIC, "Ready", reason)?;
     }
+
     ensure!(container(lab)? == before, "the broker was restarted");
     are_remote(lab, 1000)
 }

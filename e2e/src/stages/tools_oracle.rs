@@ -73,6 +73,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             "'{}' ignores something without a reason, or has a reason and ignores nothing",
             step.name
         );
+
         let (expected, _) = kafka.run_step(context, step)?;
         let (found, of_tool) = other.run_step(context, step)?;
         checks.that(
@@ -80,6 +81,7 @@ pub fn run(context: &Context) -> Result<Tally> {
             step.normalized(&expected) == step.normalized(&found),
             format_args!("Apache Kafka:\n{expected}\n{}:\n{found}", context.broker_kind()),
         );
+
         let (_, for_script) = scripted.run_step(context, step)?;
         if SCRIPTS.contains(&step.tool.as_str()) {
             checks.that(
@@ -113,6 +115,7 @@ impl Side {
         if ["stop", "start", "swap", "settle"].contains(&step.tool.as_str()) {
             return self.act(context, step).map(|()| Default::default());
         }
+
         let file = context.scratch("tools-input")?.join("input");
         std::fs::write(&file, &step.input)?;
         let file = file.display().to_string();
@@ -167,6 +170,7 @@ impl Side {
             ("settle", []) => {}
             (tool, numbers) => bail!("'{}' cannot {tool} {numbers:?}", step.name),
         }
+
         let is_running = |member: &&Member| member.id().is_ok();
         let running = self.cluster.members.iter().filter(is_running);
         let running: BTreeSet<NodeId> = running.map(|member| NodeId(member.host.number.into())).collect();
@@ -213,12 +217,14 @@ impl Step {
             let exceptions: BTreeSet<String> = lines.iter().filter_map(exception).collect();
             lines = exceptions.into_iter().chain(lines.pop()).collect();
         }
+
         if self.ignores_numbers {
             for line in &mut lines {
                 let parts = line.split(|c: char| c.is_ascii_digit()).filter(|part| !part.is_empty());
                 *line = parts.collect::<Vec<_>>().join("#");
             }
         }
+
         if self.ignores_order {
             lines.sort();
         }

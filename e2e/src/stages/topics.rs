@@ -60,6 +60,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         checks.check(name, scenario(&mut lab));
         println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
     }
+
     checks.check(
         "nothing unexpected in the operator's log",
         lab.fixture.check_log(&[
@@ -218,6 +219,7 @@ fn early(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&topic("early", "partitions: 1"))?;
     let (reason, _) = lab.wait("early", "Reconciling")?;
     ensure!(reason == "ClusterNotFound", "{reason}");
+
     // The broker is already formatted, so the cluster must adopt its id.
     lab.apply(&format!(
         "{{apiVersion: v1, kind: Secret, stringData: {{clusterId: {CLUSTER_ID}}}, metadata: {{name: {CLUSTER}-identity, \
@@ -273,6 +275,7 @@ fn altered(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&topic("orders", "partitions: 3, config: {retention.ms: 6000, segment.ms: 70000}"))?;
     lab.wait("orders", "Ready")?;
     lab.check_live("orders", 3, &[("retention.ms", "6000"), ("segment.ms", "70000")])?;
+
     let status = &lab.find("orders")?.context("no orders")?["status"];
     let live = lab.live("orders")?.context("no topic")?.0;
     ensure!(
@@ -396,6 +399,7 @@ fn killed(lab: &mut Lab<'_>) -> Result<()> {
             }
             kubernetes.apply(&manifest)
         };
+
         std::thread::scope(|scope| {
             let changes = scope.spawn(changes);
             process::wait_for("a moment", LIMIT, || Ok((started.elapsed() >= moment).then_some(())))?;
@@ -448,19 +452,23 @@ fn orphaned(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&(topic("left", "partitions: 1") + &topic("together", "partitions: 1")))?;
     lab.wait("left", "Ready")?;
     lab.wait("together", "Ready")?;
+
     // Like `kubectl delete -f` of a file with both. The operator gets both events at once, so its cache of clusters is
     // stale and it has to query the API server.
     let operator = Pid::from_raw(lab.fixture.operator().cast_signed()).context("no operator")?;
     rustix::process::kill_process(operator, Signal::STOP)?;
+
     let cluster = format!("kafkacluster/{CLUSTER}");
     let deleted = lab.kubectl(&["delete", "--wait=false", &cluster, "kafkatopic/together"]);
     rustix::process::kill_process(operator, Signal::CONT)?;
     deleted?;
     lab.kubectl(&["wait", "kafkatopic/together", "--for=delete", "--timeout=120s"])?;
     ensure!(lab.live("together")?.is_some(), "a topic was deleted together with its cluster");
+
     let (reason, _) = lab.wait("left", "Reconciling")?;
     ensure!(reason == "ClusterNotFound" || reason == "ClusterDeleted", "{reason}");
     let started = Instant::now();
+
     // `kubectl delete --all` would send one rate-limited request per resource.
     let all = format!("/apis/ottla.dev/v1alpha1/namespaces/{NAMESPACE}/kafkatopics");
     lab.kubectl(&["delete", "--raw", &all])?;

@@ -34,9 +34,11 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check("a link between secured clusters copies and fails over", mirror::fails_over(context));
     checks.check("a config without effect causes a warning at its field", warns(context));
     checks.check("feature levels change only with spec.features", follows_features(context));
+
     for refusal in REFUSALS {
         checks.check(format_args!("refused: {}", refusal.what), refuse(context, refusal));
     }
+
     checks.check("refused: a port in use", refuse_port(context));
     checks.check("refused: a directory with foreign files", refuse_directory(context));
     Ok(checks.tally())
@@ -110,6 +112,7 @@ fn connections_exhausted(context: &Context) -> Result<()> {
         .replace("  pools:\n", &format!("  config: {{max.connections: {CONNECTIONS_MAX}}}\n  pools:\n"))
         .replace("  listeners:\n", "  listeners:\n  - {name: nodes, port: 9192, type: internal}\n");
     std::fs::write(&file, text)?;
+
     let up = Up::start(context, &file, &dir.join("data"))?;
     let mut held = Vec::new();
     for address in up.text("/listeners/1/bootstrap")?.split(',') {
@@ -118,6 +121,7 @@ fn connections_exhausted(context: &Context) -> Result<()> {
         held.extend(taken.collect::<Result<Vec<_>>>()?);
         ensure!(Probe::connect(address, LIMIT)?.api_versions().is_err(), "{address} is not full");
     }
+
     up.kill(1)?;
     up.wait_until_in_sync(context)?;
     drop(held);
@@ -184,6 +188,7 @@ fn follows_features(context: &Context) -> Result<()> {
             quickstart(context)?.replace("  pools: ", &format!("  features: {{{features}}}\n  pools: "));
         Ok(std::fs::write(&file, text)?)
     };
+
     let runs =
         [("", [2, 1]), ("transaction.version: 0", [0, 1]), ("", [0, 1]), ("transaction.version: 2", [2, 1])];
     for (features, expected) in runs {
@@ -194,6 +199,7 @@ fn follows_features(context: &Context) -> Result<()> {
         })?;
         up.stop(Signal::INT)?;
     }
+
     write("transaction.version: 3")?;
     let up = Up::start(context, &file, &data)?;
     let output = std::fs::read_to_string(up.log())?;
@@ -256,6 +262,7 @@ fn refuse(context: &Context, refusal: &RefusalCase) -> Result<()> {
     let text = quickstart(context)?;
     let (from, to) = refusal.replace;
     ensure!(text.contains(from), "the quickstart has no '{from}'");
+
     std::fs::write(&file, text.replacen(from, to, 1))?;
     let data = dir.join("data");
     let refused = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
@@ -271,6 +278,7 @@ fn refuse_port(context: &Context) -> Result<()> {
     let port = Port::reserve()?;
     let _held = TcpListener::bind(("127.0.0.1", port.number()))?;
     std::fs::write(&file, quickstart(context)?.replace("port: 9092", &format!("port: {}", port.number())))?;
+
     let data = dir.join("data");
     let refused = process::run("up", &mut up(context, &file, &data)?, LIMIT)?;
     expect(

@@ -10,6 +10,7 @@ fn verify_without_go(stages: &[&str], ci: &str) -> (bool, String) {
     for program in ["cargo", "rustc"] {
         std::os::unix::fs::symlink(toolchain.join(program), bin.path().join(program)).unwrap();
     }
+
     let output = Command::new(env!("CARGO_BIN_EXE_ottla-e2e"))
         .arg("verify")
         .args(stages)

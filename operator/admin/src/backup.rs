@@ -68,6 +68,7 @@ pub fn state(recovery: &Recovery) -> (State, String) {
             "the backup is off; set spec.remoteStorage.backup, or ottla.remote.backup.enable".to_owned(),
         );
     }
+
     let (state, text) = match (&backup.point, backup.age.map(format_age)) {
         (Some(_), Some(age)) => (State::Ready, format!("the newest recovery point is {age} old")),
         (Some(_), None) => (State::Pending, "the age of the newest recovery point is unknown".to_owned()),
@@ -96,6 +97,7 @@ pub fn lines(recovery: &Recovery) -> Vec<(&'static str, String)> {
     let warning = recovery.restore.as_ref().and_then(|restore| Some(("Warning", restore.warning.clone()?)));
     let topics = topic_restore_lines(recovery).into_iter().map(|line| ("Restore", line));
     let restored = restored.into_iter().chain(warning).chain(topics);
+
     match state(recovery) {
         (State::Restoring, message) => vec![("Restore", message)],
         (State::Off, _) => Vec::from_iter(restored),
@@ -170,6 +172,7 @@ pub fn to_json(recovery: &Recovery) -> Value {
             "heldTopics": it.held_topic_count,
         })
     };
+
     json!({
         "state": state.name(),
         "message": message,

@@ -71,6 +71,7 @@ async fn read<E: Env>(client: &Client<E>, backlogs: Vec<Backlog>, found: &mut Ov
             }
             waits
         });
+
         for (partition, outcome) in
             client.fetch_each_up_to(IsolationLevel::ReadCommitted, &offsets, FETCH_PARTITION_BYTES).await
         {
@@ -84,6 +85,7 @@ async fn read<E: Env>(client: &Client<E>, backlogs: Vec<Backlog>, found: &mut Ov
                 Err(_) => continue,
             };
             bytes += fetched.bytes.len();
+
             let overhead = fetched.transaction_overhead(backlog.end);
             let has_more = fetched.next_offset < backlog.end.min(fetched.last_stable_offset);
             // A large batch is returned only for the first partition of a fetch.

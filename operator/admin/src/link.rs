@@ -60,6 +60,7 @@ impl Link {
             Err(ClientError::Unsupported { .. }) => BTreeMap::new(),
             stored => stored?,
         };
+
         let mut link = Self::new(id, report, stored, client.env().wall_clock());
         if !link.has_workers() && !link.has_ended() {
             let marked = match client.describe_mirror_topics().await {
@@ -85,6 +86,7 @@ impl Link {
                 self.superseded.insert(name);
             }
         }
+
         if is_outrun && self.has_ended() {
             self.report.problems = Vec::new();
             self.report.problem_count = 0;
@@ -101,6 +103,7 @@ impl Link {
                 _ => topic.state,
             };
         }
+
         // A switch ends a topic's problems, and no worker may be left to report that.
         let is_writable = |name: &String| stored.get(name).copied().is_some_and(is_switched);
         let ended =
@@ -109,9 +112,11 @@ impl Link {
         if !stored.is_empty() && stored.keys().chain(report.topics.keys()).all(is_writable) {
             report.problem_count = report.problems.len() as u64;
         }
+
         let fenced =
             report.recopy.iter().flat_map(|it| &it.ranges).map(|range| range.topic.clone()).collect();
         report.recopy.take_if(|recopy| recopy.topics.keys().any(is_writable));
+
         let mut link = Self { report, stored, superseded: BTreeSet::new(), now };
         if !link.has_workers() {
             link.forget_released(fenced);
@@ -202,6 +207,7 @@ impl Link {
         if self.stored.values().copied().all(is_switched) {
             return Promotion::NotNeeded;
         }
+
         let report = &self.report;
         let mut reasons = Vec::new();
         if !self.has_workers() {
@@ -211,6 +217,7 @@ impl Link {
         } else {
             reasons.extend(self.unverified_topics());
         }
+
         if report.warnings.iter().any(|warning| warning.reason == Reason::TopicsSwitched) {
             reasons.push("it would leave out topics that are already writable (TopicsSwitched)".to_owned());
         }
@@ -221,17 +228,20 @@ impl Link {
         if report.warnings.iter().any(|warning| warning.reason == Reason::TombstonesAtRisk) {
             reasons.push("keys that were deleted on the source could return (TombstonesAtRisk)".to_owned());
         }
+
         if report.problem_count > 0 {
             let kinds: BTreeSet<_> = report.problems.iter().map(|problem| problem.reason).collect();
             let kinds: Vec<String> = kinds.iter().map(|reason| format!("{reason:?}")).collect();
             let count = counted(usize::try_from(report.problem_count).unwrap_or(usize::MAX), "problem");
             reasons.push(format!("the link has {count} ({})", kinds.join(", ")));
         }
+
         for (state, count) in report.topics_by_state() {
             if matches!(state, TopicState::Pending | TopicState::Failed) {
                 reasons.push(format!("{} in state {state:?}", counted(count as usize, "topic")));
             }
         }
+
         let mirrors = report.topics.values().filter(|topic| !is_switched(topic.state));
         let lag_seconds = mirrors.map(|topic| topic.lag_seconds).fold(0.0, f64::max);
         if lag_seconds > LAG_SECONDS_MAX {
@@ -239,6 +249,7 @@ impl Link {
                 "the copy is {lag_seconds:.0} s behind, and neither cluster accepts writes until it has caught up"
             ));
         }
+
         if reasons.is_empty() { Promotion::Safe } else { Promotion::Unsafe(reasons) }
     }
 
@@ -256,6 +267,7 @@ impl Link {
             };
             by_reason.entry(reason).or_default().push(name);
         }
+
         let describe = |(reason, names): (String, Vec<&str>)| {
             let more = if names.len() > TOPICS_NAMED_MAX { ", ..." } else { "" };
             let named = names[..names.len().min(TOPICS_NAMED_MAX)].join(", ");
@@ -274,6 +286,7 @@ pub fn json(link: &Link) -> Value {
     };
     let mut value = json!(link.report);
     value["reportAgeSeconds"] = json!(link.report_age_seconds());
+
     let known: BTreeMap<&String, KnownLag> =
         link.topic_names().into_iter().filter_map(|name| Some((name, link.known_lag(name)?))).collect();
     let others = link.report.topics.iter().filter(|(name, _)| !known.contains_key(name));
@@ -285,6 +298,7 @@ pub fn json(link: &Link) -> Value {
     value["lagRecords"] = json!(records);
     value["lagSeconds"] = json!(seconds);
     value["knownLags"] = json!(known);
+
     let names = link.topic_names();
     value["isLagCurrent"] =
         json!(!names.is_empty() && names.iter().all(|name| link.current_lag(name).is_some()));

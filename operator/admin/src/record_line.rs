@@ -14,6 +14,7 @@ pub fn record_json(partition: &TopicPartition, record: &Record) -> Value {
     fields.insert("timestamp".to_owned(), json!(record.timestamp.0));
     put_bytes(&mut fields, "key", record.key.as_deref());
     put_bytes(&mut fields, "value", record.value.as_deref());
+
     let header = |header: &records::Header| {
         let mut fields = Map::new();
         fields.insert("key".to_owned(), json!(String::from_utf8_lossy(&header.key)));

@@ -88,6 +88,7 @@ mod tests {
         ] {
             assert_eq!(new_offset(to, bounds).unwrap().offset, Offset(expected), "{to:?}");
         }
+
         let late = Bounds { at_time: None, committed: None, ..bounds };
         assert_eq!(new_offset(ResetTo::Time(TimestampMs(0)), late).unwrap().offset, Offset(100));
         assert_eq!(new_offset(ResetTo::ShiftBy(1), late), None);

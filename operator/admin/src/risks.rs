@@ -32,6 +32,7 @@ pub async fn for_altered<E: Env>(client: &Client<E>, name: &str, changes: &[Alte
         };
         configs.extend(value.map(|value| (entry.name, value)));
     }
+
     let replicas = topic.partitions.iter().map(|partition| partition.replicas.len()).min();
     warnings(client, replicas.unwrap_or(0), &configs)
 }

@@ -112,6 +112,7 @@ fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a
     if !is_observed(cluster) {
         return ("Unknown", "NotObserved", NOT_OBSERVED);
     }
+
     let ready = condition(cluster, "Ready");
     let available = condition(cluster, "Available");
     let requested: u64 =
@@ -174,6 +175,7 @@ fn node(pod: &Value) -> Value {
             condition(pod, "PodScheduled")["reason"].as_str().unwrap_or("NotReady").to_owned()
         })
     };
+
     json!({
         "pod": pod["metadata"]["name"],
         "ready": is_ready,

@@ -122,6 +122,7 @@ mod tests {
             lag: Duration::from_secs(index.into()),
             problem: None,
         };
+
         let replicas =
             [(0, true, Some(5)), (1, true, Some(7)), (2, true, None), (3, false, None)].map(replica).into();
         let tiering = Tiering::from_responses([RemoteStorage::Bucket(client::RemoteReport {

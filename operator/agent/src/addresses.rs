@@ -86,11 +86,13 @@ impl AddressSource {
             else {
                 continue;
             };
+
             let Some(address) =
                 placement.advertised(listener_placement, node_id, &self.pod_name, self.host_ip)
             else {
                 continue;
             };
+
             let is_new = address != current.advertised;
             let lacks_certificate = || listeners::lacks(&configuration.spec, facts, name, &address.host);
             if listener_placement.awaits_node_address(node_id.0)
@@ -98,6 +100,7 @@ impl AddressSource {
             {
                 continue;
             }
+
             configuration.placement.listeners.insert(name.clone(), listener_placement.clone());
             if is_new {
                 tracing::info!(listener = name, %address, "the listener has a new advertised address");

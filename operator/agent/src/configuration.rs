@@ -40,6 +40,7 @@ impl Configuration {
         let spec = NodeSpec::from_json(&spec_text).map_err(|error| invalid(node_spec, &error))?;
         let placement_path = placement;
         let placement = read_placement(placement)?;
+
         let mut facts = placement.local_facts(pod).map_err(|error| invalid(placement_path, &error))?;
         if spec.security.delegation_tokens {
             let path = facts.listener_paths.token_key();
@@ -47,6 +48,7 @@ impl Configuration {
             let unusable = || invalid(path.as_ref(), &"it holds no key: see the status of the KafkaCluster");
             facts.token_key = Some(TokenKey::parse(&bytes).ok_or_else(unusable)?);
         }
+
         let properties = server_properties(&spec, &facts).map_err(|error| invalid(placement_path, &error))?;
         Ok(Self { spec, placement, facts, properties })
     }

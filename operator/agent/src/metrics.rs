@@ -10,12 +10,14 @@ pub fn page(is_broker_ready: bool, spaces: &[(u8, Space)]) -> String {
     text.gauge("ottla_agent_up", "1 while the pod's agent is running.").sample(&[], 1);
     text.gauge("ottla_agent_broker_ready", "1 if the pod's broker is ready, otherwise 0.")
         .sample(&[], u8::from(is_broker_ready));
+
     let mut per_volume = |name: &str, help: &str, value: fn(&Space) -> u64| {
         let mut family = text.gauge(name, help);
         for (number, space) in spaces {
             family.sample(&[("volume", &render::volume_name(*number))], value(space));
         }
     };
+
     if !spaces.is_empty() {
         per_volume("ottla_agent_volume_size_bytes", "Size of the volume's file system.", |space| {
             space.size_bytes

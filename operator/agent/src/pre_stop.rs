@@ -47,6 +47,7 @@ impl PreStop {
         let agent = (Ipv4Addr::LOCALHOST, self.port).into();
         let started = Instant::now();
         let wait_max = Duration::from_secs(self.wait_seconds);
+
         // Without a token the agent has not started, or refuses the request; either is reported below.
         let token = stop_token::read(&self.properties).unwrap_or_default();
         let stopped = call(agent, &token, "POST /stopping", STOPPING_TIMEOUT).and_then(|_| {
@@ -55,6 +56,7 @@ impl PreStop {
             }
             Ok(())
         });
+
         if let Err(error) = stopped {
             // A closed standard error must not hold up the shutdown either.
             let _ = writeln!(
@@ -73,11 +75,13 @@ fn call(agent: SocketAddr, token: &str, method_and_path: &str, timeout: Duration
     let mut stream = TcpStream::connect_timeout(&agent, timeout)?;
     stream.set_write_timeout(Some(timeout))?;
     stream.set_read_timeout(Some(timeout))?;
+
     let header = stop_token::HEADER;
     let request = format!(
         "{method_and_path} HTTP/1.1\r\nHost: {agent}\r\n{header}: {token}\r\nContent-Length: 0\r\n\r\n"
     );
     stream.write_all(request.as_bytes())?;
+
     let mut status = [0; OK.len()];
     stream.read_exact(&mut status)?;
     match &status[..] {

@@ -63,6 +63,7 @@ impl RackSource {
         if waited < self.timeout {
             return None;
         }
+
         let cached = fs::read_to_string(&self.cached).ok()?;
         // A line without a line feed was only partially written.
         let (label, rack) = cached.strip_suffix('\n')?.split_once('=')?;

@@ -109,6 +109,7 @@ impl Run {
         {
             eprintln!("ottla-agent: {failure}");
         }
+
         ProcessExitCode::from(failure.code as u8)
     }
 
@@ -153,12 +154,14 @@ impl Run {
             log_dirs: &log_dirs,
             certificates: CertificateFiles::from_dir(utf8(&self.certificates)?),
         };
+
         let mut configuration = Configuration::read(&self.node_spec, &self.placement, &pod)?;
         let addresses = AddressSource {
             placement: self.placement.clone(),
             pod_name: self.pod_name.clone(),
             host_ip: self.host_ip,
         };
+
         // A restarted agent must not delay the probes of a running broker.
         if let Some(name) = addresses::awaited(&configuration).filter(|_| !self.properties.exists()) {
             let reason = format!(
@@ -166,6 +169,7 @@ impl Run {
             );
             self.block_startup(reason, addresses.wait(&mut configuration, listeners::TIMEOUT)).await??;
         }
+
         let Configuration { placement, facts, .. } = &configuration;
         let volumes = (0..=u8::MAX).zip(&self.data_dir).map(|(number, dir)| Volume::new(number, dir));
         let volumes = volumes.collect::<Result<Vec<_>, _>>()?;
@@ -174,18 +178,21 @@ impl Run {
             tracing::info!("{FENCED}");
             return self.block_startup(FENCED.to_owned(), std::future::pending()).await;
         }
+
         let expected = ExpectedOwner {
             pod_name: &self.pod_name,
             owner: Owner { cluster_id: placement.cluster_id.clone(), node_id: facts.node_id.0 },
             // If the properties file exists, this pod has already had a formatted volume.
             is_formed: placement.formed_nodes.contains(&facts.node_id.0) || self.properties.exists(),
         };
+
         let mut empty = Vec::new();
         for volume in &volumes {
             if expected.decide(volume.number, &volume.contents().await?)? == Decision::Format {
                 empty.push(volume);
             }
         }
+
         let rack_source = configuration.spec.rack.clone().map(|label| RackSource {
             label,
             annotation: self.rack.clone(),
@@ -193,6 +200,7 @@ impl Run {
             // A restarted agent is still on the same Kubernetes node, so the cached rack is current.
             timeout: if self.properties.exists() { Duration::ZERO } else { rack::TIMEOUT },
         });
+
         let rack = match &rack_source {
             Some(rack_source) => Some(self.block_startup(rack_source.reason(), rack_source.wait()).await?),
             None => None,
@@ -204,6 +212,7 @@ impl Run {
             let timeout = if self.properties.exists() { Duration::ZERO } else { listeners::TIMEOUT };
             self.block_startup(reason, listeners::wait(&configuration.spec, facts, timeout)).await?;
         }
+
         let listener = self.bind().await?;
         for volume in &empty {
             let voter_prefix = format!("{}@", facts.node_id);
@@ -213,11 +222,13 @@ impl Run {
             let voters = if is_voter { placement.initial_controllers.as_slice() } else { &[] };
             volume.format(&expected.owner, voters, configuration.spec.remote.is_some()).await?;
         }
+
         self.origin.record_image(&volumes);
         let http_port = placement.http_port;
         let is_broker = configuration.spec.roles.contains(&NodeRole::Broker);
         let port = if is_broker { placement.replication_port } else { placement.controller_port };
         let name = &configuration.spec.inter_broker_listener;
+
         // On a secured listener, a silent connection would count as a failed authentication.
         let is_secured = configuration.spec.security.listeners.contains_key(name);
         let watched_port = placement.listeners.get(name).filter(|_| is_broker);
@@ -226,18 +237,21 @@ impl Run {
             let text = render::admin_client_properties(&format!("127.0.0.1:{port}"), files);
             configuration::write(&self.properties.with_file_name("client.properties"), &text)?;
         }
+
         let checks =
             SafetyChecks::new(self.with_node_certificate(machine, facts)?, facts.node_id, port, watched_port);
         if let (Some(rack_source), Some(rack)) = (rack_source, rack) {
             rack_source.cache(&rack);
             configuration.set_rack(rack)?;
         }
+
         if configuration::write(&self.properties, &configuration.properties)? == Written::Changed {
             tracing::warn!(
                 path = %self.properties.display(),
                 "the configuration has changed since this pod started; it takes effect when the broker restarts"
             );
         }
+
         tracing::info!(
             cluster_id = expected.owner.cluster_id,
             node_id = expected.owner.node_id,
@@ -249,6 +263,7 @@ impl Run {
         if is_broker {
             tokio::spawn(addresses.follow(configuration, self.properties.clone()));
         }
+
         let stop_token = crate::stop_token::create(&self.properties)?;
         Ok((Endpoint::new(Broker::new(http_port), checks, volumes, stop_token), listener))
     }
@@ -262,6 +277,7 @@ impl Run {
             Some(files.truststore.clone().into()),
             policy,
         );
+
         let certificates =
             ReloadingTls::open(settings).map_err(|error| FatalError::new(ExitCode::Configuration, error))?;
         let machine = machine.with_tls(certificates.tls());

@@ -53,6 +53,7 @@ impl SafetyChecks {
             ..ClientConfig::default()
         };
         config.connection.client_id = "ottla-agent".to_owned();
+
         let client = Client::new(machine, config).expect("the bootstrap list has an address");
         Self {
             client,
@@ -89,12 +90,14 @@ impl SafetyChecks {
         if self.process.lock().is_watched {
             return;
         }
+
         let address = (Ipv4Addr::LOCALHOST, port);
         let Ok(mut stream) = TcpStream::connect(address).await else { return };
         // A concurrent probe may already have started the watch.
         if std::mem::replace(&mut self.process.lock().is_watched, true) {
             return;
         }
+
         let process = Arc::clone(&self.process);
         tokio::spawn(async move {
             loop {
@@ -124,6 +127,7 @@ impl SafetyChecks {
             // The user who deletes the pod has already accepted that.
             allows_unavailable: true,
         };
+
         let blocker = self.stop.result(async move {
             match gate::may_stop(Some(&client), &stop).await {
                 Err(gate::StopRefusal::Obstacle(obstacle)) => Some(obstacle.to_string()),
@@ -153,6 +157,7 @@ impl BackgroundCheck {
         if let Some(reason) = self.take() {
             return reason;
         }
+
         let starts = self.0.send_if_modified(|state| {
             let starts = !matches!(state, State::Running);
             *state = State::Running;
@@ -163,6 +168,7 @@ impl BackgroundCheck {
             let completed = async move { State::Completed(check.await, Instant::now()) };
             tokio::spawn(async move { drop(state.send_replace(completed.await)) });
         }
+
         let mut states = self.0.subscribe();
         // The borrow that `wait_for` returns must be dropped here, or `take` would deadlock.
         let is_completed =

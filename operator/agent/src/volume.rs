@@ -133,6 +133,7 @@ impl Volume {
             cluster_id: Option<String>,
             node_id: Option<i32>,
         }
+
         let mut info = Command::new(&self.ottla);
         info.args(["storage", "info", "-o", "jsonl", "--log-dir"]).arg(&self.dir);
         let output = self.run(info, &[0, NOT_FORMATTED]).await?;
@@ -142,6 +143,7 @@ impl Volume {
         if let (Some(cluster_id), Some(node_id)) = (found.cluster_id, found.node_id) {
             return Ok(Contents::Logs(Owner { cluster_id, node_id }));
         }
+
         Ok(match self.foreign_file().map_err(|error| self.failure(error))? {
             Some(file) => Contents::Foreign(file),
             None => Contents::Nothing,
@@ -196,6 +198,7 @@ impl Volume {
         let Some(parent) = parent else { return Err(self.failure("no volume is mounted there")) };
         let staging_dir = self.staging_dir();
         let mut format = Command::new(&self.ottla);
+
         // A directory that an earlier attempt formatted but did not rename can be reused.
         format.args(["storage", "format", "--ignore-formatted", "--log-dir"]).arg(&staging_dir);
         format.arg(format!("--cluster-id={}", owner.cluster_id));
@@ -204,6 +207,7 @@ impl Volume {
             [] => format.arg("--no-initial-controllers"),
             _ => format.arg(format!("--initial-controllers={}", initial_controllers.join(","))),
         };
+
         if has_bucket {
             format.arg(format!(
                 "--feature={}={}",
@@ -211,6 +215,7 @@ impl Volume {
                 api::RemoteStorage::IMMUTABLE_LEVEL
             ));
         }
+
         self.run(format, &[0]).await?;
         // The rename can replace only an empty directory.
         fs::rename(&staging_dir, &self.dir)
@@ -235,6 +240,7 @@ impl Volume {
         if output.status.code().is_some_and(|code| accepted_codes.contains(&code)) {
             return Ok(output);
         }
+
         let stderr = String::from_utf8_lossy(&output.stderr);
         let line = stderr
             .lines()

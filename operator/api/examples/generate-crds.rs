@@ -8,6 +8,7 @@ fn main() -> anyhow::Result<()> {
     let dir =
         Path::new(&std::env::var("CARGO_MANIFEST_DIR").context("run this with cargo")?).join("../../crds");
     std::fs::create_dir_all(&dir)?;
+
     for crd in ottla_api::crds() {
         let name = crd["metadata"]["name"].as_str().unwrap_or_default();
         let text = format!(

@@ -135,6 +135,7 @@ mod tests {
         for (json, expected) in [("5", 5), ("-1", -1), ("6.048e8", 604_800_000), ("1.0", 1)] {
             assert_eq!(read(json), Ok(ConfigValue::Number(expected)));
         }
+
         for (json, expected) in [
             ("false", "false"),
             ("0.1", "0.1"),
@@ -146,6 +147,7 @@ mod tests {
         ] {
             assert_eq!(read(json), Ok(ConfigValue::Text(expected.to_owned())));
         }
+
         assert!(read(r#"{"ms": 1}"#).unwrap_err().contains("'retention.ms: 1000'"));
         assert!(read("[[1]]").unwrap_err().contains("[compact, delete]"));
     }

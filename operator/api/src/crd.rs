@@ -53,9 +53,11 @@ fn kafka_topic() -> Value {
         column("Topic", "string", ".status.topicName", 1),
         column("Age", "date", ".metadata.creationTimestamp", 0),
     ]);
+
     let mut schema = resource::<KafkaTopicSpec, KafkaTopicStatus>("A topic of a Kafka cluster.");
     schema["x-kubernetes-validations"] = validations(kafka_topic::TOPIC, kafka_topic::TOPIC_CHANGES).into();
     let mut crd = crd("KafkaTopic", "okt", schema, columns);
+
     // As in `kubectl get okt --field-selector spec.cluster=demo`.
     crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
     crd
@@ -70,6 +72,7 @@ fn kafka_user() -> Value {
         column("User", "string", ".status.username", 1),
         column("Age", "date", ".metadata.creationTimestamp", 0),
     ]);
+
     let mut schema = resource::<KafkaUserSpec, KafkaUserStatus>("A user of a Kafka cluster.");
     schema["x-kubernetes-validations"] = validations(kafka_user::USER, kafka_user::USER_CHANGES).into();
     let mut crd = crd("KafkaUser", "oku", schema, columns);
@@ -107,10 +110,12 @@ fn kafka_schema() -> Value {
         column("Subject", "string", ".status.subject", 1),
         column("Age", "date", ".metadata.creationTimestamp", 0),
     ]);
+
     let mut schema = resource::<KafkaSchemaSpec, KafkaSchemaStatus>(
         "A subject in the schema registry of a Kafka cluster.",
     );
     schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_schema::CHANGES).into();
+
     let mut crd = crd("KafkaSchema", "oks", schema, columns);
     crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
     crd
@@ -124,9 +129,11 @@ fn kafka_group() -> Value {
         condition("Reason", "reason", 0),
         column("Age", "date", ".metadata.creationTimestamp", 0),
     ]);
+
     let mut schema =
         resource::<KafkaGroupSpec, KafkaGroupStatus>("The configs of a group of a Kafka cluster.");
     schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_group::CHANGES).into();
+
     let mut crd = crd("KafkaGroup", "okg", schema, columns);
     crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
     crd
@@ -159,6 +166,7 @@ fn kafka_connector() -> Value {
         column("Class", "string", ".spec.class", 1),
         column("Age", "date", ".metadata.creationTimestamp", 0),
     ]);
+
     let mut schema = resource::<KafkaConnectorSpec, KafkaConnectorStatus>("A connector of a KafkaConnect.");
     schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_connector::CHANGES).into();
     let mut crd = crd("KafkaConnector", "okctr", schema, columns);

@@ -41,6 +41,7 @@ impl ManifestFile {
         } else {
             std::fs::File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes))
         };
+
         let Err(error) = read else { return Ok(Self { name, bytes }) };
         let reason = match error.kind() {
             io::ErrorKind::IsADirectory => {

@@ -159,6 +159,7 @@ impl WorkerConfig {
             violations.extend((!holds).then(|| Violation::new(path, message)));
         };
         require(is_topic_name(&self.name), "name", CHARACTERS);
+
         let limit = self.max_bytes_per_second.as_ref();
         require(limit.is_none_or(|limit| limit.bytes() >= 1024), "maxBytesPerSecond", "must be at least 1Ki");
         if let Some(names) = self.mirror_maker2_names() {
@@ -177,6 +178,7 @@ impl WorkerConfig {
             let message = "has no effect in mode OffsetPreserving: remove it, or use mode MirrorMaker2";
             require(self.settings.mirror_maker2.is_none(), "mirrorMaker2", message);
         }
+
         for (side, endpoint) in [("source", &self.source), ("target", &self.target)] {
             require(
                 endpoint.properties_file.is_none()

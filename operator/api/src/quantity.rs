@@ -113,6 +113,7 @@ pub fn thousandths(text: &str) -> Option<u128> {
     if !digits(whole, 15) || !fraction.is_none_or(|fraction| digits(fraction, 9)) {
         return None;
     }
+
     let fraction = fraction.unwrap_or_default();
     let scale = 10u128.pow(fraction.len() as u32);
     let scaled: u128 = format!("{whole}{fraction}").parse().ok()?;

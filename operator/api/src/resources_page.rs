@@ -23,6 +23,7 @@ fn page() -> String {
         let schema = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
         let kind = text(&names["kind"]);
         page += &format!("\n## {kind}\n\nShort name: {}.", code_list(&names["shortNames"]));
+
         let rules = schema["x-kubernetes-validations"].as_array().into_iter().flatten();
         let limits_name = |rule: &&Value| {
             rule["fieldPath"] == ".metadata.name" || text(&rule["rule"]).contains("size(self.metadata.name)")
@@ -32,6 +33,7 @@ fn page() -> String {
         for rule in rules {
             page += &format!("- {}\n", text(&rule["message"]));
         }
+
         for part in ["spec", "status"] {
             page += &format!(
                 "\n### {kind} {part}\n\n| Field | Type | Default | Description |\n|---|---|---|---|\n"
@@ -51,6 +53,7 @@ fn rows(page: &mut String, prefix: &str, object: &Value) {
         if description.starts_with("Always refused") {
             continue;
         }
+
         let is_required = object["required"].as_array().is_some_and(|all| all.iter().any(|one| one == name));
         let default = match field.get("default") {
             None if is_required => "*required*".to_owned(),

@@ -29,6 +29,7 @@ fn make_structural(schema: &mut Value) {
         let one = types.iter().find(|name| *name != "null").cloned();
         fields.extend(one.map(|one| ("type".to_owned(), one)));
     }
+
     // An optional enum is `anyOf` the enum and null. The field's own description is kept.
     if let Some([Value::Object(inner), null]) =
         fields.get("anyOf").and_then(Value::as_array).map(Vec::as_slice)
@@ -39,9 +40,11 @@ fn make_structural(schema: &mut Value) {
         }
         fields.remove("anyOf");
     }
+
     if let Some(Value::Array(variants)) = fields.remove("oneOf") {
         merge_variants(fields, &variants);
     }
+
     // Formats such as `uint16` are specific to Rust; `minimum` and `maximum` already express them.
     if fields.get("format").and_then(Value::as_str).is_some_and(|format| !matches!(format, "int32" | "int64"))
     {
@@ -74,6 +77,7 @@ fn merge_variants(fields: &mut Map<String, Value>, variants: &[Value]) {
         }
         values.push(value.clone());
     }
+
     fields.insert("type".to_owned(), "string".into());
     fields.insert("enum".to_owned(), values.into());
     fields.insert("description".to_owned(), description.into());

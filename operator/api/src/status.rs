@@ -310,6 +310,7 @@ impl PlanStatus {
                 },
             )
         });
+
         let unavailable = self
             .unavailable
             .iter()

@@ -44,6 +44,7 @@ pub(crate) fn documents(bytes: &[u8], limits: Limits) -> Result<Vec<Node>, YamlE
         let message = format!("the file is larger than the limit of {} MiB: split it", limits.bytes >> 20);
         return Err(YamlError::new(1, message));
     }
+
     let text = text::decode(bytes)?;
     let mut composer = compose::Composer::new(limits);
     let mut documents = Vec::new();
@@ -52,6 +53,7 @@ pub(crate) fn documents(bytes: &[u8], limits: Limits) -> Result<Vec<Node>, YamlE
         composer.compose(stream, lines_before, &mut documents)?;
         lines_before += stream.matches('\n').count() as u64;
     }
+
     documents.retain(|document| !document.is_null());
     Ok(documents)
 }

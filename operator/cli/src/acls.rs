@@ -161,6 +161,7 @@ impl Change {
             ResourceType::Group => (&[], &[Read]),
             _ => (&[], &[]),
         };
+
         let possible = resource_type.operations();
         if let Some(operation) =
             self.operation.iter().find(|operation| **operation != All && !possible.contains(operation))
@@ -170,6 +171,7 @@ impl Change {
                 output::join(possible)
             ));
         }
+
         let roles =
             producer.iter().filter(|_| self.producer).chain(consumer.iter().filter(|_| self.consumer));
         let operations: Vec<_> = roles.chain(&self.operation).copied().collect();
@@ -208,6 +210,7 @@ impl Change {
                 }));
             }
         }
+
         acls.iter().try_for_each(Acl::validate).map_err(|error| error.to_string())?;
         Ok(acls.into_iter().collect())
     }
@@ -253,6 +256,7 @@ async fn list(env: Machine, args: List) -> Result<(), CommandError> {
         };
         resources.is_empty() || resources.iter().any(|resource| filter(resource).matches(acl))
     };
+
     let rows =
         args.connect.client(env)?.describe_acls(&filter).await?.into_iter().filter(applies).map(|acl| {
             let fields = [

@@ -20,6 +20,7 @@ fn page() -> String {
     for command in root.get_subcommands() {
         page += &format!("| [`{0}`](#ottla-{0}) | {1} |\n", command.get_name(), about(command));
     }
+
     page += &format!("\n```text\n{}\n```\n", root.get_after_help().unwrap());
     let sample = root.find_subcommand("elect").unwrap().get_arguments();
     let connection: Vec<String> = sample
@@ -45,6 +46,7 @@ fn section(page: &mut String, parent: &str, command: &mut Command, connection: &
         }
         return;
     }
+
     let examples = command.get_after_help().map(|text| format!("\n\n{text}")).unwrap_or_default();
     *page += &format!("\n```text\n{}{examples}\n```\n", command.render_usage());
     let arguments = command.get_arguments().filter(|arg| !arg.is_hide_set() && arg.get_id() != "help");
@@ -73,6 +75,7 @@ fn row(arg: &Arg) -> String {
     if let Some(variable) = arg.get_env() {
         help += &format!(" (variable `{}`)", variable.display());
     }
+
     let default = arg.get_default_values().first().filter(|_| arg.get_action().takes_values());
     let default = default.map(|value| format!("`{}`", value.display())).unwrap_or_default();
     let cells = [format!("`{short}{arg}`"), default, help];

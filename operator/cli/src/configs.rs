@@ -134,10 +134,12 @@ async fn check_alive(client: &Client<Machine>, resource: &ConfigResource) -> Res
     {
         return Ok(());
     }
+
     let brokers = &client.refresh().await?.brokers;
     if brokers.keys().any(|id| id.to_string() == resource.name) {
         return Ok(());
     }
+
     let message =
         format!("there is no broker {}; the live brokers are {}", resource.name, join(brokers.keys()));
     Err(CommandError::new(message, "ottla nodes list"))
@@ -234,6 +236,7 @@ async fn describe(env: Machine, args: Describe) -> CommandResult {
         // Some brokers return no error when describing the configs of an unknown topic.
         client.topic(&args.target.name).await?;
     }
+
     entries.retain(|entry| args.all || entry.source.is_own() || is_default_broker(&args.target));
     entries.sort_by(|a, b| a.name.cmp(&b.name));
     let rows = entries.into_iter().map(|entry| {
@@ -255,6 +258,7 @@ async fn describe(env: Machine, args: Describe) -> CommandResult {
             "synonyms": synonyms.collect::<Vec<_>>(),
             "documentation": entry.documentation,
         });
+
         let read_only = entry.is_read_only.to_string();
         Row {
             cells: vec![entry.name.clone(), value, entry.source.name().to_owned(), read_only],
@@ -262,6 +266,7 @@ async fn describe(env: Machine, args: Describe) -> CommandResult {
             json,
         }
     });
+
     let view = View {
         kind: "Config",
         columns: &["KEY", "VALUE", "SOURCE"],

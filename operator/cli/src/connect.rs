@@ -76,6 +76,7 @@ impl Connect {
         };
         config.connection.client_id = "ottla-cli".to_owned();
         config.connection.connect_timeout = self.request_timeout.min(config.connection.connect_timeout);
+
         let env = properties.apply(env, &mut config).map_err(|error| self.invalid_properties(&error))?;
         change(&mut config);
         let client = Client::new(env.clone(), config).map_err(|error| {
@@ -113,12 +114,14 @@ impl Connect {
         if addresses.is_empty() {
             addresses.push(properties.bootstrap_servers.as_deref().unwrap_or(DEFAULT_BOOTSTRAP).to_owned());
         }
+
         let is_secured = properties.tls.is_some() || properties.sasl.is_some();
         let names_protocol = |address: &&String| {
             let listener =
                 address.split_once("://").map_or(String::new(), |(listener, _)| listener.to_uppercase());
             ["SSL", "TLS", "SASL"].iter().any(|protocol| listener.contains(protocol))
         };
+
         match addresses.iter().find(names_protocol).filter(|_| self.command_config.is_none() && !is_secured) {
             Some(address) => Err(CommandError::usage(
                 format!("bootstrap address '{address}' needs TLS or SASL, but --command-config is not given"),

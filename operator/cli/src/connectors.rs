@@ -92,6 +92,7 @@ async fn restart(Restart { name, only_failed, task, target }: Restart) -> Comman
             "",
         ));
     }
+
     if let Some(id) = task.filter(|id| !live.tasks().iter().any(|task| task.id == *id)) {
         return Err(CommandError::new(format!("connector '{name}' has no task {id}"), describe));
     }
@@ -103,6 +104,7 @@ async fn restart(Restart { name, only_failed, task, target }: Restart) -> Comman
         Some(id) => session.call(|| session.client.restart_task(&name, id)).await?,
         None => session.call(|| session.client.restart(&name, only_failed)).await?,
     }
+
     note(&format!("requested the restart; to see the result: {describe}"));
     Ok(0)
 }

@@ -78,12 +78,14 @@ pub async fn run(env: Machine, args: Console) -> CommandResult {
     // A panic fails only its request.
     drop(std::panic::take_hook());
     args.log.start().map_err(|error| CommandError::usage(format!("{error:#}"), ""))?;
+
     let listener = args.bind().await?;
     let tls = args.tls()?;
     let address =
         listener.local_addr().map_err(|error| CommandError::new(format!("cannot listen: {error}"), ""))?;
     let is_private = address.ip().is_loopback();
     let allows_anonymous = is_private || args.allow_anonymous;
+
     if args.clusters.shares_credentials() && !allows_anonymous {
         let message = format!(
             "anyone who reaches {address} would have this command's rights in the cluster; add --login, or \
@@ -91,18 +93,21 @@ pub async fn run(env: Machine, args: Console) -> CommandResult {
         );
         return Err(CommandError::usage(message, ""));
     }
+
     let settings = Settings {
         allows_anonymous,
         allows_writes: !args.read_only && (is_private || args.allow_writes),
         hosts: args.allowed_host.clone(),
         ..args.clusters.settings(&env).await?
     };
+
     let console = console::Console::new(env, settings).map_err(|error| CommandError::usage(error, ""))?;
     let mut signals = Signals::new(args.stop_on_stdin_eof)
         .map_err(|error| CommandError::new(format!("cannot catch signals: {error}"), ""))?;
     if !args.listen_on_stdout {
         args.announce(address, tls.is_some())?;
     }
+
     let stop = async move {
         let cause = signals.next().await;
         tracing::debug!(cause, "stopping");
@@ -140,6 +145,7 @@ impl Console {
             credentials::KEY_LOCATION => self.tls_key.as_ref().map(|path| path.display().to_string()),
             _ => None,
         };
+
         let settings = TlsSettings::read(&lookup, ClientAuth::None).map_err(|error| error.reason);
         let reloading = settings.and_then(ReloadingTls::open);
         let reloading = reloading.map_err(|error| {
@@ -160,11 +166,13 @@ impl Console {
         if address.ip().is_unspecified() {
             address.set_ip(Ipv4Addr::LOCALHOST.into());
         }
+
         let url = format!("{}://{address}", if has_tls { "https" } else { "http" });
         output::write(&match self.output {
             SummaryFormat::Json => format!("{}\n", json!({"url": url})),
             SummaryFormat::Text => format!("console   {url}\n"),
         })?;
+
         if !self.no_open && std::io::stdout().is_terminal() {
             let mut opener =
                 tokio::process::Command::new(if cfg!(target_os = "macos") { "open" } else { "xdg-open" });

@@ -171,6 +171,7 @@ async fn consume(env: Machine, args: &Consume) -> CommandResult {
         args.topics.join(","),
         client.config().bootstrap.join(",")
     );
+
     let (reader, ends) = tokio::select! {
         biased;
         opened = open(&client, args, from_time) => opened?,
@@ -216,12 +217,14 @@ async fn open(
             known.partitions.iter().map(|partition| partition.index).filter(|index| desired(*index));
         partitions.extend(indexes.map(|index| TopicPartition::new(topic, index)));
     }
+
     let ends = if args.exit_at_end {
         let ends = log_range::look_up(client, &partitions, OffsetSpec::Latest).await?;
         Some(ends.into_iter().map(|(partition, end)| (partition, end.unwrap_or_default())).collect())
     } else {
         None
     };
+
     let reader = match &args.share_group {
         Some(group) => Reader::ShareGroup(group.clone()),
         None => Reader::Consumer(Box::new(consumer(client.clone(), args, from_time, &partitions).await?)),
@@ -244,12 +247,14 @@ async fn consumer(
         retry_timeout: Some(client.config().deadline),
         ..Default::default()
     };
+
     let config = ConsumerConfig { fetcher, start, ..Default::default() };
     if let Some(group) = &args.group {
         let mut group = GroupConfig::new(group, args.topics.clone());
         group.assignors = vec![Assignor::Range, Assignor::RoundRobin];
         return Ok(Consumer::for_group(client, config, group));
     }
+
     let positions = start::positions(&client, args, from_time, partitions).await?;
     Ok(Consumer::for_partitions(client, config, positions))
 }
@@ -286,9 +291,11 @@ impl ConsumeLoop<'_> {
             {
                 break Ok(0);
             }
+
             if self.has_timed_out(env.now(), last_record) {
                 break Ok(failure::TIMEOUT);
             }
+
             let is_joining = consumer.assigned().next().is_none();
             let polled = tokio::select! {
                 biased;
@@ -296,6 +303,7 @@ impl ConsumeLoop<'_> {
                 polled = consumer.poll(POLL_LIMIT) => polled,
                 failure = watchdog::poll(&client, self.args, last_record, is_joining) => break Err(failure),
             };
+
             let fetched = match polled {
                 Ok(fetched) => fetched,
                 Err(error) => break Err(error.into()),
@@ -303,6 +311,7 @@ impl ConsumeLoop<'_> {
             let positions =
                 consumer.assigned().filter_map(|one| Some((one.clone(), consumer.position(one)?))).collect();
             resets.check(&client, self.args.group.as_deref(), &fetched.partitions, positions).await;
+
             for partition in &fetched.partitions {
                 last_record = env.now();
                 if let Err(failure) = self.print(partition, &mut consumer, &mut signals).await {
@@ -311,10 +320,12 @@ impl ConsumeLoop<'_> {
                     return Err(failure);
                 }
             }
+
             if let Some((_, error)) = fetched.errors.into_iter().next() {
                 break Err(error.into());
             }
         };
+
         if outcome.is_err() {
             // The cluster has already failed: closing must not wait for a second full timeout, or hide the first error.
             let closed = env::timeout(env, CLOSE_LIMIT, close(env, consumer, &mut signals)).await;
@@ -323,6 +334,7 @@ impl ConsumeLoop<'_> {
             }
             return outcome;
         }
+
         let cause = consumer.retried_error().map(|error| format!("; last error: {error}"));
         close(env, consumer, &mut signals).await?;
         if matches!(outcome, Ok(failure::TIMEOUT)) {
@@ -376,17 +388,21 @@ impl ConsumeLoop<'_> {
                 next = record.offset;
                 break;
             }
+
             if let Err(failure) = self.format(&fetched.partition, &mut record, signals, &mut text).await {
                 next = record.offset;
                 outcome = Err(failure);
                 break;
             }
+
             if text.len() >= OUTPUT_BUFFER_BYTES {
                 output::write_bytes(&text)?;
                 text.clear();
             }
+
             self.remaining = self.remaining.map(|remaining| remaining - 1);
         }
+
         output::write_bytes(&text)?;
         self.has_printed = true;
         consumer.store(&fetched.partition, next);
@@ -417,6 +433,7 @@ impl ConsumeLoop<'_> {
                 return Ok(());
             }
         }
+
         self.args.format(partition, record, out);
         Ok(())
     }
@@ -467,6 +484,7 @@ impl Consume {
         if self.offsets {
             let _ = write!(before, "{partition}:{}{}", record.offset, self.separator);
         }
+
         out.extend_from_slice(before.as_bytes());
         if self.headers {
             for (index, header) in record.headers.iter().enumerate() {
@@ -477,10 +495,12 @@ impl Consume {
             }
             out.extend_from_slice(separator);
         }
+
         if self.keys {
             out.extend_from_slice(record.key.as_deref().unwrap_or(b"null"));
             out.extend_from_slice(separator);
         }
+
         out.extend_from_slice(record.value.as_deref().unwrap_or(b"null"));
         out.push(b'\n');
     }

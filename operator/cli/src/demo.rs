@@ -41,10 +41,12 @@ pub async fn run(env: Machine, args: Demo) -> CommandResult {
             "",
         )
     })?;
+
     let busy_port = PORTS.into_iter().find(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, *port)).is_err());
     if let Some(port) = busy_port {
         note(&format!("port {port} is in use; taking free ports"));
     }
+
     let options = UpOptions {
         data_dir: Some(scratch.path().join("data")),
         free_ports: busy_port.is_some(),
@@ -56,6 +58,7 @@ pub async fn run(env: Machine, args: Demo) -> CommandResult {
         Event::Ready(ready) => sender.send(ready).expect("the receiver outlives `up`"),
         Event::Log(_) | Event::Stopping => {}
     };
+
     let mut outcome = Err(CommandError::new("the demo was interrupted", ""));
     let demo = async {
         let ready = became_ready.recv().await.expect("the sender outlives `up`");
@@ -64,6 +67,7 @@ pub async fn run(env: Machine, args: Demo) -> CommandResult {
             std::future::pending().await
         }
     };
+
     // The hint would name a file of the scratch directory, which is removed.
     let failed = |error| CommandError::new(up::failed(error).message, "ottla up --verbose");
     local::up(env.clone(), options, Box::pin(demo), &on_event).await.map_err(failed)?;
@@ -77,6 +81,7 @@ async fn report(env: &Machine, ready: &Ready, args: &Demo) -> CommandResult {
     let rate =
         |took: Duration| format!("{count} records, {:.0} per second", f64::from(count) / took.as_secs_f64());
     line("time to ready", &format!("{:.0} ms (cluster and topic)", ready.ready_ms))?;
+
     let client = round_trip::client(env, &ready.bootstrap)?;
     line("written", &rate(round_trip::produce(&client, topic, count).await?))?;
     let read = round_trip::consume(&client, topic, count).await?;
@@ -109,6 +114,7 @@ fn next_steps(ready: &Ready, keep: bool) -> String {
     if is_cargo_demo {
         text += "\nThis build is not optimised; docs/reference/benchmarks.md has the figures of a release.\n";
     }
+
     text += &commands(&ottla, topic, &ready.bootstrap, keep);
     if is_cargo_demo {
         text += &format!(
@@ -116,6 +122,7 @@ fn next_steps(ready: &Ready, keep: bool) -> String {
         );
         text += "Run the same manifest on Kubernetes:\n  cargo demo --kubernetes\n";
     }
+
     if keep {
         text.extend(ready.console.iter().map(|console| format!("The console is at {}\n", console.url)));
         text += "\nserving until Ctrl-C\n";

@@ -77,6 +77,7 @@ pub async fn run(env: Machine, args: DumpLog) -> CommandResult {
                 .map(|entry| path.join(entry.name))
                 .collect();
         }
+
         for file in &files {
             let mut dump = Dump { args: &args, file, remaining: args.max_entries, problem_count: 0 };
             if !dump.file(&env).await? {
@@ -89,9 +90,11 @@ pub async fn run(env: Machine, args: DumpLog) -> CommandResult {
             problem_count += dump.problem_count;
         }
     }
+
     if problem_count == 0 {
         return Ok(0);
     }
+
     note(&format!("{} found", crate::output::counted(problem_count as usize, "problem")));
     Ok(failure::DIFFERENT)
 }
@@ -120,6 +123,7 @@ impl Dump<'_> {
         if std::fs::metadata(self.file).is_ok_and(|metadata| !metadata.is_file()) {
             return Ok(false);
         }
+
         match name.rsplit_once('.') {
             Some((_, "log")) => self.batches(env).await,
             Some((stem, "checkpoint"))
@@ -192,6 +196,7 @@ impl Dump<'_> {
             Ok(state) => state,
             Err(error) => return self.problem(&error.to_string()),
         };
+
         for (id, entry) in state.entries() {
             let last = entry.batches.back();
             let transaction = entry.transaction_first_offset.map(|offset| offset.0);
@@ -205,6 +210,7 @@ impl Dump<'_> {
                 entry.coordinator_epoch,
                 transaction.map_or_else(|| "none".to_owned(), |offset| format!("from {offset}")),
             );
+
             let json = json!({
                 "producerId": id.0,
                 "producerEpoch": entry.epoch.0,

@@ -60,6 +60,7 @@ pub async fn run(env: Machine, args: Elect) -> CommandResult {
     if args.unclean && !args.accept_data_loss {
         return show_leaderless(&client, &args, named.as_ref()).await;
     }
+
     let election = if args.unclean { ElectionType::Unclean } else { ElectionType::Preferred };
     let outcomes: BTreeMap<TopicPartition, Result<(), client::ClientError>> =
         client.elect_leaders(election, named.as_ref()).await?.into_iter().collect();
@@ -88,10 +89,12 @@ pub async fn run(env: Machine, args: Elect) -> CommandResult {
             cells: vec![tp.topic.clone(), tp.partition.to_string(), leader_text(leader), result],
         }
     };
+
     let rows: Vec<Row> = outcomes.iter().map(row).collect();
     if rows.is_empty() {
         note("no partition needs an election");
     }
+
     let columns = &["TOPIC", "PARTITION", "LEADER", "RESULT"];
     output::print(&View { kind: "Election", columns, wide_columns: &[], rows }, args.output)?;
     Ok(if is_complete { 0 } else { DIFFERENT })
@@ -143,6 +146,7 @@ async fn show_leaderless(
     partitions.retain(|tp, partition| {
         partition.leader == NodeId::NONE && named.is_none_or(|named| named.contains(tp))
     });
+
     let topics: BTreeSet<String> = partitions.keys().map(|tp| tp.topic.clone()).collect();
     let mut complete = BTreeMap::new();
     for (name, topic) in client.describe_topics(&topics.into_iter().collect::<Vec<_>>()).await {
@@ -150,6 +154,7 @@ async fn show_leaderless(
             complete.insert(TopicPartition::new(&name, partition.index), partition.complete_replicas());
         }
     }
+
     let row = |(tp, partition): (&TopicPartition, &Partition)| {
         let complete = complete.get(tp).map_or(&[][..], Vec::as_slice);
         Row {
@@ -168,6 +173,7 @@ async fn show_leaderless(
             }),
         }
     };
+
     let rows: Vec<Row> = partitions.iter().map(row).collect();
     note(if rows.is_empty() {
         "every partition has a leader: an unclean election would change nothing"
@@ -175,6 +181,7 @@ async fn show_leaderless(
         "nothing was changed. If possible, restart a broker in the COMPLETE column, which has all records. Otherwise add \
              --accept-data-loss: another replica becomes the leader, and the records it is missing are lost permanently"
     });
+
     let columns = &["TOPIC", "PARTITION", "REPLICAS", "COMPLETE"];
     output::print(&View { kind: "Partition", columns, wide_columns: &[], rows }, args.output)?;
     Ok(0)

@@ -43,6 +43,7 @@ pub async fn run(client: Client<Machine>, args: Export) -> CommandResult {
     if let Some(unknown) = args.names.iter().find(|name| !metadata.topics.contains_key(*name)) {
         return Err(CommandError::new(format!("there is no topic {unknown}"), "ottla topics list"));
     }
+
     let is_needed = |name: &String, is_internal: bool| {
         if args.names.is_empty() { !is_internal } else { args.names.contains(name) }
     };
@@ -54,12 +55,14 @@ pub async fn run(client: Client<Machine>, args: Export) -> CommandResult {
     let mut configs: BTreeMap<String, _> =
         configs.into_iter().map(|(resource, outcome)| (resource.name, outcome)).collect();
     let reassignments = client.list_partition_reassignments().await?;
+
     let mut taken = BTreeSet::new();
     for topic in topics {
         let own = match configs.remove(&topic.name) {
             Some(outcome) => outcome?.into_iter().filter(|config| config.source.is_own()).collect(),
             None => Vec::new(),
         };
+
         // Skip the throttles of an ongoing reassignment.
         let permanent =
             own.into_iter().filter(|config| !config.name.ends_with(".replication.throttled.replicas"));
@@ -115,6 +118,7 @@ impl Resource<'_> {
             api::API_VERSION,
             resource["metadata"]["name"]
         );
+
         for (field, value) in resource["spec"].as_object().into_iter().flatten() {
             match value.as_object() {
                 None => text += &format!("  {field}: {value}\n"),

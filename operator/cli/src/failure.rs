@@ -61,12 +61,14 @@ impl CommandError {
         if self.exit == 0 || self.message.contains("_AUTHORIZATION_FAILED") {
             return self;
         }
+
         let tiering = env::timeout(
             client.env(),
             Duration::from_millis(500),
             Tiering::read(client, RemoteSelection::None),
         )
         .await;
+
         let recovery = tiering.and_then(|it| it.recovery);
         let Some(restore) = recovery.as_ref().and_then(|it| it.restoring()) else { return self };
         let message = format!(

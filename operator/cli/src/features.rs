@@ -128,6 +128,7 @@ async fn update(env: Machine, args: Update, direction: UpgradeType) -> CommandRe
             };
             return Some(CommandError::new(format!("there is no feature {name}{hint}"), DESCRIBE));
         };
+
         let verb = match direction {
             UpgradeType::Upgrade if *to < from => "downgrade",
             UpgradeType::SafeDowngrade if *to > from => "upgrade",
@@ -140,11 +141,13 @@ async fn update(env: Machine, args: Update, direction: UpgradeType) -> CommandRe
         ))
     };
     precheck::fail_on(levels.iter().filter_map(problem), "no feature was changed")?;
+
     if args.validate_only {
         client.validate_feature_update(&levels).await?
     } else {
         client.update_features(&levels).await?
     }
+
     let row = |(name, (to, _)): (String, (i16, UpgradeType))| {
         let from = current[&name].finalized;
         Row {
@@ -153,6 +156,7 @@ async fn update(env: Machine, args: Update, direction: UpgradeType) -> CommandRe
             name,
         }
     };
+
     let columns = &["FEATURE", "LEVEL", "NEW"];
     let rows = levels.into_iter().map(row).collect();
     output::print(&View { kind: "FeatureUpdate", columns, wide_columns: &[], rows }, args.output)?;

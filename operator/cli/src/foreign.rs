@@ -35,6 +35,7 @@ pub fn explain(arguments: &[String]) -> Option<CommandError> {
     if let Some(failure) = links::for_action(&words) {
         return Some(failure);
     }
+
     let is_rpk = routes::is_rpk(&words);
     let is_routed = routes::rewrite(&mut words, &root) | entities::rewrite(&mut words);
     let mut path = Vec::new();
@@ -44,6 +45,7 @@ pub fn explain(arguments: &[String]) -> Option<CommandError> {
         command = next;
         words.pop_front();
     }
+
     let name = format!("ottla {}", path.join(" "));
     let help = format!("{name} --help");
     if command.has_subcommands() {
@@ -53,11 +55,13 @@ pub fn explain(arguments: &[String]) -> Option<CommandError> {
         let message = format!("'{name}' needs one of these commands first: {}", names.join(", "));
         return (!path.is_empty() && (is_routed || has_flag)).then(|| CommandError::usage(message, help));
     }
+
     let mut line = Line::new(&path, command, is_rpk);
     let is_converted = flags::convert(words, &mut line) || is_routed;
     if let Some(failure) = links::for_pattern(&line, is_converted) {
         return Some(failure);
     }
+
     let script = links::script_for_unsupported(&line);
     let is_converted = is_converted || script.is_some() && !line.unsupported.is_empty();
     let words = line.words();
@@ -66,12 +70,14 @@ pub fn explain(arguments: &[String]) -> Option<CommandError> {
     if !is_converted && (refusal.is_some() || !line.unsupported.is_empty()) {
         return None;
     }
+
     let form = shell::join(&words);
     let remarks = line.remarks.iter().flat_map(|remark| ["; ", remark]).collect::<String>();
     let refused = |message: String, script: Option<&str>| match script {
         Some(script) => links::with_link(&format!("{message}; {script} takes Kafka's flags"), script),
         None => CommandError::usage(message, &help),
     };
+
     // A command that would do something else than the one that was typed is not offered for pasting.
     Some(match (&line.unsupported[..], refusal) {
         ([], None) => CommandError::usage(format!("Ottla writes this command differently{remarks}"), form),
@@ -104,6 +110,7 @@ fn with_connection_last(arguments: &[String]) -> VecDeque<String> {
         let value = if split_flag(&word).1.is_none() { arguments.next() } else { None };
         connection.extend([word].into_iter().chain(value));
     }
+
     words.extend(connection);
     words
 }

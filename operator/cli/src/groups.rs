@@ -155,6 +155,7 @@ async fn list(client: Client<Machine>, args: List) -> CommandResult {
         }),
         name: group.id,
     });
+
     let view = View {
         kind: "Group",
         columns: &["GROUP", "STATE", "TYPE"],
@@ -184,6 +185,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
     let mut unavailable = BTreeSet::new();
     let described = client.describe_any_groups(&ids).await;
     let has_tasks = described.iter().flat_map(|(_, group)| group).any(|group| group.kind == "Streams");
+
     for (_, outcome) in described {
         let group = outcome?;
         if group.state == "NotReady" {
@@ -199,6 +201,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
             rows.extend(offset_rows(&group, &positions(&client, &group, &mut unavailable).await?))
         }
     }
+
     let view = if args.members {
         View {
             kind: "Member",
@@ -235,11 +238,13 @@ async fn positions(
     for error in share.values().filter_map(|it| it.as_ref().err()) {
         note(&format!("a start offset and lag are unknown: {error}"));
     }
+
     let assigned = group.members.iter().filter_map(|member| member.assignment.as_ref()).flatten();
     let partitions: BTreeSet<TopicPartition> =
         committed.keys().chain(share.keys()).chain(assigned).cloned().collect();
     let desired =
         partitions.difference(unavailable).map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+
     let mut ends = BTreeMap::new();
     for (partition, outcome) in client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await {
         match outcome {
@@ -253,6 +258,7 @@ async fn positions(
             }
         }
     }
+
     let end = |partition: &TopicPartition| ends.get(partition).copied().flatten();
     let backlog = |partition: &TopicPartition| {
         Some(Backlog {
@@ -261,6 +267,7 @@ async fn positions(
             end: end(partition)?,
         })
     };
+
     let overheads = overheads(client, partitions.iter().filter_map(backlog).collect()).await;
     let position = |partition: TopicPartition| {
         let backlog = backlog(&partition);
@@ -269,6 +276,7 @@ async fn positions(
                 "warning: offset {from} in {partition} is beyond the end {end}, so the group may skip records; reset its offsets"
             ));
         }
+
         let share_lag = share.get(&partition).and_then(|it| it.as_ref().ok()?.lag);
         let position = Position {
             committed: committed.get(&partition).cloned(),
@@ -292,6 +300,7 @@ fn offset_rows(group: &DescribedGroup, positions: &BTreeMap<TopicPartition, Posi
             owners.entry(partition).or_insert_with(Vec::new).push(member);
         }
     }
+
     let row = |(partition, position): (&TopicPartition, &Position)| {
         let members = owners.get(partition).map_or(&[][..], Vec::as_slice);
         let member = members.first();
@@ -348,6 +357,7 @@ fn member_rows(group: &DescribedGroup, has_tasks: bool) -> Vec<Row> {
         if has_tasks {
             cells.extend([tasks.map(|it| join(&it.active)), tasks.map(|it| join(&it.standby))].map(text));
         }
+
         cells.extend([
             member.client_id.clone(),
             text(member.instance_id.as_ref()),

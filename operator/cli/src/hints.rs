@@ -21,6 +21,7 @@ pub fn remember_connection(mut matches: &ArgMatches) {
     while let Some((_, inner)) = matches.subcommand() {
         matches = inner;
     }
+
     let typed = |(id, option): (&str, &'static str)| {
         let values: Vec<_> = matches.try_get_raw(id).ok()??.map(|value| value.to_string_lossy()).collect();
         (matches.value_source(id) == Some(ValueSource::CommandLine)).then(|| (option, values.join(",")))
@@ -45,6 +46,7 @@ fn with_options(hint: &str, options: &[(&str, String)]) -> String {
     else {
         return result;
     };
+
     let root = crate::Cli::command();
     let command =
         words.split(' ').fold(&root, |command, word| command.find_subcommand(word).unwrap_or(command));
@@ -101,6 +103,7 @@ fn after_code(error: &BrokerError) -> Option<String> {
         "partition" => name.rsplit_once('-').map(|(topic, _)| quote(topic)),
         _ => None,
     };
+
     let group =
         error.subject.strip_prefix("offsets of ").unwrap_or(&error.subject).strip_prefix("group ").map(quote);
     let acls_of = |option: &str, name: Option<String>| {
@@ -153,6 +156,7 @@ mod tests {
         let undelivered =
             ClientError::DeliveryTimeout { partition: "t-0".to_owned(), limit, reason: String::new() };
         let corrupt = ClientError::Corrupt { partition: "t-0".to_owned(), reason: String::new() };
+
         for (error, next, exit) in [
             (
                 timed_out("coordinator of group g", ErrorCode::CoordinatorNotAvailable),

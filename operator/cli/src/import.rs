@@ -42,6 +42,7 @@ pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> CommandResult
     for line in &input.notes {
         note(&import::one_line(line));
     }
+
     if input.files.is_empty() {
         let first = paths.first().map(|path| path.display().to_string()).unwrap_or_default();
         let message = format!("{first} has no .yaml, .yml or .json file with Kubernetes objects");
@@ -49,12 +50,14 @@ pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> CommandResult
             if *recursive { format!("ls -R {first}") } else { format!("ottla import strimzi -R -f {first}") };
         return Err(CommandError::new(message, next));
     }
+
     let import = import::strimzi(&input.files, &checks::Ottla)
         .map_err(|errors| file_failure(&errors, "ottla import strimzi --help"))?;
     output::write(&import.manifest)?;
     for line in &import.notes {
         note(&line.to_string());
     }
+
     let count = |outcome| import.notes.iter().filter(|line| line.outcome == outcome).count();
     let edits = count(import::FieldOutcome::NeedsEdit);
     note(&format!(

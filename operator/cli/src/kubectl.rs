@@ -76,12 +76,14 @@ impl Kubectl {
             let message = format!("kubectl {verb} did not finish within --request-timeout {limit:?}");
             CommandError::timeout(message, "kubectl cluster-info")
         })?;
+
         let output = output.map_err(|error| {
             CommandError::new(
                 format!("cannot run kubectl: {error}; install it, or add its directory to PATH"),
                 "",
             )
         })?;
+
         if output.status.success() {
             Ok(String::from_utf8_lossy(&output.stdout).into_owned())
         } else {

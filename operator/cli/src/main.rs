@@ -176,6 +176,7 @@ fn main() -> ExitCode {
     if let Some(code) = programs::run_if_invoked() {
         return code;
     }
+
     // Otherwise a panic would end only its task.
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
@@ -185,6 +186,7 @@ fn main() -> ExitCode {
     if let Some(code) = scripts::run_if_invoked() {
         return code;
     }
+
     let matches = Cli::command().try_get_matches_from(invocation::arguments());
     let cli =
         match matches.inspect(hints::remember_connection).and_then(|matches| Cli::from_arg_matches(&matches))
@@ -192,6 +194,7 @@ fn main() -> ExitCode {
             Ok(cli) => cli,
             Err(error) => return usage(&error),
         };
+
     let result = env::machine::run(WORKER_THREADS, |env| run(env, cli.command));
     let outcome = result.unwrap_or_else(|error| {
         Err(CommandError::new(format!("cannot start the runtime: {error}"), "ulimit -u"))

@@ -74,6 +74,7 @@ async fn status(client: &Client<Machine>, args: &Status) -> CommandResult {
         print(&links, args.output)?;
         return Ok(if links.iter().all(Link::is_healthy) { 0 } else { DIFFERENT });
     }
+
     let clears =
         std::io::stdout().is_terminal() && matches!(args.output.output, Format::Table | Format::Wide);
     loop {
@@ -102,6 +103,7 @@ async fn read_links(client: &Client<Machine>, desired: Option<&str>) -> Result<V
         }
         None => with_state.clone(),
     };
+
     let mut links = Vec::new();
     for id in ids {
         links.push(Link::read(client, &id, with_state.contains(&id)).await?);

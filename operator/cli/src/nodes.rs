@@ -232,6 +232,7 @@ async fn list(client: &Client<Machine>, args: &List) -> CommandResult {
             json,
         }
     };
+
     let view = View {
         kind: "Node",
         columns: &["NODE", "ROLES", "STATE", "RACK", "ENDPOINT", "LEADERS", "REPLICAS", "SIZE"],
@@ -263,10 +264,12 @@ async fn describe(client: &Client<Machine>, args: &Describe) -> CommandResult {
     let only = BTreeMap::from([(id, node)]);
     let log_dirs = log_dirs(client, &only).await.remove(&id).unwrap_or_default();
     let node = &only[&id];
+
     let mut sizes: BTreeMap<&str, i64> = BTreeMap::new();
     for replica in log_dirs.iter().flat_map(|dir| &dir.replicas) {
         *sizes.entry(&replica.partition.topic).or_default() += replica.size_bytes;
     }
+
     let topic_row = |(topic, counts): (&&str, &ReplicaCounts)| {
         let bytes = sizes.get(topic).copied();
         Row {
@@ -287,18 +290,21 @@ async fn describe(client: &Client<Machine>, args: &Describe) -> CommandResult {
             }),
         }
     };
+
     let topics = View {
         kind: "NodeTopic",
         columns: &["TOPIC", "LEADERS", "REPLICAS", "OUT-OF-SYNC", "SIZE"],
         wide_columns: &[],
         rows: replica_counts.iter().map(topic_row).collect(),
     };
+
     let dirs = View {
         kind: "LogDir",
         columns: &["LOG-DIR", "STATE", "REPLICAS", "SIZE", "FREE", "TOTAL"],
         wide_columns: &[],
         rows: log_dirs.iter().map(dir_row).collect(),
     };
+
     if let Format::Table | Format::Wide = args.output.output {
         let controller = if node.is_active_controller { "  active controller" } else { "" };
         output::write(&format!(
@@ -313,10 +319,12 @@ async fn describe(client: &Client<Machine>, args: &Describe) -> CommandResult {
         output::print(&topics, args.output)?;
         return Ok(0);
     }
+
     let items = |view: View| view.rows.into_iter().map(|row| row.json).collect::<Vec<_>>();
     let mut json = node_json(id, node);
     json["logDirs"] = json!(items(dirs));
     json["topics"] = json!(items(topics));
+
     let row = Row { name: id.to_string(), cells: Vec::new(), json };
     output::print(&View { kind: "Node", columns: &[], wide_columns: &[], rows: vec![row] }, args.output)?;
     Ok(0)
@@ -356,6 +364,7 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> CommandResul
     let Some(Node { broker: Some((_, is_fenced)), .. }) = nodes.get(&id) else {
         return Err(unknown(args.id, &nodes));
     };
+
     let names: Vec<String> = client.all_topics().await?.topics.keys().map(ToString::to_string).collect();
     let mut rows = Vec::new();
     let mut lost = BTreeSet::new();
@@ -386,6 +395,7 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> CommandResul
             }
         }
     }
+
     let replica_count = rows.len();
     let replicas = counted(replica_count, "replica");
     if !args.force && (replica_count > 0 || !is_fenced) {
@@ -408,6 +418,7 @@ async fn unregister(client: &Client<Machine>, args: &Unregister) -> CommandResul
         };
         return Err(CommandError { exit: DIFFERENT, ..CommandError::new(message, next) });
     }
+
     client.unregister_broker(id).await?;
     note(&format!("broker {id} unregistered; {replicas} still assigned to it"));
     Ok(0)

@@ -106,6 +106,7 @@ pub fn table(columns: &[&str], rows: &[Row], no_headers: bool) -> String {
     if !no_headers {
         lines.push(&header);
     }
+
     lines.extend(rows.iter().map(|row| &row.cells[..columns.len()]));
     let width = |index: usize| lines.iter().map(|line| line[index].chars().count()).max().unwrap_or(0);
     let widths: Vec<usize> = (0..columns.len()).map(width).collect();

@@ -45,6 +45,7 @@ impl HealthFilter {
             .replicas
             .len()
             .saturating_sub(reassignment.map_or(0, |reassignment| reassignment.adding.len()));
+
         // The effective min.insync.replicas is at most the replication factor.
         let min_isr = min_isr.min(partition.replicas.len());
         let is_unavailable = partition.leader == NodeId::NONE;
@@ -82,6 +83,7 @@ mod tests {
             last_known_elr: None,
             offline: Vec::new(),
         };
+
         let partitions = [partition(1, 3), partition(1, 2), partition(1, 1), partition(-1, 1)];
         for (filter, expected) in [
             (NONE, [false; 4]),
@@ -95,6 +97,7 @@ mod tests {
             assert_eq!(filter.is_set(), expected != [false; 4]);
             assert_eq!(partitions.each_ref().map(|p| filter.matches(p, None, 2)), expected, "{filter:?}");
         }
+
         let reassignment =
             Reassignment { replicas: Vec::new(), adding: vec![NodeId(3)], removing: Vec::new() };
         let under_replicated = HealthFilter { under_replicated: true, ..NONE };

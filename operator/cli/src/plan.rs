@@ -41,6 +41,7 @@ pub async fn run(args: Plan) -> CommandResult {
     let Manifest { documents, skipped, .. } = file.parse().map_err(|errors| manifest_failure(&errors))?;
     skipped.iter().for_each(|skipped| note(&skipped.to_string()));
     dry_run(&args.kubectl, file).await?;
+
     let mut exit = 0;
     let mut found = false;
     for document in documents {
@@ -52,15 +53,18 @@ pub async fn run(args: Plan) -> CommandResult {
                 topic.metadata.name
             ));
         }
+
         if let AnyResource::KafkaConnect(workers) = &document.resource {
             note(&connect::preview(&args.kubectl, workers).await);
         }
+
         let AnyResource::KafkaCluster(cluster) = document.resource else { continue };
         found = true;
         let preview = request_preview(&args.kubectl, &cluster).await?;
         if preview.as_ref().is_some_and(|preview| !preview.problems.is_empty()) {
             exit = failure::DIFFERENT;
         }
+
         output::write(&match args.output {
             SummaryFormat::Json => {
                 format!("{}\n", serde_json::json!({"cluster": cluster.metadata.name, "preview": preview}))
@@ -68,6 +72,7 @@ pub async fn run(args: Plan) -> CommandResult {
             SummaryFormat::Text => preview_text(&cluster, preview.as_ref()),
         })?;
     }
+
     if !found {
         note("the file has no KafkaCluster: topics, users, groups and schemas change without a restart");
     }
@@ -96,12 +101,15 @@ async fn request_preview(
     if kubectl.run(&["get", &name, "--ignore-not-found", "-o", "name"]).await?.trim().is_empty() {
         return Ok(None);
     }
+
     let (request, of) = ::plan::cluster::preview_annotation(&cluster.spec);
     let annotation = format!("{}={request}", ::plan::cluster::PREVIEW);
     kubectl.annotate(&name, &annotation).await?;
+
     let condition = format!("--for=jsonpath={{.status.preview.of}}={of}");
     let waited = kubectl.run(&["wait", &name, &condition, "--timeout=30s"]).await;
     let resource = kubectl.run(&["get", &name, "-o", "json"]).await;
+
     // Remove the annotation even if the wait failed.
     kubectl.run(&["annotate", &name, &format!("{}-", ::plan::cluster::PREVIEW)]).await?;
     waited.map_err(|failure| {
@@ -109,6 +117,7 @@ async fn request_preview(
             format!("the operator did not return a preview ({}); check that it is running", failure.message);
         CommandError::new(message, "kubectl get pods -A -l app.kubernetes.io/name=ottla")
     })?;
+
     let unreadable = |error| CommandError::new(format!("{name}: {error}"), "ottla --version");
     let mut resource: Value = serde_json::from_str(&resource?).map_err(unreadable)?;
     serde_json::from_value(resource["status"]["preview"].take()).map(Some).map_err(unreadable)
@@ -124,9 +133,11 @@ fn preview_text(cluster: &KafkaCluster, preview: Option<&PreviewStatus>) -> Stri
         }
         return text;
     };
+
     for problem in problems {
         line("blocked", problem);
     }
+
     match plan {
         None if problems.is_empty() => line("nothing", "the running cluster is unchanged"),
         None => {}

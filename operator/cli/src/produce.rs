@@ -172,6 +172,7 @@ async fn produce_with(
         let message = format!("topic {} has no partition {missing}; no record was written", args.topic);
         return Err(CommandError::new(message, format!("ottla topics describe {}", quote(&args.topic))));
     }
+
     let config = ProducerConfig {
         acks: match args.acks {
             AcksArg::All => Acks::All,
@@ -190,6 +191,7 @@ async fn produce_with(
         delivery_timeout: client.config().deadline,
         ..Default::default()
     };
+
     let producer = Producer::new(client, config);
     let mut sent = Sent::default();
     let mut read = InputProgress::default();
@@ -197,6 +199,7 @@ async fn produce_with(
     while !sent.deliveries.is_empty() && !sent.has_timed_out() {
         sent.complete_one(args.output).await?;
     }
+
     // After a timeout, wait only briefly, so that healthy partitions can finish.
     let rest = async {
         while !sent.deliveries.is_empty() {
@@ -205,10 +208,12 @@ async fn produce_with(
         Ok::<(), CommandError>(())
     };
     env::timeout(&env, GRACE, rest).await.transpose()?;
+
     let mut written = format!("{} written to {}", counted(sent.written_count as usize, "record"), args.topic);
     if read.skipped_count > 0 {
         written += &format!(", {} skipped", counted(read.skipped_count, "blank line"));
     }
+
     let failed_count = sent.failed_count + sent.deliveries.len() as u64;
     let undelivered = sent.error.map(|error| {
         let failure = CommandError::from(error);
@@ -216,6 +221,7 @@ async fn produce_with(
         let message = format!("{failed_count} of {total} not written: {}", failure.message);
         CommandError { message, ..failure }
     });
+
     let Some(stopped) = stopped else {
         note(&written);
         return undelivered.map_or(Ok(0), Err);
@@ -223,6 +229,7 @@ async fn produce_with(
     if let Some(undelivered) = &undelivered {
         failure::print(undelivered);
     }
+
     let message = format!("line {}: {}; {written}", read.line_number, stopped.message);
     Err(CommandError { message, ..stopped })
 }
@@ -261,6 +268,7 @@ async fn send_all(
             }
             continue;
         };
+
         read.line_number += 1;
         let content = match read.line_number {
             1 => args.first_line(&line),
@@ -274,6 +282,7 @@ async fn send_all(
             read.skipped_count += 1;
             continue;
         }
+
         let mut record = match args.record(content, encoders) {
             Ok(record) => record,
             // The help describes the fields of JSON input.
@@ -361,6 +370,7 @@ impl Produce {
         record.partition =
             if self.keep_partitions { record.partition } else { self.partition.map(PartitionIndex) };
         record.key = self.key.clone().map(Bytes::from).or(record.key);
+
         let header = |(key, value): &(String, String)| Header {
             key: Bytes::from(key.clone()),
             value: Some(Bytes::from(value.clone())),
@@ -408,6 +418,7 @@ fn record_from_json(line: &[u8]) -> Result<ProducerRecord, String> {
     if let Some(unknown) = fields.keys().find(|name| !known.contains(&name.as_str())) {
         return Err(format!("unknown field '{unknown}'"));
     }
+
     let number = |name: &str| match fields.get(name) {
         None | Some(Value::Null) => Ok(None),
         Some(value) => value.as_i64().map(Some).ok_or_else(|| format!("'{name}' is not a whole number")),
@@ -419,6 +430,7 @@ fn record_from_json(line: &[u8]) -> Result<ProducerRecord, String> {
         Some(Value::Array(headers)) => headers.iter().map(header_from_json).collect::<Result<_, _>>()?,
         Some(_) => return Err("'headers' is not an array".to_owned()),
     };
+
     Ok(ProducerRecord {
         topic: String::new(),
         partition: partition.map(PartitionIndex),
@@ -491,11 +503,13 @@ mod tests {
             |bytes: &Option<Bytes>| bytes.as_ref().map(|bytes| String::from_utf8(bytes.to_vec()).unwrap());
         let plain = record(&[], "a:b").unwrap();
         assert_eq!((text(&plain.key), text(&plain.value)), (None, Some("a:b".to_owned())));
+
         let keyed = record(&["--key-separator", "::", "-H", "h=1", "-p", "3"], "k::v::w").unwrap();
         assert_eq!((text(&keyed.key), text(&keyed.value)), (Some("k".to_owned()), Some("v::w".to_owned())));
         assert_eq!(keyed.headers, [Header { key: "h".into(), value: Some("1".into()) }]);
         assert_eq!(keyed.partition, Some(PartitionIndex(3)));
         assert_eq!(text(&record(&["-k", r"\t"], "k\tv").unwrap().key), Some("k".to_owned()));
+
         let tombstone = record(&["-k", ":", "--null-marker", "NULL"], "k:NULL").unwrap();
         assert_eq!((text(&tombstone.key), tombstone.value), (Some("k".to_owned()), None));
         assert_eq!(record(&["-k", ":"], "none"), Err("no key separator ':'".to_owned()));
@@ -511,6 +525,7 @@ mod tests {
         assert_eq!(record_.value.as_deref(), Some(&br#"{"n":1}"#[..]));
         assert_eq!(record_.headers.len(), 2);
         assert_eq!((record_.partition, record_.timestamp), (None, Some(TimestampMs(5))));
+
         let kept = record(&["-i", "json", "--keep-partitions"], line).unwrap();
         assert_eq!(kept.partition, Some(PartitionIndex(1)));
         for bad in

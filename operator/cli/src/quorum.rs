@@ -128,6 +128,7 @@ async fn describe(client: &Client<Machine>, output: OutputArgs, now: TimestampMs
             }),
         }
     };
+
     let role = |voter: &QuorumReplica| if voter.id == quorum.leader { "leader" } else { "voter" };
     let voters = quorum.voters.iter().map(|voter| row(voter, role(voter)));
     let view = View {
@@ -145,12 +146,14 @@ async fn add(client: &Client<Machine>, id: NodeId, listeners: Vec<ControllerList
     if quorum.voters.iter().any(|voter| voter.id == id) {
         return Err(CommandError::new(format!("node {id} is already a voter"), DESCRIBE));
     }
+
     let Some(observer) = current_observer(&quorum.observers, id) else {
         return Err(CommandError::new(
             format!("node {id} is not an observer of the quorum; start it first"),
             DESCRIBE,
         ));
     };
+
     let listeners = match (listeners.is_empty(), quorum.listeners.get(&id)) {
         (false, _) => listeners,
         (true, Some(listeners)) => listeners.clone(),

@@ -276,6 +276,7 @@ async fn cancel(client: &Client<Machine>, args: &Cancel) -> CommandResult {
         None => (Target::default(), args.topic.clone()),
     };
     precheck::fail_on(unknown_topics(client, &topics).await, UNCHANGED)?;
+
     let in_scope =
         |tp: &TopicPartition| args.all_topics || topics.contains(&tp.topic) || plan.replicas.contains_key(tp);
     let moving = client.list_partition_reassignments().await?;
@@ -286,16 +287,19 @@ async fn cancel(client: &Client<Machine>, args: &Cancel) -> CommandResult {
         note("no matching reassignment is in progress");
         return Ok(0);
     }
+
     let targets = moving.keys().map(|tp| (tp.clone(), None)).collect();
     let outcomes = client.alter_partition_reassignments(&targets, true).await;
     let done = report_outcomes(outcomes, |tp| format!("{tp} reverts to its original replicas"), |_, _| None)?;
     gate::assign_log_dirs(client, &origins).await?;
+
     for (id, paths) in origins {
         for (tp, path) in paths {
             note(&format!("{tp} stays in {path} on broker {id}"));
             moving.entry(tp).or_default();
         }
     }
+
     remove_throttles(client, &moving).await?;
     Ok(done)
 }

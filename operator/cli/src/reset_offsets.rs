@@ -76,6 +76,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> CommandResult {
         _ if args.to_earliest => ResetTo::Earliest,
         _ => ResetTo::Latest,
     };
+
     let kind = match crate::groups::offset_kind(&client, &args.group_id).await? {
         Some(OffsetKind::Committed) if args.share => {
             let message =
@@ -85,12 +86,14 @@ pub async fn run(env: Machine, args: ResetOffsets) -> CommandResult {
         None if args.share => OffsetKind::Share,
         kind => kind.unwrap_or(OffsetKind::Committed),
     };
+
     let current = match Positions::read(&client, kind, &args.group_id).await {
         Err(error) if args.share && error.code() == Some(ErrorCode::GroupIdNotFound) => Positions::default(),
         current => current?,
     };
     let partitions = partitions(&client, &args, current.partitions().into_iter()).await?;
     current.require_known(&partitions)?;
+
     if partitions.is_empty() {
         let message = format!(
             "group {} has no committed offsets; check its id, or name topics with --topic",
@@ -98,12 +101,14 @@ pub async fn run(env: Machine, args: ResetOffsets) -> CommandResult {
         );
         return Err(CommandError::new(message, "ottla groups list"));
     }
+
     let bounds = bounds(&client, &partitions, &current.offsets, to).await?;
     let positions =
         bounds.iter().filter_map(|(partition, bounds)| Some((partition.clone(), new_offset(to, *bounds)?)));
     let offsets = log_range::report(positions.collect());
     let plan: BTreeMap<TopicPartition, OffsetCommit> =
         offsets.into_iter().map(|(partition, offset)| (partition, offset.into())).collect();
+
     if let count @ 1.. = bounds.len() - plan.len() {
         note(&format!(
             "warning: --shift-by leaves out {} in which group {} has no committed offset",
@@ -111,6 +116,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> CommandResult {
             args.group_id
         ));
     }
+
     let row = |(partition, commit): (&TopicPartition, &OffsetCommit)| {
         let before = bounds.get(partition).and_then(|bounds| bounds.committed);
         Row {
@@ -132,12 +138,14 @@ pub async fn run(env: Machine, args: ResetOffsets) -> CommandResult {
             }),
         }
     };
+
     let view = View {
         kind: "OffsetReset",
         columns: &["GROUP", "TOPIC", "PARTITION", "COMMITTED", "NEW"],
         wide_columns: &[],
         rows: plan.iter().map(row).collect(),
     };
+
     if args.execute {
         let mut outcomes = client.set_group_offsets(kind, &args.group_id, &plan).await;
         outcomes.retain(|(_, outcome)| outcome.is_err());
@@ -150,6 +158,7 @@ pub async fn run(env: Machine, args: ResetOffsets) -> CommandResult {
         report_outcomes(outcomes, |_| String::new(), |_, _| None)
             .map_err(|failure| explain_commit_failure(failure, &args.group_id))?;
     }
+
     output::print(&view, args.output)?;
     if !args.execute {
         note("nothing was changed; add --execute to reset the offsets");

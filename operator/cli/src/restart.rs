@@ -39,9 +39,11 @@ pub async fn run(args: Restart) -> CommandResult {
         note(&format!("cancelled any requested restart of {resource}; a changed spec still restarts pods"));
         return Ok(0);
     }
+
     let now_ms = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_millis();
     let annotation = format!("{RESTART}={now_ms}");
     kubectl.annotate(&resource, &annotation).await?;
+
     let namespace = kubectl.namespace.map(|name| format!(" -n {name}")).unwrap_or_default();
     note(&format!(
         "requested a restart of {resource}; to see its progress or what it waits for: ottla status {cluster}{namespace}"

@@ -82,6 +82,7 @@ pub fn run_if_invoked() -> Option<ExitCode> {
     if let Some((name, main)) = SCRIPTS.iter().find(|(known, _)| *known == name) {
         return Some(ExitCode::from(main(name, arguments.collect())));
     }
+
     let known = SCRIPTS.map(|(name, _)| name).join(", ");
     name.starts_with("kafka-").then(|| {
         note(&format!("{name}: Ottla does not provide this script, only {known}; see ottla --help"));

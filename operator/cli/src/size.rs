@@ -46,6 +46,7 @@ mod tests {
         ] {
             assert_eq!(parse_bytes(text), Ok(bytes), "{text}");
         }
+
         for bad in ["", "0", "MB", "-1", "5 apples", "99999999999GiB", "9223372036854775808"] {
             assert!(parse_bytes(bad).is_err(), "{bad}");
         }

@@ -57,14 +57,17 @@ pub async fn run(env: Machine, args: Start) -> CommandResult {
             "cannot run ottla with the variables: {error}; set them in the environment"
         )));
     }
+
     let variables = environment().map_err(invalid)?;
     let configuration = configure(&variables, Path::new("/")).map_err(invalid)?;
     configuration.warnings.iter().for_each(|warning| note(&format!("warning: {warning}")));
+
     let broker = Program::find(BROKER, &programs::built_in(), &|text| note(&text));
     let mut command = broker.map_err(|error| invalid(error.to_string()))?.command();
     // The volume must not be formatted for a configuration that the user will have to correct.
     let settings = Settings::from_process(&configuration.properties, None, JaasFile::from_environment());
     settings.map_err(|error| invalid(error.message.replace(&format!("{}: ", Place::CommandLine), "")))?;
+
     let file = write(&configuration.properties).map_err(invalid)?;
     volume::prepare(&env, &configuration, &file).await?;
     let logging = [("OTTLA_LOG_FORMAT", Some("text")), ("OTTLA_LOG", configuration.log_level)];
@@ -102,6 +105,7 @@ fn write(properties: &Properties) -> Result<PathBuf, String> {
     for (key, entry) in properties {
         text += &format!("{}={}\n", escape_value(key).replace(' ', "\\ "), escape_value(&entry.untrimmed));
     }
+
     let write_in = |dir: &Path| {
         let mut file =
             tempfile::Builder::new().prefix("server-").suffix(".properties").tempfile_in(dir).ok()?;
@@ -109,15 +113,18 @@ fn write(properties: &Properties) -> Result<PathBuf, String> {
     };
     let usual = Path::new(MERGED_FILE);
     let is_own = !usual.exists() || std::fs::read(usual).is_ok_and(|old| old.starts_with(HEADER.as_bytes()));
+
     if !is_own {
         note(&format!(
             "warning: {MERGED_FILE} is not read; to use it, mount it at /{}",
             variables::MOUNTED_FILE
         ));
     }
+
     if is_own && usual.parent().and_then(write_in).is_some_and(|file| file.persist(usual).is_ok()) {
         return Ok(usual.to_owned());
     }
+
     // The second is writable in a container with a read-only root file system.
     let dirs = [std::env::temp_dir(), "/dev/shm".into()];
     dirs.iter().find_map(|dir| Some(write_in(dir)?.keep().ok()?.1)).ok_or_else(|| {

@@ -77,6 +77,7 @@ pub async fn run(env: Machine, args: Status) -> CommandResult {
             objects.clusters.iter().map(|cluster| summary::summarize(cluster, &objects)).collect()
         }
     };
+
     output::write(&match (args.output, clusters.as_slice()) {
         (Format::Json, _) => screen::json(
             &json!({"apiVersion": output::API_VERSION, "kind": "ClusterStatusList", "items": clusters}),
@@ -88,6 +89,7 @@ pub async fn run(env: Machine, args: Status) -> CommandResult {
     if args.output == Format::Text && clusters.len() > 1 {
         note(&format!("for details: {}", invocation::with_own_name("ottla status CLUSTER -n NAMESPACE")));
     }
+
     Ok(if clusters.iter().all(is_healthy) { 0 } else { failure::DIFFERENT })
 }
 
@@ -103,6 +105,7 @@ impl Status {
         if bootstrap.is_empty() {
             bootstrap.extend(variable("OTTLA_BOOTSTRAP"));
         }
+
         let config =
             self.command_config.clone().or_else(|| variable("OTTLA_COMMAND_CONFIG").map(PathBuf::from));
         let names_brokers = !self.bootstrap_server.is_empty() || self.command_config.is_some();

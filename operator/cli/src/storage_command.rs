@@ -86,6 +86,7 @@ async fn info(env: Machine, args: Info) -> CommandResult {
             rows.push(Row { cells, json: json!({"logDir": path, "formatted": false}), name: path });
             continue;
         };
+
         let features =
             features(storage::read_bootstrap(&env, &dir).await.map_err(|error| unreadable(&error))?);
         let directory_id = meta.directory_id.map(|id| id.to_string());
@@ -109,6 +110,7 @@ async fn info(env: Machine, args: Info) -> CommandResult {
             name: path,
         });
     }
+
     owners.dedup();
     is_healthy &= owners.len() <= 1;
     let view = View {

@@ -114,6 +114,7 @@ async fn list(args: List) -> CommandResult {
     let prefix = args.prefix.as_deref();
     let mut live = registry.subjects(prefix, false).await?;
     live.sort();
+
     let mut all = if args.deleted { registry.subjects(prefix, true).await? } else { live.clone() };
     all.sort();
     let rows = all.into_iter().map(|name| {
@@ -141,6 +142,7 @@ async fn versions(args: Versions) -> CommandResult {
     } else {
         all.clone()
     };
+
     let mut rows = Vec::new();
     for version in all {
         let mut row = row(&registry
@@ -152,6 +154,7 @@ async fn versions(args: Versions) -> CommandResult {
         row.json["deleted"] = is_deleted.into();
         rows.push(row);
     }
+
     let columns = &COLUMNS[..COLUMNS.len() - usize::from(!args.deleted)];
     output::print(&View { kind: "Schema", columns, wide_columns: &[], rows }, args.output)?;
     Ok(0)

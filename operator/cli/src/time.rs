@@ -85,12 +85,14 @@ mod tests {
             assert_eq!(parse_time(text, TimestampMs(0)), Ok(TimestampMs(millis)));
             assert_eq!(format_time(TimestampMs(millis)), text);
         }
+
         assert_eq!(
             parse_time("2026-11-22T19:30:00+01:00", TimestampMs(0)),
             Ok(TimestampMs(1_795_372_200_000))
         );
         assert_eq!(parse_time("2026-11-22", TimestampMs(0)), Ok(TimestampMs(1_795_305_600_000)));
         assert_eq!(parse_time("-2m", TimestampMs(120_001)), Ok(TimestampMs(1)));
+
         for bad in ["", "yesterday", "2026-13-01", "2026-11-22T25:00:00Z", "-x"] {
             assert!(parse_time(bad, TimestampMs(0)).is_err(), "{bad}");
         }

@@ -176,12 +176,14 @@ fn view(tokens: &[DelegationToken], shows_hmac: bool, now: TimestampMs) -> View 
             "expiryTime": expires,
             "maxTime": max,
         });
+
         let mut cells =
             vec![token.id.clone(), token.owner.to_string(), join(&token.renewers), state.to_owned(), expires];
         if shows_hmac {
             json["hmac"] = token.hmac.expose().into();
             cells.push(token.hmac.expose().to_owned());
         }
+
         cells.extend([token.requester.to_string(), issued, max]);
         Row { name: token.id.clone(), cells, json }
     };

@@ -176,6 +176,7 @@ pub async fn named_partitions(
             partitions.extend(known.partitions.iter().map(|p| TopicPartition::new(topic, p.index)));
             continue;
         };
+
         for index in indexes.split(',') {
             let index =
                 index.parse().map(PartitionIndex).ok().filter(|index| known.partition(*index).is_some());
@@ -214,6 +215,7 @@ async fn create(client: Client<Machine>, args: Create) -> CommandResult {
                 "ottla topics create --help",
             )
         })?;
+
     let configs: BTreeMap<_, _> =
         values::expand(ConfigResourceType::Topic, &args.config).into_iter().collect();
     let topics: Vec<CreateTopic> = precheck::distinct(&args.names)
@@ -226,12 +228,14 @@ async fn create(client: Client<Machine>, args: Create) -> CommandResult {
             configs: configs.clone(),
         })
         .collect();
+
     let is_tolerated =
         |error: &ClientError| args.if_not_exists && error.code() == Some(ErrorCode::TopicAlreadyExists);
     if topics.len() > 1 && !args.validate_only {
         let errors = precheck::errors(client.create_topics(&topics, true).await);
         precheck::fail_on(errors.filter(|error| !is_tolerated(error)), "no topic was created")?;
     }
+
     let outcomes = client.create_topics(&topics, args.validate_only).await;
     let verb = if args.validate_only { "could be created" } else { "created" };
     let reported = report_outcomes(
@@ -265,6 +269,7 @@ pub fn report_outcomes<K: std::fmt::Display, V>(
             },
         }
     }
+
     failed.dedup();
     let Some(last) = failed.pop() else { return Ok(0) };
     for error in failed {
@@ -296,6 +301,7 @@ async fn list(client: Client<Machine>, args: List) -> CommandResult {
             }),
         }
     });
+
     let view = View {
         kind: "Topic",
         columns: &["NAME", "PARTITIONS", "REPLICAS"],
@@ -327,6 +333,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
     for (_, outcome) in client.describe_topics(&names).await {
         topics.push(outcome?);
     }
+
     let resources: Vec<ConfigResource> =
         topics.iter().map(|topic| ConfigResource::topic(&topic.name)).collect();
     let mut configs: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
@@ -340,6 +347,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
         let own = own.map(|config| (config.name, config.value.unwrap_or_default()));
         configs.insert(resource.name, own.collect());
     }
+
     if args.filter.is_set() {
         let reassignments = client.list_partition_reassignments().await?;
         for topic in &mut topics {
@@ -350,6 +358,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
         }
         topics.retain(|topic| !topic.partitions.is_empty());
     }
+
     let no_configs = BTreeMap::new();
     let configs_of = |topic: &DescribedTopic| configs.get(&topic.name).unwrap_or(&no_configs).clone();
     let is_tiered = |topic: &DescribedTopic| configs.get(&topic.name).is_some_and(plan::topics::is_tiered);
@@ -358,6 +367,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
         client.refresh().await?;
         tiering = Tiering::read(&client, RemoteSelection::Topics(&names)).await;
     }
+
     match args.output.output {
         Format::Table | Format::Wide => {
             let heading = |topic: &DescribedTopic| {
@@ -371,6 +381,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
                     join(configs)
                 )
             };
+
             for (index, topic) in topics.iter().enumerate() {
                 output::write(&format!("{}{}", if index > 0 { "\n" } else { "" }, heading(topic)))?;
                 let mut view = partitions_view(topic);
@@ -379,6 +390,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
                 }
                 output::print(&view, args.output)?;
             }
+
             if let Some(problem) = &tiering.problem {
                 note(&format!("warning: {}: {}", problem.reason, problem.message));
             }
@@ -396,13 +408,16 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
                     "partitions": topic.partitions.iter().map(partition_json).collect::<Vec<_>>(),
                 }),
             };
+
             let mut rows: Vec<Row> = topics.iter().map(row).collect();
             for (row, topic) in rows.iter_mut().zip(&topics).filter(|(_, topic)| is_tiered(topic)) {
                 tiered::extend_json(&mut row.json, topic, &tiering);
             }
+
             output::print(&View { kind: "Topic", columns: &[], wide_columns: &[], rows }, args.output)?;
         }
     }
+
     if args.filter.is_set() && !topics.is_empty() {
         return Ok(failure::DIFFERENT);
     }
@@ -503,6 +518,7 @@ async fn delete(client: Client<Machine>, args: Delete) -> CommandResult {
     if names.len() > 1 && !args.if_exists {
         precheck::fail_on(precheck::errors(client.describe_topics(&names).await), "no topic was deleted")?;
     }
+
     let question = format!("Delete {}?", names.join(", "));
     if internal::is_deletion_declined(
         &client,
@@ -516,6 +532,7 @@ async fn delete(client: Client<Machine>, args: Delete) -> CommandResult {
             format!("ottla topics delete {} --yes", shell::join(&names)),
         ));
     }
+
     let outcomes = client.delete_topics(&names).await;
     report_outcomes(
         outcomes,

@@ -162,6 +162,7 @@ async fn list(client: Client<Machine>, args: List) -> CommandResult {
         let time = format_time(time::before(client.env().wall_clock(), age));
         note(&format!("--older-than selects the transactions that began before {time}"));
     }
+
     let producer_ids = args.producer_id.into_iter().map(ProducerId).collect();
     let filter = TransactionFilter { states: args.state, producer_ids, older_than: args.older_than };
     let rows = client.list_transactions(&filter).await?.into_iter().map(|listed| Row {
@@ -179,6 +180,7 @@ async fn list(client: Client<Machine>, args: List) -> CommandResult {
         ],
         name: listed.id,
     });
+
     let columns = &["TRANSACTIONAL-ID", "STATE", "PRODUCER-ID", "COORDINATOR"];
     output::print(
         &View { kind: "Transaction", columns, wide_columns: &[], rows: rows.collect() },
@@ -289,12 +291,14 @@ async fn find_hanging(client: Client<Machine>, args: FindHanging) -> CommandResu
         let idle_ms = i64::try_from(idle_for.as_millis()).unwrap_or(i64::MAX);
         hanging.retain(|found| now.0.saturating_sub(found.producer.last_timestamp.0) >= idle_ms);
     }
+
     let row = |found: &HangingTransaction| {
         let mut row = producer_row(&found.partition, &found.producer);
         row.json["transactionalId"] = found.transactional_id.clone().map_or(Value::Null, Value::String);
         row.cells.push(join(&found.transactional_id));
         row
     };
+
     let columns = PRODUCER_COLUMNS;
     let rows = hanging.iter().map(row).collect();
     let wide_columns = &["LAST-SEQUENCE", "COORDINATOR-EPOCH", "TRANSACTIONAL-ID"];
@@ -303,6 +307,7 @@ async fn find_hanging(client: Client<Machine>, args: FindHanging) -> CommandResu
         note("no transaction is hanging");
         return Ok(0);
     }
+
     let abort =
         hints::for_this_cluster("ottla transactions abort TOPIC:PARTITION --start-offset OFFSET --yes");
     note(&format!("to abort one, run: {abort}"));
@@ -320,6 +325,7 @@ async fn abort_hanging(
         let message = format!("'{name}' names several partitions; name one as TOPIC:PARTITION");
         return Err(CommandError::usage(message, format!("ottla transactions find-hanging {name}")));
     };
+
     let all = client.find_hanging_transactions(&partitions).await?;
     let Some(hanging) = all.iter().find(|found| found.producer.transaction_start == Some(start)) else {
         let open = client.open_transactions(partition).await?;
@@ -336,6 +342,7 @@ async fn abort_hanging(
             ),
         });
     };
+
     let what =
         format!("the transaction of producer {} at offset {start} of {partition}", hanging.producer.id);
     if !is_confirmed {
@@ -345,6 +352,7 @@ async fn abort_hanging(
             next,
         ));
     }
+
     client.abort_hanging_transaction(hanging).await?;
     note(&format!("aborted {what}"));
     Ok(0)
@@ -357,6 +365,7 @@ async fn abort_by_id(client: &Client<Machine>, id: &str, is_confirmed: bool) -> 
             format!("transactional id {id} has no ongoing transaction: its state is {}", transaction.state);
         return Err(CommandError::new(message, format!("ottla transactions describe {}", quote(id))));
     }
+
     if !is_confirmed {
         let partitions = output::counted(transaction.partitions.len(), "partition");
         let message = format!(
@@ -367,6 +376,7 @@ async fn abort_by_id(client: &Client<Machine>, id: &str, is_confirmed: bool) -> 
             format!("ottla transactions abort --transactional-id {} --yes", quote(id)),
         ));
     }
+
     client.fence_producer(id).await?;
     note(&format!("fenced the producer of {id}; no transaction of it is open"));
     Ok(0)

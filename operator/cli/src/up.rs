@@ -121,6 +121,7 @@ pub async fn run(env: Machine, args: Up) -> CommandResult {
     if options.has_console && !args.bind.is_loopback() && !args.allow_anonymous {
         note("beyond loopback, the console shows a cluster without logins only with --allow-anonymous");
     }
+
     let format = args.output;
     let on_event = move |event| match event {
         Event::Note(line) => note(&line),
@@ -140,6 +141,7 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
     if let SummaryFormat::Json = format {
         return format!("{}\n", json!(ready));
     }
+
     let clusters = if ready.clusters.is_empty() { std::slice::from_ref(ready) } else { &ready.clusters };
     let mut text: String = clusters.iter().map(cluster_text).collect();
     for link in &ready.links {
@@ -154,6 +156,7 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
             text += &format!("  worker {index}   status {}   log {}\n", worker.status, worker.log.display());
         }
     }
+
     for connect in &ready.connects {
         text += &format!("connect {}   {}   log {}\n", connect.name, connect.url, connect.log.display());
         if let Some(url) = &connect.metrics {
@@ -164,9 +167,11 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
                 &format!("  connector {}   {}: {}\n", connector.name, connector.reason, connector.message);
         }
     }
+
     if let Some(console) = &ready.console {
         text += &format!("console   {}\n", console.url);
     }
+
     let for_user = ready.users.iter().find_map(|user| user.client_properties.as_ref());
     let connection = match for_user.or(ready.admin_properties.as_ref()) {
         Some(properties) => format!("--command-config {}", quote(&properties.to_string_lossy())),
@@ -188,17 +193,20 @@ fn cluster_text(ready: &Ready) -> String {
         let security: String = security.into_iter().flatten().flat_map(|part| ["   ", part]).collect();
         text += &format!("  listener {}   {}{security}\n", listener.name, listener.bootstrap);
     }
+
     if let Some(registry) = &ready.schema_registry {
         let ca =
             registry.ca_file.as_ref().map(|path| format!("   CA {}", path.display())).unwrap_or_default();
         text += &format!("  schema registry   {}{ca}   log {}\n", registry.url, registry.log.display());
     }
+
     for topic in &ready.topics {
         text += &format!("  topic {}   {}\n", topic.name, plan::topics::partitions(topic.partitions));
     }
     for group in &ready.groups {
         text += &format!("  group {}   {}\n", group.id, group.reason);
     }
+
     for schema in &ready.schemas {
         let state = match schema.version.zip(schema.id) {
             Some((version, id)) => format!("version {version}   id {id}"),
@@ -206,6 +214,7 @@ fn cluster_text(ready: &Ready) -> String {
         };
         text += &format!("  schema {}   {state}\n", schema.subject);
     }
+
     for user in &ready.users {
         let properties = user.client_properties.as_ref().map(|path| format!("   {}", path.display()));
         text += &format!("  user {}   {}{}\n", user.name, user.principal, properties.unwrap_or_default());
@@ -216,6 +225,7 @@ fn cluster_text(ready: &Ready) -> String {
     if let Some(properties) = &ready.admin_properties {
         text += &format!("  administrator   {}\n", properties.display());
     }
+
     text += &format!("  data in {}\n", ready.data_dir.display());
     text
 }
@@ -248,9 +258,11 @@ pub fn manifest_failure(errors: &[FileError]) -> CommandError {
         has_group(&error.message)
             || is_regular && std::fs::read_to_string(&error.file).is_ok_and(|text| has_group(&text))
     };
+
     let Some(error) = errors.iter().filter(lacks_resources).find(is_of_strimzi) else {
         return file_failure(errors, "");
     };
+
     let file = if error.file == "<stdin>" { "-" } else { &error.file };
     let message = format!(
         "{}:{}: the file has Strimzi's resources, which must be converted first",

@@ -98,11 +98,13 @@ pub async fn run(env: Machine, command: Users) -> CommandResult {
             let client = connect.client(env)?;
             let warnings = lockout::warnings(&client, &name, mechanism).await?;
             warnings.iter().for_each(|warning| note(&format!("warning: {warning}")));
+
             if !warnings.is_empty() && !yes && is_declined(&format!("Delete the password of user {name}?")) {
                 let only = mechanism.map(|only| format!(" --mechanism {only}")).unwrap_or_default();
                 let next = format!("ottla users delete {}{only} --yes", quote(&name));
                 return Err(CommandError::new(format!("user {name} was not deleted"), next));
             }
+
             let mut is_found = false;
             for mechanism in
                 ScramMechanism::ALL.into_iter().filter(|each| mechanism.is_none_or(|only| only == *each))
@@ -114,6 +116,7 @@ pub async fn run(env: Machine, command: Users) -> CommandResult {
                 is_found = true;
                 note(&format!("deleted the {mechanism} password of user {name}"));
             }
+
             if !is_found {
                 return Err(CommandError::new(
                     format!("user {name} has no such password"),
@@ -163,6 +166,7 @@ fn read_password(path: &Path) -> Result<Secret, String> {
             ),
         ),
     };
+
     let mut bytes = Vec::new();
     // UTF-16 takes twice the space.
     reader

@@ -88,6 +88,7 @@ impl Connect {
             Some("https") => (Some((open_tls(tls)?, host.trim_matches(['[', ']']).to_owned())), 443),
             _ => return Err(invalid()),
         };
+
         let port = if authority.as_str() == host {
             default_port
         } else {
@@ -111,6 +112,7 @@ impl Connect {
                 value.ok_or_else(|| Error::Config(format!("the Secret of the REST API has no {key}")))?;
             Ok(String::from_utf8_lossy(value).into_owned())
         };
+
         let trusted = text("ca.crt")?;
         let keystore = format!("{}\n{}", text("tls.key")?, text("tls.crt")?);
         let lookup = |key: &str| match key {
@@ -135,6 +137,7 @@ impl Connect {
             Ok(Err(error)) => return Err(unreachable(error.to_string())),
             Err(_) => return Err(Error::Timeout { address: self.addresses.join(", "), limit: self.timeout }),
         };
+
         let status = response.status();
         let bytes = response.body().as_slice();
         if status.is_success() {
@@ -142,6 +145,7 @@ impl Connect {
             return serde_json::from_slice(if bytes.is_empty() { b"null" } else { bytes })
                 .map_err(|_| unreachable(format!("what it sent for {target} is not Kafka Connect's JSON")));
         }
+
         let refusal: Value = serde_json::from_slice(bytes).unwrap_or_default();
         let message =
             refusal["message"].as_str().map_or_else(|| http::describe_status(&response), str::to_owned);

@@ -100,9 +100,11 @@ impl Connect {
             }
             Err(error) => return Err(error.into()),
         };
+
         let mut installed: Vec<_> =
             self.plugins(false).await?.into_iter().map(|plugin| plugin.class).collect();
         installed.dedup();
+
         let is_named = |full: &String| {
             let simple = full.rsplit(['.', '$']).next().unwrap_or_default();
             [full, simple, simple.trim_end_matches("Connector")].contains(&class)

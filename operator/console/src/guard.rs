@@ -72,11 +72,13 @@ mod tests {
         for own in ["localhost", "LOCALHOST:1", "127.0.0.1:8080", "[::1]:80", "Console.example.com."] {
             assert!(hosts.check(&headers(&[("host", own)])).is_ok(), "{own}");
         }
+
         for other in
             ["", "example.com", "localhost.example.com", "127.0.0.1.nip.io", "a@localhost", "10.0.0.1"]
         {
             assert!(hosts.check(&headers(&[("host", other)])).is_err(), "{other}");
         }
+
         assert!(hosts.check(&headers(&[])).is_err());
         assert!(hosts.check(&headers(&[("host", "localhost"), ("host", "example.com")])).is_err());
         hosts.has_any_address = true;

@@ -44,6 +44,7 @@ pub async fn respond(console: Arc<Console>, request: Request<Incoming>) -> Respo
             Err(Kind::Unavailable
                 .error(format!("The request did not finish within {REQUEST_TIME_MAX:?}. Try again.")))
         });
+
     let mut response = result.unwrap_or_else(|error| {
         if is_api {
             let mut response = reply(&error);
@@ -53,6 +54,7 @@ pub async fn respond(console: Arc<Console>, request: Request<Incoming>) -> Respo
             process::http::text(error.kind.status(), error.message)
         }
     });
+
     let headers = response.headers_mut();
     headers.entry(CONTENT_TYPE).or_insert(HeaderValue::from_static("text/plain; charset=utf-8"));
     for (name, value) in HEADERS {
@@ -74,10 +76,12 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
         let page = if path == "/healthz" { Some(process::http::probe(None)) } else { assets::get(path) };
         return page.ok_or_else(|| Kind::NotFound.error("There is no such page. The console is at /."));
     };
+
     check_origin(headers)?;
     if is_post && !header(headers, CONTENT_TYPE).is_some_and(|kind| kind.starts_with("application/json")) {
         return Err(Kind::Invalid.error("The body must have the Content-Type application/json."));
     }
+
     let targets = console.targets().await?;
     if name == "clusters" {
         let unlisted = console.unlisted().await;
@@ -89,12 +93,14 @@ async fn route(console: &Console, request: Request<Incoming>) -> Result<Response
             "unlistedNamespaces": unlisted,
         })));
     }
+
     let query: BTreeMap<String, String> =
         form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes()).into_owned().collect();
     let key = query.get("cluster").map_or("", String::as_str);
     let target = targets.iter().find(|target| target.key == key || key.is_empty() && targets.len() == 1);
     let target = target
         .ok_or_else(|| Kind::NotFound.error(format!("There is no cluster {key:?}. Choose another.")))?;
+
     match (is_post, name) {
         (true, "login") => {
             let form = parse_body(&read(body, LOGIN_BYTES_MAX).await?)?;

@@ -86,6 +86,7 @@ impl Console {
                 .transpose()
                 .map_err(|it| it.message)?;
         }
+
         Ok(Self {
             given,
             resources: settings.resources.map(Resources::new),
@@ -115,6 +116,7 @@ impl Console {
                 async move { tls.wrap_accepted(stream).await }
             }
         });
+
         let shared = Arc::clone(&console);
         let respond = move |request| http::respond(Arc::clone(&shared), request);
         let expire = async {
@@ -145,6 +147,7 @@ impl Console {
             Kind::Unavailable.error(format!("The console {error}. Check its access to Kubernetes."))
         })?;
         let targets = clusters.iter().map(|cluster| Target::for_cluster(cluster, self.tunnels.as_ref()));
+
         let mut targets: Vec<Target> = targets.collect();
         if let Some(given) = &self.given {
             return Ok(targets
@@ -153,6 +156,7 @@ impl Console {
                 .map(|it| Target { key: it.key, object: it.object, ..given.clone() })
                 .collect());
         }
+
         for (target, tunnels) in targets.iter_mut().zip(self.tunnels.iter().cycle()) {
             target.forward_registry(tunnels.as_ref()).await;
         }

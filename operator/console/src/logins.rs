@@ -97,6 +97,7 @@ impl Logins {
         })?;
         let name = (target.key.clone(), user.clone());
         self.count_attempt(&name)?;
+
         let mut failure = Kind::Invalid.error("No listener of this cluster takes such credentials.");
         for listener in target.listeners.iter().filter(|listener| listener.method() == credential.method()) {
             let client = credential.client(&self.env, listener)?;
@@ -158,6 +159,7 @@ impl Logins {
         {
             sessions.remove(&idlest);
         }
+
         let now = Instant::now();
         sessions.insert(key, Login { session: Arc::clone(&session), started: now, used: now });
         session

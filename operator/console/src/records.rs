@@ -61,6 +61,7 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     if !call.text("export").is_empty() {
         return export::lines(call).await;
     }
+
     let limit_max = if call.text("places").is_empty() { RECORDS_MAX } else { PLACES_MAX };
     let Step { cursor, topic_id, limit } = parse_body(&call.body)?;
     let cursor = cursor.map(|cursor| cursor.parse()).transpose();
@@ -74,6 +75,7 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     if is_recreated {
         cursor = Some(Cursor::default());
     }
+
     let partitions = topic.partitions.iter().filter(|it| only.is_none_or(|only| it.index.0 == only));
     let partitions: Vec<_> = partitions.map(|it| TopicPartition::new(&topic.name, it.index)).collect();
     if let ([], Some(only)) = (&partitions[..], only) {
@@ -81,6 +83,7 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
             Kind::NotFound.error(format!("Topic {} has no partition {only}. Choose another.", topic.name))
         );
     }
+
     let _permit = call.console.reads.acquire().await;
     let ranges = snapshot::ranges(&call.client, &partitions, isolation).await;
     let (direction, mut cursor) = start::complete(call, cursor, &partitions).await?;
@@ -91,10 +94,12 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     };
     let mut lanes: Vec<Lane> = ranges.iter().filter_map(lane).collect();
     cursor.0.extend(lanes.iter().map(|lane| (lane.topic_partition.partition.0, lane.position().0)));
+
     let start = cursor.to_string();
     let mut found = scan::run(&call.client, isolation, &mut lanes, &mut query, limit).await?;
     transactions::complete(&call.client, &topic.name, &mut found.records).await;
     cursor.0.extend(lanes.iter().map(|lane| (lane.topic_partition.partition.0, lane.position().0)));
+
     let unread = partitions
         .iter()
         .filter(|partition| lanes.binary_search_by(|lane| lane.topic_partition.cmp(partition)).is_err());
@@ -104,6 +109,7 @@ pub async fn step(call: &Call<'_>) -> Result<Value> {
     problems.extend(lanes.iter().filter_map(|lane| {
         Some(format!("Partition {}: {}", lane.topic_partition.partition, lane.failure.as_ref()?))
     }));
+
     let is_incomplete = !problems.is_empty();
     problems.truncate(10);
     problems.extend(query.reader.problem());

@@ -201,6 +201,7 @@ impl Resources {
         if let Some(known) = known.clone().filter(|_| is_listing) {
             return known;
         }
+
         let mut list = self.list_within(ObjectKind::Cluster, ObjectKind::Cluster.age_max()).await;
         let Ok(listed) = &*list.objects else { return known.unwrap_or(list) };
         if let Some(known) = known.filter(|_| !list.unlisted.is_empty()) {
@@ -210,6 +211,7 @@ impl Resources {
             let all = current.chain(known.objects.iter().flatten().filter(is_unlisted));
             list.objects = Arc::new(Ok(all.cloned().collect()));
         }
+
         self.clusters.lock().insert(list).clone()
     }
 
@@ -235,6 +237,7 @@ impl Resources {
         if let Some(list) = last.as_ref().filter(|list| list.read_at.elapsed() < age_max(list)) {
             return list.clone();
         }
+
         let mut objects = Vec::new();
         let listed = self.source.list(kind, &mut |object| objects.push(kind.trim(object))).await;
         let kind = kind.plural();
@@ -249,6 +252,7 @@ impl Resources {
                 );
             }
         }
+
         let objects = listed.map(|_| objects).map_err(|error| {
             tracing::warn!(kind, error, "failed to list resources; retrying when a page needs them");
             format!("cannot list {kind}: {error}")

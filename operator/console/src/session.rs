@@ -99,6 +99,7 @@ impl Credential {
             set("ssl.keystore.certificate.chain", certificate);
             set("ssl.keystore.key", key.expose());
         }
+
         let properties = ClientProperties::read(&keys).map_err(|error| invalid(&error.message))?;
         let mut config = ClientConfig {
             bootstrap: properties.bootstrap_servers.into_iter().collect(),
@@ -113,6 +114,7 @@ impl Credential {
         config.connection.client_id = properties.client_id.unwrap_or_else(|| "ottla-console".to_owned());
         config.connection.sasl = self.sasl(listener).or(properties.sasl);
         config.connection.tunnels = listener.tunnels.clone();
+
         let tls = properties.tls.map(ReloadingTls::open).transpose().map_err(|error| match self {
             Self::Certificate { .. } => invalid(
                 &error

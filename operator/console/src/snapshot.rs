@@ -142,6 +142,7 @@ impl Snapshot {
             .collect();
         positions
             .extend(group.committed.iter().flatten().map(|(partition, offset)| (partition, Some(*offset))));
+
         let mut lags = BTreeMap::new();
         for (partition, committed) in positions {
             if self.metadata.topics.contains_key(&partition.topic) {
@@ -217,14 +218,17 @@ impl Snapshots {
         if let Some(snapshot) = valid(grace) {
             return Ok(snapshot);
         }
+
         let _taking = self.taking.lock().await;
         if let Some(snapshot) = valid(Duration::ZERO) {
             return Ok(snapshot);
         }
+
         let started = Instant::now();
         let snapshot =
             take::snapshot(session).await.map(Arc::new).inspect_err(|_| *self.last.lock() = None)?;
         self.history.lock().add(&snapshot);
+
         if self.changed.lock().is_none_or(|changed| changed < started) {
             // A wait is no load on the brokers, and during an outage the next state matters most.
             let has_waited = !snapshot.unresponsive.is_empty() || snapshot.lacks_controller();

@@ -87,6 +87,7 @@ impl Target {
         let mut keys: Keys =
             properties.iter().map(|(key, entry)| (key.clone(), entry.value.clone())).collect();
         keys.entry(BOOTSTRAP.to_owned()).or_insert_with(|| "127.0.0.1:9092".to_owned());
+
         let mut authentication = None;
         if requires_login {
             let protocol = keys.get(PROTOCOL).map(|protocol| protocol.to_uppercase()).unwrap_or_default();
@@ -99,17 +100,20 @@ impl Target {
                         .to_owned());
                 }
             });
+
             let secrets = ["sasl.", "ssl.key", "bearer.auth.", "basic.auth.", credentials::KEY_LOCATION];
             keys.retain(|key, _| {
                 !secrets.iter().any(|start| key.trim_start_matches("schema.registry.").starts_with(start))
             });
             keys.insert(PROTOCOL.to_owned(), transport(protocol.ends_with("SSL")));
+
             if keys.get(REGISTRY_URL).is_some_and(|url| url.contains('@')) {
                 return Err(
                     "with a login, the URL of the schema registry must not have credentials".to_owned()
                 );
             }
         }
+
         Ok(Self {
             key: keys.get(BOOTSTRAP).and_then(|all| all.split(',').next()).unwrap_or_default().to_owned(),
             registry: keys.get(REGISTRY_URL).filter(|url| !url.is_empty()).map(|_| keys.clone()),
@@ -128,15 +132,18 @@ impl Target {
                 Some("tls") => Some(Authentication::Certificate),
                 Some(_) => Some(Authentication::for_mechanism(text(&status["saslMechanism"])).ok()?),
             };
+
             let mut keys = truststore("", &status["certificates"]);
             keys.insert(BOOTSTRAP.to_owned(), status["bootstrap"].as_str()?.to_owned());
             keys.insert(PROTOCOL.to_owned(), transport(text(&status["securityProtocol"]).ends_with("SSL")));
+
             let is_internal = spec["type"] == "internal";
             let is_preferred = is_internal == tunnels.is_none();
             let tunnels = tunnels.filter(|_| is_internal).cloned();
             keys.extend(tunnels.as_ref().map(|_| (NAME_CHECK.to_owned(), String::new())));
             Some((is_preferred, Listener { keys, authentication, tunnels }))
         };
+
         let mut listeners: Vec<_> =
             items(&cluster["status"]["listeners"]).iter().filter_map(listener).collect();
         if items(&cluster["spec"]["listeners"]).iter().any(|spec| !spec["authentication"].is_null()) {
@@ -145,6 +152,7 @@ impl Target {
         if listeners.iter().any(|(is_preferred, _)| *is_preferred) {
             listeners.retain(|(is_preferred, _)| *is_preferred);
         }
+
         let mut listeners: Vec<Listener> = listeners.into_iter().map(|(_, listener)| listener).collect();
         listeners.sort_by_key(|listener| !listener.has_tls());
         // A password that one listener has refused is not then sent unencrypted.
@@ -152,6 +160,7 @@ impl Target {
             let plain = Some(Authentication::Sasl(Mechanism::Plain));
             listeners.retain(|listener| listener.has_tls() || listener.authentication != plain);
         }
+
         let registry = &cluster["status"]["schemaRegistry"];
         let registry = registry["url"].as_str().map(|url| {
             let mut keys = truststore("schema.registry.", &registry["certificates"]);
@@ -169,6 +178,7 @@ impl Target {
         let (Some(scheme), Some(host), Some(port)) = (url.scheme(), url.host(), url.port_u16()) else {
             return;
         };
+
         match tokio::time::timeout(TUNNEL_TIME_MAX, tunnels.open(host, port)).await {
             Ok(Ok((host, port))) => {
                 keys.insert(REGISTRY_URL.to_owned(), format!("{scheme}://{host}:{port}"));

@@ -56,6 +56,7 @@ pub async fn may_remove<E: Env>(
     for voter in voters.iter().filter(|voter| nodes.contains(&voter.id)) {
         replica_counts.entry(voter.id).or_default();
     }
+
     let free = nodes.iter().filter(|id| !replica_counts.contains_key(id));
     Ok((free.map(|id| MayRemove { node: *id }).collect(), replica_counts))
 }

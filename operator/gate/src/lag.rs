@@ -24,9 +24,11 @@ pub async fn lagging_partition<E: Env>(
             }
         }
     }
+
     if !lagging.contains_key(&node) {
         return Ok(None);
     }
+
     let reassignments = client.list_partition_reassignments().await?;
     let first = lagging.into_iter().filter_map(|(id, partitions)| {
         let is_added = |topic_partition: &TopicPartition| {

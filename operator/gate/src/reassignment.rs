@@ -79,6 +79,7 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
             layout.brokers.insert(broker.id, broker.rack);
         }
     }
+
     // Read before the metadata: a broker that learns late that a reassignment has ended still reports its interim
     // replicas.
     let reassigning = client.list_partition_reassignments().await?;
@@ -93,9 +94,11 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
                 u64::try_from(replica.size_bytes).unwrap_or_default(),
             );
         }
+
         layout
             .volumes
             .insert(id, dirs.iter().filter_map(|dir| Some((dir.path.clone(), dir.space()?))).collect());
+
         if dirs.len() > 1 {
             let usable =
                 |dir: &LogDir| Some(((id, dir.path.clone()), u64::try_from(dir.usable_bytes?).ok()?));
@@ -109,9 +112,11 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
             layout.log_dirs.insert(id, dirs.collect());
         }
     }
+
     for (replica, bytes) in &mut layout.relocations {
         *bytes = sizes.get(replica).map_or(0, |whole| whole.saturating_sub(*bytes));
     }
+
     for (name, topic) in &client.all_topics().await?.topics {
         for partition in &topic.partitions {
             let topic_partition = TopicPartition::new(name.clone(), partition.index);
@@ -125,12 +130,14 @@ pub async fn layout<E: Env>(client: &Client<E>) -> Result<Layout, ClientError> {
                 bytes,
                 remaining_bytes: None,
             };
+
             if let Some(reassigning) = reassigning.get(&topic_partition) {
                 entry.replicas = reassigning.target();
                 entry.origin.retain(|id| !reassigning.adding.contains(id));
                 let missing = reassigning.adding.iter().filter(|id| !partition.isr.contains(id));
                 entry.remaining_bytes = Some(missing.map(|id| bytes.saturating_sub(size(id))).sum());
             }
+
             layout.partitions.insert(topic_partition, entry);
         }
     }
@@ -172,12 +179,14 @@ pub async fn start_reassignments<E: Env>(
     if targets.is_empty() {
         return Ok(());
     }
+
     let is_resized = |(topic_partition, target): (&TopicPartition, &Vec<NodeId>)| {
         layout
             .partitions
             .get(topic_partition)
             .is_some_and(|partition| partition.replicas.len() != target.len())
     };
+
     let resizes = targets.iter().any(is_resized);
     let targets =
         targets.into_iter().map(|(topic_partition, target)| (topic_partition, Some(target))).collect();
@@ -229,6 +238,7 @@ fn throttle_configs(
             followers.extend(added);
         }
     }
+
     let for_topic = |(topic, lists): (&str, [Vec<String>; 2])| {
         // Appends, so that the throttles of ongoing reassignments stay.
         let lists = [LEADER_THROTTLED_REPLICAS, FOLLOWER_THROTTLED_REPLICAS].into_iter().zip(lists);
@@ -251,6 +261,7 @@ pub async fn remove_throttles<E: Env>(
         .chain([LEADER_THROTTLED_REPLICAS, FOLLOWER_THROTTLED_REPLICAS, RELOCATION_RATE])
         .map(str::to_owned)
         .collect();
+
     let mut deletions = BTreeMap::new();
     for (resource, entries) in client.describe_configs(&resources, Some(&keys), false).await {
         let entries = match entries {
@@ -259,6 +270,7 @@ pub async fn remove_throttles<E: Env>(
             Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => continue,
             Err(error) => return Err(error),
         };
+
         let set = entries
             .into_iter()
             .filter(|entry| matches!(entry.source, ConfigSource::Topic | ConfigSource::DynamicDefaultBroker));
@@ -268,6 +280,7 @@ pub async fn remove_throttles<E: Env>(
             deletions.insert(resource, set);
         }
     }
+
     if !deletions.is_empty() {
         alter(client, &deletions).await?;
     }

@@ -161,11 +161,13 @@ pub async fn may_stop<E: Env>(client: Option<&Client<E>>, stop: &Stop) -> Result
     if !stop.are_running {
         return Ok(proof);
     }
+
     let unknown = || ClientError::NotAvailable("no broker is ready".to_owned());
     let view = match client {
         Some(client) => View::read(client, stop).await,
         None => Err(unknown()),
     };
+
     match view {
         Ok(view) => match view.obstacle(stop) {
             Some(obstacle) => Err(StopRefusal::Obstacle(obstacle)),
@@ -220,6 +222,7 @@ pub async fn may_start_empty<E: Env>(client: &Client<E>, node: NodeId) -> Result
             return Err(StopRefusal::Obstacle(Obstacle::NoOtherLeader { topic_partition }));
         }
     }
+
     let stop = Stop {
         nodes: [node].into(),
         includes_brokers: false,
@@ -266,6 +269,7 @@ impl View {
         if voters <= 1 || !self.voters.iter().any(counts) {
             return None;
         }
+
         let left = self.voters.iter().filter(|(id, is_caught_up)| **is_caught_up && !stop.nodes.contains(id));
         let left = left.count();
         let missing =
@@ -293,6 +297,7 @@ impl View {
                 });
             }
         }
+
         let first = without_spare.first().filter(|_| !stop.allows_unavailable)?;
         Some(Obstacle::NoSpareReplica {
             topic_partition: first.topic_partition.clone(),

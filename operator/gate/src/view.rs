@@ -77,6 +77,7 @@ pub(crate) async fn partitions<E: Env>(
     });
     let affected: BTreeMap<&String, _> = affected.collect();
     let resources: Vec<ConfigResource> = affected.keys().map(|name| ConfigResource::topic(*name)).collect();
+
     let mut partitions = Vec::new();
     for (resource, entries) in
         client.describe_configs(&resources, Some(&[MIN_ISR_KEY.to_owned()]), false).await
@@ -87,6 +88,7 @@ pub(crate) async fn partitions<E: Env>(
             ClientError::NotAvailable(format!("no broker reported {MIN_ISR_KEY} of {resource}"))
         })?;
         let Some((name, topic)) = affected.get_key_value(&resource.name) else { continue };
+
         // A partition without a leader is already unavailable.
         let led = topic.partitions.iter().filter(|partition| partition.leader != NodeId::NONE);
         let all = led.map(|partition| Partition {

@@ -72,6 +72,7 @@ fn step<'a>(quorum: &'a Quorum, desired: &BTreeSet<NodeId>) -> Option<Step<'a>> 
         |id: &NodeId| quorum.observers.iter().any(|replica| replica.id == *id && is_caught_up(replica));
     let missing: BTreeSet<NodeId> =
         desired.iter().filter(|id| !is_voter(id) && !is_observer(id)).copied().collect();
+
     // A controller whose disk was replaced is an observer with its new directory id, while the old id is still a voter.
     let mut observers = quorum.observers.iter().filter(|replica| desired.contains(&replica.id));
     if let Some(joining) = observers.find(|replica| is_caught_up(replica)) {
@@ -81,9 +82,11 @@ fn step<'a>(quorum: &'a Quorum, desired: &BTreeSet<NodeId>) -> Option<Step<'a>> 
             None => Step::Add(joining),
         });
     }
+
     if !missing.is_empty() {
         return Some(Step::Wait(missing));
     }
+
     // Lagging voters are removed first and the leader last, so that there is only one election.
     let leaving = quorum.voters.iter().filter(|voter| !desired.contains(&voter.id));
     let last = leaving.max_by_key(|voter| (!is_caught_up(voter), voter.id != quorum.leader, voter.id));
@@ -152,19 +155,23 @@ mod tests {
         assert_eq!(next_step(&quorum(all.clone(), vec![replica(3, 1, true)]), &[1, 2, 3]), "add 3");
         assert_eq!(next_step(&quorum(all.clone(), vec![]), &[1]), "remove 2");
         assert_eq!(next_step(&quorum(all[..2].to_vec(), vec![]), &[1]), "remove 0");
+
         // A replaced disk: the same node id with a new directory id.
         let lost = vec![all[0].clone(), all[1].clone(), replica(2, 1, false)];
         assert_eq!(next_step(&quorum(lost.clone(), vec![replica(2, 2, true)]), &[0, 1, 2]), "remove 2");
         assert_eq!(next_step(&quorum(all[..2].to_vec(), vec![replica(2, 2, true)]), &[0, 1, 2]), "add 2");
+
         // A quorum of two fails if either voter fails.
         assert_eq!(
             next_step(&quorum(all[..1].to_vec(), vec![all[1].clone()]), &[0, 1, 2]),
             "wait for {NodeId(2)}"
         );
         assert_eq!(next_step(&quorum(all[..1].to_vec(), all[1..].to_vec()), &[0, 1, 2]), "add 1");
+
         // A voter that is down does not block its own removal.
         let one_dead = vec![all[0].clone(), replica(1, 1, false), all[2].clone()];
         assert_eq!(next_step(&quorum(one_dead, vec![]), &[0]), "remove 1");
+
         // A majority of the remaining voters must have caught up.
         assert_eq!(next_step(&quorum(lost, vec![]), &[0, 2]), "wait for {NodeId(2)}");
     }

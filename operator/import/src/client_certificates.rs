@@ -37,6 +37,7 @@ pub(crate) fn note_cluster(kafka: &Source, inventory: &Inventory<'_>) {
     let field = spec.get("kafka").get("listeners").items()[index].get("authentication").get("type");
     let cause = "the cluster gets a new clients CA, so existing client certificates stop working";
     let remedy = remedy(kafka.name());
+
     // Where a User Operator runs, there may be users that are converted in another run.
     let has_users = !spec.peek()["entityOperator"]["userOperator"].is_null()
         || inventory.users.iter().any(|user| belongs_to(user, kafka));
@@ -55,6 +56,7 @@ pub(crate) fn note_user(user: &Source, inventory: &Inventory<'_>) {
     if !has_type(spec.peek(), "tls-external") {
         return;
     }
+
     let kafka = inventory.clusters.iter().find(|kafka| belongs_to(user, kafka));
     if kafka.is_none_or(|kafka| tls_listener(kafka).is_some()) {
         spec.get("authentication").get("type").needs_edit(format!(

@@ -17,6 +17,7 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
     // Every supported version of Strimzi has both features on.
     metadata::annotation(source, "strimzi.io/kraft").mark();
     metadata::annotation(source, "strimzi.io/node-pools").mark();
+
     let is_paused = metadata::annotation(source, "strimzi.io/pause-reconciliation").flag();
     let context = Context { inventory, namespace: source.namespace(), own: None };
     let rack = rack(&kafka.get("rack"));
@@ -26,11 +27,13 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
     crate::tiered_storage::note(&kafka.get("tieredStorage"), source.name());
     client_certificates::note_cluster(source, inventory);
     note_disruption_budget(&kafka.get("template").get("podDisruptionBudget"));
+
     let is_before_kafka_4 = match kafka.get("version").peek().as_str() {
         Some(version) => version.starts_with("2.") || version.starts_with("3."),
         None => spec.get("zookeeper").exists(),
     };
     let config = config::convert(&kafka.get("config"), Scope::Broker, checks);
+
     // Strimzi's NetworkPolicy opens a port for metrics only if they are configured.
     let has_metrics = kafka.get("metricsConfig").exists() || spec.get("kafkaExporter").exists();
     let spec = object([
@@ -64,6 +67,7 @@ fn note_identity(source: &Source, listeners: &Value) {
         "clients connect to {name}-bootstrap instead of {name}-kafka-bootstrap{trust}; pods and Secrets get the same \
          names as Strimzi's, so while those exist, use another namespace or cluster name"
     ));
+
     let cas = [
         (
             "clusterCa",
@@ -72,6 +76,7 @@ fn note_identity(source: &Source, listeners: &Value) {
         ),
         ("clientsCa", uses_clients_ca, "name a Secret with your CA in authentication.ca of the listeners"),
     ];
+
     for (name, is_used, advice) in cas {
         let ca = source.root().get("spec").get(name);
         if !is_used {
@@ -117,6 +122,7 @@ fn entity_operator(source: &Source) -> Value {
     let other_namespace =
         |field: &Field<'_>| field.text().filter(|it| *it != source.namespace()).map(str::to_owned);
     let users = operator.get("userOperator");
+
     if let Some(namespace) = other_namespace(&users.get("watchedNamespace")) {
         let message = format!(
             "the users of another namespace are limited to name prefixes: unless the cluster is in {namespace}, add \
@@ -127,6 +133,7 @@ fn entity_operator(source: &Source) -> Value {
             _ => users.get("watchedNamespace").needs_edit(message),
         }
     }
+
     users.get("secretPrefix").dropped("a user's Secret has the name of its KafkaUser, without a prefix");
     other_namespace(&operator.get("topicOperator").get("watchedNamespace")).into_iter().collect()
 }
@@ -142,15 +149,18 @@ fn authorization(kafka: &Field<'_>) -> Value {
     } else {
         allows_everyone.omit();
     }
+
     if !field.exists() {
         return Value::Null;
     }
+
     if field.get("type").text() != Some("simple") {
         field.needs_edit(
             "only the type simple exists, and the result has it, so every request without an ACL is denied: write \
              the rules as ACLs of KafkaUsers",
         );
     }
+
     let mut super_users = Vec::new();
     let mut seen = BTreeSet::new();
     for user in field.get("superUsers").items() {
@@ -160,6 +170,7 @@ fn authorization(kafka: &Field<'_>) -> Value {
             super_users.push(user.take());
         }
     }
+
     object([
         ("type", "simple".into()),
         // Under Strimzi, a `KafkaUser` can be a super user. It may be converted in another run.
@@ -182,6 +193,7 @@ fn log_level(logging: &Field<'_>) -> Value {
         logging.dropped("Ottla reads no Log4j configuration: set spec.logLevel");
         return Value::Null;
     }
+
     let mut result = Value::Null;
     for (logger, field) in logging.get("loggers").entries() {
         let level = field.peek().as_str().unwrap_or_default().trim().to_ascii_uppercase();

@@ -69,6 +69,7 @@ pub(crate) fn convert(config: &Field<'_>, scope: Scope, checks: &dyn Checks) -> 
             kept.push((key, value));
         }
     }
+
     merged(replacements.into_iter().chain([object(kept)]))
 }
 

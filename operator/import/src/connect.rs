@@ -42,6 +42,7 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
     spec.get("template")
         .get("serviceAccount")
         .dropped("create a ServiceAccount, and name it in spec.serviceAccountName");
+
     if spec.get("image").exists() {
         spec.get("image").changed("the image is kept: with a Kafka before 3.7, connectors cannot be created in a given state, so check its version");
     } else {
@@ -49,15 +50,18 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
             "the workers get Ottla's default version: for another, set spec.image to apache/kafka:VERSION",
         );
     }
+
     let template = template(source, inventory);
     let connectors = inventory.connectors.iter().filter(|it| connector::belongs_to(it, source));
     let configs = connectors.copied().chain([source]).map(|it| &it.root().peek()["spec"]["config"]);
+
     // Listed, their values are hidden in errors.
     let mounted = template["spec"]["volumes"]
         .as_array()
         .into_iter()
         .flatten()
         .filter(|it| it["secret"]["optional"] != true);
+
     let mounted = mounted
         .filter_map(|it| it["secret"]["secretName"].as_str())
         .filter(|it| !providers::is_ca_secret(it));
@@ -97,15 +101,18 @@ fn cluster(source: &Source) -> Value {
         service.strip_suffix("-kafka").or_else(|| Some(service.rsplit_once("-kafka-")?.0))
     });
     let namespace = labels.next().filter(|it| *it != source.namespace());
+
     if name.is_none() || labels.next().is_some_and(|it| it != "svc") {
         servers.needs_edit(
             "this is not a Service of a Strimzi cluster, and Ottla's workers need a KafkaCluster: set spec.cluster, or keep these workers with Strimzi",
         );
         return Value::Null;
     }
+
     if let Some(namespace) = namespace {
         servers.changed(format!("outside the namespace {namespace}, the workers need an entry in the cluster's spec.userNamespaces"));
     }
+
     object([("cluster", name.into()), ("clusterNamespace", namespace.into())])
 }
 
@@ -117,6 +124,7 @@ fn user<'a>(source: &'a Source, inventory: &Inventory<'_>) -> Option<&'a str> {
         Some("tls") => login.get("certificateAndKey").get("secretName").text(),
         _ => None,
     };
+
     let exists = |name| {
         inventory.users.iter().any(|it| it.name() == name && may_share(it.namespace(), source.namespace()))
     };
@@ -144,6 +152,7 @@ fn worker_config(config: &Field<'_>, providers: &Providers<'_>, template: &Value
         }
         None => Some((key, providers.value(&field))),
     });
+
     // Kafka's default, which Ottla's differs from.
     merged([json!({"consumer.isolation.level": "read_uncommitted"}), object(entries), of_providers])
 }
@@ -158,12 +167,14 @@ fn template<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> Value {
         rack: None,
         program: pod::Program::Connect,
     };
+
     let own = inventory.find(source.namespace(), &[(CONNECT, source.name())]);
     let mut template = pod::template(&parts, Context { inventory, namespace: source.namespace(), own });
     let external = spec.get("externalConfiguration");
     let push = |list: &mut Value, item| {
         *list = list.as_array().into_iter().flatten().cloned().chain([item]).collect()
     };
+
     let mut additions: Vec<_> =
         external.get("env").items().iter().map(|variable| ("env", variable.take())).collect();
     for volume in external.get("volumes").items() {
@@ -175,6 +186,7 @@ fn template<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> Value {
             json!({"name": own_name, "mountPath": format!("/opt/kafka/external-configuration/{name}")}),
         ));
     }
+
     for (list, item) in additions {
         let containers = &mut template["spec"]["containers"];
         if containers.is_null() {

@@ -48,6 +48,7 @@ impl Source {
             notes: RefCell::default(),
             omitted: RefCell::default(),
         };
+
         if source.strimzi_kind().is_some() {
             if has_too_many_keys(&source.json) {
                 let message =

@@ -145,6 +145,7 @@ pub(crate) fn for_field(path: &str, value: &Value) -> Hint {
         "ssl.truststore.",
         "cluster.alias",
     ];
+
     match FIELDS.iter().find(|(name, _)| is_it(name)) {
         Some((_, NeedsEdit(_))) if is_off => NoEffect,
         Some((_, hint)) => *hint,

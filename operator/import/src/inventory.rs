@@ -103,6 +103,7 @@ impl<'a> Inventory<'a> {
             let key = (pool.namespace(), metadata::cluster_label(pool));
             inventory.node_pools.entry(key).or_default().push(pool);
         }
+
         for source in sources {
             match source.strimzi_kind() {
                 Some("Kafka") => inventory.add_cluster(source),
@@ -141,6 +142,7 @@ impl<'a> Inventory<'a> {
             let all = [(APP_NAME, "ottla"), (INSTANCE, name), (CLUSTER, name), (POOL, pool)];
             labels(all.into_iter().chain(is_broker.then_some((SERVES_CLIENTS, "true"))))
         };
+
         let for_nodes = |pool: &str, is_broker: bool, is_controller: bool| {
             let mut all = strimzi_labels(kafka, "kafka", "kafka");
             all.extend(labels([
@@ -151,6 +153,7 @@ impl<'a> Inventory<'a> {
             ]));
             all
         };
+
         for pool in &node_pools {
             let spec = &pool.root().peek()["spec"];
             let has = |role: &str| spec["roles"].as_array().is_some_and(|roles| roles.contains(&role.into()));
@@ -158,15 +161,18 @@ impl<'a> Inventory<'a> {
             let before = for_nodes(pool.name(), has("broker"), has("controller"));
             self.add(pool, template, before, own(pool.name(), has("broker")));
         }
+
         let zookeeper = strimzi_labels(kafka, "zookeeper", "zookeeper");
         if node_pools.is_empty() {
             self.add(kafka, shared, for_nodes(LEGACY_BROKERS, true, false), own(LEGACY_BROKERS, true));
         }
+
         if replaces_zookeeper(kafka, &node_pools) {
             self.add(kafka, &spec["zookeeper"]["template"]["pod"], zookeeper, own(LEGACY_CONTROLLERS, false));
         } else {
             self.removed.push(zookeeper);
         }
+
         let others = ["entity-operator", "cruise-control", "kafka-exporter"];
         self.removed.extend(others.map(|component| strimzi_labels(kafka, component, component)));
     }

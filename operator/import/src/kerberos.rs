@@ -33,11 +33,13 @@ pub(crate) fn listener(field: &Field<'_>) -> Option<Value> {
     if field.get("sasl").flag() != Some(true) || !mechanisms.iter().any(|it| it == "GSSAPI") {
         return None;
     }
+
     let entry = jaas(&config.peek()[LISTENER_JAAS]);
     let principal = entry.option("principal").and_then(|name| name.rsplit_once('@'));
     let has_own_checks = keys
         .iter()
         .any(|(key, value)| key.ends_with(".class") || key == "ssl.client.auth" && value != "none");
+
     let Some((name, realm)) = principal.filter(|(_, realm)| !realm.contains("${") && !has_own_checks) else {
         config.needs_edit(
             "GSSAPI is converted only with a principal that names its realm, and without Java classes or client \
@@ -45,6 +47,7 @@ pub(crate) fn listener(field: &Field<'_>) -> Option<Value> {
         );
         return None;
     };
+
     [MECHANISMS, LISTENER_JAAS, RULES].iter().for_each(|key| config.get(key).mark());
     if mechanisms.len() > 1 {
         config.get(MECHANISMS).needs_edit(
@@ -52,9 +55,11 @@ pub(crate) fn listener(field: &Field<'_>) -> Option<Value> {
              for delegation tokens, set spec.delegationTokens: {} instead",
         );
     }
+
     field.get("type").changed(
         "the brokers get new host names: add the principals in status.listeners[].servicePrincipals to the keytab",
     );
+
     let service = config.get(SERVICE_NAME).text();
     Some(object([
         ("type", "kerberos".into()),
@@ -73,6 +78,7 @@ fn keytab(field: &Field<'_>, path: &str) -> Value {
     let name = parts.next();
     let is_keytab =
         |it: &Field<'_>| (it.peek()["key"].as_str(), it.peek()["secretName"].as_str()) == (key, name);
+
     match field.get("secrets").items().into_iter().find(is_keytab) {
         Some(secret) => secret.copy(&["secretName", "key"]),
         None => {

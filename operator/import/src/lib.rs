@@ -158,9 +158,11 @@ fn check_input(files: &[ManifestFile], sources: &[Source]) -> Result<(), FileErr
             return Err(source.error_at("metadata.name", message));
         }
     }
+
     if !seen.is_empty() {
         return Ok(());
     }
+
     let message = "the input has no resource of kafka.strimzi.io: 'kubectl get \
                    kafkas,kafkanodepools.kafka.strimzi.io -o yaml' prints those of a namespace";
     let file = files.first().map(|file| file.name.clone()).unwrap_or_default();
@@ -184,6 +186,7 @@ fn validate<'a>(resources: impl Iterator<Item = (&'a Source, &'a Value)>, checks
             }
         }
     }
+
     for (index, violation) in checks.refusals(&accepted) {
         let (source, resource) = origins[index];
         note_refusal(source, resource, violation);
@@ -199,6 +202,7 @@ fn note_refusal(source: &Source, resource: &Value, Violation { path, message }: 
         ("KafkaTopic" | "KafkaUser", _) => path.clone(),
         _ => String::new(),
     };
+
     let field = if path.is_empty() || !place.is_empty() { String::new() } else { format!("{path} of ") };
     source.note(
         FieldOutcome::NeedsEdit,

@@ -22,10 +22,12 @@ pub(crate) fn convert(kafka: &Field<'_>, node_ids: &BTreeMap<i32, i32>, context:
         let peers = context.peers(&listener.get("networkPolicyPeers"));
         Some(merged([converted, object([("networkPolicyPeers", peers)])]))
     };
+
     let mut listeners: Vec<Value> = field.items().iter().filter_map(convert).collect();
     // Strimzi too uses these only for listeners of their type.
     let all = [SERVICE_TEMPLATES, INGRESS_TEMPLATES, ROUTE_TEMPLATES].concat();
     all.iter().map(|name| templates.get(name)).filter(|it| !it.is_read()).for_each(|it| it.omit());
+
     let has = |key: &str, value: Value| listeners.iter().any(|listener| listener[key] == value);
     if let Some(first) = listeners.first().filter(|_| !has("type", json!("internal"))) {
         let name = (0..).map(|n| format!("internal{n}")).find(|name| !has("name", json!(name)));
@@ -53,29 +55,34 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         );
         return None;
     };
+
     let kind = match listener.get("type").text().unwrap_or_default() {
         "tlsroute" => "gateway",
         other => other,
     };
     let config = listener.get("configuration");
     let is_routed = matches!(kind, "gateway" | "ingress" | "route");
+
     if kind == "route" {
         listener.get("type").changed(
             "the Routes have other names than Strimzi's, so the hosts that OpenShift assigns change; a host that \
              you set is admitted only once Strimzi's Route with that host is deleted",
         );
     }
+
     let template_names = match kind {
         "nodeport" | "loadbalancer" | "cluster-ip" => Some(SERVICE_TEMPLATES),
         "route" => Some(ROUTE_TEMPLATES),
         "ingress" => Some(INGRESS_TEMPLATES),
         _ => None,
     };
+
     for name in SERVICE_TEMPLATES.iter().filter(|_| is_routed) {
         if templates.get(name).exists() {
             templates.get(name).changed("it is not applied to the Services behind an Ingress or a route");
         }
     }
+
     let [bootstrap_metadata, broker_metadata] = template_names
         .map(|names| names.map(|name| metadata::from_template(&templates.get(name))))
         .unwrap_or_default();
@@ -85,6 +92,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         let parts = if is_routed { "labels and annotations" } else { "labels" };
         templates.get(per_pod).changed(format!("its {parts} are also set on the bootstrap object"));
     }
+
     let bootstrap = config.get("bootstrap");
     let own_or_template = |key| (key, merged([bootstrap_metadata[key].clone(), bootstrap.get(key).take()]));
     let bootstrap = merged([
@@ -101,6 +109,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
         "route" => object([("route", route_metadata)]),
         _ => Value::Null,
     };
+
     let fields = object([
         ("port", listener.get("port").integer().into()),
         ("type", kind.into()),
@@ -132,27 +141,32 @@ fn authentication(field: &Field<'_>) -> Option<Value> {
                      have an aud claim, set audience instead of allowUnverifiedAudience",
                 );
             }
+
             let trusted = field.get("tlsTrustedCertificates").items();
             for other in trusted.iter().skip(1) {
                 other.needs_edit(
                     "a listener reads its CA certificates from one key of one Secret: add this one to it",
                 );
             }
+
             if let Some(first) = trusted.first() {
                 first
                     .get("pattern")
                     .dropped("a listener reads one key of the Secret, by default ca.crt: check ca.key");
             }
+
             if field.get("enableOauthBearer").flag() == Some(false) {
                 field
                     .get("enableOauthBearer")
                     .needs_edit("an oauth listener accepts only OAUTHBEARER: use the type plain");
             }
+
             if field.get("userNameClaim").peek().as_str().is_some_and(|claim| claim.starts_with('[')) {
                 field
                     .get("userNameClaim")
                     .needs_edit("Ottla reads no nested claim: name a claim at the top level");
             }
+
             let ca = trusted.first().map(|it| {
                 object([("secretName", it.get("secretName").take()), ("key", it.get("certificate").take())])
             });
@@ -182,9 +196,11 @@ fn certificate(listener: &Field<'_>) -> Value {
         }
         return own.copy(&["secretName"]);
     }
+
     if listener.get("tls").peek() != true {
         return Value::Null;
     }
+
     config.get("bootstrap").copy(&["alternativeNames"])
 }
 
@@ -207,6 +223,7 @@ fn node_address_type(listener: &Field<'_>, node_ids: &BTreeMap<i32, i32>) -> Val
     if listener.get("type").peek() != "nodeport" || is_given || node_ids.keys().all(has_host) {
         return Value::Null;
     }
+
     listener.get("type").changed(
         "the brokers advertise their node's ExternalIP, or else its InternalIP; Strimzi prefers an ExternalDNS name: \
          check advertised.nodeAddressType",
@@ -222,6 +239,7 @@ fn advertised(config: &Field<'_>, is_routed: bool) -> Value {
     if has_domain {
         domain.changed("the domain is taken to be cluster.local: check advertised.clusterDomain");
     }
+
     let fields = object([
         ("host", host),
         ("nodeAddressType", config.get("preferredNodePortAddressType").take()),
@@ -269,6 +287,7 @@ fn service(config: &Field<'_>, kind: &str, broker_metadata: &Value) -> Value {
     if kind == "internal" {
         return Value::Null;
     }
+
     let mut parts = vec![config.copy(&["ipFamilyPolicy", "ipFamilies"])];
     if matches!(kind, "nodeport" | "loadbalancer") {
         parts.push(config.copy(&["externalTrafficPolicy"]));
@@ -277,6 +296,7 @@ fn service(config: &Field<'_>, kind: &str, broker_metadata: &Value) -> Value {
         parts.push(config.copy(&["loadBalancerSourceRanges", "allocateLoadBalancerNodePorts"]));
         parts.push(object([("loadBalancerClass", config.get("class").take())]));
     }
+
     if !matches!(kind, "gateway" | "ingress" | "route") {
         let annotations =
             [broker_metadata["annotations"].clone(), config.get("perBrokerAnnotationsTemplate").take()];

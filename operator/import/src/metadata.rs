@@ -23,6 +23,7 @@ pub(crate) fn cluster(source: &Source, inventory: &Inventory<'_>, operator: &str
         label.needs_edit("the label is missing, so the cluster is unknown: set spec.cluster");
         return Value::Null;
     };
+
     let named: Vec<&Source> = inventory.clusters.iter().copied().filter(|it| it.name() == name).collect();
     let mut namespace = None;
     if !named.iter().any(|kafka| may_share(kafka.namespace(), source.namespace())) {
@@ -38,6 +39,7 @@ pub(crate) fn cluster(source: &Source, inventory: &Inventory<'_>, operator: &str
             ));
         }
     }
+
     object([("cluster", name.into()), ("clusterNamespace", namespace.into())])
 }
 
@@ -60,6 +62,7 @@ pub(crate) fn resource(source: &Source, kind: &str, name: &str, spec: Value) -> 
     let metadata = source.root().get("metadata");
     // It has a meaning only on a topic or user, whose `spec.cluster` it becomes.
     metadata.get("labels").get(CLUSTER_LABEL).mark();
+
     let is_kept = |key: &str| {
         let prefix = key.split_once('/').map_or("", |(prefix, _)| prefix);
         !prefix.ends_with("strimzi.io") && prefix != "kubectl.kubernetes.io"

@@ -70,6 +70,7 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
         let own = inventory.find(source.namespace(), &[(LINK, &name)]);
         let reset = offset_reset(mirror, &from);
         note_replication_factors(mirror);
+
         let link = object([
             ("source", side(&from, inventory)),
             ("target", side(&to, inventory)),
@@ -115,6 +116,7 @@ fn note_replication_factors(mirror: &Field<'_>) {
         )),
         _ => field.omit(),
     }
+
     let internal = [("source", "offset-syncs"), ("checkpoint", "checkpoints"), ("heartbeat", "heartbeats")];
     for (connector, topic) in internal {
         let config = mirror.get(&format!("{connector}Connector")).get("config");
@@ -146,11 +148,13 @@ fn side(cluster: &Field<'_>, inventory: &Inventory<'_>) -> Value {
             "this stays the address of Strimzi's cluster: for the new one, use cluster: {name}"
         ));
     }
+
     let verification = cluster.get("config").get("ssl.endpoint.identification.algorithm");
     if verification.text() == Some("") {
         verification
             .needs_edit("a link always verifies host names: use addresses that the certificates have");
     }
+
     let reference = |secret: &Field<'_>, key: &str| {
         object([("name", secret.get("secretName").take()), ("key", secret.get(key).take())])
     };
@@ -174,6 +178,7 @@ fn side(cluster: &Field<'_>, inventory: &Inventory<'_>) -> Value {
             Value::Null
         }
     };
+
     let tls = cluster.get("tls");
     let mut trusted = tls.get("trustedCertificates").items().into_iter();
     let ca = trusted.next().map(|first| {
@@ -187,6 +192,7 @@ fn side(cluster: &Field<'_>, inventory: &Inventory<'_>) -> Value {
     for other in trusted {
         other.needs_edit("a link reads its CA certificates from one key of one Secret: add this one to it");
     }
+
     let tls = tls.exists().then(|| json!({"tls": ca.map_or_else(|| json!({}), |ca| json!({"ca": ca}))}));
     merged([cluster.copy(&["bootstrapServers"]), object([("authentication", authentication)]), tls.into()])
 }
@@ -232,11 +238,13 @@ fn groups(mirror: &Field<'_>) -> Value {
         }
         return json!({"include": []});
     }
+
     if config.get("sync.group.offsets.enabled").flag() != Some(true) {
         connector.changed(
             "a link always commits the translated offsets of groups that have no members on the target",
         );
     }
+
     let intervals = ["sync.group.offsets.interval.seconds", "emit.checkpoints.interval.seconds"];
     let interval = intervals.iter().filter_map(|key| config.get(key).integer()).filter(|it| *it > 0).min();
     let lists = json!({
@@ -250,18 +258,21 @@ fn configs(config: &Field<'_>) -> Value {
     let field = config.get("config.properties.exclude").or(config.get("config.properties.blacklist"));
     let exclude = field.text();
     let is_off = config.get("sync.topic.configs.enabled").flag() == Some(false);
+
     // The list replaces MirrorMaker 2's default, which has this key.
     let excludes_min_isr = |pattern: &str| {
         let pattern = pattern.trim().replace('\\', "");
         let key = "min.insync.replicas";
         pattern == key || pattern.strip_suffix(".*").is_some_and(|prefix| key.starts_with(prefix))
     };
+
     if !is_off && exclude.is_some_and(|list| !list.split(',').any(excludes_min_isr)) {
         field.needs_edit(
             "with this list MirrorMaker 2 copies min.insync.replicas, which a link never does: set it in configs.set, \
              or on the target",
         );
     }
+
     object([("exclude", if is_off { Some(".*") } else { exclude }.map(patterns).into())])
 }
 
@@ -277,6 +288,7 @@ fn settings(mirror: &Field<'_>) -> Value {
         }
         field
     };
+
     let policy = setting("replication.policy.class");
     let naming = match policy.text() {
         None | Some("org.apache.kafka.connect.mirror.DefaultReplicationPolicy") => None,
@@ -289,11 +301,13 @@ fn settings(mirror: &Field<'_>) -> Value {
             None
         }
     };
+
     let transforms = mirror.get("sourceConnector").get("config").get("transforms");
     if transforms.exists() {
         transforms
             .needs_edit("a link copies records unchanged: keep MirrorMaker 2 if they must be transformed");
     }
+
     let is_on_target = setting("offset-syncs.topic.location").text() == Some("target");
     let heartbeats = mirror.get("heartbeatConnector");
     let has_heartbeats =
@@ -316,6 +330,7 @@ fn workers(source: &Source, context: Context<'_>) -> Value {
         rack: None,
         program: pod::Program::Mirror,
     };
+
     let replicas = spec.get("replicas").integer().unwrap_or(WORKERS);
     object([
         ("replicas", (replicas > 0).then_some(replicas).into()),

@@ -76,6 +76,7 @@ pub(crate) fn template(template: &Template<'_>, context: Context<'_>) -> Value {
         }
         (name, field.take())
     };
+
     if template.program == Program::Mirror {
         let references = pod.get("volumes").items().into_iter().chain(container.get("env").items());
         for field in references.filter(|field| reads_secret(field.peek())) {
@@ -85,11 +86,13 @@ pub(crate) fn template(template: &Template<'_>, context: Context<'_>) -> Value {
             );
         }
     }
+
     let constraints = context.spread_constraints(&pod.get("topologySpreadConstraints"));
     let mut affinity = context.affinity(&pod.get("affinity"));
     if let Some(key) = template.rack {
         require_node_label(&mut affinity, key);
     }
+
     keep_preferences(&mut affinity, &constraints);
     let spec = object([
         unless("dnsPolicy", |value| value == "Default"),
@@ -117,6 +120,7 @@ fn pod_metadata(Template { pod, labels, .. }: &Template<'_>) -> Value {
             !inventory::is_reserved(key)
         });
     }
+
     object([("labels", merged([json!(labels), own])), ("annotations", metadata["annotations"].clone())])
 }
 
@@ -178,12 +182,14 @@ fn containers(Template { container, resources, program, .. }: &Template<'_>) -> 
         }
         Some(variable.take())
     });
+
     let fields = object([
         ("env", env.collect()),
         ("resources", other_resources(resources)),
         ("securityContext", security_context(&container.get("securityContext"))),
         ("volumeMounts", container.get("volumeMounts").take()),
     ]);
+
     let name = match program {
         Program::Broker => "broker",
         Program::Mirror => "mirror",

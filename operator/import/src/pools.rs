@@ -64,6 +64,7 @@ pub(crate) fn convert(
     } else {
         zookeeper.omit();
     }
+
     let keeps_ids = |pool: &Pool<'_>| pool.is_broker() && pool.ids.windows(2).all(|ids| ids[0] + 1 == ids[1]);
     let mut taken: BTreeSet<i32> =
         pools.iter().filter(|it| keeps_ids(it)).flat_map(|it| it.ids.clone()).collect();
@@ -90,6 +91,7 @@ pub(crate) fn convert(
             result.node_ids.extend(pool.ids.iter().copied().zip(first..));
             result.brokers += pool.count;
         }
+
         let [own, shared] = &pool.templates;
         let part = |name: &str| own.get(name).or(shared.get(name));
         let container = part("kafkaContainer").or(own.get("zookeeperContainer"));
@@ -102,6 +104,7 @@ pub(crate) fn convert(
             rack: rack.filter(|_| pool.is_broker()),
             program: pod::Program::Broker,
         };
+
         let own = context.inventory.find(kafka.namespace(), &[(CLUSTER, kafka.name()), (POOL, pool.name)]);
         result.pools.push(object([
             ("name", pool.name.into()),
@@ -113,6 +116,7 @@ pub(crate) fn convert(
             ("template", pod::template(&template, Context { own, ..context })),
         ]));
     }
+
     if !node_pools.is_empty() {
         let shared = kafka.root().get("spec").get("kafka");
         let templates =
@@ -121,6 +125,7 @@ pub(crate) fn convert(
             field.dropped("every node pool overrides it");
         }
     }
+
     let (delete, keep): (Vec<_>, Vec<_>) = delete_claims.into_iter().partition(|it| it.flag() == Some(true));
     result.deletes_claims = !pools.is_empty() && keep.is_empty();
     for field in delete.iter().filter(|_| !keep.is_empty()) {
@@ -139,13 +144,16 @@ fn read_node_pools<'a>(kafka: &'a Source, sources: &[&'a Source]) -> Vec<Pool<'a
     for ignored in [shared.get("replicas"), shared.get("storage")] {
         ignored.omit();
     }
+
     let mut sources = sources.to_vec();
     sources.sort_by_key(|source| source.name());
     let mut taken: BTreeSet<i32> = sources.iter().flat_map(|source| current_ids(source)).collect();
+
     // Ottla has no pool without nodes.
     for empty in sources.extract_if(.., |source| source.root().peek()["spec"]["replicas"] == 0) {
         empty.root().dropped(format!("KafkaNodePool {}: it has no nodes", empty.name()));
     }
+
     let pools = sources.into_iter().map(|source| {
         metadata::mark_identity(source);
         let spec = source.root().get("spec");
@@ -157,6 +165,7 @@ label.mark()
 label.omit()
 }
         }
+
         for name in ["perPodService", "perPodIngress", "perPodRoute"] {
             let template = spec.get("template").get(name);
             if template.exists() {
@@ -166,6 +175,7 @@ label.omit()
                 );
             }
         }
+
         let count = count(&spec);
         let mut ids = current_ids(source);
         let preferred = metadata::annotation(source, "strimzi.io/next-node-ids").text().unwrap_or_default();
@@ -174,6 +184,7 @@ label.omit()
         while ids.len() < desired {
             ids.extend(free.find(|id| taken.insert(*id)));
         }
+
         ids.sort_unstable();
         ids.truncate(desired);
         Pool {
@@ -253,6 +264,7 @@ fn storage<'a>(storage: &Field<'a>, delete_claims: &mut Vec<Field<'a>>) -> Value
             delete_claims.push(volume.get("deleteClaim"));
         }
     }
+
     let text = |size: &Value| size.as_str().map_or_else(|| size.to_string(), str::to_owned);
     let bytes = |size: &Value| text(size).parse::<Quantity>().ok().map(|size| size.bytes());
     let largest = sizes.iter().max_by_key(|size| bytes(size)).cloned().unwrap_or_default();
@@ -265,20 +277,24 @@ fn storage<'a>(storage: &Field<'a>, delete_claims: &mut Vec<Field<'a>>) -> Value
             ),
         });
     }
+
     let differ = |values: &[Value]| values.windows(2).any(|pair| pair[0] != pair[1]);
     if differ(&classes) {
         storage.get("type").needs_edit(
             "a node's volumes have one StorageClass, and the result has that of the first: check storage.class",
         );
     }
+
     if sizes.iter().any(|size| bytes(size) != bytes(&largest)) {
         storage.changed("a node's volumes have one size: they all get the largest");
     }
+
     let attributes: Vec<Value> =
         volumes.iter().map(|volume| volume.get("volumeAttributesClass").take()).collect();
     if attributes.iter().any(|class| *class != attributes[0]) {
         storage.changed("a node's volumes have one VolumeAttributesClass: they all get that of the first");
     }
+
     object([
         ("size", largest),
         ("class", classes.first().cloned().unwrap_or_default()),

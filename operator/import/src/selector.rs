@@ -55,6 +55,7 @@ impl Context<'_> {
         if !value.is_array() {
             return value;
         }
+
         let translated = list.items().into_iter().flat_map(|item| {
             let whole = item.take();
             let Some(term) = whole.get("podAffinityTerm") else { return self.term(&item, &whole, purpose) };
@@ -78,9 +79,11 @@ impl Context<'_> {
             field.needs_edit(format!("{name} is not a valid label selector: correct it, and import again"));
             return vec![original.clone()];
         };
+
         let mut term = original.clone();
         let written = selector.len();
         selector.extend(self.take_label_keys(&mut term));
+
         let with = |selector: &[Requirement]| {
             let mut term = term.clone();
             term[name] = requirement::to_json(selector);
@@ -139,6 +142,7 @@ impl Context<'_> {
         let is_in_scope = |pods: &&Pods| {
             !term["namespaceSelector"].is_null() || namespaces.iter().any(|it| may_share(it, &pods.namespace))
         };
+
         // Each link of a MirrorMaker 2 has as many workers as that had in all, so its rules apply to each link's own.
         let is_sibling = |pods: &&Pods| {
             self.own

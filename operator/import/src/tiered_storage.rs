@@ -17,12 +17,14 @@ pub(crate) fn note(field: &Field<'_>, cluster: &str) {
     if !field.exists() {
         return;
     }
+
     let config = &field.peek()["remoteStorageManager"]["config"];
     // A placeholder has no value here, and an endpoint may hold a password or a signature.
     let value = |key: &str| config[key].as_str().filter(|text| !text.contains(['$', '@', '?']));
     let (key, scheme, secret_keys) =
         BACKENDS.into_iter().find(|(key, ..)| config.get(key).is_some()).unwrap_or(BACKENDS[0]);
     let backend = key.split('.').nth(1).unwrap_or_default();
+
     let mut fields = format!("url: \"{scheme}://{}/ottla/{cluster}\"", value(key).unwrap_or("BUCKET"));
     for (key, name) in FIELDS {
         let key = format!("storage.{backend}.{key}");
@@ -30,6 +32,7 @@ pub(crate) fn note(field: &Field<'_>, cluster: &str) {
             fields += &format!(", {name}: {:?}", value(&key).unwrap_or(&name.to_uppercase()));
         }
     }
+
     field.needs_edit(format!(
         "Ottla needs no plug-in: set spec.remoteStorage: {{{fields}, credentials: {{secretName: SECRET}}}} with \
          {secret_keys} in that Secret, or with credentials: {{type: workload-identity}}; Ottla cannot read the \

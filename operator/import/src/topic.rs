@@ -25,6 +25,7 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>, checks: &dyn C
         source.root().dropped(format!("KafkaTopic {}: {reason}", source.name()));
         return None;
     }
+
     let spec = object([
         ("topicName", spec.get("topicName").take()),
         ("partitions", spec.get("partitions").integer().into()),

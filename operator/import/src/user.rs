@@ -36,6 +36,7 @@ fn authentication(field: &Field<'_>) -> Value {
             .changed("the user gets a new password: to keep the old one, see docs/operations/adopt-users.md"),
         _ => {}
     }
+
     let password = object([("valueFrom", object([("secretKeyRef", reference)]))]);
     merged([field.copy(&["type", "validityDays", "renewalDays"]), object([("password", password)])])
 }

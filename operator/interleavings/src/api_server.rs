@@ -102,12 +102,14 @@ impl ApiServer {
         metadata["namespace"] = json!(NAMESPACE);
         metadata["uid"] = json!(format!("uid-{}", self.history.len()));
         metadata["creationTimestamp"] = json!(now.to_string());
+
         match call.kind {
             CLUSTER | TOPIC | STATEFUL_SET | PDB => metadata["generation"] = json!(1),
             PVC => metadata["finalizers"] = json!(["kubernetes.io/pvc-protection"]),
             POD => object["status"] = json!({"phase": "Pending"}),
             _ => {}
         }
+
         self.store(call.kind, "ADDED", defaulted(call.kind, object))
     }
 
@@ -116,22 +118,26 @@ impl ApiServer {
         if differs(&body["metadata"], &live, "resourceVersion") {
             return Err(CONFLICT);
         }
+
         let ignores_uid = *verb == Verb::MergeStatus && [CLUSTER, TOPIC].contains(kind);
         if differs(&body["metadata"], &live, "uid") && !ignores_uid {
             return Err(INVALID);
         }
+
         let mut object = Value::clone(&live);
         match verb {
             Verb::Replace => object = body.clone(),
             Verb::MergeStatus => json_patch::merge(&mut object["status"], &body["status"]),
             _ => json_patch::merge(&mut object, body),
         }
+
         if let Some(before) = self.applied.get(object::uid(&live)).filter(|_| *verb == Verb::Apply) {
             prune_unapplied(&mut object, before, body);
         }
         for own in ["uid", "resourceVersion"] {
             object["metadata"][own] = live["metadata"][own].clone();
         }
+
         let mut object = defaulted(*kind, object);
         // A custom resource's default status is stored only by its second write.
         let is_as_created = self
@@ -144,6 +150,7 @@ impl ApiServer {
         if object["spec"] != live["spec"] {
             bump_generation(&mut object);
         }
+
         let is_released =
             *kind != POD && is_terminating(&object) && list(&object["metadata"]["finalizers"]).is_empty();
         Ok(self.store(*kind, if is_released { "DELETED" } else { "MODIFIED" }, object))
@@ -160,6 +167,7 @@ impl ApiServer {
         if is_terminating(&live) {
             return Ok(live);
         }
+
         let due = now + SignedDuration::from_secs(grace_seconds);
         object["metadata"]["deletionTimestamp"] = json!(due.to_string());
         bump_generation(&mut object);
@@ -184,12 +192,14 @@ impl ApiServer {
                 self.store(PDB, "MODIFIED", budget);
             }
         }
+
         check_preconditions(&pod, options)?;
         let mut conditions = list(&pod["status"]["conditions"]).to_vec();
         let mark = json!({"type": "DisruptionTarget", "status": "True"});
         if conditions.contains(&mark) {
             return Ok(pod);
         }
+
         conditions.push(mark);
         let mut pod = Value::clone(&pod);
         pod["status"]["conditions"] = conditions.into();

@@ -144,6 +144,7 @@ impl Call {
             Verb::MergeStatus => (Method::PATCH, format!("/{name}/status"), MERGE),
             Verb::Delete => (Method::DELETE, format!("/{name}"), JSON),
         };
+
         let root = if *api_version == "v1" { "api" } else { "apis" };
         let uri = format!("/{root}/{api_version}/namespaces/{namespace}/{plural}{rest}");
         let body = if body.is_null() { Vec::new() } else { body.to_string().into_bytes() };

@@ -42,6 +42,7 @@ fn stateful_set(harness: &Arc<Harness>, set: &Value) {
         if harness.get(POD, &pod_name).is_some() || waits {
             continue;
         }
+
         let pvcs = pvcs.map(|(name, template)| {
             harness.get(PVC, &name).unwrap_or_else(|| harness.create(PVC, &name, template.clone()))
         });
@@ -63,11 +64,13 @@ fn stateful_set(harness: &Arc<Harness>, set: &Value) {
             harness.env.spawn("pod", pod::run(Arc::clone(harness), pod, log_dirs));
         }
     }
+
     let pods = pods_of(harness, set);
     for pod in pods.iter().filter(|pod| !is_terminating(pod) && !ordinals(set).contains(&ordinal(name(pod))))
     {
         harness.write(Verb::Delete, POD, name(pod), json!({}));
     }
+
     let ready_count = pods.iter().filter(|pod| is_ready(pod)).count();
     update_status(harness, STATEFUL_SET, set, json!({"replicas": pods.len(), "readyReplicas": ready_count}));
 }

@@ -106,6 +106,7 @@ impl DesiredSpec {
         let image = if self.is_broken { BROKEN_IMAGE } else { &self.image };
         let pod_inputs = json!([image, self.static_value, self.has_racks, self.restart, self.fenced]);
         harness.checker.lock().set_desired(pod_inputs, self.dynamic_value, self.is_stopped);
+
         let storage = json!({"size": format!("{}Gi", self.size_gib), "volumes": self.volume_count});
         let pools = self.pools().map(|(name, roles, ids)| {
             json!({"name": name, "roles": roles, "firstNodeId": ids.start, "replicas": ids.len(), "storage": storage})
@@ -127,6 +128,7 @@ impl DesiredSpec {
             },
         });
         put(harness, CLUSTER, NAME, Some(cluster));
+
         let topic = |partitions: usize, replicas: usize, in_sync: usize| {
             let config = json!({"min.insync.replicas": in_sync});
             json!({"spec": {"cluster": NAME, "partitions": partitions, "replicas": replicas, "config": config}})

@@ -76,6 +76,7 @@ pub fn check_write(harness: &Harness, call: &Call, before: Option<&Value>, after
     if before != Some(after) {
         sent.push(call.clone());
     }
+
     round.written = Some(call.to_string());
     let Some(before) = before.filter(|before| !is_terminating(before)) else { return };
     match (call.verb, call.kind) {
@@ -83,6 +84,7 @@ pub fn check_write(harness: &Harness, call: &Call, before: Option<&Value>, after
             harness.count("restarts");
             let id = NodeId(ordinal(&call.name));
             let count = round.restarts.entry(id).or_default();
+
             // Until a broker reports the key as dynamic, its new value may be what a failing pod needs.
             let may_fix =
                 !is_ready(before) && pod::node_spec(before).config[DYNAMIC_KEY].parse() != Ok(*dynamic_value);
@@ -91,6 +93,7 @@ pub fn check_write(harness: &Harness, call: &Call, before: Option<&Value>, after
                 *count <= round.reason_count,
                 "repeated restart: restart {count} of node {id} has no reason"
             );
+
             if !round.may_stop {
                 check_min_isr(harness, id);
             }
@@ -164,11 +167,13 @@ fn check_objects(harness: &Harness, desired: &DesiredSpec) -> Result<()> {
             readiness(&resource)["message"]
         );
     }
+
     let balanced = &harness.all(CLUSTER)[0]["status"]["balancedBrokers"];
     ensure!(
         *balanced == desired.nodes(&["broker"]).iter().map(|id| id.0).collect::<Value>(),
         "the balanced brokers are {balanced}"
     );
+
     for (kind, count_each) in [(POD, 1), (PVC, desired.volume_count.into())] {
         let mut ids: Vec<NodeId> =
             harness.all(kind).iter().map(|object| NodeId(ordinal(name(object)))).collect();
@@ -176,11 +181,13 @@ fn check_objects(harness: &Harness, desired: &DesiredSpec) -> Result<()> {
         let target = desired.nodes(&["broker", "controller"]).into_iter().flat_map(|id| vec![id; count_each]);
         ensure!(target.eq(ids.iter().copied()), "{} exist for nodes {ids:?}", kind.plural);
     }
+
     ensure!(
         harness.all(STATEFUL_SET).iter().all(|set| !ordinals(set).is_empty()),
         "an empty StatefulSet was not deleted"
     );
     ensure!(harness.get(SERVICE, BOOTSTRAP).is_some(), "a Service is missing");
+
     for pod in harness.all(POD) {
         let broker: Value = serde_json::from_str(text(&pod["metadata"]["annotations"]["ottla.dev/broker"]))?;
         let is_new = pod::image(&pod) == desired.image
@@ -195,11 +202,13 @@ fn check_metadata(harness: &Harness, desired: &DesiredSpec) -> Result<()> {
     let metadata = harness.metadata();
     let brokers: BTreeSet<NodeId> = metadata.cluster.brokers.keys().copied().collect();
     ensure!(brokers == desired.nodes(&["broker"]), "{brokers:?} are registered");
+
     for (id, broker) in &metadata.cluster.brokers {
         ensure!(broker.is_active() && !broker.is_cordoned(), "broker {id} is fenced or cordoned");
         let has_share = metadata.topics.partitions().any(|(.., partition)| partition.replicas.contains(id));
         ensure!(has_share, "broker {id} has no replica");
     }
+
     for (topic, index, partition) in metadata.topics.partitions() {
         let target =
             if *topic.name == *ORDERS { Some(3) } else { desired.notes.map(|(_, replicas)| replicas) };
@@ -207,11 +216,13 @@ fn check_metadata(harness: &Harness, desired: &DesiredSpec) -> Result<()> {
             [&partition.replicas, &partition.isr].iter().all(|ids| Some(ids.len()) == target);
         ensure!(is_fully_replicated, "{}-{index} is {partition:?}", topic.name);
     }
+
     let count = metadata.topic(NOTES).map(|topic| topic.partitions.len());
     ensure!(count == desired.notes.map(|(partitions, _)| partitions), "{NOTES} has {count:?} partitions");
     let mut keys = metadata.configs.values().flat_map(|config| config.keys());
     let is_throttle = |key: &str| key.contains("throttled") || key == gate::RELOCATION_RATE;
     ensure!(!keys.any(|key| is_throttle(key)), "a throttle was not removed: {:?}", metadata.configs);
+
     let live = metadata.config(&ConfigResource::cluster_default()).get(DYNAMIC_KEY).cloned();
     for pod in harness.all(POD) {
         let value = live.clone().unwrap_or_else(|| pod::node_spec(&pod).config[DYNAMIC_KEY].clone());

@@ -64,6 +64,7 @@ fn main() -> ExitCode {
             .with_writer(std::io::stderr)
             .init();
     }
+
     let seeds = Mutex::new(arguments.first_seed..arguments.first_seed + arguments.seeds);
     let sums = Mutex::new(Counts::new());
     let failed = Mutex::new(Vec::new());
@@ -82,11 +83,13 @@ fn main() -> ExitCode {
             counts.iter().for_each(|(what, count)| *sums.lock().entry(what).or_default() += count);
         }
     };
+
     std::thread::scope(|scope| {
         for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
             std::thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work).expect("a thread");
         }
     });
+
     let failed = failed.into_inner();
     let passed = arguments.seeds - failed.len() as u64;
     println!("{}", json!({"passed": passed, "failed": failed, "counts": sums.into_inner()}));
@@ -101,6 +104,7 @@ fn check(harness: &Arc<Harness>, replays: bool) -> Result<()> {
         let message = panic.downcast_ref::<String>().map(String::as_str);
         anyhow!("{}", message.or(panic.downcast_ref::<&str>().copied()).unwrap_or("a panic"))
     })?;
+
     if replays {
         replay::send_rare_requests(harness);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;

@@ -51,6 +51,7 @@ pub async fn run(harness: &Arc<Harness>) -> Infallible {
             let context = Context::new(host.boot(), |env, _| env.clone(), kube.clone(), kube, options);
             reconciler::run(context, pending()).await
         });
+
         tokio::select! {
             biased;
             () = connection.killed() => harness.count(INTERLEAVINGS),
@@ -138,6 +139,7 @@ impl Connection {
                 _ => Err(403),
             }));
         };
+
         self.harness.count("calls");
         self.spend(&self.calls_left);
         if self.harness.forbids.lock()(&call) {
@@ -147,6 +149,7 @@ impl Connection {
         if let Verb::Watch(after) = call.verb {
             return Ok(response(200, self.watch(call, after as usize)));
         }
+
         // A request that was sent arrives even if its sender has been killed.
         let (sender, result) = oneshot::channel();
         let connection = Arc::clone(&self);
@@ -164,6 +167,7 @@ impl Connection {
         if self.injects("failed calls", rarely) {
             return Err(500);
         }
+
         let before = self.harness.get(call.kind, &call.name);
         let result = self.harness.handle(&call);
         match &result {
@@ -176,10 +180,12 @@ impl Connection {
             Err(CONFLICT) => self.harness.count("conflicts"),
             _ => {}
         }
+
         self.delay("stale answers", 200).await;
         if self.injects("lost answers", rarely) {
             return Err(504);
         }
+
         result.map(
             |object| if call.verb == Verb::Evict { Arc::new(json!({"status": "Success"})) } else { object },
         )
@@ -200,11 +206,13 @@ impl Connection {
                 }
             };
             connection.delay("stale watches", 10).await;
+
             if connection.injects("expired watches", 5)
                 || connection.harness.expire_next_watch.swap(false, Ordering::Relaxed)
             {
                 return Some((format!("{}\n", json!({"type": "ERROR", "object": error_status(GONE)})), None));
             }
+
             let event = format!("{{\"type\": \"{}\", \"object\": {}}}\n", change.event_type, change.object);
             Some((event, Some((connection, call, after))))
         })

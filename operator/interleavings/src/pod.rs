@@ -60,12 +60,14 @@ pub async fn run(harness: Arc<Harness>, object: Arc<Value>, log_dirs: Vec<String
         pod.report("Pending", json!({"waiting": {"reason": reason}}), false);
         pod.deleted().await;
     }
+
     while !pod.is_deleted() {
         pod.report_running(false);
         host.start(|env| Arc::clone(&pod).run_node(env)).ended().await;
         pod.report("Running", json!({"terminated": {"exitCode": 0}}), false);
         harness.pause(500..1500).await;
     }
+
     harness.write(Verb::Delete, POD, name(&pod.object), json!({"gracePeriodSeconds": 0}));
 }
 
@@ -108,6 +110,7 @@ impl Pod {
         if placement.fenced_node == Some(node_id.0) {
             return Err("PodInitializing");
         }
+
         let voters = placement.initial_controllers.iter().map(|text| voter(text).expect("a voter"));
         let voters: Vec<InitialController> = voters.collect();
         let levels = [("metadata.version", 30), ("eligible.leader.replicas.version", 1)];
@@ -115,6 +118,7 @@ impl Pod {
             if placement.formed_nodes.contains(&node_id.0) {
                 return Err("CrashLoopBackOff");
             }
+
             let is_voter = *log_dir == log_dirs[0] && voters.iter().any(|voter| voter.node_id == node_id);
             let format = Format {
                 cluster_id: placement.cluster_id.clone(),
@@ -148,11 +152,13 @@ impl Pod {
             self.harness.nodes.lock().insert(id, node);
             self.probe(&client).await
         };
+
         tokio::select! {
             biased;
             () = self.deleted() => drop(env::timeout(&env, PRE_STOP_LIMIT, self.pre_stop(&client)).await),
             reason = running => tracing::info!(%id, reason, "node failed"),
         }
+
         let Some(node) = self.harness.nodes.lock().remove(&id) else { return };
         let grace = Duration::from_secs(number(&self.object["spec"]["terminationGracePeriodSeconds"]) as u64);
         env::timeout(&env, grace, node.stop()).await;
@@ -169,9 +175,11 @@ impl Pod {
             if let Some(reason) = self.harness.nodes.lock()[&id].failed().now_or_never() {
                 return reason;
             }
+
             let is_node_ready = self.harness.nodes.lock()[&id].unready_reason().is_none();
             has_caught_up =
                 has_caught_up || (is_node_ready && gate::lagging_partition(client, id).await == Ok(None));
+
             // A pod becomes unready after two consecutive failures.
             let had_passed = std::mem::replace(&mut has_passed, is_node_ready && has_caught_up);
             if is_ready != (has_passed || had_passed) {

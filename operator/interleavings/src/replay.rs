@@ -36,12 +36,14 @@ pub fn send_rare_requests(harness: &Harness) {
                 send(Verb::Delete, kind, name, options.clone());
             }
         }
+
         for name in [name(&harness.all(SECRET)[0]), "missing"] {
             let mut secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": wrong});
             secret["metadata"]["name"] = name.into();
             send(Verb::Apply, SECRET, name, secret);
         }
     }
+
     send(Verb::Create, LEASE, "ottla-operator", json!({"metadata": {"name": "ottla-operator"}}));
     for (pod, options) in
         harness.all(POD).iter().zip([json!({"preconditions": {"uid": "another"}}), json!({})])
@@ -56,15 +58,18 @@ pub async fn replay(model: &ApiServer, namespace: &str) -> Result<usize> {
     // Watches are rejected until the server has initialised the watch cache of their kind.
     let retrying = kube::Client::try_from(config.clone())?;
     config.default_retry = false;
+
     let kube = kube::Client::try_from(config)?;
     let create = hyper::Request::post("/api/v1/namespaces");
     kube.request::<Value>(create.body(json!({"metadata": {"name": namespace}}).to_string().into())?).await?;
+
     let generated = [(NAMESPACE.to_owned(), namespace.to_owned())].into();
     let mut real = RealServer { kube, retrying, namespace: namespace.to_owned(), generated };
     let mut watches = Vec::new();
     for kind in KINDS {
         watches.push((kind, real.watch(kind, 0).await?));
     }
+
     let record = model.record.as_deref().context("nothing was recorded")?;
     let mut differences = Vec::new();
     for (index, (call, expected)) in record.iter().enumerate() {
@@ -72,6 +77,7 @@ pub async fn replay(model: &ApiServer, namespace: &str) -> Result<usize> {
             differences.push(format!("call {index}, {call}: {error:#}"));
         }
     }
+
     differences.truncate(DIFFERENCE_COUNT_MAX);
     ensure!(differences.is_empty(), "{}", differences.join("\n  "));
     for (kind, mut watch) in watches {
@@ -93,6 +99,7 @@ pub async fn replay(model: &ApiServer, namespace: &str) -> Result<usize> {
             }
         }
     }
+
     let expired = next(&mut real.watch(CLUSTER, 1).await?).await?;
     ensure!(
         expired["type"] == "ERROR" && expired["object"]["code"] == GONE,
@@ -172,6 +179,7 @@ impl RealServer {
                 .map(|it| it.pointer(part).filter(|it| it.as_object().is_none_or(|map| !map.is_empty())));
             ensure!(expected == real, "{part} is {real:?}, not {expected:?}");
         }
+
         // List items have no kind.
         let mut parts =
             fields(expected).filter(|(field, _)| !["kind", "apiVersion"].contains(&field.as_str()));

@@ -63,12 +63,14 @@ async fn run_rounds(harness: &Arc<Harness>) {
     let acknowledged = Acknowledged::default();
     desired.volume_count = harness.choose(&[1, 1, 2]);
     desired.apply(harness);
+
     if harness.one_in(3) {
         // Before the cluster has formed.
         harness.pause(0..10_000).await;
         disturb(harness, &mut desired);
         harness.pause(0..10_000).await;
     }
+
     settle(harness, &mut desired, &client).await;
     harness.env.spawn("writer", write(Arc::clone(harness), client.clone(), Arc::clone(&acknowledged)));
     for _ in 0..ROUND_COUNT {
@@ -83,6 +85,7 @@ async fn run_rounds(harness: &Arc<Harness>) {
         }
         settle(harness, &mut desired, &client).await;
     }
+
     read(harness, client, &acknowledged).await;
     check_missed_event_is_noticed(harness).await;
     check_late_writes_are_rejected(harness);
@@ -148,10 +151,12 @@ pub async fn settle(harness: &Harness, desired: &mut DesiredSpec, client: &Clien
         }
         harness.pause(1000..3000).await;
     }
+
     harness.injects_faults.store(false, Ordering::Relaxed);
     let began = harness.world.now();
     let mut good_since = harness.world.now();
     tracing::info!(at = ?began.since_origin(), "stopped injecting faults");
+
     while harness.world.now() < good_since + QUIET {
         harness.pause(1000..3000).await;
         desired.apply(harness);
@@ -163,6 +168,7 @@ pub async fn settle(harness: &Harness, desired: &mut DesiredSpec, client: &Clien
             assert!(good_since < began + SETTLE_LIMIT, "the cluster did not converge: {what}");
         }
     }
+
     harness.checker.lock().round = Round::default();
 }
 
@@ -177,6 +183,7 @@ async fn write(harness: Arc<Harness>, client: Client<SimEnv>, acknowledged: Ackn
             value: Some(value.clone()),
             ..ProducerRecord::default()
         };
+
         if let Ok(delivery) = producer.send(record).await
             && let Ok(delivered) = delivery.wait().await
         {
@@ -196,6 +203,7 @@ async fn read(harness: &Harness, client: Client<SimEnv>, acknowledged: &Acknowle
     let mut consumer =
         Consumer::for_partitions(client, ConsumerConfig::default(), (0..ORDERS_PARTITION_COUNT).map(start));
     let deadline = harness.world.now() + QUIET;
+
     while let Some(first) = missing.first_key_value() {
         assert!(harness.world.now() < deadline, "lost record: {first:?}");
         for fetched in consumer.poll(Duration::from_secs(1)).await.expect("ready brokers").partitions {

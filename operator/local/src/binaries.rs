@@ -124,6 +124,7 @@ fn printed_version(file: &Path) -> Option<String> {
         }
         std::thread::sleep(Duration::from_millis(1));
     }
+
     String::from_utf8(child.wait_with_output().ok()?.stdout).ok()
 }
 
@@ -151,9 +152,11 @@ mod tests {
         let find =
             |name, own: Option<&str>| find(name, &dirs, own.map(PathBuf::from), &|note| panic!("{note}"));
         assert_eq!(find("a", Some("/ottla")).unwrap(), Program::BuiltIn("/ottla".into(), "a"));
+
         create(far.path(), 0o755);
         create(near.path(), 0o644);
         assert_eq!(find("a", Some("/ottla")).unwrap(), Program::Separate(far.path().join("a")));
+
         create(near.path(), 0o755);
         assert_eq!(find("a", None).unwrap(), Program::Separate(near.path().join("a")));
         assert!(find("b", None).unwrap_err().to_string().contains("'b'"));

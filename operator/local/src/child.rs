@@ -86,6 +86,7 @@ impl ChildProcess {
                 format!("ls -l {}", crate::shell::path(&program)),
             )
         };
+
         let stdout = stdout.map_or_else(|| output.try_clone().map(OwnedFd::from), Ok);
         let mut child = command
             .stdin(Stdio::piped())
@@ -98,6 +99,7 @@ impl ChildProcess {
         let (Some(stdin), Some(pid)) = (child.stdin.take(), child.id()) else {
             unreachable!("a child that was just spawned has a pid and a piped stdin")
         };
+
         Ok(Self { child, pid, log, _stdin: stdin })
     }
 
@@ -122,12 +124,14 @@ impl ChildProcess {
             // This fails if the process has just exited.
             let _ = kill_process(pid, Signal::TERM);
         }
+
         tokio::select! {
             biased;
             _ = self.child.wait() => return true,
             () = force => {}
             () = env.sleep(STOP_TIMEOUT) => {}
         }
+
         // `kill` also waits for the exit, and fails only if the process is already gone.
         let _ = self.child.kill().await;
         false
@@ -175,6 +179,7 @@ pub(crate) async fn follow(
             on_lines(String::from_utf8_lossy(&text).trim_end().to_owned());
             text = rest;
         }
+
         if is_replaced {
             file = File::open(log);
             continue;

@@ -88,6 +88,7 @@ impl LocalCluster {
         let mut data_dir =
             DataDir::open(env, path, &cluster.metadata.name, resources.restore.is_some()).await?;
         resources.restore.clone().map_or(Ok(()), |restore| data_dir.record_restore(restore))?;
+
         let pools = cluster.spec.pools.iter().map(|pool| (pool, node_spec(cluster, pool)));
         let mut specs: Vec<NodeSpec> =
             pools.clone().flat_map(|(pool, spec)| vec![spec; pool.replicas as usize]).collect();
@@ -101,10 +102,12 @@ impl LocalCluster {
             // A broker of an earlier run frees its ports when it releases the volume.
             dir.wait_until_unused(env).await?;
         }
+
         remote::prepare(&resources, &data_dir)?;
         for bucket in specs.iter_mut().filter_map(|spec| spec.remote.as_mut()) {
             remote::localize(bucket, &data_dir)?;
         }
+
         let ports = Ports::take(&resources, options.free_ports, held)?;
         let registry_port = registry::take_port(&resources, options.free_ports, held)?;
         let render_error =
@@ -119,11 +122,13 @@ impl LocalCluster {
                 (address, voter)
             })
             .unzip();
+
         let network = options.network.clone();
         network.warning(cluster).into_iter().for_each(|warning| emit(Event::Note(warning)));
         let missing =
             |it: &api::Listener| resources.given.get(&it.name)?.missing_principal(it, &network.host);
         cluster.spec.listeners.iter().filter_map(missing).for_each(|warning| emit(Event::Note(warning)));
+
         let security = Security::prepare(
             data_dir.path(),
             cluster,
@@ -131,6 +136,7 @@ impl LocalCluster {
             &network.host,
             jiff::Timestamp::now(),
         )?;
+
         let mut nodes = Vec::new();
         for (((id, dir), ports), spec) in ids.iter().zip(dirs).zip(ports).zip(&specs) {
             let facts = facts(*id, &dir, &ports, &controllers, &security, &network).map_err(render_error)?;
@@ -139,12 +145,14 @@ impl LocalCluster {
             let properties = dir.write_properties(&text)?;
             nodes.push(Node { id: *id, is_broker: is(spec, NodeRole::Broker), dir, ports, properties });
         }
+
         let fields = resources.ignored_fields().join(", ");
         emit(Event::Note(format!("ignored outside Kubernetes: {fields}")));
         for (node, spec) in nodes.iter().zip(&specs) {
             let voters = is(spec, NodeRole::Controller).then(|| voters.join(","));
             format(&binaries, node, voters, &mut data_dir).await?;
         }
+
         let [spec, ..] = &specs[..] else { unreachable!("a valid cluster has at least one node") };
         let spec = spec.clone();
         let path = data_dir.path().to_owned();
@@ -227,6 +235,7 @@ impl LocalCluster {
             authentication: cluster.spec.listeners.iter().find_map(api::Listener::authentication_type),
             ..Default::default()
         });
+
         let clients_ca = self.security.clients_ca.clone();
         ClusterFacts {
             registry,
@@ -292,15 +301,18 @@ impl LocalCluster {
         };
         let admin_properties = self.security.nodes.as_ref().map(write_properties).transpose()?;
         self.wait_for_brokers(&client, &data_dir.state.cluster_id, deadline).await?;
+
         let brokers_ready = env.now();
         let note = |text| emit(Event::Note(text));
         let mut warnings = BTreeSet::new();
         for node in &self.nodes {
             warnings.extend(child::start_warnings(env, &node.dir.log(), deadline).await);
         }
+
         // `remote::check` reports the level as it is after the manifest was applied.
         warnings.retain(|warning| !warning.contains(api::RemoteStorage::FEATURE));
         warnings.iter().flat_map(|warning| self.locate_warning(warning)).for_each(note);
+
         // Tiered storage is enabled before the topics that use it, and disabled after them.
         let disables_tiering =
             self.resources.cluster.spec.features.get(api::RemoteStorage::FEATURE) == Some(&0);
@@ -308,6 +320,7 @@ impl LocalCluster {
             features::reconcile(&client, &self.resources, note).await?;
             remote::check(&client, &self.resources, data_dir, note).await?;
         }
+
         let links: Vec<_> = links.iter().filter_map(|link| link.with_target(self.name())).collect();
         let grants = (&self.resources.cluster.spec).into();
         let topics =
@@ -318,6 +331,7 @@ impl LocalCluster {
             features::reconcile(&client, &self.resources, note).await?;
             remote::check(&client, &self.resources, data_dir, note).await?;
         }
+
         let context = users::Context {
             client: &client,
             facts: self.facts_for_users(),
@@ -326,11 +340,13 @@ impl LocalCluster {
             is_restored: data_dir.state.restore.as_ref().is_some_and(|it| !it.is_applied),
             refused_serials: self.security.paths.refused_serials.clone().into(),
         };
+
         let users = users::reconcile(&context, &self.resources.users, note).await?;
         if let Some(mut restore) = data_dir.state.restore.clone() {
             restore.is_applied = true;
             data_dir.record_restore(restore)?;
         }
+
         let listener = |listener: &api::Listener| ReadyListener {
             name: listener.name.clone(),
             bootstrap: self.bootstrap(&listener.name),
@@ -338,6 +354,7 @@ impl LocalCluster {
             sasl_mechanism: listener.sasl_mechanism(),
             ca_file: self.security.ca_file(&listener.name),
         };
+
         let counts = topics::partition_counts(&client, &self.resources.topics).await?;
         let groups = crate::groups::reconcile(&client, &self.resources.groups, note).await?;
         Ok(Ready {
@@ -420,6 +437,7 @@ async fn format(
         None => command.arg("--no-initial-controllers"),
     };
     command.arg("--config").arg(&node.properties).args(["--cluster-id", &data_dir.state.cluster_id]);
+
     let output = command.stdin(Stdio::null()).kill_on_drop(true).output().await;
     let failed = |reason: &str| {
         let next = format!("ottla storage info --config {}", crate::shell::path(&node.properties));

@@ -66,6 +66,7 @@ impl Console {
             bound.map_err(|error| UpError::other(format!("no free port: {error}"), ""))?;
         let [objects, log] = [OBJECTS_FILE, LOG_FILE].map(|name| clusters[0].path.join(name));
         write_private(&objects, describe(clusters, links).to_string())?;
+
         let address = render::Address::new(&options.network.host, address.port());
         let mut flags = vec![format!("--allowed-host={}", address.host)];
         flags.extend(options.console_allows_anonymous.then(|| "--allow-anonymous".to_owned()));
@@ -129,6 +130,7 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
             .map(|it| json!({"url": it.url, "certificates": [it.certificates]}));
         let status = json!({"listeners": cluster.listener_statuses(), "schemaRegistry": registry});
         described.push(object(name, json!({"listeners": resources.cluster.spec.listeners}), status));
+
         for (topic_name, topic) in &resources.topics {
             topics.push(object(
                 &topic.resource_name,
@@ -136,9 +138,11 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
                 Value::Null,
             ));
         }
+
         for (group, _) in &resources.groups {
             groups.push(object(&group.name, json!({"cluster": name}), json!({"groupId": group.group_id()})));
         }
+
         for (schema, _) in &resources.schemas {
             schemas.push(object(
                 &schema.name,
@@ -146,6 +150,7 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
                 json!({"subject": schema.subject()}),
             ));
         }
+
         for user in resources.users.values().map(|user| &user.resource) {
             users.push(object(
                 &user.name,
@@ -154,6 +159,7 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
             ));
         }
     }
+
     let link = |Link { resource, .. }: &Link| {
         let spec = &resource.spec;
         let [source, target] = [&spec.source, &spec.target]
@@ -161,6 +167,7 @@ fn describe(clusters: &[LocalCluster], links: &[Link]) -> Value {
         let spec = json!({"source": source, "target": target, "mode": spec.settings.mode, "state": spec.settings.state, "mirrorMaker2": spec.settings.mirror_maker2});
         object(&resource.name, spec, json!({"id": resource.id()}))
     };
+
     let links: Vec<Value> = links.iter().map(link).collect();
     json!({
         "kafkaclusters": described,

@@ -73,6 +73,7 @@ impl State {
         if !self.has_started_empty() {
             return Ok(());
         }
+
         let mut message = format!(
             "{} already has the data of cluster '{}', and a restore creates a new cluster: name another --data-dir",
             path.display(),
@@ -124,6 +125,7 @@ impl DataDir {
             );
             return Err(UpError::other(message, next));
         }
+
         fs::create_dir_all(&path).map_err(|error| failed("create", &path, &error))?;
         let lock = match lock(env, &path.join(LOCK_FILE), UP_EXIT_TIMEOUT).await {
             Ok(lock) => lock,
@@ -136,6 +138,7 @@ impl DataDir {
             }
             Err(error) => return Err(failed("lock", &path, &error)),
         };
+
         let state = match fs::read_to_string(path.join(STATE_FILE)) {
             Ok(text) => read_state(&text).map_err(|reason| {
                 UpError::other(format!("{}: {reason}", path.join(STATE_FILE).display()), next.as_str())
@@ -154,6 +157,7 @@ impl DataDir {
             },
             Err(error) => return Err(failed("read", &path.join(STATE_FILE), &error)),
         };
+
         if state.cluster != cluster {
             let message = format!(
                 "{} has the data of cluster '{}', not of '{cluster}': name another --data-dir",
@@ -162,6 +166,7 @@ impl DataDir {
             );
             return Err(UpError::other(message, next));
         }
+
         let dir = Self { path, state, _lock: lock };
         dir.save()?;
         Ok(dir)
@@ -178,6 +183,7 @@ impl DataDir {
         if !file.exists() {
             return Ok(None);
         }
+
         let text = fs::read_to_string(&file).map_err(|error| failed("read", &file, &error))?;
         let state = read_state(&text).map_err(|reason| {
             UpError::other(
@@ -211,6 +217,7 @@ impl DataDir {
             );
             return Err(UpError::other(message, format!("ls -la {}", crate::shell::path(&self.path))));
         }
+
         let generate = |_: &NodeId| Uuid::from_random(|| env.random_u64()).to_string();
         let ids = nodes
             .iter()
@@ -379,6 +386,7 @@ fn read_state(text: &str) -> Result<State, String> {
     struct Version {
         version: u32,
     }
+
     let Version { version } =
         serde_json::from_str(text).map_err(|error| format!("the file is corrupt: {error}"))?;
     if version > STATE_VERSION {
@@ -386,6 +394,7 @@ fn read_state(text: &str) -> Result<State, String> {
             "written by a newer version of Ottla (format version {version}; this release reads up to {STATE_VERSION})"
         ));
     }
+
     serde_json::from_str(text).map_err(|error| format!("the file is corrupt: {error}"))
 }
 
@@ -481,12 +490,14 @@ mod tests {
             fs::write(node.volume().join("meta.properties"), "").unwrap();
             dir.record_formatted(NodeId(0)).unwrap();
             dir.node(NodeId(0)).unwrap();
+
             let ids = dir.directory_ids(&env, &[NodeId(0)]).unwrap();
             assert_eq!(dir.directory_ids(&env, &[NodeId(0)]).unwrap(), ids);
             for others in [vec![NodeId(5)], vec![NodeId(0), NodeId(1)]] {
                 let refused = dir.directory_ids(&env, &others).unwrap_err().to_string();
                 assert!(refused.contains("has the data of nodes 0, not of "), "{refused}");
             }
+
             fs::remove_file(node.volume().join("meta.properties")).unwrap();
             assert!(dir.node(NodeId(0)).unwrap_err().to_string().contains("is missing"));
         });

@@ -20,21 +20,25 @@ pub(crate) async fn reconcile(
     if desired.is_empty() {
         return Ok(());
     }
+
     let current = client.describe_features().await?;
     let changes = desired.iter().map(|(name, level)| FeatureChange {
         name: name.clone(),
         from: current.get(name).map_or(0, |feature| feature.finalized),
         to: (*level).into(),
     });
+
     let changes: Vec<_> = changes.filter(FeatureChange::is_needed).collect();
     if changes.is_empty() {
         return Ok(());
     }
+
     let levels = changes.iter().map(|FeatureChange { name, from, to }| {
         let direction = if to > from { UpgradeType::Upgrade } else { UpgradeType::SafeDowngrade };
         (name.clone(), (*to, direction))
     });
     let levels: BTreeMap<_, _> = levels.collect();
+
     match client.update_features(&levels).await {
         Ok(()) => changes.iter().for_each(|change| note(change.to_string())),
         Err(ClientError::Broker(response)) => {

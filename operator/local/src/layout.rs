@@ -18,6 +18,7 @@ pub(crate) fn data_dirs(given: Option<&Path>, names: &[&str]) -> Result<Vec<Path
     let Some(dir) = given else {
         return Ok(names.iter().map(|name| Path::new(".ottla").join(name)).collect());
     };
+
     let nested = |name: &str| dir.join(CLUSTERS).join(name);
     let has_nested = std::fs::read_dir(dir.join(CLUSTERS)).is_ok_and(|mut entries| {
         entries.any(|entry| entry.is_ok_and(|entry| DataDir::is_known(&entry.path())))
@@ -27,12 +28,14 @@ pub(crate) fn data_dirs(given: Option<&Path>, names: &[&str]) -> Result<Vec<Path
         let is_nested = DataDir::is_known(&nested(name)) || (has_nested && !has_own);
         return Ok(vec![if is_nested { nested(name) } else { dir.to_owned() }]);
     }
+
     let has_other_files = std::fs::read_dir(dir)
         .is_ok_and(|mut entries| entries.any(|entry| entry.is_ok_and(|entry| entry.file_name() != CLUSTERS)));
     if has_other_files && !has_own && !has_nested {
         let message = format!("{} has files, but no cluster's data: name another --data-dir", dir.display());
         return Err(UpError::other(message, format!("ls -la {}", crate::shell::path(&dir))));
     }
+
     let owner = DataDir::peek(dir)?.map(|state| state.cluster);
     Ok(names
         .iter()

@@ -99,6 +99,7 @@ pub(crate) async fn start(
         for (field, _) in kubernetes_fields.into_iter().filter(|(_, is_set)| *is_set) {
             note(format!("link {name}: ignored outside Kubernetes: spec.{field}"));
         }
+
         if let Some(target) = link.cluster(Side::Target, clusters)
             && spec.settings.wants(LinkState::FailedOver)
         {
@@ -111,6 +112,7 @@ pub(crate) async fn start(
                 target.name()
             ));
         }
+
         let mut workers = Vec::new();
         if link.has_workers() {
             let config = link.write_files(clusters)?;
@@ -118,6 +120,7 @@ pub(crate) async fn start(
                 workers.push(Worker::start(env, program(), log, config.clone(), deadline).await?);
             }
         }
+
         let [source, target] = [&spec.source, &spec.target]
             .map(|side| side.cluster.clone().or_else(|| side.bootstrap_servers.clone()).unwrap_or_default());
         let ready_workers = workers.iter().map(ReadyWorker::from_worker).collect();
@@ -196,6 +199,7 @@ impl Link {
         for (name, content) in source.files.iter().chain(&target.files) {
             write_private(&directory.join(name), content)?;
         }
+
         // JSON is YAML.
         write_private(&directory.join(CONFIG_FILE), format!("{:#}\n", serde_json::json!(config)))?;
         Ok(directory.join(CONFIG_FILE))

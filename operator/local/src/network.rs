@@ -32,18 +32,21 @@ impl Network {
             |message: String| UpError::other(message, "ottla up --bind 0.0.0.0 --advertise localhost");
         TcpListener::bind((bind, 0))
             .map_err(|error| invalid(format!("--bind: cannot listen on {bind}: {error}")))?;
+
         let Some(given) = advertise else {
             return Ok(Self {
                 bind,
                 host: if bind.is_unspecified() { HOST.to_owned() } else { bind.to_string() },
             });
         };
+
         let host = given.trim_matches(['[', ']']).to_ascii_lowercase();
         let is_name =
             !host.is_empty() && host.chars().all(|it| it.is_ascii_alphanumeric() || "-._".contains(it));
         if host.parse::<IpAddr>().map_or(!is_name, |address| address.is_unspecified()) {
             return Err(invalid("--advertise must be a host name or an IP address that clients can connect to, without a port".to_owned()));
         }
+
         let mut addresses = (host.as_str(), 0).to_socket_addrs().map_err(|error| {
             invalid(format!("--advertise: the brokers and the console connect to {host} too, but it does not resolve here ({error}); add it to /etc/hosts"))
         })?;

@@ -59,6 +59,7 @@ impl Ports {
         let refused = |index: usize, message: String| {
             UpError::from(place.error_at(&format!("spec.listeners[{index}].port"), message))
         };
+
         // The sockets stay bound until all ports are checked, so that two nodes never get the same port.
         let mut all = Vec::new();
         for index in 0..node_count {
@@ -137,6 +138,7 @@ fn required(listeners: &[Listener], is_secured: bool, index: u16) -> Option<(Vec
         let purpose = format!("listener {name}");
         required.push(RequiredPort { listener, purpose, port: port.checked_add(shift)? });
     }
+
     let mut next = listeners.first()?.port;
     for purpose in
         ["the metadata quorum", "metrics and health"].into_iter().chain(is_secured.then_some("replication"))
@@ -151,6 +153,7 @@ fn required(listeners: &[Listener], is_secured: bool, index: u16) -> Option<(Vec
             port: next.checked_add(shift)?,
         });
     }
+
     let mut numbers: Vec<u16> = required.iter().map(|required| required.port).collect();
     let http = numbers.remove(listeners.len() + 1);
     let ports = names(listeners, is_secured).map(str::to_owned).zip(numbers).collect();
@@ -191,12 +194,14 @@ mod tests {
             numbers.push(ports.http);
             Some(numbers)
         };
+
         // The quorum's listener sorts before the others by its name.
         assert_eq!(of(&[9092], 0), Some(vec![9093, 9092, 9094]));
         assert_eq!(of(&[9092, 9093, 9095], 0), Some(vec![9094, 9092, 9093, 9095, 9096]));
         assert_eq!(of(&[9092], 2), Some(vec![9113, 9112, 9114]));
         assert_eq!(of(&[65534], 0), None);
         assert_eq!(of(&[65525], 1), None);
+
         let (_, secured) = required(&listeners(&[9092]), true, 1).unwrap();
         assert_eq!(
             (secured.listeners[CONTROLLER_LISTENER], secured.http, secured.listeners[REPLICATION_LISTENER]),

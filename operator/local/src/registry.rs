@@ -50,6 +50,7 @@ pub(crate) fn take_port(
     if resources.cluster.spec.enabled_registry().is_none() {
         return Ok(None);
     }
+
     let is_held = |port| held.iter().any(|socket| socket.local_addr().is_ok_and(|it| it.port() == port));
     let usual = (SchemaRegistry::PORT..u16::MAX).find(|port| !is_held(*port));
     let port = usual.filter(|_| !use_free_ports).unwrap_or(0);
@@ -82,11 +83,13 @@ pub(crate) async fn start(
     else {
         return Ok(None);
     };
+
     let config = cluster.path.join(CONFIG_FILE);
     write_private(&config, render::registry_properties(&cluster.resources.cluster.spec, &facts))?;
     let program = cluster.binaries.registry.clone().expect("it was found because the registry is enabled");
     let mut worker = Worker::start(env, program, log, config.clone(), deadline).await?;
     worker.wait_until(env, is_ready, deadline).await?;
+
     let ready = ReadyRegistry {
         url,
         ca_file: cluster.ca_file(render::REGISTRY_LISTENER),

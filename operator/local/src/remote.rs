@@ -58,23 +58,27 @@ impl Files {
                     format!("cannot use Secret '{name}': {reason}"),
                 )
             };
+
             let mut data =
                 secret(cluster, secrets, name).ok_or_else(|| error("it is not in this file: add it"))?.data;
             if !keys.iter().any(|(key, _)| data.contains_key(*key)) {
                 let keys: Vec<&str> = keys.iter().map(|(key, _)| *key).collect();
                 return Err(error(&format!("it has no key {}", keys.join(" or "))));
             }
+
             files.extend(keys.iter().filter_map(|(key, file)| Some(((field, *file), data.remove(*key)?))));
             Ok(())
         };
         if let Some(name) = storage.secret_name() {
             take(NodeRemote::CREDENTIALS, name, &CREDENTIAL_KEYS.map(|key| (key, key)))?;
         }
+
         if let Some(name) = storage.proxy_secret_name() {
             for key in PROXY_KEYS {
                 take(NodeRemote::PROXY, name, &[(key, key)])?;
             }
         }
+
         if let Some(ca) = &storage.ca {
             take(
                 NodeRemote::CA,
@@ -103,10 +107,12 @@ pub(crate) fn prepare(resources: &Resources, data_dir: &DataDir) -> Result<(), U
     if let Some(message) = refusal {
         return Err(resources.place.error_at("spec.remoteStorage", message).into());
     }
+
     let root = data_dir.path().join(FILES_DIR);
     if root.exists() {
         fs::remove_dir_all(&root).map_err(|error| failed("remove", &root, &error))?;
     }
+
     for ((dir, name), content) in &resources.bucket_files.0 {
         let dir = root.join(dir);
         fs::create_dir_all(&dir).map_err(|error| failed("create", &dir, &error))?;
@@ -126,6 +132,7 @@ pub(crate) fn localize(remote: &mut NodeRemote, data_dir: &DataDir) -> Result<()
     } else {
         identity(path).map_err(|error| failed("read", path, &error))?
     };
+
     if let Some(dir) = remote.storage.directory().map(|dir| path.join(BUCKETS_DIR).join(dir)) {
         // One that was in use may be on a volume that is not mounted. The brokers report it.
         let may_be_empty = data_dir.state.restore.as_ref().is_none_or(Restored::may_start_empty);
@@ -169,6 +176,7 @@ pub(crate) async fn check(
                 it.is_checked
                     && (it.problem.is_some() || it.is_drill || it.generation.is_some() || !is_enabled)
             });
+
             // The broker may not know of a changed level yet.
             if (bucket.is_some() && desired.is_none_or(|desired| desired == is_enabled))
                 || env.now() >= deadline
@@ -177,6 +185,7 @@ pub(crate) async fn check(
             }
             env.sleep(POLL_INTERVAL).await;
         };
+
         if bucket.as_ref().is_some_and(|it| it.is_drill) {
             note("this cluster is a drill: it only reads the bucket, and has no backup; to replace the original, restore with --take-over".to_owned());
         } else if storage.backup && storage.directory().is_some_and(|dir| Path::new(dir).is_relative()) {
@@ -184,6 +193,7 @@ pub(crate) async fn check(
                 "the backup is inside the data directory, and is deleted with it; use file:///DIRECTORY for one that lasts",
             );
         }
+
         if let Some(bucket) = &bucket {
             // The broker may not know of a raised level yet.
             let desired_level =
@@ -202,6 +212,7 @@ pub(crate) async fn check(
                 note(format!("warning: {warning}"));
             }
         }
+
         let has_had_bucket = data_dir.state.remote_location.is_some() || data_dir.state.restore.is_some();
         let problem = bucket.as_ref().and_then(|bucket| bucket.problem.as_ref());
         let is_foreign = problem.is_some_and(|problem| problem.reason == "BucketOwnedByOtherCluster");
@@ -212,6 +223,7 @@ pub(crate) async fn check(
                  bucket or prefix",
             );
         }
+
         match bucket.map(|it| it.problem.or(it.first_partition_problem)) {
             None => warn("the store has not responded yet; 'ottla remote status' shows its state"),
             Some(Some(problem)) => warn(&format!("{}: {}", problem.reason, problem.message)),
@@ -221,11 +233,13 @@ pub(crate) async fn check(
                 RemoteStorage::FEATURE
             )),
         }
+
         if !is_enabled {
             data_dir.record_remote_location(None)?;
         }
         level = is_enabled.into();
     }
+
     let tiering = Tiering::from_spec(&cluster.spec, Some(level));
     let refusal = resources.topics.values().find_map(|topic| {
         let verdict = tiering.refusal(&topic.desired, &cluster.metadata.name)?;
@@ -248,6 +262,7 @@ mod tests {
             );
             Resources::parse("a.yaml", &format!("{cluster}---\n{secret}\n")).map(|it| it.bucket_files)
         };
+
         let files = parse("keys", "AWS_ACCESS_KEY_ID: hunter2, ../a: b").unwrap();
         assert_eq!(format!("{files:?}"), r#"[("credentials", "AWS_ACCESS_KEY_ID")]"#);
         for (name, says) in [("keys", "no key AWS_ACCESS_KEY_ID"), ("other", "not in this file")] {

@@ -228,6 +228,7 @@ impl Resources {
             connects: Vec::new(),
             given,
         };
+
         let mut names = BTreeMap::new();
         for (topic, place) in topics {
             match resources.checked(topic, place, &names) {
@@ -238,6 +239,7 @@ impl Resources {
                 Err(error) => errors.push(error),
             }
         }
+
         if errors.is_empty() { Ok(resources) } else { Err(errors) }
     }
 
@@ -253,11 +255,13 @@ impl Resources {
         if self.topics.contains_key(&name) {
             return Err(place.error_at(path, format!("there is a second topic '{name}'")));
         }
+
         if let Some(other) = names.get(&collision_key(&name)) {
             let message =
                 format!("'{name}' and '{other}' differ in '.' and '_' only, which Kafka refuses: rename one");
             return Err(place.error_at(path, message));
         }
+
         let broker_count = self.cluster.broker_count();
         if let Some(replicas) = topic.spec.replicas
             && i64::from(replicas) > i64::from(broker_count)
@@ -268,6 +272,7 @@ impl Resources {
             );
             return Err(place.error_at("spec.replicas", message));
         }
+
         let spec = &topic.spec;
         // `up` always adopts an existing topic, since no other resource can own it, and keeps one that leaves the
         // manifest.
@@ -277,6 +282,7 @@ impl Resources {
             ("drift", spec.drift != Drift::default()),
             ("deletionPolicy", spec.deletion_policy == DeletionPolicy::Retain),
         ];
+
         let ignored_fields = ignored_fields.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| field);
         let resource_name = topic.metadata.name.clone();
         let topic = Topic {
@@ -295,6 +301,7 @@ impl Resources {
         if self.cluster.metadata.namespace.is_some() {
             fields.push("metadata.namespace".to_owned());
         }
+
         for (index, pool) in self.cluster.spec.pools.iter().enumerate() {
             fields.push(format!("spec.pools[{index}].storage.size"));
             if pool.storage.class.is_some() {
@@ -316,12 +323,14 @@ impl Resources {
                 fields.push(format!("spec.pools[{index}].resources"));
             }
         }
+
         let listeners = 0..self.cluster.spec.listeners.len();
         fields.extend(listeners.map(|index| format!("spec.listeners[{index}].type")));
         for (index, listener) in self.cluster.spec.listeners.iter().enumerate() {
             if listener.certificate.as_ref().is_some_and(|certificate| certificate.issuer_ref.is_some()) {
                 fields.push(format!("spec.listeners[{index}].certificate.issuerRef"));
             }
+
             let for_listener = [
                 ("advertised", listener.advertised.is_some()),
                 ("bootstrap", listener.bootstrap.is_some()),
@@ -340,12 +349,14 @@ impl Resources {
             let set = for_listener.iter().filter(|(_, is_set)| *is_set);
             fields.extend(set.map(|(field, _)| format!("spec.listeners[{index}].{field}")));
         }
+
         if self.cluster.spec.rack.is_some() {
             fields.push("spec.rack".to_owned());
         }
         if self.cluster.spec.deletion_policy == DeletionPolicy::Delete {
             fields.push("spec.deletionPolicy".to_owned());
         }
+
         let spec = &self.cluster.spec;
         let registry = spec.enabled_registry();
         let for_cluster = [
@@ -375,6 +386,7 @@ impl Resources {
         if self.schemas.iter().any(|(schema, _)| schema.deletes_subject()) {
             fields.push("spec.deletionPolicy of schemas".to_owned());
         }
+
         fields.extend(self.connects.iter().flat_map(crate::connect::Declared::ignored_fields));
         let mut topics_by_field: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, topic) in &self.topics {
@@ -382,6 +394,7 @@ impl Resources {
                 topics_by_field.entry(field).or_default().push(name);
             }
         }
+
         for (field, names) in topics_by_field {
             match names.len() {
                 ..=TOPICS_NAMED_MAX => {

@@ -35,6 +35,7 @@ pub(crate) fn hold_workers(clusters: &mut [Resources], links: &mut [Link], note:
         if metadata.annotations.get(ALLOW_WORKERS).is_some_and(|value| value == "true") {
             continue;
         }
+
         let mut has_workers = !std::mem::take(&mut resources.connects).is_empty();
         for link in &mut *links {
             let spec = &link.resource.spec;
@@ -43,6 +44,7 @@ pub(crate) fn hold_workers(clusters: &mut [Resources], links: &mut [Link], note:
                 has_workers = true;
             }
         }
+
         if has_workers {
             note(format!(
                 "{} is a drill, so its links and connectors do not run: they could change systems that the original uses; \
@@ -64,6 +66,7 @@ pub(crate) async fn wait(
     let Some(mut restored) = data_dir.state.restore.clone() else { return Ok(()) };
     let client = cluster.admin(env, limit)?;
     cluster.wait_for_brokers(&client, &data_dir.state.cluster_id, env.now() + limit).await?;
+
     if let Some(point) = restored.point.as_ref().filter(|_| restored.is_applied) {
         note(format!(
             "this data was restored from recovery point {point}; a new restore needs another --data-dir"
@@ -75,6 +78,7 @@ pub(crate) async fn wait(
         }
         return defaults::reconcile(&client, &cluster.resources, data_dir, note).await;
     }
+
     let mut deadline = env.now() + limit;
     let mut shown = None::<(RestoreState, Instant)>;
     loop {
@@ -85,6 +89,7 @@ pub(crate) async fn wait(
             note("the bucket has no backup, so the cluster starts empty".to_owned());
             return data_dir.record_empty_start();
         }
+
         let Some(state) = recovery.restore else {
             if env.now() >= deadline {
                 return Err(UpError::Timeout("no broker reports the state of the restore".to_owned()));
@@ -92,12 +97,14 @@ pub(crate) async fn wait(
             env.sleep(POLL_INTERVAL).await;
             continue;
         };
+
         if let Some(point) =
             state.point.as_ref().filter(|_| restored.point.is_none() && state.phase != "Verifying")
         {
             restored.point = Some(point.name.clone());
             data_dir.record_restore(restored.clone())?;
         }
+
         if state.is_complete() {
             let until = state.until.and_then(admin::topic_restore::rfc3339);
             let until = until.map(|time| format!(" until {time}")).unwrap_or_default();
@@ -110,6 +117,7 @@ pub(crate) async fn wait(
             }
             return defaults::reconcile(&client, &cluster.resources, data_dir, note).await;
         }
+
         match state.fault() {
             None => deadline = env.now() + limit,
             Some(fault) if FINAL_FAULTS.contains(&fault.reason.as_str()) || env.now() >= deadline => {
@@ -130,6 +138,7 @@ pub(crate) async fn wait(
             }
             Some(_) => {}
         }
+
         let is_news = shown.as_ref().is_none_or(|(last, time)| {
             (&last.phase, last.fault()) != (&state.phase, state.fault())
                 || (*last != state && env.now() >= *time + NOTE_INTERVAL)

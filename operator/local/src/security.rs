@@ -64,6 +64,7 @@ pub(crate) fn given(
     if let Some(violation) = kerberos::rule_violations(&cluster.spec).into_iter().next() {
         return Err(place.error_at(&violation.path, violation.message));
     }
+
     let mut all: BTreeMap<String, Given> = BTreeMap::new();
     for (index, listener) in cluster.spec.listeners.iter().enumerate() {
         let error = |field: &str, name: &str, reason: &str| {
@@ -72,6 +73,7 @@ pub(crate) fn given(
                 format!("cannot use Secret '{name}': {reason}"),
             )
         };
+
         let find = |field: &str, name: &str| {
             secret(cluster, secrets, name).ok_or_else(|| error(field, name, "it is not in this file: add it"))
         };
@@ -81,6 +83,7 @@ pub(crate) fn given(
             let certificate = certificate.map_err(|reason| error(field, name, &reason.to_string()))?;
             all.entry(listener.name.clone()).or_default().certificate = Some(certificate);
         }
+
         if let Some(source) = listener.authentication.as_ref().and_then(|it| it.ca.as_ref()) {
             let field = "authentication.ca.secretName";
             let name = &source.secret_name;
@@ -89,6 +92,7 @@ pub(crate) fn given(
             let cas = cas.map_err(|reason| error(field, name, &reason.to_string()))?;
             all.entry(listener.name.clone()).or_default().cas = Some(cas);
         }
+
         if let Some(source) = listener.keytab() {
             let field = "authentication.keytab.secretName";
             let name = &source.secret_name;
@@ -191,14 +195,17 @@ impl Security {
                 }
                 (certificate, _) => certificate,
             };
+
             if let Some((CertifiedKey { certificate, key }, cas)) = certificate {
                 write(ListenerFile::Keystore, &(key + &certificate))?;
                 write(ListenerFile::ServerCas, cas.as_deref().unwrap_or_default())?;
                 security.server_cas.extend(cas.map(|cas| (listener.name.clone(), cas)));
             }
+
             if let Some(keytab) = given.and_then(|it| it.keytab.as_ref()) {
                 write_private(security.paths.file(&listener.name, ListenerFile::Keytab).as_ref(), keytab)?;
             }
+
             let given_cas = given.and_then(|it| it.cas.as_deref());
             match (listener.authentication_type(), &clients_ca, given_cas) {
                 (Some(ListenerAuthenticationType::Tls), Some(ca), _) => {
@@ -255,10 +262,12 @@ fn node_certificate(
     let node = ca.issue(&format!("{name} nodes"), Usage::Node, now, VALID_DAYS).map_err(not_issued)?;
     let registry = ca.issue(pki::REGISTRY_COMMON_NAME, Usage::Client, now, VALID_DAYS).map_err(not_issued)?;
     write_private(&dir.join(CertificateFiles::REGISTRY_KEYSTORE), registry.key + &registry.certificate)?;
+
     let files = CertificateFiles::from_dir(&dir.display().to_string());
     let keystore = node.key + &node.certificate;
     write_private(files.keystore.as_ref(), &keystore)?;
     write_private(files.truststore.as_ref(), &ca.certificate)?;
+
     let policy = TlsPolicy { client_auth: ClientAuth::Required, checks_names: false };
     let identity = TlsIdentity { keystore: keystore.as_bytes(), truststore: ca.certificate.as_bytes() };
     let tls = Tls::new(policy, identity).map_err(|error| failed("use", files.keystore.as_ref(), &error))?;
@@ -275,6 +284,7 @@ fn ca(dir: &Path, role: CaRole, cluster: &KafkaCluster, now: Timestamp) -> Resul
         );
         UpError::other(message, format!("ls -la {}", crate::shell::path(&dir)))
     };
+
     let stored = match fs::read(&path) {
         Ok(bytes) => {
             // The parser's message could quote the key.
@@ -285,12 +295,14 @@ fn ca(dir: &Path, role: CaRole, cluster: &KafkaCluster, now: Timestamp) -> Resul
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
         Err(error) => return Err(failed("read", &path, &error)),
     };
+
     let ca = match &stored {
         // The second step records when the new phase began.
         Some(ca) => ca.advanced(cluster, now, true).and_then(|ca| ca.advanced(cluster, now, true)),
         None => Ca::new(role, cluster, now),
     };
     let ca = ca.map_err(not_issued)?;
+
     if stored.as_ref() != Some(&ca) {
         write_private(&path, serde_json::json!(ca.to_entries()).to_string())?;
         fs::File::open(&path)

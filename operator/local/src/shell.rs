@@ -9,6 +9,7 @@ pub fn quote(word: &str) -> String {
     if !word.contains(char::is_control) {
         return format!("'{}'", word.replace('\'', r"'\''"));
     }
+
     // An error is one line, and must not send control characters to the terminal.
     let escape = |character: char| match character {
         '\'' | '\\' => format!("\\{character}"),

@@ -172,10 +172,12 @@ pub(crate) async fn observe(
         };
         existing.insert(name.clone(), found);
     }
+
     let resources: Vec<ConfigResource> = existing.keys().map(ConfigResource::topic).collect();
     if resources.is_empty() {
         return Ok(existing);
     }
+
     for (resource, entries) in client.describe_configs(&resources, None, false).await {
         let own = entries?.into_iter().filter(|entry| entry.source.is_own());
         if let Some(topic) = existing.get_mut(&resource.name) {
@@ -208,6 +210,7 @@ fn plan(
             plan.create(name, topic);
             continue;
         };
+
         let refusal = |change: &Change| change.refusal(brokers);
         let copy = copies.get(name);
         let yielded = copy.map(|copy| copy.yielded(&topic.desired, found));
@@ -226,6 +229,7 @@ fn plan(
             Err(violation) => errors.push(topic.place.error_at(&violation.path, violation.message)),
         }
     }
+
     if errors.is_empty() { Ok(plan) } else { Err(errors) }
 }
 
@@ -282,6 +286,7 @@ async fn apply(
     } else {
         1
     };
+
     let records = |topic: &CreateTopic| {
         1 + partitions(topic.partition_count.unwrap_or(default_count)) + topic.configs.len()
     };
@@ -293,17 +298,20 @@ async fn apply(
         let outcomes = client.create_partitions(growths, false).await;
         failed.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));
     }
+
     let alterations: Vec<_> = plan.alterations.clone().into_iter().collect();
     for alterations in batches(&alterations, |(_, configs)| configs.len()) {
         let outcomes = client.incremental_alter_configs(&alterations.iter().cloned().collect(), false).await;
         failed.extend(outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic.name, outcome.err()?))));
     }
+
     if !plan.resizes.is_empty() {
         let outcomes = resize(client, &plan.resizes).await?;
         failed.extend(
             outcomes.into_iter().filter_map(|(partition, outcome)| Some((partition.topic, outcome.err()?))),
         );
     }
+
     let mut errors = Vec::new();
     for (name, error) in failed {
         // Only an error response from the broker concerns the manifest; any other error is a connection problem.
@@ -315,6 +323,7 @@ async fn apply(
             _ => return Err(error.into()),
         }
     }
+
     if errors.is_empty() { Ok(()) } else { Err(UpError::File(errors)) }
 }
 
@@ -332,6 +341,7 @@ fn batches<T>(changes: &[T], records: impl Fn(&T) -> usize) -> Vec<&[T]> {
         }
         total += records(change);
     }
+
     batches.extend(Some(&changes[start..]).filter(|last| !last.is_empty()));
     batches
 }

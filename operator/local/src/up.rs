@@ -189,6 +189,7 @@ pub async fn up(
         () = signals.next() => return Ok(()),
         prepared = prepare(&env, &options, emit) => prepared?,
     };
+
     let nodes: Vec<(&LocalCluster, &Node)> =
         clusters.iter().flat_map(|cluster| cluster.nodes.iter().map(move |node| (cluster, node))).collect();
     let label = |cluster: &LocalCluster, node: &Node| match clusters.len() {
@@ -294,6 +295,7 @@ pub async fn up(
     if !options.verbose {
         return supervise.await;
     }
+
     let follow = |(label, log): (String, PathBuf)| {
         let env = &env;
         async move {
@@ -304,6 +306,7 @@ pub async fn up(
             .await
         }
     };
+
     let logs = nodes.iter().map(|(cluster, node)| (label(cluster, node), node.dir.log()));
     let logs = logs.chain(clusters.iter().filter_map(registry::log));
     let logs = logs.chain(connect::all(&clusters).map(|connect| (connect.label(), connect.log())));
@@ -329,6 +332,7 @@ async fn prepare(
     restore::resolve_all(&mut declared, &paths, options.restore.as_ref())?;
     restore::hold_workers(&mut declared, &mut links, |text| emit(Event::Note(text)));
     options.connect.check(&declared)?;
+
     let find = |name| Program::find(name, &options.built_in, &|text| emit(Event::Note(text)));
     let has_registry = declared.iter().any(|resources| resources.cluster.spec.enabled_registry().is_some());
     let binaries = Binaries {
@@ -337,6 +341,7 @@ async fn prepare(
         mirror: links.iter().any(Link::has_workers).then(|| find(MIRROR)).transpose()?,
         registry: has_registry.then(|| find(REGISTRY)).transpose()?,
     };
+
     // Checked first, so that a port conflict leaves no directory behind. Clusters with existing data are skipped, because
     // a broker of an earlier run may still hold their ports.
     let mut held = Vec::new();
@@ -344,6 +349,7 @@ async fn prepare(
         Ports::take(resources, options.free_ports, &mut held)?;
         registry::take_port(resources, options.free_ports, &mut held)?;
     }
+
     held.clear();
     let mut clusters = Vec::new();
     let mut data_dirs = Vec::new();
@@ -373,10 +379,12 @@ async fn reconcile(
         restore::wait(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
         restore::topics::run(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
     }
+
     times.limit += env.now().saturating_since(times.started);
     let mut all = Vec::new();
     let mut workers = Vec::new();
     let deadline = times.started + times.limit;
+
     // A source gets its schemas before its links start, and a target after they have failed over.
     #[cfg(feature = "schemas")]
     let is_target =
@@ -385,6 +393,7 @@ async fn reconcile(
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         let nodes = nodes.drain(..cluster.nodes.len()).collect();
         let mut ready = cluster.reconcile(env, data_dir, times, nodes, links, &emit).await?;
+
         // The credentials of a link are not for clients.
         let of_links = || links.iter().flat_map(|link| &link.users);
         ready.users.retain(|user| !of_links().any(|for_link| for_link.metadata.name == user.name));
@@ -392,12 +401,14 @@ async fn reconcile(
             ready.schema_registry = Some(registry);
             workers.push(worker);
         }
+
         #[cfg(feature = "schemas")]
         if !is_target(cluster) {
             ready.schemas = crate::schemas::register(cluster, links, |text| emit(Event::Note(text))).await?;
         }
         all.push(ready);
     }
+
     let note = |text| emit(Event::Note(text));
     let (started, of_links) = links::start(env, links, clusters, deadline, note).await?;
     workers.extend(of_links);
@@ -406,6 +417,7 @@ async fn reconcile(
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         ready.schemas = crate::schemas::register(cluster, links, |text| emit(Event::Note(text))).await?;
     }
+
     let ready = Ready { links: started, ..all[0].clone() };
     Ok((if all.len() > 1 { Ready { clusters: all, ..ready } } else { ready }, workers, times))
 }

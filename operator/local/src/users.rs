@@ -82,6 +82,7 @@ pub(crate) async fn reconcile(
                 UserPart::Quotas => account.quotas.clear(),
             }
         }
+
         let record = store.records.get(id).filter(|record| is_kept(id, record));
         let secret =
             record.map(|record| store::read_secret(&store.directory(id), record)).transpose()?.flatten();
@@ -89,6 +90,7 @@ pub(crate) async fn reconcile(
         if is_restored && !account.credentials.is_empty() && user.password_secret.is_none() {
             note(format!("user {id}: the backup has no passwords, so User:{name} gets new credentials"));
         }
+
         let status = record
             .map(|record| record.status.clone())
             .or(is_restored.then(|| user.restored_status()))
@@ -133,6 +135,7 @@ pub(crate) async fn reconcile(
         if let Some(secret) = &plan.secret {
             store.write_secret(id, secret)?;
         }
+
         accounts::apply(client, &name, &plan.changes, plan.secret.as_ref().and_then(Secret::password))
             .await?;
         // Files have no version, so the password is set on every start.
@@ -140,6 +143,7 @@ pub(crate) async fn reconcile(
         store.revoke(&mut status, now)?;
         store.record(id, &status, plan.secret.as_ref())?;
         notes(is_new, &plan).into_iter().for_each(|text| note(format!("user {id}: {text}")));
+
         let properties =
             plan.secret.filter(|secret| secret.data.contains_key(plan::users::CLIENT_PROPERTIES));
         ready.push(ReadyUser {
@@ -178,6 +182,7 @@ impl User {
             spec.authorization.as_ref().map(|_| UserPart::Acls),
             spec.quotas.as_ref().map(|_| UserPart::Quotas),
         ];
+
         KafkaUserStatus {
             username: Some(self.resource.principal_name()),
             managed: parts.into_iter().flatten().collect(),

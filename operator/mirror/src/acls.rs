@@ -62,9 +62,11 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                 warnings.get_or_insert_default();
             }
         }
+
         if let Some(warnings) = &warnings {
             link.monitor.set("acls", problems, warnings.clone());
         }
+
         env::timeout(link.env(), interval, topics_change(session, &routes).boxed()).await;
     }
 }
@@ -114,6 +116,7 @@ fn counterparts<E: Env>(link: &Link<E>, routes: &Routes, present: &BTreeSet<Acl>
         .then_some(name.as_str())
         .or((name == WILDCARD).then_some(""));
     let is_covered = prefix.is_some() && present.contains(&acl);
+
     if link.mm2.is_some() && acl.resource_type == ResourceType::Topic {
         // As MirrorMaker 2 does: these copies are writable, and only the link should write to them.
         match (acl.permission, acl.operation) {
@@ -122,6 +125,7 @@ fn counterparts<E: Env>(link: &Link<E>, routes: &Routes, present: &BTreeSet<Acl>
             _ => {}
         }
     }
+
     let has_all_groups = link.config.settings.groups.include.iter().any(|pattern| pattern == ".*");
     let mut acls = match (acl.resource_type, prefix) {
         _ if acl.principal.contains(LINK_USERS) => Vec::new(),
@@ -214,9 +218,11 @@ async fn round<E: Env>(
             );
             warnings.push(for_link(Reason::AclsMissing, message));
         }
+
         let mut lacking =
             if link.keeps_offsets() { for_producers(link, routes, &source) } else { Vec::new() };
         lacking.retain(|acl| !present.contains(acl));
+
         if !lacking.is_empty() {
             let message = format!(
                 "the target lacks ACLs that transactional or idempotent producers have on the source: {}; a link does \
@@ -226,12 +232,14 @@ async fn round<E: Env>(
             warnings.push(for_link(Reason::AclsMissing, message));
         }
     }
+
     let mut users = users_of(&link.source).await.map_err(on_source)?;
     users.retain(|user| !user.contains(LINK_USERS));
     if !users.is_empty() {
         let present = users_of(&link.target).await.map_err(on_target)?;
         users.retain(|user| !present.contains(user));
     }
+
     if !users.is_empty() {
         let message = format!(
             "the target lacks SCRAM users of the source: {}; passwords cannot be copied, so create them there",

@@ -59,6 +59,7 @@ pub(crate) async fn initialize<E: Env>(
     if store.get::<bool>(INITIALIZED).is_some() {
         return Ok(());
     }
+
     let partitions = |topic: &Topic| {
         Vec::from_iter(
             topic.partitions.iter().map(|partition| TopicPartition::new(&topic.name, partition.index)),

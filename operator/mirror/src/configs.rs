@@ -75,6 +75,7 @@ pub(crate) async fn adopt<E: Env>(
             .unwrap_or(Ok(Vec::new()))
             .map_err(|error| side.failed(DESCRIBE, &error))
     };
+
     let essential = essential(link, &one(&link.source, Side::Source, source).await?);
     let mut changes = Vec::new();
     for entry in one(&link.target, Side::Target, target).await? {
@@ -96,6 +97,7 @@ pub(crate) async fn adopt<E: Env>(
             None => {}
         }
     }
+
     if !changes.is_empty() {
         alter(&link.target, target, &changes).await.map_err(|error| Side::Target.failed(ALTER, &error))?;
     }
@@ -127,6 +129,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             );
             warnings.push(for_link(Reason::ConfigNotCopied, message));
         }
+
         // An outage is reported by the discovery of topics.
         let denied = failures.into_iter().filter_map(|(problem, is_denied)| is_denied.then_some(problem));
         link.monitor.set("configs", denied.collect(), warnings);
@@ -156,10 +159,12 @@ async fn has_own_records<E: Env>(session: &Session<'_, E>, route: &Arc<Route>) -
     if session.findings(&route.copy_id).all().iter().any(Finding::is_problem) {
         return Some(true);
     }
+
     let partitions = Vec::from_iter(route.source_partitions());
     let due = Vec::from_iter(partitions.iter().map(|partition| (partition.clone(), Arc::clone(route))));
     // A restored source has its old configs before the copier has noticed.
     copier::agrees(session, &due).await.into_iter().all(|agrees| agrees).then_some(())?;
+
     let mut has_history = false;
     if session.link.keeps_offsets() {
         for (partition, start) in offsets(&session.link.target, &partitions, OffsetSpec::Earliest).await {
@@ -182,6 +187,7 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
     let targets: Vec<String> = routes.iter().map(|route| route.target.clone()).collect();
     let (sources, targets) =
         futures::join!(describe(&link.source, &sources), describe(&link.target, &targets));
+
     for ((route, source), target) in routes.iter().zip(sources).zip(targets) {
         let mut failed = |side: Side, action: &str, error: ClientError| {
             failures.push((
@@ -189,12 +195,14 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
                 is_denied(&error),
             ));
         };
+
         let source = source.map_err(|error| failed(Side::Source, DESCRIBE, error));
         let (Ok(source), Ok(target)) =
             (source, target.map_err(|error| failed(Side::Target, DESCRIBE, error)))
         else {
             continue;
         };
+
         let key = format!("configs/{}", route.copy_id);
         let stored: Option<Applied> = session.store.get(&key);
         let (mut changes, mut set, unknown) = plan(link, &source, &target, stored.as_ref());
@@ -211,9 +219,11 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
                     .push(format!("{} ({source} on the source, {copy} on the target)", route.source));
             }
         }
+
         if route.state == LinkState::Paused {
             continue;
         }
+
         let mut warn = |key: &str, why: String| {
             let message = format!(
                 "config {key} of topic {} was not copied: {why}; add it to configs.exclude",
@@ -222,6 +232,7 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
             warnings.push(for_topic(Reason::ConfigNotCopied, &route.source, message));
         };
         unknown.iter().for_each(|key| warn(key, "the target does not know it".to_owned()));
+
         let is_harmful = |change: &AlterConfig| {
             deletes_more(change, &target) && !link.config.settings.configs.set.contains_key(&change.name)
         };
@@ -239,6 +250,7 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
                 }
             }
         }
+
         if !changes.is_empty() && alter(&link.target, &route.target, &changes).await.is_err() {
             // One refused value must not hold back the others.
             for change in &changes {
@@ -258,6 +270,7 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
                 }
             }
         }
+
         if stored.as_ref() != Some(&set)
             && let Err(error) = session.store.put(&[session.store.record(key, &set)]).await
         {

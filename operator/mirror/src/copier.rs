@@ -156,6 +156,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
         bytes_per_second,
         fetch_at: env.now(),
     };
+
     let mut routes = session.routes.subscribe();
     let mut tick = Box::pin(env.sleep_until(env.now() + TICK));
     let mut drained = Box::pin(is_draining.changed());
@@ -190,9 +191,11 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>, mut is_draining: watch
             () = async { env.sleep_until(begin_at.unwrap_or_default()).await }, if begin_at.is_some() => {}
         }
     }
+
     if copier.transactions.is_some() {
         return copier.drain_transactions().await;
     }
+
     while copier
         .slots
         .values()
@@ -225,6 +228,7 @@ impl<'a, E: Env> Copier<'a, E> {
             self.halt(&topic_partition, Phase::Paused);
             self.slots.remove(&topic_partition);
         }
+
         let mut state = self.session.link.monitor.lock();
         state.partitions.retain(|topic_partition, partition| is_kept(topic_partition, &partition.route));
         for route in routes.values() {
@@ -317,6 +321,7 @@ impl<'a, E: Env> Copier<'a, E> {
         let session = self.session;
         session.link.monitor.lock().base.buffered_bytes = self.buffered_bytes as u64;
         let now = session.link.env().now();
+
         // Those that have failed repeatedly start by themselves, because a call takes as long as its slowest partition.
         let mut due: [Vec<(Attempt, Arc<Route>)>; 2] = Default::default();
         for (partition, slot) in &mut self.slots {
@@ -330,6 +335,7 @@ impl<'a, E: Env> Copier<'a, E> {
                     .push(((partition.clone(), slot.attempt), Arc::clone(&slot.route)));
             }
         }
+
         for due in due.into_iter().filter(|due| !due.is_empty()) {
             self.tasks.push(async move { Done::Started(start::start(session, due).await) }.boxed());
         }
@@ -352,6 +358,7 @@ impl<'a, E: Env> Copier<'a, E> {
         let Some(slot) = self.slots.get_mut(topic_partition) else { return };
         let backoff = (RESTART_BACKOFF.0 * (1 << slot.failures.min(8))).min(RESTART_BACKOFF.1);
         slot.failures += 1;
+
         let may_pass = matches!(problem.reason, Reason::SourceUnavailable | Reason::TargetUnavailable);
         let is_reported = !may_pass || slot.failures > 2;
         self.halt(topic_partition, Phase::Waiting(self.session.link.env().now() + backoff));
@@ -414,6 +421,7 @@ impl<'a, E: Env> Copier<'a, E> {
                         .copying(partition)
                         .filter(|_| is_current)
                         .and_then(|copying| copying.held.take());
+
                     match (held, &stored) {
                         (None, _) => {}
                         (Some(held), Ok(())) => {
@@ -453,6 +461,7 @@ impl<'a, E: Env> Copier<'a, E> {
                 stored: None,
             }))
         };
+
         let now = Now::read(self.session.link.env());
         let behind_since_ms = started.history.map_or(now.wall_ms, History::behind_since_ms);
         self.update(topic_partition, |partition| {
@@ -469,11 +478,13 @@ impl<'a, E: Env> Copier<'a, E> {
         if is_paused {
             return self.recover(topic_partition);
         }
+
         self.sources.insert(target.clone(), topic_partition.clone());
         self.fetcher.assign(topic_partition, route.source_id, position);
         if self.transactions.is_none() {
             self.producer.assign(&target, route.target_id, started.producer);
         }
+
         // The copy starts later than the target ends. If it is empty or follows the source, its log starts there too.
         if self.session.link.keeps_offsets() && started.target_end < next {
             let log_start =

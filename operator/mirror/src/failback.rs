@@ -46,6 +46,7 @@ pub(crate) async fn fence<E: Env>(
     if info.end_offsets.is_empty() || copy.partitions.len() > source.partitions.len() {
         return Ok(false);
     }
+
     let earlier = Info::parse(&marked.mark.info);
     let info = Info {
         truncations: Some(0),
@@ -55,6 +56,7 @@ pub(crate) async fn fence<E: Env>(
             .map(|it| Box::new(Info { replaced: None, groups: Vec::new(), end_offsets: Vec::new(), ..it })),
         ..info.clone()
     };
+
     let fence = [(change(marked, info.mark(format!("{}{DIVERGED_SUFFIX}", link.id()))), BTreeMap::new())];
     match link.target.truncate_mirror_topics(&fence).await.into_iter().try_for_each(|(_, outcome)| outcome) {
         Err(error) if is_unsupported(&error) => Ok(false),
@@ -72,6 +74,7 @@ pub(crate) async fn truncate<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Re
             .map(|truncation| (PartitionIndex(truncation.range.partition), Offset(truncation.offset)));
         (change(topic, info.mark(&topic.mark.link)), offsets.collect())
     };
+
     let changes: Vec<_> = topics.iter().map(truncation).collect();
     let outcomes = link.target.truncate_mirror_topics(&changes).await;
     for (topic, _) in topics.iter().zip(&outcomes).filter(|(_, (_, outcome))| outcome.is_ok()) {

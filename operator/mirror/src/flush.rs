@@ -48,6 +48,7 @@ pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), Client
             });
         }
     }
+
     session.store.put(&records).await?;
     for copied in &changed {
         let mut state = session.link.monitor.lock();
@@ -56,6 +57,7 @@ pub(crate) async fn flush<E: Env>(session: &Session<'_, E>) -> Result<(), Client
             partition.is_dirty = !session.link.keeps_offsets() && now != Some((copied.next, copied.last));
         }
     }
+
     mm2::publish(session, changed).await;
     Ok(())
 }

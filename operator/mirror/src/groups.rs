@@ -75,6 +75,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let mut was_failing = false;
     session.routes().await;
     link.env().sleep(interval.min(Duration::from_secs(1))).await;
+
     loop {
         let started = link.env().now();
         let mut routes = (*session.routes().await).clone();
@@ -82,12 +83,14 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         routes.retain(|_, route| {
             route.state != LinkState::Paused && (session.leads() || !link.keeps_offsets())
         });
+
         let now = link.env().wall_clock().0;
         local_records::search_gaps(session).await;
         let Synced { problems, warnings, .. } = sync(session, &routes, &mut groups, false).await;
         if problems.is_empty() && !is_paused {
             link.monitor.lock().base.groups_synced_at_ms = Some(now);
         }
+
         // One failure may be a change of coordinator.
         let is_lasting = std::mem::replace(&mut was_failing, !problems.is_empty());
         link.monitor.set("groups", if is_lasting { problems } else { Vec::new() }, warnings);
@@ -121,6 +124,7 @@ async fn sync<E: Env>(
     if routes.is_empty() || link.config.settings.groups.include.is_empty() {
         return synced;
     }
+
     let mut comparisons = session.group_sync.lock().await;
     let started = Now::read(link.env()).monotonic_ms;
     let pending = if is_final { Pending::read(&link.source).boxed().await } else { Pending::default() };
@@ -128,6 +132,7 @@ async fn sync<E: Env>(
         Ok(listed) => *groups = listed,
         Err(error) => synced.problems.push(failure(Side::Source, "list the groups", &error)),
     }
+
     let selected = groups.iter().filter(|group| link.selects_group(group));
     let all: &Vec<TopicPartition> =
         &routes.values().filter(|_| is_final).flat_map(|route| route.source_partitions()).collect();
@@ -141,15 +146,18 @@ async fn sync<E: Env>(
             async move { (group, link.source.fetch_all_stable_offsets(&group.id).await) }.boxed()
         });
     }
+
     let fetched = stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect().boxed().await;
     let pass = Pass { kind: OffsetKind::Committed, started, is_final };
     apply(session, routes, pass, fetched, &mut comparisons, &mut synced).boxed().await;
+
     let fetched = share::fetch(session, routes, groups, &mut synced).boxed().await;
     share::copy_configs(session, routes, groups, &fetched, &mut synced).boxed().await;
     if !fetched.is_empty() || session.store.has_prefix(translate::SHARE_PREFIX) {
         let pass = Pass { kind: OffsetKind::Share, ..pass };
         apply(session, routes, pass, fetched, &mut comparisons, &mut synced).boxed().await;
     }
+
     synced.warnings.extend(synced.left_out.warnings());
     synced
 }
@@ -181,6 +189,7 @@ async fn apply<E: Env>(
     let mut active = Vec::new();
     let mut present = deleted::Partitions::new();
     let has_link_back = !session.returning.lock().is_empty();
+
     for (group, offsets) in fetched {
         match offsets {
             Ok(mut offsets) => {
@@ -191,15 +200,18 @@ async fn apply<E: Env>(
                         .is_some_and(|route| partition.partition.0 < route.partition_count)
                         && !(has_link_back && commit.metadata.starts_with(RETURNED_PREFIX))
                 });
+
                 for (topic, digest) in
                     is_final.then(|| offset::digests(&group.id, &offsets)).into_iter().flatten()
                 {
                     let digests = synced.digests.entry(topic).or_default();
                     digests.extend((digests.len() < DIGESTS_MAX).then_some(digest));
                 }
+
                 if !offsets.is_empty() && !["", "Empty", "Dead"].contains(&group.state.as_str()) {
                     active.push(&group.id);
                 }
+
                 offsets.retain(|partition, _| link.keeps_offsets() || session.owns(partition));
                 committed.extend((!offsets.is_empty()).then_some((&group.id, offsets)));
             }
@@ -214,6 +226,7 @@ async fn apply<E: Env>(
             Err(error) => synced.fail(kind, &group.id, Side::Source, "fetch offsets", &error),
         }
     }
+
     if !active.is_empty() && session.leads() && link.keeps_offsets() {
         let message = format!(
             "groups have members on the source: {}; what they read after their last commit before a switch is read \
@@ -222,6 +235,7 @@ async fn apply<E: Env>(
         );
         synced.warnings.push(for_link(Reason::GroupActiveOnSource, message));
     }
+
     let mut gone = if synced.problems.is_empty() {
         deleted::find(session, routes, kind, &present).boxed().await
     } else {
@@ -233,6 +247,7 @@ async fn apply<E: Env>(
     let unconfirmed = Vec::from_iter(
         trust.iter().filter(|(_, it)| **it == Trust::Unconfirmed).map(|(partition, _)| partition),
     );
+
     if !unconfirmed.is_empty() {
         let message = format!(
             "the offsets in {} wait until the copy is found to agree with the source; the worker retries",
@@ -240,6 +255,7 @@ async fn apply<E: Env>(
         );
         synced.problems.push(for_link(Reason::GroupSyncFailed, message));
     }
+
     // A source that was restored has lost offsets that nobody deleted.
     gone.values_mut()
         .for_each(|partitions| partitions.retain(|partition| trust.get(partition) == Some(&Trust::Trusted)));
@@ -264,6 +280,7 @@ async fn copy<E: Env>(
     if translated.is_empty() {
         return Ok(());
     }
+
     if !link.keeps_offsets() {
         // A translation holds only if the next owner starts from these maps, and has not started yet.
         flush(session).await.map_err(|error| failure(Side::Target, "write to the state topic", &error))?;
@@ -272,15 +289,18 @@ async fn copy<E: Env>(
             .await
             .map_err(|error| failure(Side::Target, "confirm the worker's partitions", &error))?;
     }
+
     // An advance is recorded before it is committed and a rewind after, so that the recorded offset is never the lower
     // one.
     let all =
         || translated.iter().flat_map(|(group, offsets)| offsets.iter().map(move |offset| (*group, offset)));
     note(session, all().filter(|(_, offset)| !offset.offsets.is_rewind()).collect(), pass).await?;
+
     let mut commits = Vec::new();
     for (group, offsets) in &translated {
         commits.push(async move { (*group, commit(session, pass.kind, group, offsets).await) }.boxed());
     }
+
     let mut active = Vec::new();
     let mut failed = BTreeSet::new();
     for (group, outcome) in
@@ -294,6 +314,7 @@ async fn copy<E: Env>(
             synced.fail(pass.kind, group, Side::Target, "commit offsets", &error);
         }
     }
+
     if !active.is_empty() {
         let message = format!(
             "groups have members on the target, so their offsets are not copied: {}",
@@ -301,6 +322,7 @@ async fn copy<E: Env>(
         );
         synced.warnings.push(for_link(Reason::GroupActiveOnTarget, message));
     }
+
     note(
         session,
         all().filter(|(group, offset)| offset.offsets.is_rewind() && !failed.contains(group)).collect(),
@@ -320,6 +342,7 @@ async fn note<E: Env>(
     if offsets.is_empty() {
         return Ok(());
     }
+
     // Readers of checkpoints take them for those of consumer groups.
     if let Some(names) = link.mm2.as_ref().filter(|_| kind == OffsetKind::Committed) {
         let checkpoint = |(group, offset): &(&String, &Translated)| {
@@ -329,6 +352,7 @@ async fn note<E: Env>(
         let checkpoints: Vec<_> = offsets.iter().map(checkpoint).collect();
         mm2::write(session, Side::Target, &names.checkpoints_topic(), &checkpoints).await?;
     }
+
     let records: Vec<_> = offsets
         .iter()
         .map(|(_, offset)| session.store.record(offset.key.clone(), &offset.offsets.new))
@@ -338,6 +362,7 @@ async fn note<E: Env>(
         .put(&records)
         .await
         .map_err(|error| failure(Side::Target, "write to the state topic", &error))?;
+
     let mut state = link.monitor.lock();
     let now = Now::read(link.env()).monotonic_ms;
     for (group, offset) in offsets {

@@ -40,6 +40,7 @@ async fn check<E: Env>(link: &Link<E>) -> Result<Option<Problem>, ClientError> {
     if include.is_empty() {
         return Ok(None);
     }
+
     let for_cluster = AclFilter { resource_type: ResourceType::Cluster, ..AclFilter::default() };
     match link.source.describe_acls(&for_cluster).await {
         Err(error) if is_denied(&error) => {}
@@ -48,6 +49,7 @@ async fn check<E: Env>(link: &Link<E>) -> Result<Option<Problem>, ClientError> {
         }
         _ => return Ok(None),
     }
+
     let prefixes = [&link.config.source, &link.config.target].map(|side| side.prefixes.as_deref());
     let mut hidden = Vec::new();
     for expression in include {
@@ -65,6 +67,7 @@ async fn check<E: Env>(link: &Link<E>) -> Result<Option<Problem>, ClientError> {
             }
         }
     }
+
     Ok((!hidden.is_empty()).then(|| {
         let message = format!(
             "the link's user may not describe all groups on the source that match {}, so it cannot see them or copy \

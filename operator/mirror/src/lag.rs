@@ -71,6 +71,7 @@ pub(crate) async fn held_back<E: Env>(
         let (copied, end) = behind[&topic_partition];
         let stable = stable.ok().and_then(|stable| stable.offset);
         let Some(stable) = stable.filter(|stable| stable.0 < end && stable.0 <= copied) else { continue };
+
         // Kafka before 3.0 does not name the producers.
         let open = source.open_transactions(&topic_partition).await.unwrap_or_default();
         let producers = if open.is_empty() {
@@ -130,6 +131,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                     (None, _) => {}
                 }
             }
+
             let has_started =
                 state.partitions.values().all(|state| state.progress.is_some() || state.problem.is_some());
             state.is_measured |= has_started;

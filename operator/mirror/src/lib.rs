@@ -67,6 +67,7 @@ pub fn fuzz(data: &[u8]) {
         let _ = progress.clone().rewind(progress.next);
         let _ = partition::Progress::default().followed_by(Some(progress.since(progress.next)));
     }
+
     let _ = serde_json::from_slice(data).map(|report| api::mirror_worker::Report::merge([report]));
     copier::fuzz(data);
 }

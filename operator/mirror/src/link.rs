@@ -62,6 +62,7 @@ pub(crate) async fn positions_of<E: Env>(
     if kind == OffsetKind::Committed {
         return offsets_of(client, group).await;
     }
+
     let described = match client.describe_share_offsets(group).await {
         Err(error) if error.code() == Some(ErrorCode::GroupIdNotFound) => BTreeMap::new(),
         described => described?,

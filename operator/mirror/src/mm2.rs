@@ -71,6 +71,7 @@ pub(crate) async fn publish<E: Env>(session: &Session<'_, E>, changed: Vec<Copie
     if copied.is_empty() {
         return;
     }
+
     let syncs: Vec<Pair> =
         copied.iter().filter_map(|copied| Some(formats::sync(&copied.partition, copied.last?))).collect();
     let side = if names.settings.offset_syncs == OffsetSyncs::Source { Side::Source } else { Side::Target };
@@ -81,6 +82,7 @@ pub(crate) async fn publish<E: Env>(session: &Session<'_, E>, changed: Vec<Copie
     if outcome.is_ok() {
         session.mm2_state.lock().unpublished.clear();
     }
+
     session.link.monitor.set("offset syncs", Vec::new(), outcome.err().into_iter().collect());
 }
 
@@ -110,9 +112,11 @@ pub(crate) async fn taken_over<E: Env>(session: &Session<'_, E>) -> Result<Optio
     else {
         return Ok(None);
     };
+
     if let Some(peer) = session.mm2_state.lock().peer.clone() {
         return Ok(Some(peer));
     }
+
     let mut peer = Peer::default();
     let visit =
         |key: &[u8], value: &[u8]| match formats::parse_progress(&connector, &names.source_alias, key, value)
@@ -124,6 +128,7 @@ pub(crate) async fn taken_over<E: Env>(session: &Session<'_, E>) -> Result<Optio
             None => {}
         };
     read_all(&link.target, Side::Target, &topic, visit).await?;
+
     // Copying everything again is not what was asked for.
     if peer.partitions.is_empty() {
         let message = format!(
@@ -133,6 +138,7 @@ pub(crate) async fn taken_over<E: Env>(session: &Session<'_, E>) -> Result<Optio
         );
         return Err(for_link(Reason::InvalidConfig, message));
     }
+
     let sides = [
         (&link.source, Side::Source, OffsetSyncs::Source),
         (&link.target, Side::Target, OffsetSyncs::Target),
@@ -149,6 +155,7 @@ pub(crate) async fn taken_over<E: Env>(session: &Session<'_, E>) -> Result<Optio
         };
         read_all(client, side, &names.offset_syncs_topic(location), visit).await?;
     }
+
     let visit = |key: &[u8], value: &[u8]| peer.checkpoints.extend(formats::parse_checkpoint(key, value));
     read_all(&link.target, Side::Target, &names.checkpoints_topic(), visit).await?;
     tracing::info!(partitions = peer.partitions.len(), topic, "read the progress of MirrorMaker 2");

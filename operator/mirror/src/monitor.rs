@@ -93,6 +93,7 @@ impl State {
         self.is_measured = false;
         self.outcomes.retain(|activity, _| ["group", "failover"].contains(activity));
         self.checkpoints.clear();
+
         for partition in self.partitions.values_mut() {
             partition.progress = None;
             partition.is_dirty = false;
@@ -134,6 +135,7 @@ impl Monitor {
             report.problems.extend(problems.iter().cloned());
             report.warnings.extend(warnings.iter().cloned());
         }
+
         for (topic_partition, partition) in &state.partitions {
             let topic = report.topics.entry(topic_partition.topic.clone());
             let topic = topic.or_insert_with(|| TopicReport {
@@ -148,6 +150,7 @@ impl Monitor {
             topic.measured_at_ms =
                 Some(topic.measured_at_ms.unwrap_or(i64::MAX).min(lag.measured_at.wall_ms));
             topic.lag_seconds = topic.lag_seconds.max(seconds);
+
             if let Some(problem) = &partition.problem {
                 topic.state = topic.state.max(TopicState::Failed);
                 report.problems.push(for_partition(topic_partition, problem.clone()));
@@ -155,12 +158,14 @@ impl Monitor {
                 topic.state = topic.state.max(TopicState::Pending);
             }
         }
+
         if report.is_current {
             let is_unmeasured = |topic: &TopicReport| {
                 topic.measured_at_ms.map_or(topic.state == TopicState::Failed, |time| time == 0)
             };
             report.earlier_lags.retain(|name, _| report.topics.get(name).is_some_and(is_unmeasured));
         }
+
         report.keep_most_important();
         report
     }

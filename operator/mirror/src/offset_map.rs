@@ -33,6 +33,7 @@ impl OffsetMap {
                 return;
             }
         }
+
         self.runs.push(Run { source, target, length });
         if self.runs.len() > RUNS_MAX {
             self.thin(source);
@@ -111,6 +112,7 @@ impl OffsetMap {
         let index = self.runs.iter().position(|run| run.length > 0 && run.target + run.length > end)?;
         let run = self.runs[index];
         let before = index.checked_sub(1).map(|index| self.runs[index]);
+
         // An older run may be several that were merged, and what lies between two runs is not known.
         let is_exact = self.runs.len() - index <= RUNS_MAX / 4;
         let (source, target) = match before {

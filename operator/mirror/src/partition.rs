@@ -265,6 +265,7 @@ impl Lag {
         let now = now.monotonic_ms;
         self.seen_complete_at.get_or_insert(now);
         self.ends.pop_back_if(|(last, _)| *last >= end);
+
         if self.ends.len() >= END_SAMPLES_MAX {
             let mut index = 0;
             self.ends.retain(|_| {
@@ -272,6 +273,7 @@ impl Lag {
                 index % 2 == 1
             });
         }
+
         self.ends.push_back((end, now));
         self.complete_at.get_or_insert(now);
         self.settle();

@@ -73,6 +73,7 @@ fn own<E: Env>(session: &Session<'_, E>, settings: &str) -> Option<Peer> {
         let worst: &mut Health = topics.entry(topic_partition.topic).or_default();
         *worst = health.max(*worst);
     }
+
     let settings = digest(&format!("{}{settings}", state.base.source_cluster_id.as_ref()?));
     Some(Peer { generation: session.rank.generation, settings, topics })
 }
@@ -109,6 +110,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     if session.rank.count == 1 {
         return link.monitor.set("peers", Vec::new(), Vec::new());
     }
+
     loop {
         link.env().sleep(INTERVAL).await;
         let Some(own) = own(session, &settings) else { continue };
@@ -116,6 +118,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
             let stored = session.store.put(&[session.store.record(key.clone(), &own)]).await;
             retries::note(link, "store the state of this worker on the target", stored.as_ref().err());
         }
+
         let others = others(session);
         let message = || {
             format!(
@@ -124,6 +127,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                 link.id()
             )
         };
+
         if others.iter().flatten().any(|peer| peer.settings != own.settings) {
             link.monitor.set("peers", vec![for_link(Reason::WorkersDiffer, message())], Vec::new());
         } else if others.iter().all(Option::is_some) {

@@ -86,6 +86,7 @@ async fn run(
         if let Some(listener) = listener.take() {
             tokio::spawn(endpoint::serve(listener, Arc::clone(&status)));
         }
+
         let (stop, stopped) = oneshot::channel::<()>();
         let buffers = crate::Buffers::within(process::memory_limit_bytes());
         let mut worker = pin!(crate::run_with(buffers, source, target, config, monitor, async {
@@ -111,6 +112,7 @@ async fn run(
             never = follow_certificates => never,
         };
         drop(stop);
+
         loop {
             tokio::select! {
                 biased;
@@ -120,6 +122,7 @@ async fn run(
                 },
             }
         }
+
         let Some(next) = next else { return Ok(()) };
         link = next;
     }

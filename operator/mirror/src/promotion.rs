@@ -205,12 +205,14 @@ impl Promotion {
                 link.config.settings.state_of(name) == LinkState::Promoted && round.states.contains_key(name);
             let is_fenced =
                 marked.as_ref().is_some_and(|it| it.mark.link.strip_suffix(FENCE_SUFFIX) == Some(link.id()));
+
             // A failover keeps the fence, and is never held up.
             if !(is_desired && route.is_some() || info.is_promoting || is_fenced)
                 || link.config.settings.state_of(name) == LinkState::FailedOver
             {
                 return None;
             }
+
             let (fence, problem) =
                 fence::state(link, name, marked.as_ref(), &info, self.refusals.get(name).copied());
             // A warning must not keep both clusters read-only.
@@ -227,6 +229,7 @@ impl Promotion {
                 (_, None) => Health::Starting,
             };
             problems.extend(problem.filter(|_| is_desired && route.is_some()));
+
             let topic = Topic {
                 is_desired,
                 is_promoting: info.is_promoting,
@@ -235,6 +238,7 @@ impl Promotion {
                 delay,
                 is_drained: false,
             };
+
             Some(Candidate {
                 copy: copy.clone(),
                 info,
@@ -244,6 +248,7 @@ impl Promotion {
                 ends: None,
             })
         };
+
         target
             .marks
             .iter()
@@ -348,6 +353,7 @@ async fn release<E: Env>(
         problems.append(&mut synced.problems);
         return Vec::new();
     }
+
     let release = |it: &&Candidate| {
         let groups = synced.digests.remove(&it.copy.name).unwrap_or_default();
         let switched_at_ms = Some(link.env().wall_clock().0);
@@ -355,6 +361,7 @@ async fn release<E: Env>(
             Info { stage: Stage::Promoted, is_promoting: false, groups, switched_at_ms, ..it.info.clone() };
         change(&it.copy, info.ending_at(it.ends.as_deref()).mark(""))
     };
+
     let releases: Vec<MirrorChange> = topics.iter().map(release).collect();
     let names = alter(link, Side::Target, &releases, "make the topic writable", problems).await;
     names.iter().for_each(|name| tracing::info!(topic = name, "promoted; the topic is writable"));

@@ -135,6 +135,7 @@ impl Opposite {
             target_alias: names.source_alias.clone(),
             settings: names.settings.clone(),
         };
+
         let mut highest = self.checkpoints.clone();
         let visit = |key: &[u8], value: &[u8]| {
             let Some((key, (_, offset))) = parse_checkpoint(key, value) else { return };
@@ -142,6 +143,7 @@ impl Opposite {
             self.checkpoints.insert(key, offset);
         };
         self.cursors[0].read(source, opposite.checkpoints_topic(), visit).await?;
+
         let visit = |key: &[u8], value: &[u8]| {
             let Some((partition, (original, copy))) = parse_sync(key, value) else { return };
             self.maps.entry(partition).or_default().add(copy + 1, original + 1, 0);
@@ -161,6 +163,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
     let interval = Duration::from_secs(settings.groups.interval_seconds.into());
     let mut opposite = Opposite::default();
     session.routes().await;
+
     loop {
         let mut next = link.env().now() + interval;
         let originals = session.returning.lock().clone();
@@ -201,9 +204,11 @@ async fn round<E: Env>(
     if originals.is_empty() {
         return Ok(Vec::new());
     }
+
     let listed = link.source.list_groups(&[], &[]).await;
     let mut groups = listed.map_err(needs("Describe on the source cluster".to_owned()))?;
     groups.retain(|group| link.selects_group(group));
+
     let fetches: Vec<_> = groups.iter().map(|group| offsets_of(&link.source, &group.id).boxed()).collect();
     let fetched: Vec<_> = stream::iter(fetches).buffered(CONCURRENT_GROUPS).collect().boxed().await;
     let mut failures = Vec::new();
@@ -215,9 +220,11 @@ async fn round<E: Env>(
             read.push((group, TopicPartition::new(original, copy.partition), copy, commit.offset.0));
         }
     }
+
     if read.is_empty() {
         return Ok(failures);
     }
+
     let checkpoints = opposite.read(link, names).await?;
     let logs =
         logs(link, read.iter().map(|(_, original, ..)| original.clone()).collect(), &mut failures).await;
@@ -234,6 +241,7 @@ async fn round<E: Env>(
         };
         by_group.entry(&group.id).or_default().insert(original, facts);
     }
+
     let commits: Vec<_> =
         by_group.into_iter().map(|(group, facts)| commit(&link.target, group, facts).boxed()).collect();
     let outcomes: Vec<_> = stream::iter(commits).buffered(CONCURRENT_GROUPS).collect().boxed().await;
@@ -276,6 +284,7 @@ async fn commit<E: Env>(
         Ok(current) => current,
         Err(error) => return vec![FailedRequest { right: group_right(), error }],
     };
+
     let mut commits = BTreeMap::new();
     for (original, mut facts) in partitions {
         facts.current =
@@ -285,6 +294,7 @@ async fn commit<E: Env>(
             commits.insert(original, commit);
         }
     }
+
     let failure = |(original, outcome): (TopicPartition, Result<(), ClientError>)| {
         let error = outcome.err()?;
         let is_topic = error.code() == Some(ErrorCode::TopicAuthorizationFailed);
@@ -327,6 +337,7 @@ mod tests {
                 current,
             };
             assert_eq!(decide(&facts), expected, "{case}");
+
             // The offset on the target has expired since the group moved.
             let moved = Facts { has_members_on_source: true, current: None, ..facts };
             assert!(decide(&moved).is_some(), "{case}");

@@ -65,12 +65,14 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
     if client.all_topics().await?.topics.contains_key(name) {
         return Ok(());
     }
+
     let mut configs = vec![("cleanup.policy", "compact"), ("segment.bytes", "16777216")];
     if name.starts_with(STATE_PREFIX) {
         configs.extend([("segment.ms", "600000"), ("max.message.bytes", "8388608")]);
         // Compaction keeps transaction markers for this long, and every worker reads them when it starts.
         configs.push(("delete.retention.ms", "600000"));
     }
+
     let topic = CreateTopic {
         name: name.to_owned(),
         partition_count: Some(1),
@@ -78,6 +80,7 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
         assignments: Vec::new(),
         configs: configs.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
     };
+
     for (_, created) in client.create_topics(&[topic], false).await {
         match created {
             Err(error) if error.code() != Some(ErrorCode::TopicAlreadyExists) => return Err(error),
@@ -136,12 +139,14 @@ pub(crate) async fn read_to_end<E: Env>(
             }
             fetched => fetched?,
         };
+
         for record in fetched.records() {
             let record = record?;
             if let Some(key) = &record.key {
                 visit(key, record.value.as_deref().unwrap_or_default());
             }
         }
+
         *position = fetched.next_offset;
         if fetched.next_offset == fetched.first_offset || fetched.next_offset >= fetched.last_stable_offset {
             return Ok(());
@@ -243,6 +248,7 @@ impl<E: Env> Store<E> {
                     return Ok(true);
                 }
             }
+
             *position = fetched.next_offset;
             if fetched.next_offset == fetched.first_offset || fetched.next_offset >= fetched.high_watermark {
                 let behind = || {
@@ -274,11 +280,13 @@ impl<E: Env> Store<E> {
         if value.is_empty() {
             self.entries.lock().remove(&*String::from_utf8_lossy(key));
         }
+
         let (Ok(key), Ok(stored)) =
             (str::from_utf8(key), serde_json::from_slice::<Stored<IgnoredAny>>(value))
         else {
             return;
         };
+
         let mut entries = self.entries.lock();
         if entries.get(key).is_none_or(|(version, _)| *version < stored.version) {
             entries.insert(key.to_owned(), (stored.version, Bytes::copy_from_slice(value)));

@@ -59,6 +59,7 @@ pub(crate) async fn all_final_ends<E: Env>(
                 Err(error) => drop(ends.insert(name, Err(error))),
             }
         }
+
         let probed = client.mirror_end_offsets(link, &all).await;
         ends.extend(by_topic(
             probed.into_iter().map(|(partition, end)| (partition, end.map(|end| end.0))).collect(),
@@ -136,6 +137,7 @@ async fn try_fail_over<E: Env>(
     if topics.is_empty() {
         return Ok(());
     }
+
     let stop = |topic: &MirrorTopic| {
         change(topic, MirrorMark { link: stopping.clone(), info: topic.mark.info.clone() })
     };
@@ -150,6 +152,7 @@ async fn try_fail_over<E: Env>(
             Err(error) => errors.push((stop.name.clone(), error)),
         }
     }
+
     let mut probes = Vec::new();
     for topic in &stopped {
         probes.push(Box::pin(env::timeout(
@@ -158,6 +161,7 @@ async fn try_fail_over<E: Env>(
             final_ends(target, &stopping, &topic.name),
         )));
     }
+
     let mut releases = Vec::new();
     for (topic, ends) in stopped.iter().zip(join_all(probes).await) {
         let info = Info::parse(&topic.mark.info).unwrap_or_default();
@@ -166,6 +170,7 @@ async fn try_fail_over<E: Env>(
         for (index, end) in ends.iter_mut().flatten().enumerate().filter(|_| info.truncations.is_some()) {
             *end = info.end_offsets.get(index).map_or(0, |common| *common.min(end));
         }
+
         let info = Info {
             link: link.to_owned(),
             stage: Stage::FailedOver,
@@ -177,6 +182,7 @@ async fn try_fail_over<E: Env>(
         };
         releases.push(change(topic, info.ending_at(ends.as_deref()).mark("")));
     }
+
     let mut names = Vec::new();
     for (name, outcome) in target.alter_mirror_topics(&releases).await {
         match outcome {
@@ -187,6 +193,7 @@ async fn try_fail_over<E: Env>(
             Err(error) => errors.push((name, error)),
         }
     }
+
     names.extend(failed_over_by_others(target, link, &mut errors).await);
     wait_until_writable(target, &stopping, &names).await;
     done.extend(names);
@@ -256,6 +263,7 @@ async fn release_one<E: Env>(client: &Client<E>, name: &str) -> Result<(), Clien
             "topic {name} does not exist, or no link has made it read-only"
         )));
     };
+
     let mark = match Info::parse(&topic.mark.info) {
         Some(info) if topic.mark.link.ends_with(DIVERGED_SUFFIX) => {
             info.replaced.map(|earlier| earlier.mark("")).unwrap_or_default()
@@ -269,6 +277,7 @@ async fn release_one<E: Env>(client: &Client<E>, name: &str) -> Result<(), Clien
     for (_, outcome) in client.alter_mirror_topics(&[change(topic, mark)]).await {
         outcome?;
     }
+
     client.topic(name).await?;
     wait_until_writable(client, &topic.mark.link, &[name.to_owned()]).await;
     Ok(())

@@ -183,15 +183,18 @@ pub(crate) async fn discover<E: Env>(
         for (name, decision) in decided.chain(deleted.iter().map(|(name, decision)| (*name, decision))) {
             by_source.get(name).into_iter().for_each(|copy| stored::note_source(session, copy, decision));
         }
+
         let begun = routes
             .values()
             .filter_map(|route| Beginning::used(&session.store, &route.source, route.source_id));
         session.store.put(&begun.collect::<Vec<_>>()).await.map_err(not_stored)?;
         stored::report(session, &copies);
+
         let prepared = prepare::prepare(session, &facts, &decisions, &by_source).await;
         for topic in prepared.problems.iter().filter_map(|problem| problem.topic.as_ref()) {
             topics.entry(topic.clone()).and_modify(|topic| topic.state = TopicState::Failed);
         }
+
         is_busy = prepared.has_changed
             || topics.values().any(|topic| topic.state == TopicState::Promoting)
             || (is_busy && prepared.problems.is_empty());
@@ -320,6 +323,7 @@ fn route_warnings(facts: &Facts<'_>, routes: &BTreeMap<String, Arc<Route>>) -> V
         .filter(|(_, own, source)| own < source)
         .map(|(name, own, source)| format!("{name} ({own} of {source})"))
         .collect();
+
     if !fewer.is_empty() {
         let message = format!(
             "copies have fewer replicas than their sources: {}; add brokers or replicas on the target",

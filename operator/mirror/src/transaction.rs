@@ -121,11 +121,13 @@ impl<E: Env> Writer<E> {
             let error = ClientError::NotAvailable("the producer has no epoch".to_owned());
             return Err(aborted("begin a transaction", &error));
         };
+
         current.begin(session, &shares).await?;
         let offsets = current.write_records(session, &mut shares).await?;
         let records: Vec<Pair> =
             shares.iter().map(|share| session.store.record(share.key.clone(), &share.progress)).collect();
         let stored_at = current.write_progress(session, &records).await?;
+
         if let Err(failure) = check_claim(session, stored_at).await {
             // The successor waits for the end of this transaction.
             if let Err(error) = target.end_transaction(&current.producer, false).await {
@@ -133,11 +135,13 @@ impl<E: Env> Writer<E> {
             }
             return Err(failure);
         }
+
         if target.end_transaction(&current.producer, true).await.map_err(TransactionError::InDoubt)?
             == Epoch::Reusable
         {
             self.epoch = Some(current);
         }
+
         session.store.remember(&records);
         Ok(offsets)
     }
@@ -155,6 +159,7 @@ impl<E: Env> Current<E> {
         };
         let written = || shares.iter().filter(|share| !share.batches.is_empty());
         let copies = written().map(|share| (share.route.target_of(&share.source), share.route.target_id));
+
         let mut partitions = BTreeSet::new();
         for (partition, topic_id) in copies.chain([(state.clone(), state_id)]) {
             if self.batches.topic_id(&partition) != Some(topic_id) {
@@ -162,6 +167,7 @@ impl<E: Env> Current<E> {
             }
             partitions.insert(partition);
         }
+
         let added = target.add_partitions_to_transaction(&self.producer, &partitions).await;
         let refused = added.map_err(|error| failed(&error))?;
         if refused.is_empty() { Ok(()) } else { Err(blame(refused, shares, "begin a transaction")) }
@@ -181,6 +187,7 @@ impl<E: Env> Current<E> {
                 remaining += 1;
             }
         }
+
         let mut offsets = vec![Vec::new(); shares.len()];
         while remaining > 0 {
             let mut refused = BTreeMap::new();
@@ -197,6 +204,7 @@ impl<E: Env> Current<E> {
                 return Err(blame(refused, shares, "write in a transaction"));
             }
         }
+
         for (share, offsets) in shares.iter_mut().zip(&offsets).filter(|(_, offsets)| !offsets.is_empty()) {
             // The target has put a batch where earlier records were, so it has lost those.
             let from = offsets[0].0;
@@ -208,9 +216,11 @@ impl<E: Env> Current<E> {
                 session.raise(&share.route.copy_id, &Finding { is_final: true, ..found });
                 return Err(TransactionError::Aborted(problem));
             }
+
             for (piece, offset) in share.batches.iter().zip(offsets) {
                 share.progress.add_batch(&piece.runs, offset.0);
             }
+
             share.progress.map.add_marker();
             share.progress.note_producer(self.producer.identity().id().0);
         }
@@ -229,6 +239,7 @@ impl<E: Env> Current<E> {
         for batch in batches {
             self.batches.produce(session.store.partition(), batch.into(), None);
         }
+
         while remaining > 0 {
             for (_, result) in self.batches.next().await {
                 offset = result.map_err(|error| aborted("write to the state topic", &error))?.offset;

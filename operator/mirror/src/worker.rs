@@ -64,6 +64,7 @@ pub async fn run_with<E: Env>(
     monitor.lock().clock = Some(Box::new(move || Now::read(&env)));
     monitor.lock().base =
         Report { link: config.name.clone(), revision: config.revision.clone(), ..Report::default() };
+
     let filters = match config.violations().pop().map_or_else(|| Filters::new(&config.settings), Err) {
         Ok(filters) => filters,
         Err(violation) => {
@@ -71,6 +72,7 @@ pub async fn run_with<E: Env>(
             return stop.await;
         }
     };
+
     let member =
         RankedMember::new(target.clone(), state_topic(&config.name), "ottla-mirror", SESSION_TIMEOUT);
     let link = Link {
@@ -86,6 +88,7 @@ pub async fn run_with<E: Env>(
         target_round_trips: Default::default(),
         retries: Default::default(),
     };
+
     let (stopping, is_stopping) = watch::channel(false);
     let mut work = run_generations(&link, is_stopping).boxed();
     tokio::select! {
@@ -110,6 +113,7 @@ async fn fail_over<E: Env>(link: &Link<E>) {
         let outcome = switch::fail_over(&link.target, link.id(), selects).await;
         link.monitor
             .set_outcome("failover", outcome.map_err(|error| Side::Target.failed("fail over", &error)));
+
         if settings.state == LinkState::FailedOver
             && let Ok(topics) = switch::switched_topics(&link.target, link.id()).await
         {
@@ -137,6 +141,7 @@ async fn run_generations<E: Env>(link: &Link<E>, mut is_stopping: watch::Receive
     if link.config.settings.state == LinkState::FailedOver {
         return raised(&mut is_stopping).await;
     }
+
     let mut failures = 0;
     loop {
         let joined = tokio::select! {
@@ -179,6 +184,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         workers = rank.count,
         "joined the link's group"
     );
+
     {
         let mut state = link.monitor.lock();
         state.base.generation = rank.generation;
@@ -188,6 +194,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         state.base.earlier_lags = stored_lags(session);
         state.awaited = if session.leads() { vec!["peers", "configs", "acls"] } else { vec!["peers"] };
     }
+
     let (draining, is_draining) = watch::channel(false);
     let mut copying = pin!(maybe_done(copy_while_member(session, is_draining).boxed()));
     let mut activities: Vec<BoxFuture<'_, ()>> = vec![
@@ -198,6 +205,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         lag::run(session).boxed(),
         groups::run(session).boxed(),
     ];
+
     if session.leads() {
         activities.extend([
             configs::run(session).boxed(),
@@ -207,6 +215,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
             mm2::heartbeats(session).boxed(),
         ]);
     }
+
     // Each is polled only when it was woken, and not whenever the copier is.
     let activities: futures::stream::FuturesUnordered<_> = activities.into_iter().collect();
     let ended = tokio::select! {
@@ -217,6 +226,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
         _ = futures::StreamExt::count(activities) => None,
         () = &mut copying => None,
     };
+
     if let Some(error) = ended {
         tracing::info!(%error, "the generation has ended; joining the link's group again");
         // Only a rebalance that is still in progress waits for this worker.
@@ -224,6 +234,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
             *session.member_until.lock() = Instant::default();
         }
     }
+
     draining.send_replace(true);
     env::timeout(link.env(), DRAIN_LIMIT, copying).await;
     if !matches!(env::timeout(link.env(), DRAIN_LIMIT, flush(session).boxed()).await, Some(Ok(()))) {
@@ -231,6 +242,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
             "failed to store the final progress on the target; the next worker starts from the stored one"
         );
     }
+
     if *is_stopping.borrow() {
         let last = [report_record(session, &Report { has_stopped: true, ..link.monitor.report() })];
         env::timeout(link.env(), RETRY, session.store.put(&last).boxed()).await;
@@ -271,6 +283,7 @@ async fn follow_topics<E: Env>(session: &Session<'_, E>) {
             let lags = stored_lags(session).into_iter().filter(|(name, _)| round.routes.contains_key(name));
             link.monitor.lock().base.earlier_lags.extend(lags);
         }
+
         busy_rounds = match &outcome {
             Ok(round)
                 if session.leads()
@@ -282,6 +295,7 @@ async fn follow_topics<E: Env>(session: &Session<'_, E>) {
             Ok(round) if round.is_busy => busy_rounds + 1,
             _ => 0,
         };
+
         // One failure after a success may be a broker that restarts.
         if std::mem::replace(&mut was_failing, outcome.is_err())
             || outcome.is_ok()
@@ -289,6 +303,7 @@ async fn follow_topics<E: Env>(session: &Session<'_, E>) {
         {
             link.monitor.set_outcome("discovery", outcome);
         }
+
         link.env()
             .sleep(if (1..50).contains(&busy_rounds) { BUSY_INTERVAL } else { DISCOVERY_INTERVAL })
             .await;
@@ -325,6 +340,7 @@ async fn keep_stored<E: Env>(session: &Session<'_, E>) -> ClientError {
             }
             stored => stored.map_err(|error| Side::Target.failed("write to the state topic", &error)),
         };
+
         let is_lasting = std::mem::replace(&mut was_failing, outcome.is_err());
         link.monitor.set_outcome("store", if is_lasting { outcome } else { Ok(()) });
         // A report grows with the topics.

@@ -45,6 +45,7 @@ impl Traces {
         if names.is_empty() {
             return Ok(Self::default());
         }
+
         let marks = match client.describe_mirror_topics().await {
             Err(ClientError::Unsupported { .. }) => Vec::new(),
             marks => marks?,
@@ -80,11 +81,13 @@ impl Traces {
             if selected.is_empty() {
                 continue;
             }
+
             let id = link.id();
             let read = env::timeout(client.env(), READ_TIME_MAX, recorded_ids(client, &id, &selected)).await;
             let read = read.map_or(Err("no response in time".to_owned()), |read| {
                 read.map_err(|error| error.to_string())
             });
+
             match read {
                 Ok(recorded) => {
                     let names =
@@ -100,11 +103,13 @@ impl Traces {
                 }
             }
         }
+
         for (name, id) in &self.marked {
             let link = links.iter().find(|link| link.id() == *id);
             let link_configs = link.map(|link| set_keys(link));
             copies.found.insert(name.clone(), CopyOf { link: id.clone(), is_read_only: true, link_configs });
         }
+
         copies.unknown.retain(|name, _| !copies.found.contains_key(name));
         copies
     }
@@ -137,6 +142,7 @@ fn selected<'a>(
     ) else {
         return BTreeSet::new();
     };
+
     let alias = format!("{}{}", names.source_alias, names.settings.separator);
     let is_copied = |source: &str| {
         include.is_match(source) && !exclude.is_match(source)
@@ -162,6 +168,7 @@ async fn recorded_ids<E: Env>(
     for (_, start) in client.list_offsets(&earliest, IsolationLevel::ReadUncommitted).await {
         position = start?.offset.unwrap_or_default();
     }
+
     let mut ids = BTreeMap::new();
     loop {
         let fetched = client.fetch_batches(&partition, position).await?;
@@ -173,6 +180,7 @@ async fn recorded_ids<E: Env>(
                 serde_json::from_slice(record.value.as_deref().unwrap_or_default()).unwrap_or_default();
             ids.insert(name.to_owned(), origin["topicId"].as_str().unwrap_or_default().to_owned());
         }
+
         position = fetched.next_offset;
         if position == fetched.first_offset || position >= fetched.last_stable_offset {
             return Ok(ids);

@@ -45,6 +45,7 @@ async fn get<E: Env>(env: &E, address: SocketAddr) -> anyhow::Result<BytesMut> {
     writer
         .write(vec![Part::Bytes(format!("GET /status HTTP/1.0\r\nHost: {address}\r\n\r\n").into())])
         .await?;
+
     let mut response = BytesMut::new();
     loop {
         response.reserve(READ_BYTES);

@@ -54,6 +54,7 @@ fn bytes_min(loads: &[BrokerLoadStatus], weight: impl Fn(i32) -> f64) -> f64 {
         beyond(1.0, |it| it.after.bytes) + beyond(-1.0, |it| it.after.bytes) < 100.0,
         "the plan leaves the bytes uneven"
     );
+
     beyond(1.0, |it| it.before.bytes).max(beyond(-1.0, |it| it.before.bytes))
 }
 
@@ -100,6 +101,7 @@ fn main() {
     for (name, replicas) in balance(&partitions, &brokers, &by_topic).expect("enough brokers").targets {
         partitions.entry(name).and_modify(|placed| placed.replicas = replicas);
     }
+
     println!(
         "| change | seconds | partitions | TB copied | ÷ lower bound | highest traffic ÷ average |\n|---|---|---|---|---|---|"
     );

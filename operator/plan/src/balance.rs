@@ -128,6 +128,7 @@ pub fn balance(
     check_replication_factors(partitions, brokers.len(), |_| true)?;
     let mut draft = Draft::new(partitions, brokers, options);
     draft.resize();
+
     for _ in 0..ROUND_COUNT_MAX {
         draft.journal.clear();
         draft.spread_over_racks();

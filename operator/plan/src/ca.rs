@@ -158,6 +158,7 @@ impl Ca {
             }
             Phase::Retiring(previous) => entries.push((PREVIOUS_CERTIFICATE, previous)),
         }
+
         let since = self.since.map(|since| since.to_string());
         entries.extend(since.as_ref().map(|since| (STEP_TIME, since)));
         entries.extend(self.request.as_ref().map(|request| (REQUEST, request)));

@@ -73,10 +73,12 @@ mod tests {
                 .map(|one| format!("{}={} since {}", one.kind, one.status, one.last_transition_time))
                 .collect()
         };
+
         let creating = conditions(&[], Health::Reconciling, "Creating", "pods start", 1, "10:00");
         assert_eq!(kinds(&creating), ["Ready=False since 10:00", "Reconciling=True since 10:00"]);
         let stalled = conditions(&creating, Health::Stalled, "NoImage", "no image", 1, "10:01");
         assert_eq!(kinds(&stalled), ["Ready=False since 10:00", "Stalled=True since 10:01"]);
+
         let ready = conditions(&stalled, Health::Ready, "Ready", "serves", 2, "10:02");
         assert_eq!(kinds(&ready), ["Ready=True since 10:02"]);
         assert_eq!(conditions(&ready, Health::Ready, "Ready", "serves", 2, "10:03"), ready);

@@ -80,6 +80,7 @@ mod tests {
             ["Ready=False", "Reconciling=True", "Available=Unknown", "StorageReady=True"]
         );
         assert_eq!(unobserved(&late, &timeout, 1, "3"), late, "a repetition changes nothing");
+
         let failed = unobserved(&late, &Interruption::Panic("é".repeat(9000)).verdict(), 1, "4");
         assert_eq!(summary(&failed)[..2], ["Ready=False", "Stalled=True"]);
         assert!(failed[0].message.len() < 1000);

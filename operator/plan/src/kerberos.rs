@@ -34,6 +34,7 @@ pub fn listener_keytab<'a>(source: &KeytabSource, value: Option<&'a [u8]>) -> Re
     if bytes.len() > KEYTAB_BYTES_MAX {
         return Err(format!("key {key} has {} bytes, but the limit is {KEYTAB_BYTES_MAX}", bytes.len()));
     }
+
     let keytab = Keytab::parse(bytes).map_err(|error| format!("key {key}: {error}"))?;
     let mut names = keytab.principals().into_iter().filter_map(|name| PrincipalName::parse(&name, None).ok());
     if names.any(|name| keytab.has_key_for(&name)) {

@@ -229,6 +229,7 @@ impl CertificateInfo {
         // Certificates without an expiry have the last second of 9999, which is beyond `Timestamp`.
         let time = |seconds: i64| Timestamp::from_second(seconds).unwrap_or(Timestamp::MAX);
         let common_name = certificate.subject().iter_common_name().find_map(|name| name.as_str().ok());
+
         let mut info = Self {
             common_name: common_name.unwrap_or_default().to_owned(),
             serial: certificate.serial.to_str_radix(16),
@@ -239,6 +240,7 @@ impl CertificateInfo {
             key_id: None,
             issuer_key_id: None,
         };
+
         for extension in certificate.extensions() {
             match extension.parsed_extension() {
                 ParsedExtension::SubjectKeyIdentifier(id) => info.key_id = Some(id.0.to_vec()),
@@ -405,12 +407,14 @@ mod tests {
         let info = CertificateInfo::parse(&issued.certificate).unwrap();
         assert_eq!((info.common_name.as_str(), &info.names[..]), ("demo", &names[..]));
         assert_eq!(info.not_after.to_string(), "2026-01-11T12:00:00Z");
+
         for host in ["a.demo.svc", "LOCALHOST", "10.0.0.1", "fd00:0::1"] {
             assert!(info.covers(host), "{host}");
         }
         for host in ["demo.svc", "a.b.demo.svc", "10.0.0.2"] {
             assert!(!info.covers(host), "{host}");
         }
+
         let namesake = CertifiedKey::new_ca("ca", now(), 10).unwrap();
         let issued_by =
             |ca: &CertifiedKey| info.is_issued_by(&CertificateInfo::parse(&ca.certificate).unwrap());
@@ -444,6 +448,7 @@ mod tests {
                 let _ = CertificateInfo::from_der(&corrupt).map(|info| info.covers("localhost"));
             }
         }
+
         let huge = BTreeMap::from([("ca.crt".to_owned(), ca.certificate.repeat(1000))]);
         assert_eq!(ca_bundle(&huge, "ca.crt").unwrap_err().to_string(), "ca.crt is larger than 256 KiB");
     }

@@ -20,6 +20,7 @@ pub fn managed_fields(manager: &str, live: &Value, desired: &Value) -> Option<Va
     if has_applied && entries.iter().all(|entry| entry["manager"] != BEFORE_FIRST_APPLY) {
         return None;
     }
+
     // An entry without fields would be dropped.
     let mut fields = json!({"f:metadata": {"f:labels": {"f:app.kubernetes.io/managed-by": {}}}});
     let (statuses, others): (Vec<&Value>, Vec<&Value>) =
@@ -33,11 +34,13 @@ pub fn managed_fields(manager: &str, live: &Value, desired: &Value) -> Option<Va
         {
             merge(&mut fields["f:spec"][key], part);
         }
+
         let annotations = children(&owned["f:metadata"]["f:annotations"]);
         for (key, part) in annotations.filter(|(key, _)| key.starts_with("f:ottla.dev/")) {
             merge(&mut fields["f:metadata"]["f:annotations"][key], part);
         }
     }
+
     let own = json!({
         "manager": manager,
         "operation": "Apply",
@@ -81,6 +84,7 @@ mod tests {
             "f:data": {".": {}, "f:next-node.pem": {}},
             "f:spec": {"f:ports": ports, "f:externalIPs": {}},
         }});
+
         let entries = taken_over(&json!([restored, status])).unwrap();
         assert_eq!((entries.as_array().unwrap().len(), &entries[0]), (2, &status));
         let expected = json!({

@@ -66,6 +66,7 @@ impl Throttle {
             self.written_bytes_per_second = busiest_broker_bytes(grown) / elapsed.as_secs();
             self.steps = if others_lag { self.steps / 2 } else { self.steps + 1 }.clamp(1, STEPS);
         }
+
         self.measured = Some((
             now,
             transfers.iter().map(|(partition, transfer)| (partition.clone(), transfer.bytes)).collect(),

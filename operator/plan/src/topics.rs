@@ -141,22 +141,26 @@ pub fn changes(desired: &Topic, live: &Topic) -> Result<Vec<Change>, Violation> 
         let message = format!("the topic has {has} partitions, which can grow but not shrink to {wants}");
         return Err(Violation { path: "spec.partitions".to_owned(), message });
     }
+
     tiering::check_disabling(desired, live)?;
     let mut changes = Vec::new();
     if wants > has {
         changes.push(Change::Grow { from: has, to: wants });
     }
+
     if let Some(to) =
         desired.replication_factor.filter(|_| desired.replication_factor != live.replication_factor)
     {
         changes.push(Change::Resize { from: live.replication_factor, to });
     }
+
     for (key, value) in &desired.configs {
         let was = live.configs.get(key);
         if !was.is_some_and(|was| is_same_value(value, was)) {
             changes.push(Change::Set { key: key.clone(), value: value.clone(), was: was.cloned() });
         }
     }
+
     let undesired = live.configs.iter().filter(|(key, _)| !desired.configs.contains_key(*key));
     // Keep the throttle configs of a running reassignment.
     for (key, was) in undesired.filter(|(key, _)| !key.ends_with(".replication.throttled.replicas")) {

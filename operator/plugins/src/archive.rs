@@ -25,6 +25,7 @@ pub fn unpack(mut file: File, file_name: &str, mut destination: Destination) -> 
         .and_then(|()| (&file).take(512).read_to_end(&mut start))
         .and_then(|_| file.rewind())
         .map_err(corrupt)?;
+
     if start.starts_with(&[0x1f, 0x8b]) {
         untar(MultiGzDecoder::new(file), &mut destination)?;
     } else if start.get(257..262) == Some(b"ustar") {
@@ -71,6 +72,7 @@ fn untar(inner: impl Read, destination: &mut Destination) -> Result<(), String> 
         let name = entry.path().map_err(corrupt)?.into_owned();
         let target = entry.link_name().map_err(corrupt)?.unwrap_or_default().into_owned();
         left.set(u64::MAX);
+
         match entry.header().entry_type() {
             kind if kind.is_dir() || entry.path_bytes().ends_with(b"/") => destination.directory(&name)?,
             kind if kind.is_pax_global_extensions() || is_apple_metadata(&name) => {
@@ -125,6 +127,7 @@ fn unzip(
             destination.directory(&name)?;
             continue;
         }
+
         let entry = archive.get_entry(header.wayfinder()).map_err(corrupt)?;
         let content: Box<dyn Read> = match header.compression_method() {
             CompressionMethod::STORE => Box::new(entry.reader()),
@@ -136,6 +139,7 @@ fn unzip(
                 ));
             }
         };
+
         let content = entry.verifying_reader(content);
         if is_apple_metadata(&name) {
             destination.charge(1, 0)?;

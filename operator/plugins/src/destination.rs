@@ -63,6 +63,7 @@ impl Destination {
         let mut file = file.map_err(|error| self.failed(name, &error))?;
         let mut buffer = [0; 32 << 10];
         self.has_files = true;
+
         loop {
             let count = content.read(&mut buffer).map_err(|error| {
                 format!("cannot read {}: {error}; use an intact copy of the plugin", quoted(name))
@@ -137,6 +138,7 @@ fn confined(name: &Path) -> Result<PathBuf, String> {
     if name.as_os_str().len() > PATH_BYTES_MAX || name.components().count() > DEPTH_MAX {
         return refused(&format!("has a path of more than {PATH_BYTES_MAX} bytes or {DEPTH_MAX} levels"));
     }
+
     let mut path = PathBuf::new();
     for component in name.components() {
         match component {

@@ -53,6 +53,7 @@ pub(crate) fn fetch_if_present(
             }
         }
     };
+
     for (checksum, digest) in source.checksums.iter().zip(digests) {
         let actual = hex(digest.finish().as_ref());
         let field = checksum.field;
@@ -117,11 +118,13 @@ fn attempt(
         ))
     };
     file.set_len(0).and_then(|()| file.rewind()).map_err(unwritable)?;
+
     let request = agent.get(&source.uri);
     let request =
         source.authorization.iter().fold(request, |request, value| request.header("authorization", value));
     let response = request.call().map_err(|error| explain(error, field))?;
     let status = |remedy: &str| format!("the server responded with {}; {remedy}", response.status());
+
     match response.status().as_u16() {
         200..300 => {}
         401 | 403 => {
@@ -135,9 +138,11 @@ fn attempt(
         }
         _ => return Err(DownloadError::Permanent(status(&format!("correct {field}")))),
     }
+
     if response.body().content_length().is_some_and(|length| length > bytes_max) {
         return Err(too_large());
     }
+
     let mut digests: Vec<_> =
         source.checksums.iter().map(|checksum| Context::new(checksum.algorithm)).collect();
     let mut body = response.into_body().into_reader();
@@ -158,6 +163,7 @@ fn explain(error: ureq::Error, field: &str) -> DownloadError {
     use ureq::Error::{
         ConnectProxyFailed, ConnectionFailed, HostNotFound, Io, Rustls, Timeout, TooManyRedirects,
     };
+
     let network = |cause: String| {
         DownloadError::Transient(format!(
             "{cause}; check {field}, and that the network or HTTPS_PROXY lets the worker reach it"
@@ -168,6 +174,7 @@ fn explain(error: ureq::Error, field: &str) -> DownloadError {
             "TLS failed: {cause}; check {field}, or name the server's CA in SSL_CERT_FILE"
         ))
     };
+
     match error {
         Io(_) | Rustls(_) if error.to_string().contains("CaUsedAsEndEntity") => DownloadError::Permanent(
             "the server presents a CA's certificate as its own; give it one with basicConstraints=CA:FALSE"

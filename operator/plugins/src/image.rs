@@ -17,6 +17,7 @@ pub(crate) fn copy(from: &Path, to: &Path, limits: Limits) -> Result<(), String>
         let file = File::open(&real).map_err(|error| unreadable(from, &error))?;
         return crate::unpack(file, &name.to_string_lossy(), destination);
     }
+
     let mut excluded = mount_points();
     excluded.retain(|point| !real.starts_with(point));
     excluded.push(to.canonicalize().map_err(|error| unwritable(to, &error))?);
@@ -63,6 +64,7 @@ impl Walk<'_> {
         if self.excluded.iter().any(|point| real.starts_with(point)) {
             return Ok(());
         }
+
         let metadata = real.metadata().map_err(failed)?;
         if metadata.is_file() {
             self.destination.file(name, metadata.mode(), File::open(&real).map_err(failed)?)?;

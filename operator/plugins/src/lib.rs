@@ -134,6 +134,7 @@ fn update(name: &str, entries: &[ConnectPlugin], plugins_dir: &Path) -> Result<(
     if dir.is_dir() && fs::read_to_string(&receipt).is_ok_and(|installed| installed == digests) {
         return Ok(());
     }
+
     let failed = |error| Error::new(name, &unwritable(&dir, &error));
     remove(&receipt).and_then(|()| remove(&dir)).map_err(failed)?;
     match entries.iter().try_for_each(|entry| install_one(entry, plugins_dir, LIMITS)) {

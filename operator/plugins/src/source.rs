@@ -86,10 +86,12 @@ fn parse(url: &str) -> Option<(Uri, Option<String>, String)> {
     if uri.host()?.is_empty() || (uri.host()? != host && uri.port().is_none()) {
         return None;
     }
+
     let authorization = login.map(|login| {
         let login = if login.contains(':') { login.to_owned() } else { format!("{login}:") };
         format!("Basic {}", BASE64_STANDARD.encode(percent_decode_str(&login).collect::<Vec<_>>()))
     });
+
     // A password with an unencoded '/' or '?' looks like a port and a path.
     let is_ambiguous = authority.contains(':') && target.contains('@');
     let shown = if is_ambiguous { "its url".to_owned() } else { format!("{scheme}://{host}{}", uri.path()) };

@@ -74,9 +74,11 @@ pub(crate) fn zip(name: &str, content: &str) -> Vec<u8> {
     let (mut entry, config) = file.start().unwrap();
     let mut writer = config.wrap(DeflateEncoder::new(&mut entry, Compression::fast()));
     writer.write_all(content.as_bytes()).unwrap();
+
     let (encoder, descriptor) = writer.finish().unwrap();
     encoder.finish().unwrap();
     entry.finish(descriptor).unwrap();
+
     let mut bytes = archive.finish().unwrap();
     while let Some(position) = bytes.windows(name.len()).position(|window| window == placeholder.as_bytes()) {
         bytes[position..][..name.len()].copy_from_slice(name.as_bytes());
@@ -96,6 +98,7 @@ pub(crate) fn files(dir: &Path) -> Vec<String> {
             found.push(name)
         }
     }
+
     found.sort();
     found
 }
@@ -162,6 +165,7 @@ fn bad_archives_are_refused() {
         let error = outcome(&served("file", &content, 1)).unwrap_err();
         assert!(error.contains(expected), "{expected}: {error}");
     }
+
     assert!(files(other.path()).is_empty());
 }
 
@@ -247,6 +251,7 @@ async fn only_what_is_missing_or_incomplete_is_downloaded() {
         install_all(&plugins, dir.path()).await.unwrap();
         assert_eq!(files(dir.path()), [".p.installed", ".q.installed", "p/a.jar", "p/b.jar", "q/c.jar"]);
     }
+
     install_all(&plugins[..1], dir.path()).await.unwrap();
     assert_eq!(files(dir.path()), [".p.installed", "p/a.jar"]);
     assert_eq!(fs::read(dir.path().join("p/a.jar")).unwrap(), b"a");
@@ -264,9 +269,11 @@ fn an_image_is_copied_with_the_targets_of_its_links() {
     for (name, from) in [("p", ""), ("p", ""), ("q", "b.jar"), ("q", "a.zip")] {
         copy(name, &root.join(from), plugins).unwrap();
     }
+
     assert_eq!(files(plugins), ["p/a.zip", "p/b.jar", "q/b.jar", "q/c.jar"]);
     assert!(copy("p", &root.join("absent"), plugins).unwrap_err().0.contains("set path"));
     assert!(copy("..", root, plugins).unwrap_err().0.contains("directory's name"));
+
     let limits = Limits { entries: 2, ..SMALL };
     assert!(image::copy(root, &plugins.join("r"), limits).unwrap_err().contains("more than 2 files"));
 }

@@ -23,6 +23,7 @@ pub fn with_deadline(client: kube::Client, limit: Duration) -> kube::Client {
                 let (head, body) = response.into_parts();
                 Ok(Response::from_parts(head, Body::from(body.collect_bytes().await?)))
             };
+
             tokio::time::timeout(limit, exchange).await.unwrap_or_else(|_| {
                 let message =
                     format!("the API server did not respond to {method} {} within {limit:?}", uri.path());
@@ -50,6 +51,7 @@ mod tests {
             let _ = stream.write_all(response.as_bytes());
             let _ = stream.read_to_end(&mut Vec::new());
         });
+
         let outcome = env::machine::run(1, |_| async move {
             let client = kube::Client::try_from(kube::Config::new(url.parse().unwrap())).unwrap();
             let request = Request::get(path).body(Body::empty()).unwrap();

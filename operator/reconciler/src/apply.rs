@@ -98,6 +98,7 @@ impl Applied {
         if live.as_ref().is_some_and(is_unchanged) {
             return Ok(None);
         }
+
         let api = objects(context, &cluster.namespace, &for_kind(id.kind));
         let written = write(&api, PatchParams::apply(FIELD_MANAGER), desired, json, live.as_ref()).await?;
         let result = fingerprint(&written.to_json());
@@ -170,6 +171,7 @@ async fn write<T: Manifest>(
     let name = &patch["metadata"]["name"].as_str().unwrap_or_default().to_owned();
     params.field_validation = Some(ValidationDirective::Strict);
     patch["metadata"]["resourceVersion"] = NO_VERSION.into();
+
     if let Some(live) = live {
         for field in ["uid", "resourceVersion"] {
             patch["metadata"][field] = live["metadata"][field].clone();
@@ -180,11 +182,13 @@ async fn write<T: Manifest>(
             patch["metadata"]["resourceVersion"] = version.into();
         }
     }
+
     let mut outcome = api.patch(name, &params, &Patch::Apply(&patch)).await;
     for _ in 0..RETRY_COUNT_MAX {
         if !matches!(&outcome, Err(kube::Error::Api(status)) if status.code == 409) {
             break;
         }
+
         // Read in the same way as `live`, so that the fingerprints cover the same fields.
         let now = desired.read(&api.get(name).await?)?.to_json();
         let version = &now["metadata"]["resourceVersion"];
@@ -193,6 +197,7 @@ async fn write<T: Manifest>(
         {
             break;
         }
+
         patch["metadata"]["resourceVersion"] = version.clone();
         outcome = api.patch(name, &params, &Patch::Apply(&patch)).await;
     }
@@ -301,6 +306,7 @@ mod tests {
             json!([{"manager": FIELD_MANAGER}, {"manager": "kubernetes", "subresource": "status"}]);
         let live = json!({"metadata": {"managedFields": managers}, "spec": {"ports": [{"port": 1, "protocol": "TCP"}]}});
         assert!(is_untouched(&live, &desired));
+
         for (pointer, value) in [
             ("/spec/ports/0/port", json!(2)),
             ("/spec/ports", json!([{"port": 1}, {"port": 2}])),

@@ -139,6 +139,7 @@ impl<E: Env> ClusterCatalog<E> {
                 };
                 has_changed |= before != *factor;
             }
+
             if factors.is_empty() {
                 snapshot.replication_factors.remove(cluster);
             }

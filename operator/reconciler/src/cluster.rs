@@ -121,6 +121,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         upgrading: Mutex::default(),
         states: Mutex::default(),
     };
+
     let env = &context.env;
     let mut triggers = triggers(&context);
     let mut clusters = context.clusters.watch();
@@ -128,6 +129,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
     let mut health_changes = Box::pin(monitor::changes(&worker));
     let mut queue = Queue::default();
     let mut lists = FirstLists::new(&context.options.namespaces);
+
     // The clusters from a namespace's first list that have not been reconciled yet.
     let mut unreconciled = BTreeSet::new();
     let mut running = FuturesUnordered::new();
@@ -137,6 +139,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         {
             running.push(reconcile_and_record(&worker, key));
         }
+
         tokio::select! {
             biased;
             Some((key, next)) = running.next() => {
@@ -170,6 +173,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         if lists.are_settled() {
             queue.end_listing();
         }
+
         let mut unlisted = lists.unlisted();
         unlisted.extend(unreconciled.iter().map(|key| key.namespace.clone()));
         if clusters.borrow().unlisted != unlisted {
@@ -189,6 +193,7 @@ async fn reconcile_and_record<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Nex
     let outcome = worker.context.supervisor.run(env, "KafkaCluster", &key, work).await;
     let took = env.now().saturating_since(started);
     worker.context.metrics.reconciled("KafkaCluster", matches!(outcome, Ok(Ok(_))), took);
+
     let next = match outcome {
         Ok(Ok(next)) => next,
         Ok(Err(error)) => {
@@ -202,10 +207,12 @@ async fn reconcile_and_record<E: Env>(worker: &Worker<E>, key: Key) -> (Key, Nex
                 namespace = key.namespace,
                 "failed to reconcile a cluster: {message}"
             );
+
             let [_, reconciling, stalled] = STATES;
             let health = if health == plan::Health::Stalled { stalled } else { reconciling };
             let blocked = worker.states.lock().remove(&key).map(|state| state.blocked).unwrap_or_default();
             worker.record_state(&key, Some(State { health, blocked }));
+
             // If this fails too, the log has the cause.
             let report = interrupted::report(&worker.context, &key, &interruption);
             drop(env::timeout(env, REPORT_LIMIT, report).await);
@@ -248,6 +255,7 @@ fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static
             Update::Failed => Some(Trigger::Failed(source)),
         }
     });
+
     let kinds = [
         Kind::ServiceAccount,
         Kind::Service,
@@ -256,6 +264,7 @@ fn triggers<E: Env>(context: &Context<E>) -> stream::SelectAll<BoxStream<'static
         Kind::StatefulSet,
         Kind::Pod,
     ];
+
     let labelled = kinds.map(|kind| (kind, CLUSTER)).into_iter().chain([(Kind::Pod, REGISTRY)]);
     let of_objects = labelled.map(|(kind, label)| {
         watch(for_kind(kind), watcher::Config::default().labels(label), |_, update| match update {
@@ -291,10 +300,12 @@ fn budget_triggers<E: Env>(context: &Context<E>) -> BoxStream<'static, Trigger> 
             }
             Update::Event(Event::Init | Event::InitApply(_)) | Update::Failed => return Vec::new(),
         };
+
         let namespace = metadata.namespace.unwrap_or_default();
         if let Some(name) = metadata.labels.and_then(|mut labels| labels.remove(CLUSTER)) {
             return vec![Trigger::Changed(Key { namespace, name })];
         }
+
         let known = catalog.borrow();
         known
             .clusters

@@ -87,6 +87,7 @@ async fn reconcile<E: Env>(context: &Context<E>, item: Item<Connects>) -> Report
     if connect.is_deleting {
         return Report::unchanged(resource, Requeue::Settled);
     }
+
     // In its own namespace, it must not use the Secrets of a cluster.
     if let Some(namespace) =
         [connect.cluster_namespace(), &connect.namespace].into_iter().find(|it| !context.clusters.knows(it))
@@ -95,6 +96,7 @@ async fn reconcile<E: Env>(context: &Context<E>, item: Item<Connects>) -> Report
             context.clusters.is_unlisted(namespace).then(|| Verdict::unlisted("KafkaCluster", namespace));
         return Report { verdict, ..Report::unchanged(resource, Requeue::Blocked) };
     }
+
     let inputs = inputs::read(context, &item).await;
     match workers::update(context, &resource, inputs.as_ref()).await {
         Ok((verdict, live)) => {

@@ -59,6 +59,7 @@ impl Events {
             action: reason.to_owned(),
             secondary: None,
         };
+
         let about = about.object_ref(resource);
         // A reused recorder would count all events with one reason as repeats of the first, whatever their notes.
         let recorder = Recorder::new(self.client.clone(), self.reporter.clone());

@@ -70,11 +70,13 @@ impl<E: Env> Lease<E> {
             options.lease_duration_seconds,
         ]
         .map(Duration::from_secs);
+
         anyhow::ensure!(
             renew_interval < renew_limit && renew_limit < duration,
             "the lease's renew interval ({renew_interval:?}) must be shorter than its renew deadline ({renew_limit:?}), \
              and that shorter than its duration ({duration:?}): correct the --lease-*-seconds options"
         );
+
         let api = Api::namespaced(context.kube.clone(), &context.options.lease_namespace);
         let random_name = || format!("ottla-operator-{:016x}", context.env.random_u64());
         let holder = context.options.name.clone().unwrap_or_else(random_name);
@@ -130,10 +132,12 @@ impl<E: Env> Lease<E> {
             let name = options.lease_name.as_deref().unwrap_or(name::SHARED);
             return Ok((name.to_owned(), self.api.get_opt(name).await?));
         };
+
         let own = name::own(deployment);
         if let Some(found) = self.api.get_opt(&own).await? {
             return Ok((own, Some(found)));
         }
+
         Ok(match self.api.get_opt(name::SHARED).await? {
             Some(shared) if name::is_foreign(&shared, deployment) => (own, None),
             shared => (name::SHARED.to_owned(), shared),
@@ -162,6 +166,7 @@ impl<E: Env> Lease<E> {
                 }
             }
         }
+
         if let Some(seen) = seen {
             if now.saturating_since(seen.since) < seen.duration {
                 return Ok(Attempt::HeldBy(seen.holder.clone()));
@@ -171,14 +176,17 @@ impl<E: Env> Lease<E> {
                 "the leader election lease has expired; trying to acquire it"
             );
         }
+
         let exists = found.is_some();
         let mut lease = self.claimed(found.unwrap_or_default());
         let metadata = &mut lease.metadata;
         metadata.name = Some(name.clone());
         metadata.owner_references = self.deployment().await?.map(|owner| vec![owner]);
+
         let annotations = metadata.annotations.get_or_insert_default();
         annotations
             .extend(self.context.options.deployment.clone().map(|own| (name::DEPLOYMENT.to_owned(), own)));
+
         let write = async {
             if exists {
                 self.api.replace(&name, &params(), &lease).await
@@ -186,6 +194,7 @@ impl<E: Env> Lease<E> {
                 self.api.create(&params(), &lease).await
             }
         };
+
         let tried = self.context.env.now();
         match self.with_timeout(self.renew_limit, write).await {
             Ok(lease) => {
@@ -204,6 +213,7 @@ impl<E: Env> Lease<E> {
             let due = renewed + self.renew_interval;
             let deadline = renewed + self.renew_limit;
             let mut timer = pin!(env.sleep_until(deadline));
+
             // After the process was suspended, the clock is ahead of the timers.
             let expired =
                 poll_fn(
@@ -211,6 +221,7 @@ impl<E: Env> Lease<E> {
                         if env.now() >= deadline { Poll::Ready(()) } else { timer.as_mut().poll(context) }
                     },
                 );
+
             let outcome = tokio::select! {
                 biased;
                 () = expired => Err(anyhow::anyhow!(
@@ -233,6 +244,7 @@ impl<E: Env> Lease<E> {
         let env = &self.context.env;
         let name = self.name();
         env.sleep_until(due).await;
+
         loop {
             let tried = env.now();
             let renewal = self.claimed(self.held.lock().clone().unwrap_or_default());
@@ -266,6 +278,7 @@ impl<E: Env> Lease<E> {
         if name.is_empty() {
             return;
         }
+
         let released = async {
             let found = self.api.get_opt(&name).await?;
             let Some(mut lease) = found.filter(|lease| holder(lease) == Some(&self.holder)) else {

@@ -36,6 +36,7 @@ async fn run(machine: Machine, options: Options) -> anyhow::Result<()> {
     )?;
     let mut no_retry = config.clone();
     no_retry.default_retry = false;
+
     let limit = Duration::from_secs(options.request_timeout_seconds);
     let client = |config| {
         let client = kube::Client::try_from(config).context("failed to create the Kubernetes client");
@@ -45,6 +46,7 @@ async fn run(machine: Machine, options: Options) -> anyhow::Result<()> {
     let context = Context::new(machine, Machine::with_tls, client(config)?, client(no_retry)?, options);
     context.isolate_panics();
     tokio::spawn(http::serve(listener, Arc::clone(&context)));
+
     let signalled = async {
         tokio::select! {
             biased;

@@ -45,6 +45,7 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
     let mut events = watch::all(&context, K::NAME, &K::api_resource(), watcher::Config::default());
     let mut clusters = context.clusters.watch();
     clusters.mark_changed();
+
     let mut batches = FuturesUnordered::new();
     let mut schedule = owners::Schedule::default();
     let mut recordings = FuturesUnordered::new();
@@ -54,14 +55,17 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
             let due = schedule.take(&worker.known, &worker.queue, is_complete, context.env.now());
             recordings.extend(due.into_iter().map(|all| owners::run(&context, all)));
         }
+
         while let Some((key, items)) = worker.take_batch() {
             let cluster = worker.known.clusters.get(&key).cloned();
             let listed = worker.listed(&key);
             batches.push(reconcile(&context, key, cluster, listed, items));
         }
+
         for (state, count) in worker.queue.states() {
             K::count(&context.metrics, state.name(), *count);
         }
+
         tokio::select! {
             biased;
             Some(done) = batches.next() => worker.queue.finish(&done.cluster, done.outcomes, context.env.now()),
@@ -203,6 +207,7 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
                 }
                 _ => false,
             };
+
             let affects_all = match (old, new) {
                 (Some(old), Some(new)) => affects_ready_resources::<E, K>(old, new),
                 (old, new) => old.is_some() != new.is_some(),

@@ -93,9 +93,11 @@ impl Default for Metrics {
             "1 while this operator is the leader, 0 while it is on standby",
             leading.clone(),
         );
+
         let running = Family::default();
         let help = "1 while a controller has listed a resource in a namespace and watches it, otherwise 0";
         registry.register("controller_running", help, running.clone());
+
         let reconciles = Family::<Reconcile, Counter>::default();
         let reconcile_seconds = Family::<Kind, Histogram>::new_with_constructor(|| {
             Histogram::new(exponential_buckets(0.001, 4.0, 8))
@@ -106,30 +108,36 @@ impl Default for Metrics {
             "Duration of a reconciliation, by kind",
             reconcile_seconds.clone(),
         );
+
         let clusters = Family::<State, Gauge>::default();
         registry.register("clusters", "KafkaCluster resources, by state", clusters.clone());
         let blocked = Family::<Condition, Gauge>::default();
         let help = "Blocked KafkaCluster resources, by the condition that is not True";
         registry.register("blocked_clusters", help, blocked.clone());
+
         let topics = Family::<State, Gauge>::default();
         registry.register("topics", "KafkaTopic resources, by state", topics.clone());
         let users = Family::<State, Gauge>::default();
         let user_drifts = Counter::default();
         registry.register("users", "KafkaUser resources, by state", users.clone());
+
         let help = "Corrections of users that were changed directly in Kafka";
         registry.register("user_drifts", help, user_drifts.clone());
         let links = Family::<State, Gauge>::default();
         registry.register("mirror_links", "KafkaMirrorLink resources, by state", links.clone());
+
         let groups = Family::<State, Gauge>::default();
         registry.register("groups", "KafkaGroup resources, by state", groups.clone());
         let schemas = Family::<State, Gauge>::default();
         registry.register("schemas", "KafkaSchema resources, by state", schemas.clone());
+
         let connects = Family::<State, Gauge>::default();
         registry.register("connects", "KafkaConnect resources, by state", connects.clone());
         let blocked_since = Family::default();
         let certificates_expire = Family::default();
         let help = "Unix time since which a condition of a cluster has not been True";
         registry.register("blocked_since_timestamp_seconds", help, blocked_since.clone());
+
         let help = "Unix time at which the node certificates of a cluster expire";
         registry.register("certificate_expiration_timestamp_seconds", help, certificates_expire.clone());
         let cluster_series = ClusterSeries::register(&mut registry);

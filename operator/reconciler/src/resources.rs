@@ -36,10 +36,12 @@ fn slim_metadata<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ObjectMet
         finalizers: Option<Vec<String>>,
         annotations: Option<BTreeMap<String, String>>,
     }
+
     let mut read = Read::deserialize(deserializer)?;
     if let Some(annotations) = &mut read.annotations {
         annotations.retain(|key, _| key.starts_with("ottla.dev/"));
     }
+
     Ok(ObjectMeta {
         namespace: read.namespace,
         name: read.name,

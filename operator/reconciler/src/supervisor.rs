@@ -79,10 +79,12 @@ impl Supervisor {
             if !self.catches_panics.load(Relaxed) {
                 return work.as_mut().poll(context).map(Ok);
             }
+
             IS_CATCHING.set(true);
             // Shared state is only cached, behind locks that are not poisoned; the next reconciliation observes again.
             let polled = catch_unwind(AssertUnwindSafe(|| work.as_mut().poll(context)));
             IS_CATCHING.set(false);
+
             match polled {
                 Ok(poll) => poll.map(Ok),
                 Err(panic) => {
@@ -92,6 +94,7 @@ impl Supervisor {
                 }
             }
         });
+
         let outcome = env::timeout(env, self.limit, caught).await;
         let mut timeouts = self.timeouts.lock();
         let count = timeouts.entry(kind).or_default();
@@ -144,6 +147,7 @@ mod tests {
                 let outcome = supervisor.run(&env, KIND, &key(), Box::pin(pending::<()>())).await;
                 assert_eq!(outcome, Err(Interruption::Timeout(SHORT)));
             }
+
             assert_eq!(
                 supervisor.failure(env.now()).unwrap(),
                 "the last 3 KafkaCluster reconciliations all timed out"
@@ -185,9 +189,11 @@ mod tests {
             });
             return;
         }
+
         let name = "supervisor::tests::a_panic_ends_its_reconciliation_and_any_other_aborts_the_process";
         let mut child = Command::new(std::env::current_exe().unwrap());
         child.args(["--exact", name, "--nocapture"]).env("OTTLA_PANIC_CHILD", "1");
+
         let output = child.current_dir(std::env::temp_dir()).output().unwrap();
         let errors = String::from_utf8_lossy(&output.stderr);
         assert!(errors.contains(SURVIVED), "{errors}");

@@ -192,6 +192,7 @@ mod tests {
             reason: "the broker does not offer it".to_owned(),
         };
         assert_eq!(outcome(unsupported), (Health::Stalled, Reason::ImageTooOld));
+
         let down = ClientError::NotAvailable("no broker".to_owned());
         assert_eq!(outcome(down), (Health::Reconciling, Reason::ClusterNotReady));
     }

@@ -81,6 +81,7 @@ impl<E: Env, K> Watch<E, K> {
                 self.set_healthy();
             }
         }
+
         let result = match retried {
             Some(result) => result?,
             None => self.events.next().await?,
@@ -103,6 +104,7 @@ impl<E: Env, K> Watch<E, K> {
                 self.has_failed = true;
             }
         }
+
         Some(result.map_or(Update::Failed, Update::Event))
     }
 

@@ -36,12 +36,14 @@ pub async fn observe(
         references.push(Reference { name: used.name.clone(), subject: used.subject.clone(), version });
         followed.extend(used.version.is_none().then_some((index, (full_name, version))));
     }
+
     let request = NewSchema {
         kind: spec.kind.name(),
         text: spec.schema.clone(),
         references,
         normalize: spec.normalize,
     };
+
     let config = registry.subject_config(subject).await?;
     let mut live = LiveSubject { alias: config.alias(), level: config.level, registered: None };
     if let Some(index) = first_cycle(registry, planned, subject, followed).await? {
@@ -50,6 +52,7 @@ pub async fn observe(
     if !uses_planned && let Some(stored) = registry.lookup(subject, &request).await? {
         live.registered = Some(registered(registry, subject, stored).await?);
     }
+
     Ok(Ok(Observed { request, live, uses_planned }))
 }
 

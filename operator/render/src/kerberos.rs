@@ -51,6 +51,7 @@ impl Kerberos {
             quoted(keytab),
             quoted(&self.realm)
         );
+
         [
             ("sasl.kerberos.service.name", self.service_name.clone()),
             ("sasl.kerberos.principal.to.local.rules", self.rules.join(",")),

@@ -100,6 +100,7 @@ impl NodeSpec {
             Some(_) => 5,
             None => 1,
         };
+
         let fsync = spec.durability == Some(Durability::Fsync) && pool.roles.contains(&Role::Broker);
         let fsync_version = if fsync { 7 } else { 1 };
         NodeSpec {

@@ -200,11 +200,13 @@ impl Placement {
             })?;
             listeners.insert(name.clone(), at(listener.port, advertised));
         }
+
         for (name, port) in
             [(CONTROLLER_LISTENER, self.controller_port), (REPLICATION_LISTENER, self.replication_port)]
         {
             listeners.insert(name.to_owned(), at(port, Address::new(&host_name, port)));
         }
+
         let controllers = self
             .controllers
             .iter()

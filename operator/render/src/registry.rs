@@ -37,6 +37,7 @@ pub fn registry_properties(spec: &KafkaClusterSpec, facts: &RegistryFacts) -> St
     let mut set = |key: &str, value: &str| text.extend([key, "=", &escaped(value, false), "\n"]);
     let scheme = if spec.registry_has_tls() { "https" } else { "http" };
     set("listeners", &format!("{scheme}://{}", facts.bind));
+
     if spec.registry_has_tls() {
         set("ssl.keystore.type", "PEM");
         set("ssl.keystore.location", &facts.keystore);
@@ -50,6 +51,7 @@ pub fn registry_properties(spec: &KafkaClusterSpec, facts: &RegistryFacts) -> St
             }
         }
     }
+
     set("kafkastore.bootstrap.servers", &facts.bootstrap);
     if let Some(files) = &facts.certificates {
         set("kafkastore.security.protocol", "SSL");
@@ -59,9 +61,11 @@ pub fn registry_properties(spec: &KafkaClusterSpec, facts: &RegistryFacts) -> St
         set("kafkastore.ssl.truststore.location", &files.truststore);
         set("kafkastore.ssl.endpoint.identification.algorithm", "");
     }
+
     if facts.accepts_all_listeners && spec.requires_logins() {
         set("authentication.all.listeners", "true");
     }
+
     if let Some(listener) = spec.registry_login_listener() {
         set("authentication.bootstrap.servers", &facts.login_bootstrap);
         set("authentication.security.protocol", listener.security_protocol());

@@ -47,6 +47,7 @@ impl NodeRemote {
             storage.kms_key = None;
             storage.takeover_generation = None;
         }
+
         let mut identity = spec.service_account.clone().unwrap_or_default().annotations;
         identity.retain(|key, _| {
             storage.has_workload_identity() && IDENTITY_PREFIXES.iter().any(|prefix| key.starts_with(prefix))
@@ -61,6 +62,7 @@ impl NodeRemote {
             BucketCredentialsType::WorkloadIdentity => "workload-identity",
             BucketCredentialsType::Environment => "environment",
         });
+
         let entries = [
             ("ottla.remote.url", Some(storage.url.clone())),
             ("ottla.remote.endpoint", storage.endpoint.clone()),
@@ -106,6 +108,7 @@ pub(crate) fn restore_entries(spec: &NodeSpec) -> Vec<(String, String)> {
         entries
             .extend(restore.if_backup_exists.then(|| ("ottla.restore.if.backup.exists", "true".to_owned())));
     }
+
     entries
         .into_iter()
         .filter(|(_, value)| !value.is_empty())

@@ -197,6 +197,7 @@ impl NodeSecurity {
             let keys = listener.entries(name, paths, self.delegation_tokens).into_iter();
             entries.extend(keys.map(|(key, value)| (format!("listener.name.{name}.{key}"), value)));
         }
+
         if let Some(Authorization { super_users, enforce }) = &self.authorization {
             let principals: Vec<String> = super_users.iter().map(|name| format!("User:{name}")).collect();
             let keys = [
@@ -242,14 +243,17 @@ impl ListenerSecurity {
             set("ssl.keystore.location", &paths.file(name, ListenerFile::Keystore));
             set("ssl.client.auth", if is_mutual { "required" } else { "none" });
         }
+
         if self.requires_tls13 {
             set("ssl.enabled.protocols", "TLSv1.3");
         }
+
         if is_mutual {
             set("ssl.truststore.type", "PEM");
             set("ssl.truststore.location", &paths.file(name, ListenerFile::ClientCas));
             set("ottla.ssl.refused.serials.location", &paths.refused_serials);
         }
+
         if let Some(mechanism) = self.authentication.and_then(ListenerAuthenticationType::sasl_mechanism) {
             // A SCRAM listener takes tokens with its own mechanism.
             if has_tokens && !mechanism.starts_with("SCRAM-") {
@@ -259,9 +263,11 @@ impl ListenerSecurity {
                 set("sasl.enabled.mechanisms", mechanism);
             }
         }
+
         if self.authentication == Some(ListenerAuthenticationType::Plain) {
             set("ottla.sasl.plain.scram.credentials", "true");
         }
+
         if let Some(oauth) = &self.oauth {
             set("sasl.oauthbearer.jwks.endpoint.url", &oauth.jwks_url);
             set("sasl.oauthbearer.expected.issuer", &oauth.issuer);
@@ -269,6 +275,7 @@ impl ListenerSecurity {
                 Some(audience) => set("sasl.oauthbearer.expected.audience", audience),
                 None => set("sasl.oauthbearer.allow.unverified.audience", "true"),
             }
+
             set("sasl.oauthbearer.sub.claim.name", &oauth.user_name_claim);
             if oauth.has_ca {
                 set(
@@ -277,6 +284,7 @@ impl ListenerSecurity {
                 );
             }
         }
+
         if let Some(kerberos) = &self.kerberos {
             entries.extend(kerberos.entries(&paths.file(name, ListenerFile::Keytab)));
         }

@@ -186,6 +186,7 @@ fn recommended(spec: &NodeSpec) -> BTreeMap<&'static str, String> {
         ("controller.quorum.election.backoff.max.ms", 500),
         ("controller.quorum.fetch.timeout.ms", 1_000),
     ];
+
     let multi_broker = multi_broker.into_iter().filter(|_| spec.broker_count > 1);
     let common = [
         ("offsets.topic.replication.factor", replicas),

@@ -74,6 +74,7 @@ impl ErrorResponse {
                 format!("{code} ({}): {}", status.as_u16(), text.replace("&#39;", "'").replace("&apos;", "'"))
             }
         };
+
         let kind = match (
             status.as_u16(),
             code,

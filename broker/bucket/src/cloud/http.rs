@@ -238,12 +238,14 @@ impl HttpService for Http {
             HttpError::new(HttpErrorKind::Unknown, BucketError::new(kind, format!("{origin}: {message}")))
         };
         let (parts, body) = self.exchange(request, is_store).await.map_err(failed)?.into_parts();
+
         if parts.status.is_success() {
             return Ok(Response::from_parts(
                 parts,
                 HttpResponseBody::new(Full::from(body).map_err(|never| match never {})),
             ));
         }
+
         let body = String::from_utf8_lossy(&body);
         let refusal = if is_store {
             ErrorResponse::from_store(&parts, &body)

@@ -105,6 +105,7 @@ fn identity(provider: Provider, variable: Lookup<'_>) -> Result<Values, String> 
             (&["AZURE_CLIENT_ID", "AZURE_TENANT_ID", "AZURE_FEDERATED_TOKEN_FILE"], &["AZURE_AUTHORITY_HOST"])
         }
     };
+
     let values =
         collect(names, "this process has no workload identity: its environment", |name| Ok(variable(name)))?;
     for (_, path) in values.iter().filter(|(name, _)| name.ends_with("_FILE")) {
@@ -138,6 +139,7 @@ fn from_path(names: Names, path: &Path) -> Result<Values, String> {
         let dir = path.join("..data").canonicalize().unwrap_or_else(|_| path.to_owned());
         return collect(names, &place, |name| read(&dir.join(name)));
     }
+
     let content = read(path)?.ok_or_else(|| format!("{place} does not exist"))?;
     collect(names, &place, |name| {
         if name == GOOGLE_KEY {

@@ -47,6 +47,7 @@ impl Store {
         let Settings { provider, bucket, .. } = settings;
         let region = settings.region.as_deref().or(secrets.region.as_deref()).unwrap_or("us-east-1");
         let account = settings.account.as_deref().unwrap_or_default();
+
         // Amazon's certificates cover only one label before its domain.
         let is_bucket_in_host = settings.endpoint.is_none()
             && !bucket.contains(|it: char| it == '.' || it == '_' || it.is_ascii_uppercase());
@@ -65,11 +66,13 @@ impl Store {
             (None, Provider::Google) => "https://storage.googleapis.com".to_owned(),
             (None, Provider::Azure) => format!("https://{account}.blob.core.windows.net"),
         };
+
         let url = Url::parse(&endpoint).map_err(unavailable)?;
         let proxy =
             settings.proxy.clone().map(|address| Proxy { address, login: secrets.proxy_login.clone() });
         let http = Http::new(&url, settings.truststore.clone(), proxy)?;
         let retry = RetryConfig { max_retries: 0, ..RetryConfig::default() };
+
         // The library's own messages may quote a key.
         let invalid = |message: &str| BucketError::new(BucketErrorKind::InvalidCredentials, message);
         let credentials;
@@ -85,6 +88,7 @@ impl Store {
                 for (name, value) in &secrets.values {
                     builder = builder.with_config(name.to_lowercase().parse().map_err(unavailable)?, value);
                 }
+
                 let s3 = builder
                     .with_retry(retry)
                     .with_http_connector(http.clone())
@@ -102,6 +106,7 @@ impl Store {
                 if settings.source != Source::WorkloadIdentity {
                     builder = builder.with_service_account_key(&secrets.values[GOOGLE_KEY]);
                 }
+
                 credentials = Credentials::Google;
                 Arc::new(
                     builder
@@ -125,6 +130,7 @@ impl Store {
                 for (name, value) in &secrets.values {
                     builder = builder.with_config(name.to_lowercase().parse().map_err(unavailable)?, value);
                 }
+
                 let azure = builder
                     .with_retry(retry)
                     .with_http_connector(http.clone())
@@ -149,9 +155,11 @@ impl Store {
         let Credentials::Azure { provider, account } = &self.credentials else {
             return self.objects.delete(path).await.map_err(|error| self.explain(&error));
         };
+
         // The library deletes Azure's blobs only in batches, which hide the cause of a failure in their body.
         let mut url = self.endpoint.clone();
         url.set_path(&format!("{}/{}/{path}", self.endpoint.path().trim_end_matches('/'), settings.bucket));
+
         let mut request =
             hyper::Request::delete(url.as_str()).body(HttpRequestBody::empty()).map_err(unavailable)?;
         let credential = provider.get_credential().await.map_err(|error| self.explain(&error))?;

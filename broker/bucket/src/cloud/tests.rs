@@ -83,11 +83,13 @@ fn credentials_are_read_as_people_save_them() {
         Secrets::load(&settings, &|_| Some("other".into()))
             .map(|it| it.values.into_values().collect::<Vec<_>>())
     };
+
     let script = format!(
         "# AWS_ACCESS_KEY_ID=old\nexport AWS_ACCESS_KEY_ID=id # new\nexport AWS_SECRET_ACCESS_KEY='{SECRET}'"
     );
     let profile =
         format!("\u{FEFF}[default]\r\naws_access_key_id = id\r\naws_secret_access_key = {SECRET} \r\n");
+
     for content in [
         script.into_bytes(),
         profile.encode_utf16().flat_map(u16::to_le_bytes).collect(),
@@ -95,6 +97,7 @@ fn credentials_are_read_as_people_save_them() {
     ] {
         assert_eq!(load(&content).unwrap(), ["id", SECRET]);
     }
+
     for content in [
         "",
         "AWS_ACCESS_KEY_ID=id",

@@ -18,6 +18,7 @@ async fn objects_are_written_read_and_deleted() {
     assert_eq!(put(PutCondition::IfMatch(version)).await.unwrap_err().kind, ConditionFailed);
     assert_eq!(bucket.list("a/", None).await, Ok(Listing::default()));
     assert_eq!(bucket.get("a/b/c").await.unwrap_err().kind, NotFound);
+
     root.close().unwrap();
     assert_eq!(put(PutCondition::Always).await.unwrap_err().kind, NoBucket);
     assert_eq!(bucket.list("a/", None).await.unwrap_err().kind, NoBucket);
@@ -28,6 +29,7 @@ async fn racing_writers_lose_no_update() {
     let root = tempfile::tempdir().unwrap();
     let bucket = Directory::new(root.path().into());
     bucket.put("count", vec![vec![0].into()], PutCondition::Always).await.unwrap();
+
     let add_ten = async || {
         let mut left = 10;
         while left > 0 {

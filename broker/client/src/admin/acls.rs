@@ -131,6 +131,7 @@ impl<E: Env> Client<E> {
                     )
                 })
             };
+
             let response = self.call(Route::Controller, i16::MAX, |_| request.clone(), check).await?;
             deleted.extend(
                 response

@@ -177,6 +177,7 @@ impl<E: Env> Client<E> {
                 }),
             }
         }
+
         let dirs = dirs.into_iter().map(|(path, topics)| AlterReplicaLogDir { path: path.clone(), topics });
         let request = AlterReplicaLogDirsRequest { dirs: dirs.collect() };
         let response = self.call(Route::Broker(broker), i16::MAX, |_| request.clone(), |_| Ok(())).await?;
@@ -204,6 +205,7 @@ fn log_dir(dir: DescribeLogDirsResult) -> LogDir {
             is_future: partition.is_future_key,
         }));
     }
+
     LogDir {
         path: dir.log_dir,
         error,

@@ -211,6 +211,7 @@ impl<E: Env> Client<E> {
                 include_synonyms: true,
                 include_documentation: with_documentation && version >= 3,
             };
+
             let response = self.call_once(route, i16::MAX, build, limit).await?;
             let outcomes = response.results.into_iter().filter_map(|result| {
                 let kind = ConfigResourceType::from_number(result.resource_type)?;
@@ -256,6 +257,7 @@ impl<E: Env> Client<E> {
                     .collect(),
                 validate_only,
             };
+
             let response = self.call_once(route, i16::MAX, build, limit).await?;
             let outcomes = response.responses.into_iter().filter_map(|result| {
                 let kind = ConfigResourceType::from_number(result.resource_type)?;
@@ -300,6 +302,7 @@ impl<E: Env> Client<E> {
                 _ => kinds.iter().map(|kind| *kind as i8).collect(),
             },
         };
+
         let check = |response: &wire::ListConfigResourcesResponse| {
             ClientError::check(|| "config resources".to_owned(), response.error_code, None)
         };
@@ -329,6 +332,7 @@ impl<E: Env> Client<E> {
             for resource in resources {
                 by_node.entry(resource.node()).or_default().push(resource);
             }
+
             let mut outcomes = Vec::new();
             for (node, resources) in by_node {
                 let route = node.map_or(route, Route::Broker);

@@ -62,6 +62,7 @@ impl<E: Env> Client<E> {
             request.owner_principal_type = Some(owner.principal_type().to_owned());
             request.owner_principal_name = Some(owner.name().to_owned());
         }
+
         let token =
             self.call(Route::Controller, i16::MAX, |_| request.clone(), |it| check(it.error_code)).await?;
         let owner = Principal::new(&token.principal_type, &token.principal_name);
@@ -97,6 +98,7 @@ impl<E: Env> Client<E> {
         let mut tokens =
             self.call(Route::Controller, i16::MAX, request, |it| check(it.error_code)).await?.tokens;
         tokens.sort_by_key(|token| token.issue_timestamp);
+
         let tokens = tokens.into_iter().map(|token| {
             let owner = Principal::new(&token.principal_type, &token.principal_name);
             let renewers =

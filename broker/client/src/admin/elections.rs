@@ -38,6 +38,7 @@ impl<E: Env> Client<E> {
                 .map(|(topic, partitions)| TopicPartitions { topic: topic.to_owned(), partitions })
                 .collect()
         });
+
         let request = ElectLeadersRequest {
             election_type: election as i8,
             topic_partitions,

@@ -90,6 +90,7 @@ impl<E: Env> Client<E> {
             upgrade_type: *upgrade_type as i8,
             ..Default::default()
         };
+
         let build = |_| UpdateFeaturesRequest {
             timeout_ms: timeout_ms(self.config().request_timeout),
             feature_updates: levels.iter().map(update).collect(),

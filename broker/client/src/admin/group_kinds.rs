@@ -65,6 +65,7 @@ impl<E: Env> Client<E> {
         let mut group = from_streams_group(group, self.coordinator(id).await?);
         let inputs = group.members.iter().flat_map(|member| member.assignment.iter().flatten());
         let topics = Vec::from_iter(BTreeSet::from_iter(inputs.map(|partition| partition.topic.clone())));
+
         if !topics.is_empty() && self.fetch_topics(&topics).await.is_ok() {
             let topics = &self.metadata().topics;
             for inputs in group.members.iter_mut().filter_map(|member| member.assignment.as_mut()) {
@@ -128,6 +129,7 @@ fn from_streams_group(group: streams::DescribedGroup, coordinator: NodeId) -> De
         let repartitioned = it.repartition_source_topics.into_iter().map(|topic| topic.name);
         sources.insert(it.subtopology_id, Vec::from_iter(repartitioned.chain(it.source_topics)));
     }
+
     let inputs = |assignment: &streams::Assignment| {
         let mut inputs = BTreeSet::new();
         for tasks in &assignment.active_tasks {
@@ -136,6 +138,7 @@ fn from_streams_group(group: streams::DescribedGroup, coordinator: NodeId) -> De
         }
         Some(Vec::from_iter(inputs))
     };
+
     let member = |member: streams::Member| {
         let streams::Assignment { active_tasks, standby_tasks, warmup_tasks } = &member.assignment;
         let standby = [task_names(standby_tasks), task_names(warmup_tasks)].concat();
@@ -155,6 +158,7 @@ fn from_streams_group(group: streams::DescribedGroup, coordinator: NodeId) -> De
             is_upgraded: None,
         }
     };
+
     DescribedGroup {
         members: group.members.into_iter().map(member).collect(),
         id: group.group_id,
@@ -190,9 +194,11 @@ mod tests {
             standby_tasks: tasks(&[0]),
             ..Default::default()
         };
+
         let members = vec![streams::Member { assignment, ..Default::default() }];
         let mut group = streams::DescribedGroup { members, topology: None, ..Default::default() };
         assert_eq!(from_streams_group(group.clone(), NodeId(1)).members[0].assignment, None);
+
         let subtopology = streams::Subtopology {
             subtopology_id: "1".to_owned(),
             source_topics: vec!["a".to_owned()],
@@ -203,6 +209,7 @@ mod tests {
             ..Default::default()
         };
         group.topology = Some(streams::Topology { epoch: 0, subtopologies: Some(vec![subtopology]) });
+
         let member = from_streams_group(group, NodeId(1)).members.remove(0);
         assert_eq!(member.assignment, Some([partitions("a", &[2, 10]), partitions("b", &[2, 10])].concat()));
         let tasks = member.tasks.unwrap();

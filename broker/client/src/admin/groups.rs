@@ -93,6 +93,7 @@ impl<E: Env> Client<E> {
             let response = self.call(Route::Broker(broker), i16::MAX, build, check).await?;
             Ok((broker, response.groups))
         });
+
         let mut groups = Vec::new();
         for response in join_all(responses).await {
             let (coordinator, listed) = response?;
@@ -104,6 +105,7 @@ impl<E: Env> Client<E> {
                 coordinator,
             }));
         }
+
         groups.sort();
         groups.dedup_by(|a, b| a.id == b.id);
         Ok(groups)
@@ -141,6 +143,7 @@ impl<E: Env> Client<E> {
             }
             None => Err(ClientError::NotAvailable(format!("the response is missing group {id}"))),
         };
+
         let response = self.call(Route::Coordinator(id, Lane::Shared), i16::MAX, build, check).await?;
         let coordinator = self.coordinator(id).await?;
         let group = response.groups.into_iter().next();
@@ -157,6 +160,7 @@ impl<E: Env> Client<E> {
             }
             None => Err(ClientError::NotAvailable(format!("the response is missing group {id}"))),
         };
+
         let response = self.call(Route::Coordinator(id, Lane::Shared), i16::MAX, build, check).await?;
         let coordinator = self.coordinator(id).await?;
         let group = response.groups.into_iter().next();

@@ -119,6 +119,7 @@ impl<E: Env> Client<E> {
                     .cloned()
                     .collect(),
             };
+
             let response = self.call_once(Route::Controller, version, build, limit).await?;
             if response.topics.is_empty() && version > 0 {
                 let message = "the broker is too old to truncate mirror topics; upgrade it";
@@ -128,6 +129,7 @@ impl<E: Env> Client<E> {
                     Some(message),
                 )?;
             }
+
             let outcomes = response.topics.into_iter().map(|topic| {
                 let subject = || format!("topic {}", topic.name);
                 let checked = ClientError::check(subject, topic.error_code, topic.error_message.as_deref());
@@ -151,6 +153,7 @@ impl<E: Env> Client<E> {
             let topics = by_topic(&keys, probe)
                 .map(|(name, partitions)| MirrorAppendTopic { name, topic_id: Uuid::ZERO, partitions })
                 .collect();
+
             // The broker gives up first, so that one slow partition does not hide the results of the others.
             let request =
                 MirrorAppendRequest { link: link.to_owned(), timeout_ms: timeout_ms(limit / 2), topics };

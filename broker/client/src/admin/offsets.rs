@@ -113,6 +113,7 @@ impl<E: Env> Client<E> {
                     reason: format!("it supports version {version}, but version {version_min} is needed"),
                 });
             }
+
             let metadata = self.metadata();
             let partition = |key: &TopicPartition| {
                 let leader = metadata.leader(&key.topic, key.partition);
@@ -122,6 +123,7 @@ impl<E: Env> Client<E> {
                     timestamp: requested[key].timestamp(),
                 }
             };
+
             let topics = by_topic(&keys, partition)
                 .map(|(name, partitions)| ListOffsetsTopic { name, partitions })
                 .collect();
@@ -131,6 +133,7 @@ impl<E: Env> Client<E> {
                 topics,
                 timeout_ms: timeout_ms(limit),
             };
+
             let response = connection.request_at(&request, version, limit).await?;
             let mut outcomes = Vec::new();
             for topic in response.topics {
@@ -168,6 +171,7 @@ impl<E: Env> Client<E> {
                 .collect();
             let request = DeleteRecordsRequest { topics, timeout_ms: timeout_ms(limit) };
             let response = connection.request(&request, limit).await?;
+
             let mut outcomes = Vec::new();
             for topic in response.topics {
                 for partition in topic.partitions {
@@ -228,6 +232,7 @@ impl<E: Env> Client<E> {
                     ..Default::default()
                 };
             }
+
             let topic = |(name, partition_indexes)| OffsetFetchRequestTopics {
                 name,
                 partition_indexes,
@@ -237,6 +242,7 @@ impl<E: Env> Client<E> {
             let group = OffsetFetchRequestGroup { group_id: group.to_owned(), topics, ..Default::default() };
             OffsetFetchRequest { groups: vec![group], require_stable, ..Default::default() }
         };
+
         let check = |response: &wire::OffsetFetchResponse| {
             let code = response.groups.first().map_or(response.error_code, |group| group.error_code);
             ClientError::check(|| format!("group {group}"), code, None)?;
@@ -249,6 +255,7 @@ impl<E: Env> Client<E> {
                 None => Ok(()),
             }
         };
+
         let route = Route::Coordinator(group, Lane::Shared);
         // A transaction can stay open for minutes, so the caller decides how long to wait.
         let retried = |response: &wire::OffsetFetchResponse| match check(response) {
@@ -257,6 +264,7 @@ impl<E: Env> Client<E> {
         };
         let response = self.call(route, OFFSETS_VERSION_MAX, build, retried).await?;
         check(&response)?;
+
         let mut commits = BTreeMap::new();
         let mut add = |topic: &str, partition: i32, offset: i64, epoch: i32, metadata: Option<String>| {
             if offset >= 0 {
@@ -269,11 +277,13 @@ impl<E: Env> Client<E> {
                 commits.insert(key, commit);
             }
         };
+
         for topic in response.topics {
             for p in topic.partitions {
                 add(&topic.name, p.partition_index, p.committed_offset, p.committed_leader_epoch, p.metadata);
             }
         }
+
         for topic in response.groups.into_iter().flat_map(|group| group.topics) {
             for p in topic.partitions {
                 add(&topic.name, p.partition_index, p.committed_offset, p.committed_leader_epoch, p.metadata);
@@ -327,6 +337,7 @@ impl<E: Env> Client<E> {
                     .collect(),
                     ..Default::default()
                 };
+
                 let response = self.call_once(route, version_max, build, limit).await?;
                 let mut outcomes = Vec::new();
                 for topic in response.topics {
@@ -361,6 +372,7 @@ impl<E: Env> Client<E> {
             let build = |_| OffsetDeleteRequest { group_id: group.to_owned(), topics: topics.clone() };
             let response = self.call_once(route, i16::MAX, build, limit).await?;
             ClientError::check(|| format!("group {group}"), response.error_code, None)?;
+
             let mut outcomes = Vec::new();
             for topic in response.topics {
                 for partition in topic.partitions {

@@ -43,6 +43,7 @@ impl<E: Env> Client<E> {
         {
             configs.extend(described?);
         }
+
         let lines = |key: &'static str| {
             let from_key = configs.iter().filter(move |config| config.name == key);
             from_key.filter_map(|config| config.value.as_deref()).flat_map(str::lines)

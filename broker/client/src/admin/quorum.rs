@@ -78,12 +78,14 @@ impl<E: Env> Client<E> {
                 }
             }
         };
+
         let response = self.call(Route::Any, i16::MAX, build, check).await?;
         let listener = |listener: Listener| ControllerListener {
             name: listener.name,
             host: listener.host,
             port: listener.port,
         };
+
         let listeners = response
             .nodes
             .into_iter()
@@ -124,6 +126,7 @@ impl<E: Env> Client<E> {
             listeners: listeners.iter().map(listener).collect(),
             ..AddRaftVoterRequest::default()
         };
+
         let check = |response: &wire::AddRaftVoterResponse| {
             let message = response.error_message.as_deref();
             ClientError::check(|| format!("add controller {id}"), response.error_code, message)

@@ -75,6 +75,7 @@ impl<E: Env> Client<E> {
                 })
                 .collect(),
         };
+
         let mut outcomes = Vec::new();
         for entities in changes.keys().cloned().collect::<Vec<_>>().chunks(ENTITIES_PER_REQUEST_MAX) {
             let altered = self.each(

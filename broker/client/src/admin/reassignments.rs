@@ -66,6 +66,7 @@ impl<E: Env> Client<E> {
                     replicas: targets[tp].as_deref().map(node_ids),
                 });
             }
+
             let topics = topics.into_iter();
             let request = AlterPartitionReassignmentsRequest {
                 timeout_ms: timeout_ms(limit),
@@ -74,9 +75,11 @@ impl<E: Env> Client<E> {
                     .map(|(name, partitions)| ReassignableTopic { name: name.to_owned(), partitions })
                     .collect(),
             };
+
             let response = self.call_once(Route::Controller, i16::MAX, |_| request.clone(), limit).await?;
             let subject = || "partition reassignment".to_owned();
             ClientError::check(subject, response.error_code, response.error_message.as_deref())?;
+
             let outcomes = response.responses.into_iter().flat_map(|topic| {
                 topic.partitions.into_iter().map(move |partition| {
                     let tp =

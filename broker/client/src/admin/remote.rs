@@ -155,6 +155,7 @@ impl<E: Env> Client<E> {
                 Ok(page) if !page.has_bucket => return Ok(RemoteStorage::NoBucket),
                 page => page?,
             };
+
             let is_drill = page.restore.as_ref().is_some_and(|restore| restore.is_drill);
             bucket = bucket.or(page.url.map(|url| BucketState {
                 url,
@@ -173,9 +174,11 @@ impl<E: Env> Client<E> {
                     .map(TopicRestoreState::from_described)
                     .collect(),
             }));
+
             let next =
                 page.replicas.last().map(|last| (last.topic.clone(), last.partition.saturating_add(1)));
             replicas.extend(page.replicas.into_iter().map(replica));
+
             match next.filter(|_| page.has_more) {
                 Some(next) => (request.first_topic, request.first_partition) = next,
                 None => {
@@ -187,6 +190,7 @@ impl<E: Env> Client<E> {
                 }
             }
         }
+
         Err(ClientError::LimitReached(format!(
             "broker {broker} has more than {PAGE_COUNT_MAX} pages of tiered replicas"
         )))

@@ -61,6 +61,7 @@ impl<E: Env> Client<E> {
             ClientError::check(|| format!("group {group}"), found.error_code, found.error_message.as_deref())
         };
         let response = self.call(Route::Coordinator(group, Lane::Shared), i16::MAX, build, check).await?;
+
         let mut offsets = ShareOffsets::new();
         for topic in response.groups.into_iter().flat_map(|group| group.topics) {
             for it in topic.partitions {
@@ -86,6 +87,7 @@ impl<E: Env> Client<E> {
         if kind == OffsetKind::Committed {
             return self.commit_offsets(group, offsets).await;
         }
+
         let route = Route::Coordinator(group, Lane::Shared);
         let keys = offsets.keys().cloned().collect();
         self.each("AlterShareGroupOffsets", route, keys, |keys: Vec<TopicPartition>, limit| async move {
@@ -106,6 +108,7 @@ impl<E: Env> Client<E> {
                 response.error_code,
                 response.error_message.as_deref(),
             )?;
+
             let mut outcomes = Vec::new();
             for topic in response.responses {
                 for it in topic.partitions {
@@ -135,6 +138,7 @@ impl<E: Env> Client<E> {
                 response.error_code,
                 response.error_message.as_deref(),
             )?;
+
             let outcomes = response.responses.into_iter().map(|it| {
                 let subject = || format!("topic {}", it.topic_name);
                 let checked = ClientError::check(subject, it.error_code, it.error_message.as_deref());

@@ -119,6 +119,7 @@ impl<E: Env> Client<E> {
                 timeout_ms: timeout_ms(limit),
                 validate_only,
             };
+
             let response = self.call_once(Route::Controller, i16::MAX, build, limit).await?;
             let outcomes = response.topics.into_iter().map(|topic| {
                 let subject = || format!("topic {}", topic.name);
@@ -160,6 +161,7 @@ impl<E: Env> Client<E> {
                     },
                 }
             };
+
             let response = self.call_once(Route::Controller, i16::MAX, build, limit).await?;
             let outcomes = response.responses.into_iter().map(|topic| {
                 let name = topic.name.unwrap_or_default();
@@ -196,6 +198,7 @@ impl<E: Env> Client<E> {
                     }),
                 })
                 .collect();
+
             let build = |_| CreatePartitionsRequest {
                 topics: topics.clone(),
                 timeout_ms: timeout_ms(limit),
@@ -219,6 +222,7 @@ impl<E: Env> Client<E> {
             if connection.version_of::<DescribeTopicPartitionsRequest>(i16::MAX).is_err() {
                 return self.describe_by_metadata(names).await;
             }
+
             let mut found: BTreeMap<String, Result<DescribedTopic, ClientError>> = BTreeMap::new();
             let mut cursor: Option<Cursor> = None;
             loop {
@@ -226,6 +230,7 @@ impl<E: Env> Client<E> {
                 let from = cursor.as_ref().map(|cursor| cursor.topic_name.as_str()).unwrap_or_default();
                 let mut requested: Vec<&String> = names.iter().filter(|name| name.as_str() >= from).collect();
                 requested.sort_unstable();
+
                 let request = DescribeTopicPartitionsRequest {
                     topics: requested.into_iter().map(|name| TopicRequest { name: name.clone() }).collect(),
                     cursor: cursor.take(),
@@ -237,6 +242,7 @@ impl<E: Env> Client<E> {
                     partition_index: next.partition_index,
                 });
                 add_described(&mut found, response);
+
                 let progressed = next.as_ref() != request.cursor.as_ref();
                 match next {
                     Some(next) if progressed => cursor = Some(next),
@@ -303,6 +309,7 @@ fn add_described(
             found.insert(name.clone(), Err(ClientError::broker(format!("topic {name}"), topic.error_code)));
             continue;
         }
+
         let partitions = topic.partitions.into_iter().map(|partition| DescribedPartition {
             index: PartitionIndex(partition.partition_index),
             leader: NodeId(partition.leader_id),
@@ -313,6 +320,7 @@ fn add_described(
             last_known_elr: partition.last_known_elr.map(nodes),
             offline: nodes(partition.offline_replicas),
         });
+
         match found.get_mut(&name) {
             Some(Ok(described)) => described.partitions.extend(partitions),
             _ => {

@@ -112,6 +112,7 @@ impl<E: Env> Client<E> {
                 .map_or(-1, |age| i64::try_from(age.as_millis()).unwrap_or(i64::MAX)),
             transactional_id_pattern: None,
         };
+
         let brokers: Vec<NodeId> = self.refresh().await?.brokers.keys().copied().collect();
         let responses = brokers.into_iter().map(|broker| async move {
             let check = |response: &wire::ListTransactionsResponse| {
@@ -119,6 +120,7 @@ impl<E: Env> Client<E> {
             };
             (broker, self.call(Route::Broker(broker), i16::MAX, |_| request.clone(), check).await)
         });
+
         let mut transactions = Vec::new();
         for (coordinator, response) in join_all(responses).await {
             transactions.extend(response?.transaction_states.into_iter().map(|listed| ListedTransaction {
@@ -128,6 +130,7 @@ impl<E: Env> Client<E> {
                 coordinator,
             }));
         }
+
         transactions.sort();
         transactions.dedup_by(|a, b| a.id == b.id);
         Ok(transactions)
@@ -143,11 +146,13 @@ impl<E: Env> Client<E> {
         };
         let response = self.call(Route::TransactionCoordinator(id), i16::MAX, build, check).await?;
         let described = response.transaction_states.into_iter().next().ok_or_else(missing)?;
+
         let mut partitions = Vec::new();
         for topic in &described.topics {
             let partition = |index: &i32| TopicPartition::new(&topic.topic, PartitionIndex(*index));
             partitions.extend(topic.partitions.iter().map(partition));
         }
+
         partitions.sort();
         Ok(DescribedTransaction {
             id: described.transactional_id,
@@ -172,6 +177,7 @@ impl<E: Env> Client<E> {
                 partition_indexes: for_topic.iter().map(|key| key.partition.0).collect(),
             });
             let request = DescribeProducersRequest { topics: topics.collect() };
+
             let mut outcomes = Vec::new();
             for topic in connection.request(&request, limit).await?.topics {
                 for found in topic.partitions {
@@ -199,6 +205,7 @@ impl<E: Env> Client<E> {
         if open.is_empty() {
             return Ok(Vec::new());
         }
+
         self.check_transaction_coordinators().await?;
         let producer_ids: BTreeSet<ProducerId> = open.iter().map(|(_, producer)| producer.id).collect();
         let filter =
@@ -211,6 +218,7 @@ impl<E: Env> Client<E> {
                 Err(error) => return Err(error),
             }
         }
+
         let mut suspects = BTreeSet::new();
         for (partition, producer) in open {
             if !known.get(&producer.id).is_some_and(|transaction| transaction.partitions.contains(&partition))
@@ -218,10 +226,12 @@ impl<E: Env> Client<E> {
                 suspects.insert((partition, producer.id, producer.transaction_start));
             }
         }
+
         // A transaction that ended between the requests is not hanging.
         let mut partitions: Vec<TopicPartition> =
             suspects.iter().map(|(partition, ..)| partition.clone()).collect();
         partitions.dedup();
+
         let mut hanging = Vec::new();
         for (partition, producer) in self.open_in(&partitions).await? {
             if suspects.contains(&(partition.clone(), producer.id, producer.transaction_start)) {
@@ -275,6 +285,7 @@ impl<E: Env> Client<E> {
             coordinator_epoch: producer.coordinator_epoch.0.max(0),
             transaction_version: 0,
         };
+
         let request = &WriteTxnMarkersRequest { markers: vec![marker] };
         let send = |connection: crate::Connection<E>, _: Vec<TopicPartition>, limit| async move {
             let response = connection.request(request, limit).await?;

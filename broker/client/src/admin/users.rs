@@ -45,6 +45,7 @@ impl<E: Env> Client<E> {
                 response.error_message.as_deref(),
             )
         };
+
         let response = self
             .call(Route::Any, i16::MAX, |_| DescribeUserScramCredentialsRequest { users: None }, check)
             .await?;

@@ -188,6 +188,7 @@ impl<E: Env> BatchFetcher<E> {
                 }
                 Step::Fetched(id, response) => self.on_fetched(id, response, &mut results),
             }
+
             if !results.is_empty() {
                 return results;
             }
@@ -212,10 +213,12 @@ impl<E: Env> BatchFetcher<E> {
         // A leader with an epoch below one that was already read is out of date.
         assigned.leader = routing::leader(&self.client, partition, assigned.topic_id)
             .filter(|(_, epoch)| *epoch == LeaderEpoch::NONE || *epoch >= assigned.position.epoch);
+
         let Some((id, epoch)) = assigned.leader else {
             self.leaderless.insert(partition.clone());
             return;
         };
+
         let leader = self.leaders.entry(id).or_default();
         // After an error, the first response interrupts the partition anyway.
         if assigned.position.epoch != LeaderEpoch::NONE
@@ -286,6 +289,7 @@ impl<E: Env> BatchFetcher<E> {
                     leader.backlog_bytes = share_bytes.min(free_bytes);
                     free_bytes -= leader.backlog_bytes;
                 }
+
                 let allowed_bytes = self.response_bytes_max.max(leader.backlog_bytes);
                 leader.sent_at = self.client.env().now();
                 let request = FetchRequest {
@@ -295,6 +299,7 @@ impl<E: Env> BatchFetcher<E> {
                     isolation_level: IsolationLevel::ReadCommitted as i8,
                     ..leader.session.request()
                 };
+
                 let version_max =
                     if self.names.contains_key(&Uuid::ZERO) { NAMED_FETCH_VERSION } else { i16::MAX };
                 let client = self.client.clone();
@@ -345,6 +350,7 @@ impl<E: Env> BatchFetcher<E> {
             let key = |index| TopicPartition::new(topic.topic.clone(), PartitionIndex(index));
             ends.extend(topic.partitions.iter().map(|end| (key(end.partition), end)));
         }
+
         for (partition, (position, epoch)) in requested {
             let is_current = |now: &Assigned| now.position == position && now.leader == Some((id, epoch));
             if !self.partitions.get(&partition).is_some_and(is_current) {
@@ -429,6 +435,7 @@ impl<E: Env> BatchFetcher<E> {
         if let Err(error) = ClientError::check(|| format!("partition {partition}"), data.error_code, None) {
             return self.on_error(partition, error, results);
         }
+
         let Some(assigned) = self.partitions.get_mut(&partition) else { return };
         if assigned.failing.is_some() {
             // Within the session, the broker would not report the offsets of this response again.
@@ -439,6 +446,7 @@ impl<E: Env> BatchFetcher<E> {
                 .for_each(|leader| leader.session.reset());
             return self.fail(partition, FetchFailure::Interrupted, results);
         }
+
         let start = assigned.position.offset;
         match read(&partition, &mut assigned.position, data) {
             Ok(fetched) => {
@@ -478,6 +486,7 @@ pub(super) fn read(
             _ => break,
         }
     }
+
     let aborted = data.aborted_transactions.iter().flatten();
     Ok(FetchedPartition {
         partition: partition.clone(),
@@ -520,6 +529,7 @@ async fn check<E: Env>(client: Client<E>, id: NodeId, requested: Checked) -> Ste
         };
         partitions.push((partition, Uuid::ZERO, item));
     }
+
     let topics = by_topic(partitions).into_iter();
     let topics = topics.map(|(topic, _, partitions)| OffsetForLeaderTopic { topic, partitions }).collect();
     let request = OffsetForLeaderEpochRequest { replica_id: -1, topics };

@@ -268,6 +268,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     let leader = self.leaders.entry(id).or_default();
                     leader.is_connecting = false;
                     leader.connection = connected.clone().ok();
+
                     if let Err(error) = connected {
                         leader.ready.clear();
                         for partition in std::mem::take(&mut leader.is_ready) {
@@ -301,6 +302,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     }
                 }
             }
+
             if !events.is_empty() {
                 return events;
             }
@@ -315,6 +317,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
             self.leaderless.insert(partition.clone());
             return;
         };
+
         let leader = self.leaders.entry(id).or_default();
         if !leader.is_ready.contains(partition) {
             leader.is_ready.insert(partition.clone());
@@ -346,6 +349,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
             self.remove(&partition);
             return events.push((partition, Err(error)));
         }
+
         self.retried.insert(partition.clone(), error);
         queue.writes.iter_mut().for_each(|write| write.result = None);
         queue.sent = 0;
@@ -368,6 +372,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         queue.has_error |= result.is_err();
         write.result = Some(result);
         queue.in_flight -= 1;
+
         while let Some(Write { tag, result: Some(Ok(offset)), .. }) =
             queue.writes.pop_front_if(|write| matches!(write.result, Some(Ok(_))))
         {
@@ -377,6 +382,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
             queue.failing_since = None;
             events.push((partition.clone(), Ok(Acknowledged { tag, offset })));
         }
+
         match queue.writes.front().and_then(|write| write.result.clone()) {
             Some(Err(error)) if queue.in_flight == 0 => self.retry(partition, error, events),
             _ => self.wake(&partition),
@@ -387,6 +393,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         if !self.leaderless.is_empty() && !std::mem::replace(&mut self.is_refreshing, true) {
             self.steps.push(routing::refresh(&self.client, &self.leaderless, Step::Refreshed));
         }
+
         let now = self.client.env().now();
         let in_flight_max = if self.link.is_some() { APPENDS_IN_FLIGHT_MAX } else { IN_FLIGHT_MAX };
         let in_flight_max = in_flight_max.min(self.client.config().connection.in_flight_max.max(1));
@@ -405,6 +412,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     }
                     break;
                 };
+
                 let request_bytes = REQUEST_BYTES.min(leader.window.size_bytes() / 2);
                 let mut parts = BTreeMap::new();
                 let mut size_bytes = 0;
@@ -412,12 +420,14 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     let Some(partition) = leader.ready.pop_front_if(|_| size_bytes < request_bytes) else {
                         break;
                     };
+
                     let queue = self.queues.get_mut(&partition).filter(|queue| queue.leader == Some(id));
                     let Some((part, has_more)) = queue.and_then(|queue| queue.take(now, in_flight_max))
                     else {
                         leader.is_ready.remove(&partition);
                         continue;
                     };
+
                     size_bytes += part.bytes.len();
                     if has_more {
                         leader.ready.push_back(partition.clone());
@@ -426,6 +436,7 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
                     }
                     parts.insert(partition, part);
                 }
+
                 if !parts.is_empty() {
                     leader.in_flight += 1;
                     leader.in_flight_bytes += size_bytes;
@@ -558,6 +569,7 @@ fn send_append<E: Env>(connection: Connection<E>, link: &str, parts: &Parts, lim
         log_start_offset: part.offsets.1.0,
         records: (!part.bytes.is_empty()).then(|| part.bytes.clone().into()),
     };
+
     let topics = by_topic(
         parts
             .iter()
@@ -565,6 +577,7 @@ fn send_append<E: Env>(connection: Connection<E>, link: &str, parts: &Parts, lim
             .collect(),
     )
     .into_iter();
+
     let topics =
         topics.map(|(name, topic_id, partitions)| MirrorAppendTopic { name, topic_id, partitions }).collect();
     let request =

@@ -68,6 +68,7 @@ impl Session {
         if self.id != 0 && changed.iter().any(is_replaced) {
             self.reset();
         }
+
         let mut request =
             FetchRequest { session_id: self.id, session_epoch: self.epoch, ..Default::default() };
         let mut fetched = Vec::new();
@@ -92,6 +93,7 @@ impl Session {
                 }
             }
         }
+
         request.topics = by_topic(fetched)
             .into_iter()
             .map(|(topic, topic_id, partitions)| FetchTopic { topic, topic_id, partitions })

@@ -118,6 +118,7 @@ impl<E: Env> Client<E> {
                     partition_max_bytes,
                     ..Default::default()
                 };
+
                 let topics =
                     by_topic(keys.iter().map(|key| (key, Uuid::ZERO, item(key))).collect()).into_iter();
                 let request = FetchRequest {
@@ -128,6 +129,7 @@ impl<E: Env> Client<E> {
                         .collect(),
                     ..Default::default()
                 };
+
                 let version = connection.version_of::<FetchRequest>(NAMED_FETCH_VERSION)?;
                 let mut outcomes = Vec::new();
                 for topic in connection.request_at(&request, version, limit).await?.responses {
@@ -148,6 +150,7 @@ impl<E: Env> Client<E> {
                         outcomes.push((key, fetched));
                     }
                 }
+
                 self.retry_pending_downloads(isolation, &mut outcomes).await;
                 Ok(outcomes)
             },
@@ -175,6 +178,7 @@ impl<E: Env> Client<E> {
                 starts.insert(key.clone(), OffsetSpec::EarliestLocal);
             }
         }
+
         let mut starts = BTreeMap::from_iter(Box::pin(self.list_offsets(&starts, isolation)).await);
         for (key, outcome) in outcomes {
             *outcome = match (starts.remove(key), &*outcome) {

@@ -82,6 +82,7 @@ impl<E: Env> Client<E> {
             transaction_timeout_ms: i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX),
             ..Default::default()
         };
+
         let accept = |response: &InitProducerIdResponse| check(transactional_id, response.error_code);
         let route = Route::TransactionCoordinator(transactional_id);
         let response = self.call(route, i16::MAX, build, accept).await?;
@@ -112,6 +113,7 @@ impl<E: Env> Client<E> {
                 ..Default::default()
             }
         };
+
         let mut waits = MARKER_WAITS_MS.into_iter();
         loop {
             let wait = waits.next();
@@ -121,6 +123,7 @@ impl<E: Env> Client<E> {
                 let code = codes.find(|code| !concerns_partition(*code) && !is_early(*code));
                 code.map_or(Ok(()), |code| check(id, code.code()))
             };
+
             let route = Route::TransactionCoordinator(id);
             let response = self.call(route, ADD_PARTITIONS_VERSION, &build, accept).await?;
             let refused: Vec<(TopicPartition, ErrorCode)> = refusals(&response).collect();
@@ -131,6 +134,7 @@ impl<E: Env> Client<E> {
                 };
                 return Ok(refused.into_iter().map(error).collect());
             }
+
             self.env().sleep(Duration::from_millis(wait.unwrap_or_default())).await;
         }
     }

@@ -65,6 +65,7 @@ mod tests {
         let round_trip = Duration::from_millis(100);
         let mut window = TransferWindow::default();
         window.on_transferred(0, round_trip);
+
         for rate in [300e3, 50e6, 40e3, 2e6] {
             for _ in 0..6 {
                 let size_bytes = window.size_bytes();

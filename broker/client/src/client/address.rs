@@ -25,6 +25,7 @@ fn parse(address: &str) -> Result<(String, u16), ClientError> {
     if matches!(listener.as_str(), "HTTP" | "HTTPS") {
         return Err(invalid("is an HTTP URL; use the host:port of a broker's Kafka listener"));
     }
+
     let endpoint = endpoint.strip_suffix('/').unwrap_or(endpoint);
     let (host, port) = match endpoint.rsplit_once(':') {
         Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
@@ -32,6 +33,7 @@ fn parse(address: &str) -> Result<(String, u16), ClientError> {
         }
         _ => (endpoint, DEFAULT_PORT),
     };
+
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let is_name = |text: &str| text.chars().all(|c| c.is_alphanumeric() || "-._%:".contains(c));
     if host.is_empty() || !is_name(host) || !is_name(&listener) {

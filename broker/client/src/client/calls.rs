@@ -151,6 +151,7 @@ impl<E: Env> Client<E> {
                 ..Default::default()
             },
         };
+
         let response = connection.request_at(&request, version, self.config().request_timeout).await?;
         let (code, message, node) = match response.coordinators.into_iter().next() {
             Some(found) => (found.error_code, found.error_message, found.node_id),
@@ -200,6 +201,7 @@ impl<E: Env> Client<E> {
                             }
                         }
                     }
+
                     pending.retain(|key| !completed.contains_key(key));
                     for key in &pending {
                         let missing =
@@ -209,6 +211,7 @@ impl<E: Env> Client<E> {
                 }
                 Some(Err(error)) => failed.extend(pending.iter().map(|key| (key.clone(), error.clone()))),
             }
+
             let Some(error) = failed.values().next().cloned() else { break };
             let refresh = failed.values().any(|error| error.retry_class() == RetryClass::AfterRefresh);
             if let Err(last) = attempts.back_off(self.env(), error).await {
@@ -230,10 +233,12 @@ impl<E: Env> Client<E> {
                 }));
                 break;
             }
+
             if refresh {
                 attempts.bounded(self.env(), pin!(self.refresh_route(route))).await;
             }
         }
+
         keys.into_iter().filter_map(|key| completed.remove(&key).map(|outcome| (key, outcome))).collect()
     }
 
@@ -276,11 +281,13 @@ impl<E: Env> Client<E> {
         let mut topics: Vec<&str> = keys.iter().map(|key| key.topic.as_str()).collect();
         topics.sort_unstable();
         topics.dedup();
+
         let cached = self.metadata();
         topics.retain(|topic| !(use_cache && cached.topics.contains_key(*topic)));
         if !topics.is_empty() {
             self.fetch_metadata(&Topics::Named(&topics)).await?;
         }
+
         let metadata = self.metadata();
         let mut by_leader: BTreeMap<NodeId, Vec<TopicPartition>> = BTreeMap::new();
         let mut outcomes = Vec::new();

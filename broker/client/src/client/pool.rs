@@ -92,20 +92,24 @@ impl<E: Env> Pool<E> {
             Arc::new(tokio::sync::Mutex::new(Slot { address, connection: None, failure: None }))
         };
         let slot = Arc::clone(self.slots.lock().entry(target).or_insert_with(new));
+
         let mut slot = slot.lock().await;
         if slot.address != (host.to_owned(), port) {
             *slot = Slot { address: (host.to_owned(), port), connection: None, failure: None };
         }
+
         if let Some(connection) = &slot.connection
             && !connection.is_closed()
         {
             return Ok(connection.clone());
         }
+
         if let Some((time, error)) = &slot.failure
             && self.env.now().saturating_since(*time) < RECONNECT_BACKOFF
         {
             return Err(error.clone());
         }
+
         let mut connected = Connection::connect(&self.env, host, port, &self.config).await;
         let may_lack_login = self.config.sasl.is_none()
             && slot.connection.as_ref().is_some_and(Connection::was_closed_at_first_request);
@@ -113,6 +117,7 @@ impl<E: Env> Pool<E> {
             connected =
                 connection.require_no_login(self.config.connect_timeout).await.map(|()| connection.clone());
         }
+
         self.opened.fetch_add(connected.is_ok().into(), Ordering::Relaxed);
         slot.connection = connected.as_ref().ok().cloned();
         slot.failure = connected.as_ref().err().map(|error| (self.env.now(), error.clone()));

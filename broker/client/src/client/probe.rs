@@ -24,6 +24,7 @@ impl<E: Env> Client<E> {
                 Box::pin(async { self.broker(id, Lane::Heartbeat).await?.request(&request, limit).await });
             matches!(env::timeout(self.env(), limit, call).await, Some(Ok(_))).then_some(id)
         };
+
         let all: BTreeSet<NodeId> = self.metadata().brokers.keys().copied().collect();
         let responding: BTreeSet<NodeId> =
             join_all(all.iter().copied().map(probe)).await.into_iter().flatten().collect();

@@ -172,6 +172,7 @@ async fn renew<E: Env>(
         if env::timeout(&env, wait, ended.wait_for(|ended| *ended)).await.is_some() {
             return;
         }
+
         let Some(handle) = handle.upgrade() else { return };
         // No other request may come between the tokens.
         let _all_slots = handle.shared.slots.acquire_many(config.in_flight_max.max(1) as u32).await;
@@ -200,6 +201,7 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
         HANDSHAKE_VERSION,
     )
     .await?;
+
     match ErrorCode::from_code(handshake.error_code) {
         ErrorCode::None => {}
         ErrorCode::UnsupportedSaslMechanism => {
@@ -210,6 +212,7 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
         }
         _ => return Err(no_sasl()),
     }
+
     loop {
         let response =
             request_without_slot(handle, &SaslAuthenticateRequest { auth_bytes: token.into() }, version)
@@ -218,6 +221,7 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
             let mut message = response
                 .error_message
                 .unwrap_or_else(|| ErrorCode::from_code(response.error_code).to_string());
+
             // Apache Kafka's message for every cause.
             if let Sasl::Gssapi(tickets) = sasl
                 && message.contains("invalid credentials")
@@ -225,6 +229,7 @@ async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Durati
             {
                 message = format!("{message}; {}", ticket.advice());
             }
+
             let is_retriable = matches!(sasl, Sasl::Gssapi(tickets) if tickets.discard(host_of(address)));
             return Err(failure(
                 address,
@@ -260,10 +265,12 @@ impl<E: Env> Connection<E> {
         if self.versions().range(ApiKey::SaslHandshake).is_none() {
             return Ok(());
         }
+
         let response = self.request_at(&SaslHandshakeRequest::default(), HANDSHAKE_VERSION, limit).await?;
         if ErrorCode::from_code(response.error_code) != ErrorCode::UnsupportedSaslMechanism {
             return Ok(());
         }
+
         let reason = format!(
             "the listener requires a SASL login, and this client has none; set security.protocol to SASL_SSL or SASL_PLAINTEXT, \
              sasl.mechanism to {}, and sasl.jaas.config",

@@ -90,6 +90,7 @@ mod tests {
         let timeout = Timeout { api: "Produce", since: Instant::default(), limit: Duration::from_secs(8) };
         let mut silence = Silence::default();
         silence.schedule(timeout, timeout.since);
+
         loop {
             let now = silence.next_check().unwrap();
             let second = now.since_origin().as_secs();

@@ -136,11 +136,13 @@ fn requests_are_pipelined_and_matched_with_their_responses() {
         let second = node.request().await.unwrap();
         let third = node.request().await.unwrap();
         assert_eq!(first.client_id.as_deref(), Some("test"));
+
         for (head, code) in [(first, 1), (second, 2)] {
             assert_eq!((head.api_key, head.api_version), (ApiKey::Heartbeat, 3));
             let response = HeartbeatResponse { error_code: code, ..Default::default() };
             node.respond::<HeartbeatRequest>(&head, &response).await;
         }
+
         assert_eq!((third.api_key, third.api_version), (ApiKey::DescribeCluster, 1));
         let response = DescribeClusterResponse { cluster_id: "c".to_owned(), ..Default::default() };
         node.respond::<DescribeClusterRequest>(&third, &response).await;

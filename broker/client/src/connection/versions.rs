@@ -43,6 +43,7 @@ impl ApiVersions {
         let Some(theirs) = self.range(R::API_KEY) else {
             return Err("the node does not list this API".to_owned());
         };
+
         let version = (*ours.end()).min(*theirs.end()).min(limit);
         if version < *ours.start() || version < *theirs.start() {
             return Err(format!(

@@ -46,6 +46,7 @@ impl FetchedPartition {
             } else if !aborted.iter().any(is_own) {
                 continue;
             }
+
             *count += header
                 .next_offset()
                 .min(end)
@@ -118,12 +119,14 @@ impl FetchedRecords {
             while let Some((producer, _)) = self.aborted.pop_if(|(_, first)| *first <= header.last_offset()) {
                 self.aborting.insert(producer);
             }
+
             if header.attributes.is_control() {
                 if is_abort_marker {
                     self.aborting.remove(&header.producer_id);
                 }
                 continue;
             }
+
             let is_aborted =
                 header.attributes.is_transactional() && self.aborting.contains(&header.producer_id);
             if is_aborted || header.last_offset() < self.first_offset {
@@ -238,6 +241,7 @@ mod tests {
             batch(7, Some(7), &["again"]),
         ];
         assert_eq!(values(&fetched(0, &batches, &[(7, 2)])), ["committed", "other", "plain", "again"]);
+
         let overhead = |end| fetched(0, &batches, &[(7, 2)]).transaction_overhead(Offset(end));
         assert_eq!([1, 2, 5, 8].map(overhead), [0, 1, 2, 4].map(Some));
         assert_eq!(fetched(4, &batches[4..5], &[]).transaction_overhead(Offset(5)), None);

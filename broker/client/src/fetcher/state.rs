@@ -59,6 +59,7 @@ mod tests {
         };
         assert_eq!(state.retry(error(), (at(100), at(110)), limit), None);
         assert_eq!(state.retry(error(), (at(129), at(129)), limit), None);
+
         let reported = state.retry(error(), (at(130), at(130)), limit).unwrap();
         assert_eq!(reported.to_string(), "Fetch did not succeed within 30s; last error: no leader");
         assert_eq!(state.retry(error(), (at(999), at(999)), None), None);

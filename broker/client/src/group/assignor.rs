@@ -53,6 +53,7 @@ impl Assignor {
                 partitions.push(TopicPartition::new(topic, PartitionIndex(partition)));
             }
         };
+
         match self {
             Assignor::Range => {
                 for (topic, count) in partition_counts {
@@ -60,6 +61,7 @@ impl Assignor {
                     if subscribers.is_empty() {
                         continue;
                     }
+
                     let each = *count / subscribers.len() as i32;
                     let more = *count % subscribers.len() as i32;
                     let mut next = 0;
@@ -120,6 +122,7 @@ mod tests {
                 (member.as_str(), partitions.iter().map(ToString::to_string).collect::<Vec<_>>())
             })
             .collect();
+
         let expected: Vec<_> = expected
             .iter()
             .map(|(member, partitions)| {
@@ -139,6 +142,7 @@ mod tests {
             &counts,
             &[("a", &["t-0", "t-1", "u-0", "u-1"]), ("b", &["t-2", "u-2"])],
         );
+
         let uneven = [member("a", &["t"]), member("b", &["u"]), member("c", &["missing"])];
         check(
             Assignor::Range,
@@ -158,6 +162,7 @@ mod tests {
             &counts,
             &[("a", &["t-0", "t-2", "u-1"]), ("b", &["t-1", "u-0", "u-2"])],
         );
+
         // The example in the documentation of Java's assignor.
         let three = [member("c0", &["t0"]), member("c1", &["t0", "t1"]), member("c2", &["t0", "t1", "t2"])];
         let counts = [("t0", 1), ("t1", 2), ("t2", 3)];
@@ -197,10 +202,12 @@ mod tests {
                 let assigned = assignor.assign(members.clone(), &counts);
                 let mut all: Vec<_> = assigned.values().flatten().collect();
                 all.sort();
+
                 let subscribed = |topic: &String| members.iter().any(|m| m.topics.contains(topic));
                 let expected: i32 =
                     counts.iter().filter(|(topic, _)| subscribed(topic)).map(|(_, count)| *count).sum();
                 assert_eq!(all.len() as i32, expected);
+
                 all.dedup();
                 assert_eq!(all.len() as i32, expected, "a partition is assigned twice");
                 for member in &members {

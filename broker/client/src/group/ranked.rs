@@ -57,6 +57,7 @@ impl<E: Env> RankedMember<E> {
         let checked = response.and_then(|response| {
             ClientError::check(|| format!("group {}", self.group), code(&response), None).map(|()| response)
         });
+
         match &checked {
             Err(error) if error.code() == Some(ErrorCode::UnknownMemberId) => self.id.lock().clear(),
             Err(error) if error.retry_class() != RetryClass::Never => {
@@ -80,6 +81,7 @@ impl<E: Env> RankedMember<E> {
                 protocols: vec![JoinGroupRequestProtocol { name: "rank".to_owned(), metadata: Bytes::new() }],
                 ..Default::default()
             };
+
             let id_required = ErrorCode::MemberIdRequired.code();
             let code = |joined: &wire::JoinGroupResponse| {
                 if joined.error_code == id_required { 0 } else { joined.error_code }
@@ -90,6 +92,7 @@ impl<E: Env> RankedMember<E> {
                 break joined;
             }
         };
+
         let mut members: Vec<&String> = joined.members.iter().map(|member| &member.member_id).collect();
         members.sort();
         let mut assignments = Vec::new();
@@ -97,6 +100,7 @@ impl<E: Env> RankedMember<E> {
             let assignment = [index as u32, members.len() as u32].map(u32::to_be_bytes).concat().into();
             assignments.push(SyncGroupRequestAssignment { member_id: (*id).clone(), assignment });
         }
+
         let build = |_| SyncGroupRequest {
             group_id: self.group.clone(),
             generation_id: joined.generation_id,
@@ -106,6 +110,7 @@ impl<E: Env> RankedMember<E> {
             assignments: assignments.clone(),
             ..Default::default()
         };
+
         let mut assignment = self.call(Lane::Group, build, |synced| synced.error_code).await?.assignment;
         match (assignment.try_get_u32(), assignment.try_get_u32()) {
             (Ok(index), Ok(count)) if index < count => {
@@ -136,6 +141,7 @@ impl<E: Env> RankedMember<E> {
         if member_id.is_empty() {
             return Ok(());
         }
+
         let build = |version| {
             let group_id = group_id.clone();
             let member_id = member_id.clone();

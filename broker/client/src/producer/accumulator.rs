@@ -161,6 +161,7 @@ impl Accumulator {
         if !self.queues.contains_key(partition) {
             self.queues.insert(partition.clone(), Queue::default());
         }
+
         let queue = self.queues.get_mut(partition).expect("the queue was inserted above");
         let mut wake = false;
         if let Some(batch) =
@@ -169,6 +170,7 @@ impl Accumulator {
             queue.waiting.push_back(batch);
             wake = true;
         }
+
         let batch = queue.collecting.get_or_insert_with(|| {
             wake = true;
             self.next_id += ID_STEP;
@@ -177,6 +179,7 @@ impl Accumulator {
         if let Payload::Collecting(builder) = &mut batch.payload {
             builder.push(timestamp, record.key.as_deref(), record.value.as_deref(), &record.headers);
         }
+
         let index = batch.record_count as u32;
         batch.record_count += 1;
         batch.reserved_bytes += reserved_bytes;
@@ -235,6 +238,7 @@ impl Accumulator {
             }
             (None, None) => false,
         };
+
         // The epoch changes at a gap, so no batch may be in flight across it.
         let next_id = queue.waiting.front().or(queue.collecting.as_ref()).map_or(0, |batch| batch.id);
         let gap_is_clear = match queue.gap {
@@ -257,17 +261,20 @@ impl Accumulator {
             if queue.waiting.is_empty() {
                 queue.waiting.extend(queue.collecting.take());
             }
+
             let Some(next) = queue.waiting.front() else { continue };
             if !outgoing.is_empty() && size_bytes + next.payload.size_bytes() > self.config.request_bytes_max
             {
                 break;
             }
+
             if self.config.idempotent && queue.identity.is_none() {
                 queue.identity = self.identity;
                 if queue.identity.is_none() {
                     continue;
                 }
             }
+
             let Some(mut batch) = queue.waiting.pop_front() else { continue };
             let bytes = batch.build(self.config.compression, queue.identity.as_mut());
             size_bytes += bytes.len();
@@ -315,6 +322,7 @@ impl Accumulator {
                 _ => Action::Failed(ClientError::Broker(error)),
             },
         };
+
         match action {
             Action::Acked(acked) => {
                 queue.is_acknowledged = self.config.idempotent;
@@ -353,6 +361,7 @@ impl Accumulator {
                 self.released_bytes += batch.finish(Err(error));
             }
         }
+
         queue.is_recovering &= !queue.in_flight.is_empty();
         self.expire(now);
     }
@@ -405,6 +414,7 @@ impl Accumulator {
                     None => "its leader did not respond".to_owned(),
                 },
             };
+
             while queue.waiting.front().is_some_and(is_expired) {
                 let Some(batch) = queue.waiting.pop_front() else { break };
                 if batch.sequence.is_some() {
@@ -412,12 +422,14 @@ impl Accumulator {
                 }
                 self.released_bytes += batch.finish(Err(expired(queue)));
             }
+
             if queue.waiting.is_empty()
                 && let Some(batch) = queue.collecting.take_if(|batch| is_expired(batch))
             {
                 self.released_bytes += batch.finish(Err(expired(queue)));
             }
         }
+
         self.queues.retain(|_, queue| !queue.is_unused());
     }
 
@@ -469,6 +481,7 @@ impl Queue {
         if next.is_some_and(|batch| batch.id < from_id) {
             return true;
         }
+
         if let Some(own) = &mut self.identity {
             match own.epoch.0.checked_add(1) {
                 Some(epoch) => {
@@ -483,6 +496,7 @@ impl Queue {
                 }
             }
         }
+
         self.gap = None;
         self.is_acknowledged = false;
         let mut kept = VecDeque::new();
@@ -496,6 +510,7 @@ impl Queue {
             batch.sequence = None;
             kept.push_back(batch);
         }
+
         self.waiting = kept;
         self.identity.is_some() || identity.is_some()
     }

@@ -21,12 +21,14 @@ pub fn murmur2(data: &[u8]) -> i32 {
         k ^= k >> R;
         hash = hash.wrapping_mul(M) ^ k.wrapping_mul(M);
     }
+
     if !tail.is_empty() {
         for (index, byte) in tail.iter().enumerate() {
             hash ^= u32::from(*byte) << (8 * index);
         }
         hash = hash.wrapping_mul(M);
     }
+
     hash ^= hash >> 13;
     hash = hash.wrapping_mul(M);
     (hash ^ hash >> 15) as i32
@@ -60,6 +62,7 @@ impl StickyPartitioner {
             *bytes += size_bytes;
             return *partition;
         }
+
         let available: Vec<_> = topic.partitions.iter().filter(|p| p.leader != NodeId::NONE).collect();
         let random = random() as usize;
         let partition = match available.len() {
@@ -69,6 +72,7 @@ impl StickyPartitioner {
         if self.topics.len() >= TOPICS_MAX {
             self.topics.clear();
         }
+
         self.topics.insert(topic.name.clone(), (partition, size_bytes));
         partition
     }

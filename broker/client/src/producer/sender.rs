@@ -72,6 +72,7 @@ pub(super) async fn run<E: Env>(shared: Arc<Shared<E>>) {
             sender.shared.free_bytes.close();
             return;
         }
+
         let wake_at = sender.start_ready(env.now());
         let shared = Arc::clone(&sender.shared);
         let mut woken = std::pin::pin!(shared.wake.notified().fuse());
@@ -138,6 +139,7 @@ impl<E: Env> Sender<E> {
                 }
                 continue;
             };
+
             let in_flight_max = shared.config.in_flight_max.clamp(1, IN_FLIGHT_MAX);
             while node.in_flight_count < in_flight_max {
                 let batches = state.accumulator.drain(&partitions, now);
@@ -192,6 +194,7 @@ impl<E: Env> Sender<E> {
                 if let Some(node) = self.nodes.get_mut(&sent.node) {
                     node.in_flight_count -= 1;
                 }
+
                 let mut outcomes = outcomes(&shared, &sent, response);
                 let mut state = shared.state.lock();
                 for (partition, id) in &sent.batches {
@@ -209,6 +212,7 @@ impl<E: Env> Sender<E> {
                     if class == RetryClass::AfterRefresh {
                         shared.client.invalidate_leader(partition);
                     }
+
                     state.accumulator.complete(partition, *id, outcome, now, env.random_u64());
                 }
             }
@@ -256,6 +260,7 @@ fn init_producer_id<E: Env>(shared: Arc<Shared<E>>) -> BoxFuture<'static, Event<
             transaction_timeout_ms: i32::MAX,
             ..Default::default()
         };
+
         let check = |response: &wire::InitProducerIdResponse| {
             ClientError::check(|| "producer id".to_owned(), response.error_code, None)
         };
@@ -292,12 +297,14 @@ fn send<E: Env>(
         topic.partition_data.push(PartitionProduceData { index: batch.partition.partition.0, records });
         sent.batches.push((batch.partition, batch.id));
     }
+
     let request = ProduceRequest {
         acks: acks as i16,
         timeout_ms: i32::try_from(limit.as_millis()).unwrap_or(i32::MAX),
         topic_data: topics.into_values().collect(),
         ..Default::default()
     };
+
     let version_max = if sent.names.contains_key(&Uuid::ZERO) { NAMED_VERSION_MAX } else { i16::MAX };
     let version = connection.version_of::<ProduceRequest>(version_max);
     if acks == Acks::None {
@@ -308,6 +315,7 @@ fn send<E: Env>(
             .map(|result| Event::Responded(sent, result.map(|()| ProduceResponse::default())))
             .boxed();
     }
+
     let response = version.and_then(|version| connection.send(&request, version));
     let connection = connection.clone();
     async move {
@@ -336,6 +344,7 @@ fn outcomes<E: Env>(
         Ok(response) => response,
         Err(error) => return all(&SendOutcome::Unknown(error)),
     };
+
     let mut outcomes = BTreeMap::new();
     for topic in response.responses {
         let by_id = sent.names.get(&topic.topic_id).filter(|_| topic.topic_id != Uuid::ZERO);
@@ -359,6 +368,7 @@ fn outcome(partition: &TopicPartition, response: PartitionProduceResponse) -> Se
     let append_time = (response.log_append_time_ms >= 0).then_some(TimestampMs(response.log_append_time_ms));
     let error =
         BrokerError { subject: format!("partition {partition}"), code, message: response.error_message };
+
     match code {
         ErrorCode::None => SendOutcome::Acked(Acked { base_offset, append_time }),
         // An earlier attempt wrote the batch so long ago that the broker no longer has its offset.

@@ -56,6 +56,7 @@ impl Log {
                 }
             }
         }
+
         let base = self.values.len() as i64;
         known.1.push_back((sequences.0, sequences.1, base));
         if known.1.len() > 5 {
@@ -188,6 +189,7 @@ impl World {
         let Some(chosen) = self.in_flight.get(index).map(|outgoing| outgoing.partition.clone()) else {
             return;
         };
+
         let index = self.in_flight.iter().position(|outgoing| outgoing.partition == chosen).unwrap();
         let outgoing = self.in_flight.remove(index).unwrap();
         let log = self.logs.entry(outgoing.partition.clone()).or_default();
@@ -248,6 +250,7 @@ impl World {
                 }
                 Err(_) => {}
             }
+
             assert!(
                 count <= 1 || self.has_lost_producer_state,
                 "record {value} of {partition} is in the log {count} times"
@@ -300,15 +303,18 @@ fn a_rejected_batch_does_not_block_later_ones() {
     let mut world = World::new();
     world.step(&Step::Append(0));
     world.run_to_completion();
+
     for _ in 0..2 {
         world.step(&Step::Append(0));
         world.step(&Step::Wait(50));
         world.step(&Step::Drain);
     }
+
     world.step(&Step::Respond(0, Fault::Rejected));
     world.run_to_completion();
     world.check();
     assert_eq!(world.logs[&partition(0)].values, [0, 2], "the last batch is sent under a new epoch");
+
     let results: Vec<bool> =
         world.deliveries.iter().map(|(.., index, result)| outcome(result, *index).is_ok()).collect();
     assert_eq!(results, [true, false, true]);
@@ -319,6 +325,7 @@ fn a_batch_that_is_too_large_is_written_in_halves() {
     let mut world = World::new();
     world.step(&Step::Append(0));
     world.run_to_completion();
+
     for step in [
         Step::Append(0),
         Step::Append(0),
@@ -330,6 +337,7 @@ fn a_batch_that_is_too_large_is_written_in_halves() {
     ] {
         world.step(&step);
     }
+
     world.step(&Step::Respond(0, Fault::Rejected));
     world.run_to_completion();
     world.check();
@@ -343,13 +351,16 @@ fn the_first_batch_of_a_producer_is_sent_alone() {
         world.step(&Step::Append(0));
         world.step(&Step::Drain);
     }
+
     world.accumulator.flush();
     world.step(&Step::Drain);
     assert_eq!(world.in_flight.len(), 1, "the log would accept any sequence");
+
     world.step(&Step::Respond(0, Fault::None));
     world.step(&Step::Drain);
     world.step(&Step::Drain);
     assert_eq!(world.in_flight.len(), 2);
+
     world.run_to_completion();
     world.check();
     assert_eq!(world.logs[&partition(0)].values, (0..9).collect::<Vec<_>>());
@@ -381,13 +392,16 @@ fn batches_fill_and_linger() {
     for _ in 0..4 {
         world.step(&Step::Append(0));
     }
+
     // Three fit; the full batch is sent immediately, and the fourth record lingers.
     assert_eq!(world.accumulator.due(world.now), [partition(0)]);
     world.step(&Step::Drain);
     assert_eq!(BatchHeader::parse(&world.in_flight[0].bytes).unwrap().record_count, 3);
+
     world.step(&Step::Respond(0, Fault::None));
     assert!(world.accumulator.due(world.now).is_empty());
     assert!(world.accumulator.next_deadline(world.now).is_some());
+
     world.accumulator.flush();
     assert_eq!(world.accumulator.due(world.now), [partition(0)]);
 }

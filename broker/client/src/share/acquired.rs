@@ -33,9 +33,11 @@ impl Acquired {
             data.error_code,
             data.error_message.as_deref(),
         )?;
+
         let mut ranges =
             Vec::from_iter(data.acquired_records.iter().map(|it| (it.first_offset, it.last_offset)));
         ranges.sort_unstable();
+
         let Some(first_offset) = ranges.first().map(|(first, _)| Offset(*first)) else { return Ok(None) };
         let bytes = data.records.as_ref().and_then(|records| records.as_bytes()).cloned().unwrap_or_default();
         let next = crate::fetcher::next_offset(&bytes, true).map_err(|error| ClientError::Corrupt {
@@ -108,6 +110,7 @@ mod tests {
         for _ in 0..10 {
             builder.push(TimestampMs(0), None, None, &[]);
         }
+
         let range =
             |(first_offset, last_offset)| AcquiredRecords { first_offset, last_offset, delivery_count: 1 };
         let data = PartitionData {
@@ -115,14 +118,17 @@ mod tests {
             acquired_records: [(1, 2), (5, 7)].map(range).into(),
             ..Default::default()
         };
+
         let partition = TopicPartition::new("t", PartitionIndex(0));
         let mut acquired = Acquired::read((Uuid::ZERO, 0), &partition, data).unwrap().unwrap();
         assert_eq!(Vec::from_iter(acquired.records().map(|it| it.unwrap().offset.0)), [1, 2, 5, 6, 7]);
+
         let sent = |acquired: &Acquired| {
             let batches = acquired.acknowledgements().into_iter();
             Vec::from_iter(batches.map(|it| (it.first_offset, it.last_offset, it.acknowledge_types[0])))
         };
         assert_eq!(sent(&acquired), [(1, 2, RELEASE), (5, 7, RELEASE)]);
+
         acquired.accept_before(Offset(6));
         assert_eq!(sent(&acquired), [(1, 2, ACCEPT), (5, 5, ACCEPT), (6, 7, RELEASE)]);
         acquired.accept_before(acquired.end());

@@ -51,11 +51,13 @@ impl<E: Env> Session<E> {
             self.epoch = OPEN_EPOCH;
             self.partitions = partitions.clone();
         }
+
         let epoch = std::mem::replace(&mut self.epoch, OPEN_EPOCH);
         let mut added = BTreeMap::<Uuid, Vec<_>>::new();
         for &(topic, partition_index) in partitions.keys().filter(|_| epoch == OPEN_EPOCH) {
             added.entry(topic).or_default().push(FetchPartition { partition_index, ..Default::default() });
         }
+
         let version = self.connection.version_of::<ShareFetchRequest>(i16::MAX)?;
         let request = ShareFetchRequest {
             group_id: Some(self.member.group.clone()),
@@ -73,6 +75,7 @@ impl<E: Env> Session<E> {
                 .collect(),
             ..Default::default()
         };
+
         let response = self.connection.request_at(&request, version, wait + self.request_timeout).await?;
         self.advance(epoch, response.error_code, response.error_message.as_deref())?;
         let (mut acquired, mut errors) = Fetched::default();
@@ -94,6 +97,7 @@ impl<E: Env> Session<E> {
         let request = self.acknowledgement(epoch, acquired);
         let response = self.connection.request(&request, self.request_timeout).await?;
         self.advance(epoch, response.error_code, response.error_message.as_deref())?;
+
         for one in acquired {
             let topics = response.responses.iter().filter(|topic| topic.topic_id == one.key.0);
             let found = topics.flat_map(|topic| &topic.partitions).find(|it| it.partition_index == one.key.1);

@@ -325,6 +325,7 @@ impl<'a> NodeConfigs<'a> {
             if self.is_hidden(key) && own.is_none() {
                 return None;
             }
+
             let mut synonyms = match key.synonyms.first() {
                 Some((primary, _)) => self.broker_synonyms(primary),
                 // A group key without a broker synonym lists its default as a synonym; a topic key does not.
@@ -334,6 +335,7 @@ impl<'a> NodeConfigs<'a> {
                 }
                 None => Vec::new(),
             };
+
             let value = match &own {
                 Some(text) => Some(canonical(key, text)),
                 None => self.inherited(key).map(|(text, _)| canonical(key, &text)),
@@ -344,6 +346,7 @@ impl<'a> NodeConfigs<'a> {
                     Synonym { name: key.name.to_owned(), value: value.clone(), source: own_source },
                 );
             }
+
             let source = synonyms.first().map_or(ConfigSource::Default, |first| first.source);
             Some(plain_entry(key, value, source, synonyms))
         };
@@ -420,6 +423,7 @@ impl<'a> NodeConfigs<'a> {
                 }));
             }
         }
+
         let first = synonyms.iter().position(|synonym| synonym.name == name).unwrap_or(synonyms.len());
         synonyms.split_off(first)
     }
@@ -443,6 +447,7 @@ fn synonym_names(name: &str) -> Vec<&str> {
         &["log.roll.jitter.ms", "log.roll.jitter.hours"],
         &["log.flush.interval.ms", "log.flush.scheduler.interval.ms"],
     ];
+
     // The scheduler interval is a synonym of the flush interval, but not the other way round.
     let same = GROUPS.iter().find(|group| group.contains(&name) && name != "log.flush.scheduler.interval.ms");
     match (same, broker_key_of_name(name)) {

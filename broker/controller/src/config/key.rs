@@ -272,6 +272,7 @@ fn is_duration(text: &str) -> bool {
             let number = &text[..end];
             let unit = text[end..].chars().next()?.to_ascii_uppercase();
             units.find(|known| **known == unit)?;
+
             let seconds = unit == 'S';
             let valid = match number.split_once('.') {
                 Some((whole, fraction)) if seconds => {
@@ -283,6 +284,7 @@ fn is_duration(text: &str) -> bool {
             if !valid {
                 return None;
             }
+
             count += 1;
             text = &text[end + 1..];
         }
@@ -291,6 +293,7 @@ fn is_duration(text: &str) -> bool {
     fn digits(text: &str) -> bool {
         text.len() <= 18 && text.bytes().all(|byte| byte.is_ascii_digit())
     }
+
     match (parts(days, &['D']), time.map(|time| parts(time, &['H', 'M', 'S']))) {
         (Some(days), None) => days > 0,
         (Some(_), Some(Some(times))) => times > 0,

@@ -98,6 +98,7 @@ fn the_tables_are_consistent() {
     for key in broker_keys() {
         assert!(names.insert(key.name), "{} is listed twice", key.name);
     }
+
     for key in topic_keys().chain(group_keys()) {
         for (synonym, factor) in key.synonyms {
             let broker = broker_key(synonym).unwrap_or_else(|| panic!("{} stands for {synonym}", key.name));
@@ -111,6 +112,7 @@ fn the_tables_are_consistent() {
         }
         assert!(key.internal || key.has_effect(), "{} has no description", key.name);
     }
+
     for key in broker_keys().chain(topic_keys()).chain(group_keys()).chain(client_metrics_keys()) {
         assert_eq!(
             key.default_value().is_some(),
@@ -124,6 +126,7 @@ fn the_tables_are_consistent() {
         }
         assert!(key.doc.is_empty() || key.doc.ends_with('.'), "{}", key.name);
     }
+
     assert!(BROKER_SECURITY_KEYS.iter().all(|name| broker_key(name).is_some()));
 }
 
@@ -155,9 +158,11 @@ fn values_are_validated_as_in_kafka() {
     ] {
         assert_eq!(topic_key(name).unwrap().parse(value).is_ok(), accepted, "{name}={value}");
     }
+
     assert!(
         topic_key("message.format.version").is_none() && topic_key("message.downconversion.enable").is_none()
     );
+
     let reset = group_key("share.auto.offset.reset").unwrap();
     for (value, accepted) in [
         ("latest", true),
@@ -175,6 +180,7 @@ fn values_are_validated_as_in_kafka() {
     ] {
         assert_eq!(reset.parse(value).is_ok(), accepted, "{value}");
     }
+
     let secret = broker_key("ssl.key.password").unwrap().parse("x").unwrap();
     assert_eq!(secret, ConfigValue::Password("x".into()));
     let error = topic_key("retention.ms").unwrap().parse("-2").unwrap_err();
@@ -211,6 +217,7 @@ fn synonyms_are_in_order_of_precedence() {
     ] {
         image.apply(&config(resource_type, resource, name, Some(value)));
     }
+
     let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
     let entries = node.describe_topic("a");
     let synonyms = |name: &str| {
@@ -219,6 +226,7 @@ fn synonyms_are_in_order_of_precedence() {
             |s: &Synonym| format!("{}={}@{}", s.name, s.value.as_deref().unwrap(), source_name(s.source));
         (entry.value.clone().unwrap(), entry.synonyms.iter().map(text).collect::<Vec<_>>())
     };
+
     let (value, list) = synonyms("cleanup.policy");
     assert_eq!(value, "compact");
     assert_eq!(
@@ -229,6 +237,7 @@ fn synonyms_are_in_order_of_precedence() {
             "log.cleanup.policy=delete@DEFAULT_CONFIG"
         ]
     );
+
     let (value, list) = synonyms("retention.ms");
     assert_eq!(value, "80000");
     assert_eq!(
@@ -255,6 +264,7 @@ fn a_coarser_unit_applies_when_the_finer_is_not_set() {
         let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
         assert_eq!(node.topic("t").long("retention.ms"), expected, "{name}={value}");
     }
+
     let file = BTreeMap::from([
         ("log.roll.hours".to_owned(), "1".to_owned()),
         ("log.roll.ms".to_owned(), "9".to_owned()),
@@ -290,6 +300,7 @@ fn groups_stay_within_the_brokers_bounds() {
     let file = BTreeMap::new();
     let image = MetadataImage::default();
     let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
+
     // Kafka 4.3.1's results with the default bounds.
     for (name, value, accepted) in [
         ("consumer.session.timeout.ms", "50000", true),
@@ -305,6 +316,7 @@ fn groups_stay_within_the_brokers_bounds() {
         let configs = BTreeMap::from([(name.to_owned(), value.to_owned())]);
         assert_eq!(validate_group_configs(&configs, &node).is_ok(), accepted, "{name}={value}");
     }
+
     let wide = BTreeMap::from([
         ("group.consumer.max.heartbeat.interval.ms".to_owned(), "90000".to_owned()),
         ("group.consumer.max.session.timeout.ms".to_owned(), "90000".to_owned()),
@@ -332,6 +344,7 @@ fn invalid_broker_defaults_leave_topic_configs_defined() {
                 value: Some(value.to_owned()),
             };
             image.apply(&MetadataRecord::Config(record));
+
             let configs = NodeConfigs { node: NodeId(1), file: &file, image: &image };
             let effective = configs.topic("any");
             for key in topic_keys().filter(|key| key.default_text().is_some()) {

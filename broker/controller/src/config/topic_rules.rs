@@ -20,6 +20,7 @@ pub fn validate_topic_configs(
         let key = topic_key(name).ok_or_else(|| format!("unknown topic config name: {name}"))?;
         key.parse(value).map_err(|error| error.to_string())?;
     }
+
     let effective = node.effective_topic(|name| configs.get(name).map(String::as_str));
     if effective.boolean("remote.storage.enable") {
         if !node.has_bucket() {
@@ -28,6 +29,7 @@ pub fn validate_topic_configs(
         }
         validate_tiered_topic(&effective)?;
     }
+
     let min = effective.long("min.compaction.lag.ms");
     let max = effective.long("max.compaction.lag.ms");
     if min > max {
@@ -45,6 +47,7 @@ pub(crate) fn validate_tiered_topic(topic: &EffectiveConfig) -> Result<(), Strin
             "remote.storage.enable cannot be true for a compacted topic; set cleanup.policy=delete".into()
         );
     }
+
     for (local_key, total_key, lag_key) in [
         ("local.retention.bytes", "retention.bytes", "remote.copy.lag.bytes"),
         ("local.retention.ms", "retention.ms", "remote.copy.lag.ms"),
@@ -89,10 +92,12 @@ pub fn validate_topic_default(name: &str, value: &str) -> Result<(), String> {
             |key: &'static ConfigKey| key.synonyms.iter().map(move |(name, factor)| (*name, (key, *factor)));
         topic_keys().flat_map(from_key).collect()
     });
+
     let Some((topic_key, factor)) = DEFAULTS.get(name) else { return Ok(()) };
     let invalid = |reason: &str| Err(format!("invalid value '{value}' for {name}: {reason}"));
     if topic_key.name == "retention.ms" && value.trim().parse() == Ok(0) {
         return invalid("must be at least 1, or -1 for no limit");
     }
+
     topic_key.parse(&scaled(value, *factor)).map_or_else(|error| invalid(&error.reason), |_| Ok(()))
 }

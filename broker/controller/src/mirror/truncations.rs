@@ -45,6 +45,7 @@ pub(super) fn truncate(
             );
             return Err(ApiError::new(ErrorCode::InvalidRequest, message));
         };
+
         let epoch = LeaderEpoch(registration.leader_epoch.0.saturating_add(1));
         truncations.insert(partition, MirrorTruncation { partition, epoch, offset: Offset(offset) });
         // Naming the same leader again bumps the leader epoch.
@@ -56,12 +57,14 @@ pub(super) fn truncate(
         };
         changes.insert(index, (change.into(), context.versions().partition_change));
     }
+
     let value = MirrorTruncation::to_config(truncations.into_values());
     if value.len() > BYTES_MAX {
         let message =
             format!("the cuts of topic '{name}' need more than {BYTES_MAX} bytes; delete the topic instead");
         return Err(ApiError::new(ErrorCode::PolicyViolation, message));
     }
+
     let config = ConfigRecord {
         resource_type: ConfigResourceType::Topic.id(),
         resource_name: name.to_owned(),

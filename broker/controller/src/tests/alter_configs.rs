@@ -58,6 +58,7 @@ fn every_operation_is_accepted_or_rejected_as_in_kafka() {
     let ok = ErrorCode::None;
     let request = ErrorCode::InvalidRequest;
     let config = ErrorCode::InvalidConfig;
+
     for (kind, name, key, operation, value, expected) in [
         (TOPIC, "a", "cleanup.policy", SET, Some("compact"), ok),
         (TOPIC, "a", "retention.ms", SET, Some("2000"), ok),
@@ -144,6 +145,7 @@ fn every_operation_is_accepted_or_rejected_as_in_kafka() {
         let change = resource(kind, name, key, operation, value);
         assert_eq!(world.alter_through_broker(&change), expected, "{change:?}");
     }
+
     // The values in Kafka's log after the same requests.
     let value = |resource: &ConfigResource, key: &str| world.image.config(resource).get(key).cloned();
     assert_eq!(value(&ConfigResource::topic("a"), "cleanup.policy").as_deref(), Some(""));
@@ -155,6 +157,7 @@ fn every_operation_is_accepted_or_rejected_as_in_kafka() {
         world.alter(vec![resource(TOPIC, "dflt", "cleanup.policy", APPEND, Some("compact"))], false),
         [ok]
     );
+
     let appended = world.image.config(&ConfigResource::topic("dflt")).get("cleanup.policy").cloned();
     assert_eq!(appended.as_deref(), Some("delete,compact"), "an unset list starts from its default");
 }
@@ -168,12 +171,14 @@ fn records_are_written_when_something_changes_and_always_for_brokers() {
     };
     world.alter(vec![set(TOPIC, "a")], false);
     assert_eq!(world.last.len(), 1);
+
     world.alter(vec![set(TOPIC, "a")], false);
     assert_eq!(world.last.len(), 0, "an unchanged topic config is not written");
     for _ in 0..2 {
         world.alter(vec![set(BROKER, "1")], false);
         assert_eq!(world.last.len(), 1, "an unchanged broker config is written, to trigger a reload");
     }
+
     world.alter(vec![resource(TOPIC, "a", "retention.ms", SET, Some("8"))], true);
     assert_eq!(world.last.len(), 0, "validate_only writes nothing");
 }
@@ -184,6 +189,7 @@ fn a_resource_succeeds_or_fails_as_a_whole_and_only_once() {
     world.create(vec![topic("a", 1, 1), topic("b", 1, 1)], false);
     let mut mixed = resource(TOPIC, "a", "retention.ms", SET, Some("7"));
     mixed.configs.extend(resource(TOPIC, "a", "nokey", SET, Some("7")).configs);
+
     let mut doubled = resource(TOPIC, "a", "retention.ms", SET, Some("7"));
     doubled.configs.extend(doubled.configs.clone());
     let good = resource(TOPIC, "b", "retention.ms", SET, Some("7"));
@@ -227,6 +233,7 @@ fn legacy_alter_configs_replaces_all_keys() {
     use wire::alter_configs_request::{AlterConfigsResource, AlterableConfig};
     let mut world = World::with_broker();
     world.create(vec![topic("a", 1, 1)], false);
+
     let mut alter = |configs: &[(&str, Option<&str>)]| {
         let config = |(name, value): &(&str, Option<&str>)| AlterableConfig {
             name: (*name).into(),
@@ -242,6 +249,7 @@ fn legacy_alter_configs_replaces_all_keys() {
         let code = code(world.append(decision).responses[0].error_code);
         (code, world.image.config(&ConfigResource::topic("a")).into_iter().collect::<Vec<_>>())
     };
+
     let pair = |name: &str, value: &str| (name.to_owned(), value.to_owned());
     assert_eq!(
         alter(&[("retention.ms", Some("5")), ("preallocate", Some("true"))]),

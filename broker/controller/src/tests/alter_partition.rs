@@ -92,6 +92,7 @@ fn stale_and_invalid_requests_change_nothing() {
         assert_eq!(world.alter_isr(leader, isr, epochs), expected, "{leader} {isr:?} {epochs:?}");
         assert!(world.last.is_empty());
     }
+
     world.fence(1);
     assert_eq!(world.alter_isr(1, &[1, 2], (0, 2)), ErrorCode::FencedLeaderEpoch);
 }
@@ -114,6 +115,7 @@ fn a_fenced_or_restarted_replica_cannot_join_the_isr() {
     let old = world.image.cluster.brokers[&NodeId(3)].epoch.0;
     world.fence(3);
     assert_eq!(world.alter_isr(1, &[1, 2, 3], (0, 1)), ErrorCode::IneligibleReplica);
+
     world.advance(10_000);
     world.start_broker(3, 2);
     let states = [(1, -1), (2, -1), (3, old)];

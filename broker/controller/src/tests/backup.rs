@@ -194,6 +194,7 @@ fn resource_owners_come_in_pages_and_an_unchanged_one_writes_nothing() {
         assert_eq!(decision.records.len(), record_count);
         world.append(decision);
     }
+
     let pages = ["", "topic/0999"].map(|after| {
         let page = describe_resource_owners(
             &world.image,

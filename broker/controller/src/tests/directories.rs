@@ -47,12 +47,15 @@ fn a_broker_reports_the_directories_of_its_replicas() {
     assert!(world.last.is_empty(), "it is there already");
     assert_eq!(world.assign(topic, 7, SECOND), ErrorCode::UnknownTopicOrPartition);
     assert_eq!(world.assign(SECOND, 0, SECOND), ErrorCode::UnknownTopicId);
+
     world.create(vec![on("b", &[2])], false);
     assert_eq!(world.assign(world.image.topic("b").unwrap().id, 0, SECOND), ErrorCode::NotLeaderOrFollower);
+
     // An offline directory.
     assert_eq!(world.assign(topic, 0, Uuid([13; 16])), ErrorCode::None);
     let (_, isr, .., leader, _) = world.state("a");
     assert_eq!((isr, leader), (vec![2], 2));
+
     let stale = AssignReplicasToDirsRequest { broker_id: 1, ..Default::default() };
     let response = world.append(decide_assign_replicas_to_dirs(&world.context(), &stale));
     assert_eq!(code(response.error_code), ErrorCode::StaleBrokerEpoch);
@@ -64,12 +67,14 @@ fn an_empty_replica_does_not_lead_while_another_has_records() {
     let mut world = two_replicas();
     let topic = world.image.topic("a").unwrap().id;
     assert_eq!(world.assign(topic, 0, FIRST), ErrorCode::None);
+
     world.fence(2);
     world.heartbeat(&BrokerHeartbeatRequest { offline_log_dirs: vec![FIRST], ..world.heartbeat_request(1) });
     world.heartbeat(&world.heartbeat_request(2));
     assert_eq!(world.state("a").4, -1, "2 may lack records");
     assert_eq!(world.assign(topic, 0, SECOND), ErrorCode::EligibleLeadersNotAvailable);
     assert_eq!(world.state("a").4, -1);
+
     // Once the other broker is unregistered, there are no records to wait for.
     let request = wire::UnregisterBrokerRequest { broker_id: 2 };
     world.append(decide_unregister_broker(&world.context(), &request));
@@ -97,13 +102,16 @@ fn partitions_in_a_failed_directory_get_new_leaders() {
     for (name, directory) in [("a", FIRST), ("b", SECOND), ("c", SECOND)] {
         assert_eq!(world.assign(world.image.topic(name).unwrap().id, 0, directory), ErrorCode::None);
     }
+
     let failed = BrokerHeartbeatRequest { offline_log_dirs: vec![SECOND], ..world.heartbeat_request(1) };
     assert!(!world.heartbeat(&failed).is_fenced);
     let leader = |world: &World, name| world.state(name).4;
     assert_eq!((leader(&world, "a"), leader(&world, "b"), leader(&world, "c")), (1, 2, -1));
     assert_eq!(world.image.cluster.brokers[&NodeId(1)].log_dirs, [FIRST]);
+
     world.heartbeat(&failed);
     assert!(world.last.is_empty(), "repeating the report changes nothing");
+
     // `c` has no other replica. It stays offline when the broker returns, because its directory has failed.
     world.fence(1);
     world.heartbeat(&world.heartbeat_request(1));

@@ -45,6 +45,7 @@ fn three_replicas() -> World {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     world.start_broker(3, 1);
+
     let set = wire::ConfigRecord {
         resource_type: 4,
         resource_name: String::new(),
@@ -61,13 +62,16 @@ fn a_replica_that_leaves_an_isr_below_the_minimum_stays_eligible() {
     let mut world = three_replicas();
     world.fence(1);
     assert_eq!(world.leadership(), (2, vec![2, 3], vec![], vec![]), "two are enough to commit without it");
+
     world.fence(2);
     assert_eq!(world.leadership(), (3, vec![3], vec![2], vec![]), "nothing is committed from now on");
     world.fence(3);
     assert_eq!(world.leadership(), (-1, vec![], vec![2, 3], vec![3]));
+
     // A replica that left while the others could still commit may lack records.
     world.heartbeat(&world.heartbeat_request(1));
     assert_eq!(world.leadership().0, -1);
+
     world.heartbeat(&world.heartbeat_request(2));
     assert_eq!(world.leadership(), (2, vec![2], vec![3], vec![]));
     assert_eq!(world.recovery_state(), image::LEADER_RECOVERED, "it has all committed records");
@@ -235,6 +239,7 @@ fn the_feature_is_enabled_safely() {
     world.start_broker(2, 1);
     world.file.insert(ISR_MIN.into(), "2".into());
     assert_eq!(world.set_config(4, "1", ISR_MIN, "1"), ErrorCode::None);
+
     world.create(vec![on("a", &[1, 2])], false);
     // A stale ELR from when the feature was enabled before; broker 2 was not removed from it when it crashed.
     let topic_id = world.image.topic("a").unwrap().id;
@@ -246,17 +251,20 @@ fn the_feature_is_enabled_safely() {
         ..Default::default()
     };
     world.append(Decision { records: vec![(stale.into(), 2)], response: () });
+
     let feature_updates = vec![FeatureUpdateKey {
         feature: ELR_FEATURE.into(),
         max_version_level: 1,
         upgrade_type: 1,
         ..Default::default()
     }];
+
     let request = UpdateFeaturesRequest { feature_updates, ..Default::default() };
     let decision = decide_update_features(&world.context(), &request, 2);
     assert_eq!(world.append(decision).error_code, 0);
     assert_eq!(world.last, ["ClearElrRecord", "ConfigRecord", "ConfigRecord", "FeatureLevelRecord"]);
     assert_eq!(world.leadership(), (1, vec![1], vec![], vec![]));
+
     let defaults = world.image.config(&image::ConfigResource::cluster_default());
     assert_eq!(defaults.get(ISR_MIN).map(String::as_str), Some("2"), "as in the controller's file");
     assert!(world.image.config(&image::ConfigResource::broker(NodeId(1))).is_empty());

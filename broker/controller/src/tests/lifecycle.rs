@@ -22,6 +22,7 @@ fn an_empty_log_gets_the_bootstrap_records_as_one_transaction() {
         "eligible leader replicas need one min.insync.replicas for all"
     );
     assert_eq!(world.image.features.metadata_version(), Some(MetadataVersion::DEFAULT));
+
     // The next controller has nothing to bootstrap.
     assert!(decide_activation(&world.context(), &[]).records.is_empty());
     let features = BTreeMap::from([("group.version".to_owned(), 0), ("x.version".to_owned(), 2)]);
@@ -106,10 +107,12 @@ fn after_a_crash_the_nodes_own_successor_need_not_wait_for_the_session() {
     let mut world = World::with_broker();
     world.create(vec![topic("a", 1, 1)], false);
     world.heartbeats = Heartbeats::at_leadership(&world.image, SESSION, world.next_offset, world.now);
+
     let response = world.register(1, 2);
     assert_eq!(response.error_code, 0);
     assert_eq!(world.last, ["PartitionChangeRecord", "RegisterBrokerRecord"]);
     assert_eq!(response.broker_epoch, world.next_offset.0 - 2, "the epoch is the first offset of the batch");
+
     // It must have read the registration itself, not only the batch's first record.
     let early = BrokerHeartbeatRequest {
         current_metadata_offset: response.broker_epoch,
@@ -117,6 +120,7 @@ fn after_a_crash_the_nodes_own_successor_need_not_wait_for_the_session() {
     };
     assert!(world.heartbeat(&early).is_fenced);
     assert!(!world.heartbeat(&world.heartbeat_request(1)).is_fenced);
+
     let partition = world.image.topics.partitions().next().unwrap().2.clone();
     assert_eq!((partition.leader, partition.leader_epoch.0), (NodeId(1), 2));
 }
@@ -158,6 +162,7 @@ fn a_presumed_session_yields_only_to_a_broker_with_its_directories_and_address()
         world.heartbeats = Heartbeats::at_leadership(&world.image, SESSION, world.next_offset, world.now);
     };
     take_over(&mut world);
+
     let mut elsewhere = registration(2, 2);
     let mut other_disk = registration(2, 2);
     elsewhere.listeners[0].port += 1;
@@ -165,6 +170,7 @@ fn a_presumed_session_yields_only_to_a_broker_with_its_directories_and_address()
     for request in [elsewhere, other_disk] {
         assert_eq!(code(world.register_as(&request).error_code), ErrorCode::DuplicateBrokerRegistration);
     }
+
     world.heartbeat(&world.heartbeat_request(2));
     assert_eq!(code(world.register(2, 2).error_code), ErrorCode::DuplicateBrokerRegistration);
     take_over(&mut world);
@@ -190,9 +196,11 @@ fn registrations_are_rejected_as_in_kafka() {
         assert_eq!(decision.response.broker_epoch, -1);
         code(decision.response.error_code)
     };
+
     let same = |request: &mut BrokerRegistrationRequest| request.incarnation_id = Uuid([1; 16]);
     assert_eq!(rejected(&|_| {}), ErrorCode::DuplicateBrokerRegistration, "the other one is alive");
     assert_eq!(rejected(&|r| r.cluster_id = "other".into()), ErrorCode::InconsistentClusterId);
+
     for dirs in [vec![], vec![Uuid::ONE], vec![Uuid([5; 16]); 2], registration(1, 1).log_dirs] {
         let with_dirs = |r: &mut BrokerRegistrationRequest| {
             same(r);
@@ -200,16 +208,19 @@ fn registrations_are_rejected_as_in_kafka() {
         };
         assert_eq!(rejected(&with_dirs), ErrorCode::InvalidRegistration, "{dirs:?}");
     }
+
     let old = |r: &mut BrokerRegistrationRequest| {
         same(r);
         r.features.retain(|feature| feature.name != METADATA_VERSION_FEATURE);
     };
     assert_eq!(rejected(&old), ErrorCode::UnsupportedVersion, "it does not know metadata.version");
+
     let older = |r: &mut BrokerRegistrationRequest| {
         same(r);
         r.features.iter_mut().for_each(|feature| feature.max_supported_version = 29);
     };
     assert_eq!(rejected(&older), ErrorCode::UnsupportedVersion);
+
     let zookeeper = |r: &mut BrokerRegistrationRequest| {
         same(r);
         r.is_migrating_zk_broker = true;
@@ -223,6 +234,7 @@ fn the_same_incarnation_amends_its_registration_and_keeps_its_epoch() {
     let before = world.image.cluster.brokers[&NodeId(1)].clone();
     let mut request = registration(1, 1);
     request.listeners[0].host = "elsewhere".into();
+
     let context = Context {
         node: NodeId(1),
         image: &world.image,
@@ -232,6 +244,7 @@ fn the_same_incarnation_amends_its_registration_and_keeps_its_epoch() {
     };
     let decision = decide_register_broker(&context, &mut world.heartbeats, CLUSTER_ID, &request);
     assert_eq!(world.append(decision).broker_epoch, before.epoch.0);
+
     let now = &world.image.cluster.brokers[&NodeId(1)];
     assert_eq!((now.fenced, now.epoch, &*now.listeners[0].host), (false, before.epoch, "elsewhere"));
 }
@@ -264,12 +277,14 @@ fn brokers_with_many_partitions_are_fenced_one_at_a_time() {
         let mut world = World::with_broker();
         world.start_broker(2, 1);
         world.start_broker(3, 1);
+
         let topic = wire::create_topics_request::CreatableTopic {
             name: "t".to_owned(),
             num_partitions,
             replication_factor: 3,
             ..Default::default()
         };
+
         let request = wire::CreateTopicsRequest { topics: vec![topic], ..Default::default() };
         let mut random = world.random();
         world.append(decide_create_topics(&world.context(), &request, &mut random));
@@ -277,6 +292,7 @@ fn brokers_with_many_partitions_are_fenced_one_at_a_time() {
         for fenced in decisions {
             assert_eq!(Vec::from_iter(fence_as(&mut world, 1).iter().map(|id| id.0)), fenced);
         }
+
         assert!(world.image.topics.partitions().all(|(.., partition)| partition.leader == NodeId(1)));
     }
 }
@@ -289,9 +305,11 @@ fn a_broker_is_fenced_when_its_session_expires() {
     world.advance(8_999);
     world.heartbeat(&world.heartbeat_request(1));
     assert_eq!(world.heartbeats.next_deadline(), Some(world.now + Duration::from_millis(1)));
+
     // The controller is on another node.
     let fence = |world: &mut World| fence_as(world, 3);
     assert_eq!(fence(&mut world), []);
+
     world.advance(1);
     assert_eq!(fence(&mut world), [NodeId(2)]);
     assert_eq!(
@@ -299,15 +317,18 @@ fn a_broker_is_fenced_when_its_session_expires() {
         ["PartitionChangeRecord", "PartitionChangeRecord", "BrokerRegistrationChangeRecord"]
     );
     assert!(world.image.cluster.brokers[&NodeId(2)].fenced);
+
     for (_, _, partition) in world.image.topics.partitions() {
         assert_eq!((partition.leader, &*partition.isr), (NodeId(1), &[NodeId(1)][..]));
     }
+
     // Both at once: leaderships that the first passes to the second must move again.
     world.heartbeat(&world.heartbeat_request(2));
     world.advance(9_000);
     assert_eq!(fence(&mut world), [NodeId(1), NodeId(2)]);
     assert!(world.image.topics.partitions().all(|(_, _, partition)| partition.leader == NodeId::NONE));
     assert_eq!(fence(&mut world), [], "once");
+
     // A heartbeat with a stale broker epoch changes nothing.
     let stale = BrokerHeartbeatRequest { broker_epoch: 1, ..world.heartbeat_request(2) };
     let heartbeat = world.heartbeat(&stale);
@@ -323,11 +344,13 @@ fn an_unclean_election_needs_permission_and_leaves_the_leader_recovering() {
         if allowed {
             world.file.insert("unclean.leader.election.enable".into(), "true".into());
         }
+
         world.create(vec![topic("a", 1, 2)], false);
         let partition = |world: &World| world.image.topics.partitions().next().unwrap().2.clone();
         // Broker 2 leaves the ISR and returns without catching up; then broker 1 is fenced.
         world.heartbeat(&BrokerHeartbeatRequest { want_fence: true, ..world.heartbeat_request(2) });
         assert_eq!(partition(&world).isr, [NodeId(1)]);
+
         world.heartbeat(&world.heartbeat_request(2));
         world.heartbeat(&BrokerHeartbeatRequest { want_fence: true, ..world.heartbeat_request(1) });
         let after = partition(&world);
@@ -344,6 +367,7 @@ fn an_unregistered_broker_leaves_every_isr() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     world.create(vec![topic("a", 1, 2)], false);
+
     let mut unregister = |broker_id| {
         let request = wire::UnregisterBrokerRequest { broker_id };
         let decision = decide_unregister_broker(&world.context(), &request);
@@ -352,6 +376,7 @@ fn an_unregistered_broker_leaves_every_isr() {
     assert_eq!(unregister(7), ErrorCode::BrokerIdNotRegistered);
     assert_eq!(unregister(2), ErrorCode::None);
     assert_eq!(unregister(2), ErrorCode::BrokerIdNotRegistered);
+
     let partition = world.image.topics.partitions().next().unwrap().2;
     assert_eq!((partition.leader, &*partition.isr), (NodeId(1), &[NodeId(1)][..]));
     assert_eq!(partition.replicas.len(), 2, "its replica stays assigned to it");
@@ -362,14 +387,17 @@ fn controlled_shutdown_waits_for_the_other_brokers_to_catch_up() {
     let mut world = World::with_broker();
     world.start_broker(2, 1);
     world.create(vec![topic("a", 2, 2)], false);
+
     let before = world.heartbeat_request(1);
     world.heartbeat(&BrokerHeartbeatRequest { want_shut_down: true, ..world.heartbeat_request(2) });
     for (_, _, partition) in world.image.topics.partitions() {
         assert_eq!((partition.leader, &*partition.isr), (NodeId(1), &[NodeId(1)][..]));
     }
+
     world.heartbeat(&before);
     let stop = BrokerHeartbeatRequest { want_shut_down: true, ..world.heartbeat_request(2) };
     assert!(!world.heartbeat(&stop).should_shut_down, "broker 1 has not read the new leaders");
+
     world.heartbeat(&world.heartbeat_request(1));
     assert!(world.heartbeat(&stop).should_shut_down);
 }
@@ -383,10 +411,12 @@ fn producer_ids_never_repeat() {
         let decision = decide_allocate_producer_ids(&world.context(), &request);
         world.append(decision)
     };
+
     let first = allocate(epoch);
     assert_eq!((first.producer_id_start, first.producer_id_len), (0, 1000));
     assert_eq!(code(allocate(epoch + 1).error_code), ErrorCode::StaleBrokerEpoch);
     assert_eq!(allocate(epoch).producer_id_start, 1000);
+
     world.image.next_producer_id = i64::MAX - 999;
     let request = AllocateProducerIdsRequest { broker_id: 1, broker_epoch: epoch };
     let decision = decide_allocate_producer_ids(&world.context(), &request);
@@ -411,6 +441,7 @@ fn feature_levels_change_only_within_the_supported_ranges() {
         let decision = decide_update_features(&world.context(), &request, 2);
         code(world.append(decision).error_code)
     };
+
     let rejected = ErrorCode::InvalidUpdateVersion;
     for (feature, level, upgrade_type, expected) in [
         ("nofeature", 1, 1, rejected),
@@ -435,11 +466,14 @@ fn feature_levels_change_only_within_the_supported_ranges() {
         );
         assert!(world.last.is_empty(), "an unchanged level is not written");
     }
+
     assert_eq!(update(&mut world, "transaction.version", 2, 1), ErrorCode::None);
     assert_eq!(update(&mut world, "group.version", 1, 1), ErrorCode::None);
     assert_eq!(update(&mut world, "share.version", 1, 1), rejected, "the brokers register as 0.2.0 does");
+
     world.image.features.levels.insert("share.version".into(), 1);
     assert_eq!(update(&mut world, "share.version", 0, 2), ErrorCode::None);
+
     // An older level can be upgraded, and downgraded if the record format did not change.
     world.image.features.levels.insert(METADATA_VERSION_FEATURE.into(), 24);
     assert_eq!(update(&mut world, "metadata.version", 29, 1), ErrorCode::None);
@@ -453,6 +487,7 @@ fn an_unsupported_finalized_level_is_reported() {
     let mut world = World::new();
     assert_eq!(check_finalized_features(&world.image, false), Ok(()));
     world.image.features.levels.insert("transaction.version".into(), 3);
+
     let error = check_finalized_features(&world.image, false).unwrap_err();
     let supported = FeatureRange { min: 0, max: 2 };
     assert_eq!(error, UnsupportedFeature { feature: "transaction.version".into(), level: 3, supported });
@@ -460,6 +495,7 @@ fn an_unsupported_finalized_level_is_reported() {
         error.to_string(),
         "the cluster has transaction.version at level 3; this version supports levels 0 to 2"
     );
+
     world.image.features.levels.clear();
     world.image.features.levels.insert(METADATA_VERSION_FEATURE.into(), 16);
     assert_eq!(check_finalized_features(&world.image, false).unwrap_err().level, 16);

@@ -36,6 +36,7 @@ fn a_mark_is_compared_and_set_together_with_new_partitions() {
     let mut world = World::with_broker();
     let created = world.create(vec![marked("t", "a"), topic("__consumer_offsets", 1, 1)], false).remove(0);
     assert!(created.configs.unwrap().iter().all(|config| config.name != MIRROR_LINK_CONFIG));
+
     let grow = |partition_count, change| AlterMirrorTopic { partition_count, ..change };
     let long_info = "i".repeat(MIRROR_INFO_BYTES_MAX + 1);
     for (rejected, code) in [
@@ -53,11 +54,13 @@ fn a_mark_is_compared_and_set_together_with_new_partitions() {
         assert_eq!(world.alter_marks(vec![rejected]), [code]);
         assert!(world.last.is_empty());
     }
+
     assert_eq!(world.alter_marks(vec![change("t", "a", "b"); 2]), [ErrorCode::InvalidRequest]);
     for records in [vec!["ConfigRecord", "PartitionRecord"], vec![]] {
         assert_eq!(world.alter_marks(vec![grow(2, change("t", "a", "b"))]), [ErrorCode::None]);
         assert_eq!(world.last, records);
     }
+
     let internal = world.create(vec![marked("__transaction_state", "a")], false);
     assert_eq!(code(internal[0].error_code), ErrorCode::InvalidTopicException);
 }
@@ -111,6 +114,7 @@ fn only_a_read_only_topic_is_truncated_and_a_repeated_request_changes_nothing() 
         ),
         ..change
     };
+
     for (rejected, code) in [
         (truncation(&[(0, 5)], change("plain", "", "a")), ErrorCode::PolicyViolation),
         (truncation(&[(0, 5)], change("t", "a", "")), ErrorCode::PolicyViolation),
@@ -122,10 +126,12 @@ fn only_a_read_only_topic_is_truncated_and_a_repeated_request_changes_nothing() 
         assert_eq!(world.alter_marks(vec![rejected]), [code]);
         assert!(world.last.is_empty());
     }
+
     for records in [vec!["ConfigRecord", "ConfigRecord", "PartitionChangeRecord"], vec![]] {
         assert_eq!(world.alter_marks(vec![truncation(&[(0, 5)], change("t", "a", "b"))]), [ErrorCode::None]);
         assert_eq!(world.last, records);
     }
+
     assert_eq!(image::MirrorTruncation::to_config(world.context().image.mirror_truncations("t")), "0:1:5");
     let config =
         CreatableTopicConfig { name: wire::MIRROR_CUTS_CONFIG.to_owned(), value: Some("0:9:0".to_owned()) };

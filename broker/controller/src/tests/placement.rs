@@ -42,6 +42,7 @@ fn replicas_are_spread_over_brokers_and_racks() {
                     .filter(|broker| !broker.fenced)
                     .map(|broker| broker.id)
                     .collect();
+
                 for factor in 1..=brokers {
                     for start in 0..3 {
                         let placed = place(&image, "t", 60, factor as i16, &mut || start);
@@ -52,6 +53,7 @@ fn replicas_are_spread_over_brokers_and_racks() {
                         check(&image, &placed.unwrap(), factor, &unfenced);
                     }
                 }
+
                 assert!(place(&image, "t", 1, brokers as i16 + 1, &mut || 0).is_err());
                 assert!(place(&image, "t", 1, 0, &mut || 0).is_err());
             }
@@ -66,6 +68,7 @@ fn check(image: &MetadataImage, placed: &[Vec<NodeId>], factor: usize, unfenced:
         let unique: BTreeSet<_> = replicas.iter().collect();
         assert_eq!((replicas.len(), unique.len()), (factor, factor));
         assert!(unfenced.contains(&replicas[0]), "a fenced broker is the leader");
+
         *leaders.entry(replicas[0]).or_default() += 1;
         let rack = |id: &NodeId| image.cluster.brokers[id].rack.clone();
         let all: BTreeSet<_> = image.cluster.brokers.keys().filter_map(rack).collect();
@@ -76,6 +79,7 @@ fn check(image: &MetadataImage, placed: &[Vec<NodeId>], factor: usize, unfenced:
             "racks are used first"
         );
     }
+
     let min = leaders.values().min().unwrap();
     let max = leaders.values().max().unwrap();
     assert!(leaders.len() == unfenced.len() && max - min <= 1, "leaders are uneven: {leaders:?}");
@@ -101,6 +105,7 @@ fn a_topic_is_spread_evenly_when_it_is_created_and_when_it_grows() {
             let topic_id = model::Uuid::ONE;
             let mut all = Vec::<Vec<NodeId>>::new();
             image.apply(&wire::TopicRecord { name: "t".to_owned(), topic_id }.into());
+
             // A leader that is added later may land on a broker that has enough followers.
             for (added, replica_gap_max) in [(count, 1), (1, 2), (count, 2)] {
                 for replicas in place(&image, "t", added, factor, &mut || 5).unwrap() {

@@ -260,6 +260,7 @@ impl History {
         let world = &mut self.world;
         let epoch = world.image.cluster.brokers.get(&NodeId(id)).map_or(-1, |broker| broker.epoch.0);
         self.incarnation = self.incarnation.wrapping_add(1);
+
         let request = BrokerRegistrationRequest {
             previous_broker_epoch: if is_clean { epoch } else { -1 },
             log_dirs: directories(id).into(),
@@ -268,6 +269,7 @@ impl History {
         let response = world
             .decide(|context, heartbeats| decide_register_broker(context, heartbeats, CLUSTER_ID, &request));
         assert_errors_among(&response, &[ErrorCode::DuplicateBrokerRegistration]);
+
         if response.error_code == 0 {
             world.heartbeat(&world.heartbeat_request(id));
         }
@@ -293,6 +295,7 @@ impl History {
                 };
                 TopicData { topic_id: topic.id, partitions: vec![partition] }
             });
+
             let request = AlterPartitionRequest {
                 broker_id: broker.id.0,
                 broker_epoch: broker.epoch.0,
@@ -313,10 +316,12 @@ impl History {
             self.leave_lost_directories(id);
             self.check(Effect::None);
         }
+
         for _ in 0..3 {
             self.catch_up();
             self.check(Effect::CaughtUp);
         }
+
         for (topic, index, partition) in self.world.image.topics.partitions() {
             let at = format!("seed {}: {}-{index} {partition:?}", self.seed, topic.name);
             assert!(partition.leader != NodeId::NONE, "it has no leader: {at}");
@@ -334,6 +339,7 @@ impl History {
             .topics
             .partitions()
             .filter(|(.., partition)| !broker.has_online_replica(partition));
+
         let topics = lost.map(|(topic, index, _)| assign_replicas_to_dirs_request::TopicData {
             topic_id: topic.id,
             partitions: vec![assign_replicas_to_dirs_request::PartitionData { partition_index: index.0 }],
@@ -361,6 +367,7 @@ impl History {
             let at = format!("seed {}: {}-{index} {partition:?}", self.seed, topic.name);
             let before = self.seen.get(&(topic.id, index));
             check_partition(&self.world, partition, before, &at);
+
             let complete = self.complete(&topic.name, partition, before, effect, &at);
             let now: BTreeSet<NodeId> = partition.replicas.iter().copied().collect();
             let settled = match before {
@@ -376,11 +383,13 @@ impl History {
             let registration = PartitionRegistration::clone(partition);
             seen.insert((topic.id, index), PartitionHistory { registration, complete, settled });
         }
+
         self.seen = seen;
         let dense = |topic: &image::TopicImage| {
             topic.partitions.keys().enumerate().all(|(i, index)| i as i32 == index.0)
         };
         assert!(image.topics.by_id.values().all(|topic| dense(topic) && !topic.partitions.is_empty()));
+
         let has = |name: &str| image.topic(name).is_some();
         assert!(!(has("c.d") && has("c_d")), "seed {}", self.seed);
     }
@@ -400,6 +409,7 @@ impl History {
         if !context.has_elr() {
             return None;
         }
+
         let mut complete = before.map(|before| before.complete.clone()).unwrap_or_default();
         if let (Some(complete), Some(before)) = (&mut complete, before) {
             let is_lost = |id: &NodeId| {
@@ -412,6 +422,7 @@ impl History {
             if effect == Effect::CaughtUp {
                 complete.extend(&partition.isr);
             }
+
             if partition.leader != NodeId::NONE && !complete.contains(&partition.leader) {
                 assert_eq!(
                     partition.leader_recovery_state, LEADER_RECOVERING,
@@ -420,12 +431,14 @@ impl History {
                 *complete = BTreeSet::from([partition.leader]);
             }
         }
+
         let isr: BTreeSet<NodeId> = partition.isr.iter().copied().collect();
         let commits = partition.leader != NodeId::NONE
             && isr.len() >= TopicRules::for_topic(&context, topic).isr_min.min(partition.replicas.len());
         if commits {
             return Some(isr);
         }
+
         complete.map(|complete| complete.union(&isr).copied().collect())
     }
 }
@@ -443,6 +456,7 @@ fn check_partition(
     assert!(partition.elr.iter().all(|id| is_replica(id) && !partition.isr.contains(id)), "{at}");
     assert!(partition.adding_replicas.iter().chain(&partition.removing_replicas).all(is_replica), "{at}");
     assert_eq!(partition.directories.len(), partition.replicas.len(), "{at}");
+
     let can_lead = |id: &NodeId| {
         brokers.get(id).is_some_and(|broker| broker.is_active() && broker.has_online_replica(partition))
     };
@@ -453,9 +467,11 @@ fn check_partition(
         assert!(partition.isr.contains(&partition.leader), "{at}");
         assert!(can_lead(&partition.leader), "its leader is offline: {at}");
     }
+
     let epochs = |partition: &PartitionRegistration| (partition.leader_epoch, partition.partition_epoch);
     let (epoch, partition_epoch) = before.map_or((LeaderEpoch(0), 0), |before| epochs(&before.registration));
     assert!(partition.leader_epoch >= epoch && partition.partition_epoch >= partition_epoch, "{at}");
+
     let is_same = before.is_none_or(|before| before.registration.leader == partition.leader);
     assert!(is_same || partition.leader_epoch > epoch, "two leaders in one epoch: {at}");
 }

@@ -28,10 +28,12 @@ impl World {
             };
             named.iter().map(topic).collect()
         });
+
         let request = ElectLeadersRequest { election_type, topic_partitions, timeout_ms: 1000 };
         let decision = decide_elect_leaders(&self.context(), &request);
         let response = self.append(decision);
         assert_eq!(response.error_code, 0);
+
         let for_topic = |result: wire::elect_leaders_response::ReplicaElectionResult| {
             let topic = result.topic;
             let of = move |p: wire::elect_leaders_response::PartitionResult| {
@@ -93,6 +95,7 @@ impl World {
             };
             named.iter().map(topic).collect()
         });
+
         let request = ListPartitionReassignmentsRequest { topics, ..Default::default() };
         let response = list_partition_reassignments(&self.image, &request);
         let of = |topic: wire::list_partition_reassignments_response::OngoingTopicReassignment| {
@@ -146,11 +149,13 @@ fn on_one_broker_no_election_is_needed() {
             "an election of all partitions lists only those that need one"
         );
     }
+
     let topic_partitions = Some(vec![TopicPartitions { topic: "a".into(), partitions: vec![0] }]);
     let request = ElectLeadersRequest { election_type: 2, topic_partitions, ..Default::default() };
     let decision = decide_elect_leaders(&world.context(), &request);
     let response = world.append(decision);
     assert_eq!(code(response.error_code), ErrorCode::InvalidRequest);
+
     let partition = &response.replica_election_results[0].partition_result[0];
     assert_eq!(code(partition.error_code), ErrorCode::InvalidRequest, "each partition carries the error too");
     assert!(partition.error_message.is_some());
@@ -162,11 +167,13 @@ fn the_preferred_leader_is_elected_once_it_is_back_in_sync() {
     world.start_broker(2, 1);
     world.create(vec![on("a", &[2, 1])], false);
     world.fence(2);
+
     let (_, isr, .., leader, epoch) = world.state("a");
     assert_eq!((isr, leader, epoch), (vec![1], 1, 1));
     let a: &[(&str, &[i32])] = &[("a", &[0])];
     let unavailable = [("a".to_owned(), 0, ErrorCode::PreferredLeaderNotAvailable)];
     assert_eq!(world.elect(PREFERRED, Some(a)), unavailable);
+
     world.heartbeat(&world.heartbeat_request(2));
     assert_eq!(world.elect(PREFERRED, None), unavailable, "it has to be in sync as well");
     world.catch_up("a", &[1, 2]);
@@ -186,6 +193,7 @@ fn an_unclean_election_takes_a_replica_that_lacks_records() {
     world.create(vec![on("a", &[2, 1])], false);
     world.fence(1);
     world.fence(2);
+
     let (_, isr, .., leader, _) = world.state("a");
     assert_eq!((isr, leader), (vec![2], -1));
     let a: &[(&str, &[i32])] = &[("a", &[0])];
@@ -194,9 +202,11 @@ fn an_unclean_election_takes_a_replica_that_lacks_records() {
         [("a".into(), 0, ErrorCode::EligibleLeadersNotAvailable)],
         "all its brokers are fenced"
     );
+
     world.heartbeat(&world.heartbeat_request(1));
     assert_eq!(world.elect(PREFERRED, Some(a)), [("a".into(), 0, ErrorCode::PreferredLeaderNotAvailable)]);
     assert_eq!(world.elect(UNCLEAN, None), [("a".into(), 0, ErrorCode::None)]);
+
     let (_, isr, .., leader, _) = world.state("a");
     assert_eq!((isr, leader), (vec![1], 1));
 }
@@ -219,6 +229,7 @@ fn reassignments_are_rejected_as_in_kafka() {
         assert_eq!(world.reassign(name, partition, replicas), expected, "{name}-{partition} {replicas:?}");
         assert!(world.last.is_empty());
     }
+
     assert_eq!(world.listed(None), []);
     let partition = ReassignablePartition { partition_index: 0, replicas: Some(vec![1]) };
     let topics = vec![ReassignableTopic { name: "a".into(), partitions: vec![partition; 2] }];
@@ -239,6 +250,7 @@ fn a_self_explanatory_error_code_has_no_message() {
     let partition = &response.responses[0].partitions[0];
     assert_eq!(code(partition.error_code), ErrorCode::NoReassignmentInProgress);
     assert_eq!(partition.error_message, None);
+
     let nothing = AlterPartitionReassignmentsRequest::default();
     let response = world.append(decide_alter_partition_reassignments(&world.context(), &nothing));
     assert_eq!((response.error_code, response.error_message.as_deref()), (0, Some("")));
@@ -254,6 +266,7 @@ fn a_request_with_too_many_partitions_is_rejected_as_a_whole() {
     let request = AlterPartitionReassignmentsRequest { topics, ..Default::default() };
     let response = world.append(decide_alter_partition_reassignments(&world.context(), &request));
     assert_eq!((code(response.error_code), response.responses.len()), (ErrorCode::PolicyViolation, 0));
+
     let topic_partitions = Some(vec![TopicPartitions { topic: "a".into(), partitions }]);
     let request = ElectLeadersRequest { topic_partitions, ..Default::default() };
     let response = world.append(decide_elect_leaders(&world.context(), &request));

@@ -60,10 +60,12 @@ fn the_level_changes_only_while_no_topic_is_tiered() {
     };
     world.image.apply(&by_kafka.into());
     assert_refused(set_level(world, 1), "topic a is tiered by Apache Kafka");
+
     change(world, "a", "remote.storage.enable").unwrap();
     set_level(world, 1).unwrap();
     change(world, "a", ENABLE).unwrap();
     assert_refused(set_level(world, 0), "topic a is tiered");
+
     change(world, "a", "remote.storage.enable=false remote.log.delete.on.disable=true").unwrap();
     set_level(world, 0).unwrap();
     assert_eq!(check_finalized_features(&world.image, false), Ok(()));
@@ -74,6 +76,7 @@ fn every_node_needs_a_bucket() {
     assert_refused(set_level(&mut World::with_broker(), 1), REMOTE_URL_KEY);
     let mut without = registration(2, 1);
     without.features.retain(|feature| feature.name != REMOTE_FEATURE);
+
     let mut before = with_bucket(0);
     let mut after = with_bucket(1);
     before.register_as(&without);
@@ -104,9 +107,11 @@ fn the_rules_apply_only_to_tiered_topics() {
         change(&mut plain, name, changes).unwrap();
         assert_refused(change(&mut tiered, name, changes), part);
     }
+
     let world = &mut with_bucket(1);
     assert_refused(change(world, "__consumer_offsets", ENABLE), "internal");
     change(world, "a", "remote.storage.enable=true remote.log.copy.disable=true").unwrap();
+
     let emptied = wire::alter_configs_request::AlterConfigsResource {
         resource_type: 2,
         resource_name: "a".into(),

@@ -85,6 +85,7 @@ fn topic_creation_is_rejected_as_in_kafka() {
     let mut world = World::with_broker();
     assert_eq!(world.create_code(topic("a", 2, 1)), ErrorCode::None);
     assert_eq!(world.create_code(topic("x.y", 1, 1)), ErrorCode::None);
+
     for (topic, expected) in [
         (topic("a", 1, 1), ErrorCode::TopicAlreadyExists),
         (topic("b c", 1, 1), ErrorCode::InvalidTopicException),
@@ -117,6 +118,7 @@ fn topic_creation_is_rejected_as_in_kafka() {
     ] {
         assert_eq!(world.create_code(topic.clone()), expected, "{topic:?}");
     }
+
     for topic in [topic("t1", -1, -1), assigned("m1", &[(1, &[1]), (0, &[1])]), topic("t2", 9000, 1)] {
         assert_eq!(world.create_code(topic.clone()), ErrorCode::None, "{topic:?}");
     }
@@ -172,6 +174,7 @@ fn topics_of_one_request_succeed_and_fail_independently() {
         topic("p.q", 1, 1),
         topic("twice", 1, 1),
     ];
+
     let results = world.create(request, false);
     let codes: Vec<_> = results.iter().map(|result| (&*result.name, code(result.error_code))).collect();
     assert_eq!(
@@ -194,6 +197,7 @@ fn no_topic_is_created_on_fenced_or_cordoned_brokers() {
     world.register(1, 1);
     assert_eq!(world.create_code(topic("t", 1, 1)), ErrorCode::InvalidReplicationFactor, "a fenced broker");
     assert_eq!(world.create_code(assigned("t", &[(0, &[1])])), ErrorCode::InvalidReplicaAssignment);
+
     let cordoned = Some(registration(1, 1).log_dirs);
     world.heartbeat(&BrokerHeartbeatRequest { cordoned_log_dirs: cordoned, ..world.heartbeat_request(1) });
     assert_eq!(world.create_code(topic("t", 1, 1)), ErrorCode::InvalidReplicationFactor, "a cordoned broker");
@@ -223,6 +227,7 @@ fn partitions_are_added_or_rejected_as_in_kafka() {
     ] {
         assert_eq!(world.partitions(name, count, assignments), expected, "{name} {count} {assignments:?}");
     }
+
     let indexes: Vec<_> = world.image.topic("a").unwrap().partitions.keys().map(|index| index.0).collect();
     assert_eq!(indexes, [0, 1, 2, 3]);
 }

@@ -68,14 +68,17 @@ fn pools(input: &Input) -> Vec<Pool> {
     for (member, (subscription, _)) in input.members.iter().enumerate() {
         subscribers[*subscription].push(member);
     }
+
     let mut subscriptions_of = vec![Vec::new(); input.partition_counts.len()];
     for (subscription, topics) in input.subscriptions.iter().enumerate() {
         topics.iter().for_each(|topic| subscriptions_of[*topic].push(subscription));
     }
+
     let mut topics_of = BTreeMap::<Vec<usize>, Vec<usize>>::new();
     for (topic, subscriptions) in subscriptions_of.into_iter().enumerate() {
         topics_of.entry(subscriptions).or_default().push(topic);
     }
+
     let pools = topics_of.into_iter().map(|(subscriptions, topics)| {
         let mut members: Vec<usize> =
             subscriptions.iter().flat_map(|subscription| &subscribers[*subscription]).copied().collect();
@@ -122,6 +125,7 @@ fn uniform(input: &Input, pools: &[Pool]) -> Vec<Vec<Slot>> {
         let mut previous = previous.clone();
         // In this order, a member that must give up several partitions gives up some of each topic.
         previous.sort_unstable_by_key(|&(topic, index)| (index, topic));
+
         for (topic, index) in previous {
             let pool = pool_of[topic].filter(|pool| pools[*pool].members.binary_search(&member).is_ok());
             let taken = usize::try_from(index).ok().and_then(|index| is_taken[topic].get_mut(index));
@@ -172,6 +176,7 @@ fn balance(pool: &Pool, shares: &mut Shares, loads: &mut [usize]) -> usize {
     if givers.is_empty() {
         return 0;
     }
+
     let mut takers: BTreeSet<(usize, usize)> =
         pool.members.iter().map(|member| (loads[*member], *member)).collect();
     let mut moves = 0;
@@ -179,6 +184,7 @@ fn balance(pool: &Pool, shares: &mut Shares, loads: &mut [usize]) -> usize {
         if loads[giver] < least + 2 {
             break;
         }
+
         let Some(slot) = shares.get_mut(&giver).and_then(Vec::pop) else { continue };
         shares.entry(taker).or_default().push(slot);
         for (member, load) in [(giver, loads[giver] - 1), (taker, least + 1)] {
@@ -186,6 +192,7 @@ fn balance(pool: &Pool, shares: &mut Shares, loads: &mut [usize]) -> usize {
             takers.insert((load, member));
             loads[member] = load;
         }
+
         givers.push((loads[giver], giver));
         moves += 1;
     }
@@ -266,10 +273,12 @@ mod tests {
                 let previous: Vec<Slot> = previous.collect();
                 members.push((below(4), previous));
             }
+
             let mut input = Input { partition_counts, subscriptions, members };
             assert_complete(&input, &Assignor::Range.assign(&input));
             let assigned = Assignor::Uniform.assign(&input);
             assert_complete(&input, &assigned);
+
             for slots in &assigned {
                 for ((subscription, _), other) in input.members.iter().zip(&assigned) {
                     let could_take =
@@ -277,6 +286,7 @@ mod tests {
                     assert!(!could_take || slots.len() <= other.len() + 1, "seed {seed}: {assigned:?}");
                 }
             }
+
             input.members.iter_mut().zip(&assigned).for_each(|(member, slots)| member.1 = slots.clone());
             assert_eq!(moved(&assigned, &Assignor::Uniform.assign(&input)), 0, "seed {seed}");
         }

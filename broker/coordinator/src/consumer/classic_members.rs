@@ -129,6 +129,7 @@ impl ConsumerTransition<'_> {
         {
             return Err(ErrorCode::InconsistentGroupProtocol);
         }
+
         // A member that must revoke partitions stays in its epoch, and needs this response to learn which.
         let is_behind = member.current.epoch < self.group.assignment_epoch;
         let response = if is_behind && member.current.state != MemberState::UnrevokedPartitions {
@@ -160,14 +161,17 @@ impl ConsumerTransition<'_> {
         let instance_id = request.group_instance_id.as_deref();
         let member = self.classic_member(&request.member_id, instance_id, request.generation_id)?;
         let topics = context.cluster.topics();
+
         // The last member of the consumer protocol has timed out or was replaced.
         if self.can_downgrade() {
             self.reply(context, GroupResponse::Heartbeat(heartbeat_error(ErrorCode::RebalanceInProgress)));
             return Ok(self.downgrade_or_keep(topics));
         }
+
         self.update_epoch(topics, false);
         self.update_target(topics, context.cluster.group_settings(&self.group_id).assignment_interval);
         self.restart_classic_session(&member);
+
         let must_rejoin = member.current.epoch < self.group.assignment_epoch
             || match member.current.state {
                 MemberState::Stable => false,
@@ -177,6 +181,7 @@ impl ConsumerTransition<'_> {
         if must_rejoin {
             self.await_rejoin(&member);
         }
+
         let error = if must_rejoin { ErrorCode::RebalanceInProgress } else { ErrorCode::None };
         self.reply(context, GroupResponse::Heartbeat(heartbeat_error(error)));
         Ok(self.into_decision())
@@ -202,10 +207,12 @@ impl ConsumerTransition<'_> {
                 error_code: removed.err().unwrap_or(ErrorCode::None).code(),
             });
         }
+
         self.reply(context, GroupResponse::LeaveGroup(leave_response(responses, context.version)));
         if self.group.member_count() == count_before {
             return self.into_decision();
         }
+
         self.after_removals(Some(context.cluster.topics()));
         self.downgrade_or_keep(context.cluster.topics())
     }

@@ -80,9 +80,11 @@ impl ConsumerTransition<'_> {
                     member.id
                 ));
             };
+
             if assignment.user_data.is_some_and(|data| !data.is_empty()) {
                 return refuse("its assignor sends user data, which a server-side assignor cannot provide");
             }
+
             let metadata = MemberMetadata {
                 instance_id: member.instance_id.clone(),
                 rack_id: subscription.rack_id.as_deref().filter(|rack| !rack.is_empty()).map(Arc::from),
@@ -96,10 +98,12 @@ impl ConsumerTransition<'_> {
                     protocols: member.protocols.clone(),
                 }),
             };
+
             let assigned =
                 assignment.assigned_partitions.iter().map(|topic| (&topic.topic, &topic.partitions));
             let mut target = partitions_by_name(assigned, topics);
             target.retain(|partition| !self.group.is_held(partition));
+
             let assigned = target.iter().map(|partition| (*partition, epoch)).collect();
             let current =
                 CurrentAssignment { epoch, previous_epoch: epoch, assigned, ..CurrentAssignment::default() };
@@ -167,6 +171,7 @@ impl ConsumerTransition<'_> {
             else {
                 continue;
             };
+
             let subscription = protocols.first().map(|(_, bytes)| bytes.clone()).unwrap_or_default();
             let held: Partitions = member.current.held().copied().collect();
             group.generation = group.generation.max(member.current.epoch);

@@ -21,6 +21,7 @@ impl GroupCoordinator {
                 ..described
             };
         };
+
         let named = |partitions: &Partitions| {
             let named = by_topic(partitions).into_iter().filter_map(|(topic_id, partitions)| {
                 let topic_name = topics.by_id.get(&topic_id)?.name.to_string();
@@ -28,6 +29,7 @@ impl GroupCoordinator {
             });
             Assignment { topic_partitions: named.collect() }
         };
+
         let members = group.members().map(|member| {
             let metadata = member.metadata.to_record();
             Member {
@@ -44,6 +46,7 @@ impl GroupCoordinator {
                 member_type: i8::from(!member.is_classic()),
             }
         });
+
         DescribedGroup {
             group_state: group.state().name().to_owned(),
             group_epoch: group.epoch,

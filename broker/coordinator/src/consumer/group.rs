@@ -247,6 +247,7 @@ impl ConsumerGroup {
                 self.static_members.remove(instance_id);
             }
         }
+
         if self.subscriptions.change(&metadata.subscription, is_added) {
             for name in &metadata.subscription.names {
                 if self.subscribed_names.change(name, is_added) {
@@ -257,9 +258,11 @@ impl ConsumerGroup {
                 self.subscribed_regexes.change(regex, is_added);
             }
         }
+
         if let Some(assignor) = &metadata.assignor {
             self.assignor_votes.change(assignor, is_added);
         }
+
         if let Some(classic) = &metadata.classic {
             self.classic_member_count =
                 if is_added { self.classic_member_count + 1 } else { self.classic_member_count - 1 };

@@ -60,6 +60,7 @@ fn validate(config: &GroupCoordinatorConfig, request: &Request, version: i16) ->
             return invalid(&format!("{field} must not be longer than {ID_BYTES_MAX} bytes."));
         }
     }
+
     match request.member_epoch {
         JOIN_EPOCH if request.rebalance_timeout_ms == -1 => {
             return invalid("A joining member must set RebalanceTimeoutMs.");
@@ -78,6 +79,7 @@ fn validate(config: &GroupCoordinatorConfig, request: &Request, version: i16) ->
         ..STATIC_LEAVE_EPOCH => return invalid("MemberEpoch must be -2 or greater."),
         _ => {}
     }
+
     let enabled = || config.consumer.assignors.iter().map(|assignor| assignor.name());
     if let Some(name) = &request.server_assignor
         && !enabled().any(|enabled| enabled == name)
@@ -86,6 +88,7 @@ fn validate(config: &GroupCoordinatorConfig, request: &Request, version: i16) ->
         let message = format!("ServerAssignor {name} is not supported. Supported assignors: {enabled}.");
         return reject(ErrorCode::UnsupportedAssignor, message);
     }
+
     if let Some(regex) = request.subscribed_topic_regex.as_deref().filter(|regex| !regex.is_empty())
         && let Err(error) = TopicPattern::new(regex)
     {
@@ -142,6 +145,7 @@ impl GroupCoordinator {
         if request.member_epoch != JOIN_EPOCH || self.kind_of(group_id).is_some() {
             return reject(ErrorCode::GroupIdNotFound, self.not_a_consumer_group(group_id));
         }
+
         let mut transition =
             ConsumerTransition::new(self, now, Arc::from(group_id), ConsumerGroup::default());
         if let Some((_, classic)) = self.group(group_id) {
@@ -216,6 +220,7 @@ impl ConsumerTransition<'_> {
         let member_id =
             if request.member_id.is_empty() { new_member_id(context) } else { request.member_id.clone() };
         let instance_id = request.instance_id.as_deref();
+
         // A classic member does not announce that it leaves, so it can be replaced at any time.
         if let Some(instance_id) = instance_id
             && let Some(owner) = self.group.static_member(instance_id)
@@ -240,16 +245,19 @@ impl ConsumerTransition<'_> {
             ..Response::default()
         };
         self.reply(context, GroupResponse::ConsumerGroupHeartbeat(response));
+
         if request.member_epoch == LEAVE_EPOCH {
             self.remove_member(&member, "it left the group");
             self.after_removals(Some(context.cluster.topics()));
             return Ok(self.downgrade_or_keep(context.cluster.topics()));
         }
+
         tracing::info!(
             group_id = &*self.group_id,
             member_id = &*member.id,
             "static member left the group; it keeps its partitions until its session expires"
         );
+
         let away = CurrentAssignment {
             epoch: STATIC_LEAVE_EPOCH,
             previous_epoch: member.current.previous_epoch,
@@ -272,6 +280,7 @@ fn check_epoch(member: &Member, epoch: i32, owned: Option<&Partitions>) -> Resul
     if (epoch == current.epoch || has_missed_response) && current.state != MemberState::Unknown {
         return Ok(());
     }
+
     let message = format!(
         "Member {} sent epoch {epoch}, but its epoch is {}. It must give up its partitions and rejoin.",
         member.id, current.epoch

@@ -134,6 +134,7 @@ impl ConsumerTransition<'_> {
         if !group.needs_assignment() || is_recent || is_running {
             return;
         }
+
         let assignor = group.assignor(&self.config.consumer.assignors);
         let size = group.soft.partition_count + group.member_count() * group.soft.topic_count.max(1);
         if size <= INLINE_ASSIGNMENT_SIZE_MAX {
@@ -187,6 +188,7 @@ impl ConsumerTransition<'_> {
                 self.write(ConsumerRecord::target(&self.group_id, &member.id, Some(target)));
             }
         }
+
         self.write(ConsumerRecord::assignment_epoch(&self.group_id, Some((epoch, self.now.wall.0))));
         self.group.soft.assigning_since = None;
         tracing::info!(
@@ -214,6 +216,7 @@ impl ConsumerTransition<'_> {
                 } else if self.group.regex_topics(regex).is_some() {
                     return;
                 }
+
                 if self.group.regex_topics(regex) != Some(matched) {
                     let value = wire::ConsumerGroupRegularExpressionValue {
                         topics: matched.iter().map(|name| name.to_string()).collect(),

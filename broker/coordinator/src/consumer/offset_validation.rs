@@ -29,16 +29,19 @@ impl ConsumerGroup {
         if member_epoch < 0 && self.is_empty() {
             return Ok(());
         }
+
         // A producer that was given no group metadata.
         let is_anonymous = member_epoch == -1 && member_id.is_empty();
         if is_anonymous && matches!(kind, CommitKind::Transactional { has_instance_id: false }) {
             return Ok(());
         }
+
         let member = self.member(member_id).ok_or(ErrorCode::UnknownMemberId)?;
         if matches!(kind, CommitKind::Plain { version: ..OFFSET_COMMIT_MEMBER_EPOCH }) && !member.is_classic()
         {
             return Err(ErrorCode::UnsupportedVersion);
         }
+
         let current = &member.current;
         mistakes::inject!(StaleMemberEpochMayCommit if member_epoch < current.epoch => return Ok(()));
         let was_held = |partition| current.held_since(&partition).is_some_and(|since| since <= member_epoch);

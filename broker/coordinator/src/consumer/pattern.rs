@@ -78,12 +78,14 @@ fn translate_class(rest: &mut &str, translated: &mut String) {
     if rest.starts_with('^') {
         translated.push_str(next_token(rest));
     }
+
     let mut is_first = true;
     while !rest.is_empty() {
         if !std::mem::take(&mut is_first) && rest.starts_with(']') {
             translated.push_str(next_token(rest));
             return;
         }
+
         if let Some(named) = rest.strip_prefix("[:") {
             let name = named.bytes().take_while(|byte| byte.is_ascii_lowercase() || *byte == b'^').count();
             if let Some(after) = named[name..].strip_prefix(":]") {
@@ -92,6 +94,7 @@ fn translate_class(rest: &mut &str, translated: &mut String) {
                 continue;
             }
         }
+
         let first = next_token(rest);
         push(translated, first);
         let is_class = matches!(first.as_bytes(), [b'\\', letter, ..] if b"dDsSwWpP".contains(letter));
@@ -114,6 +117,7 @@ fn next_token<'a>(rest: &mut &'a str) -> &'a str {
     };
     let (token, after) = text.split_at(text.ceil_char_boundary(length));
     *rest = after;
+
     // The crate reads these two as word boundaries.
     if matches!(token, "\\<" | "\\>") { &token[1..] } else { token }
 }

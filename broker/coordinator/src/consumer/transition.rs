@@ -131,12 +131,14 @@ impl<'a> ConsumerTransition<'a> {
             }
             return Ok(member.clone());
         }
+
         let id = Arc::from(member_id);
         let Some(old) = predecessor else {
             self.check_capacity()?;
             tracing::info!(group_id = &*self.group_id, member_id, instance_id, "member joined the group");
             return Ok(Member { id, ..Member::default() });
         };
+
         tracing::info!(
             group_id = &*self.group_id,
             member_id,
@@ -144,6 +146,7 @@ impl<'a> ConsumerTransition<'a> {
             replaced = &*old.id,
             "static member rejoined the group"
         );
+
         let target = self.group.target(&old.id).cloned().unwrap_or_default();
         let current =
             CurrentAssignment { epoch: JOIN_EPOCH, previous_epoch: JOIN_EPOCH, ..(*old.current).clone() };

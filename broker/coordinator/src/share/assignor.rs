@@ -18,10 +18,12 @@ impl ShareGroup {
                 subscribers.entry(topic.id).or_default().push(index);
             }
         }
+
         let mut classes = BTreeMap::<_, Vec<_>>::new();
         for (topic_id, members) in subscribers {
             classes.entry(members).or_default().extend(in_topic(&self.partitions.initialized, topic_id));
         }
+
         let previous =
             Vec::from_iter(self.members.keys().map(|id| self.targets.get(id).cloned().unwrap_or_default()));
         let mut targets = vec![Partitions::new(); previous.len()];

@@ -30,6 +30,7 @@ fn validate(request: &Request) -> Result<(), Rejection> {
         ("RackId", request.rack_id.as_ref()),
     ])?;
     super::validate_group_id(&request.group_id)?;
+
     let message = match request.member_epoch {
         _ if !is_share_member_id(&request.member_id) => "MemberId must not be longer than 36 characters.",
         JOIN_EPOCH if request.subscribed_topic_names.as_ref().is_none_or(Vec::is_empty) => {
@@ -54,6 +55,7 @@ impl GroupCoordinator {
         let mut draft = self.draft::<ShareGroup>(&request.group_id, epoch == JOIN_EPOCH, now)?;
         let settings = context.cluster.kind_settings(GroupKind::Share, &request.group_id);
         let current = draft.group.currents.get(id).cloned().unwrap_or_default();
+
         match (draft.group.members.contains_key(id), epoch) {
             // It could make a leader load the state that is being reset.
             (false, JOIN_EPOCH) if draft.group.members.is_empty() => draft.check_idle()?,
@@ -63,12 +65,14 @@ impl GroupCoordinator {
                 .contains(&epoch) => {}
             _ => return fenced_member(id, epoch, current.member_epoch),
         }
+
         let mut response =
             Response { member_id: Some(id.to_owned()), member_epoch: epoch, ..Default::default() };
         if epoch == LEAVE_EPOCH {
             draft.remove_member(id, "it left the group");
             return Ok(draft.respond(context, GroupResponse::ShareGroupHeartbeat(response)));
         }
+
         let topics = context.cluster.topics();
         let is_resubscribed = draft.update_member(context, request);
         draft.update_partitions(topics, is_resubscribed);
@@ -76,6 +80,7 @@ impl GroupCoordinator {
         if is_resubscribed || current.member_epoch != draft.group.assignment_epoch {
             draft.reconcile(id, current.member_epoch, topics);
         }
+
         draft.set_timer(id, MemberTimer::Session, Some(settings.timing.session_timeout));
         let next = draft.group.currents.get(id).cloned().unwrap_or_default();
         if request.subscribed_topic_names.is_some()
@@ -88,6 +93,7 @@ impl GroupCoordinator {
                 .map(|it| TopicPartitions { topic_id: it.topic_id, partitions: it.partitions.clone() });
             response.assignment = Some(Assignment { topic_partitions: assigned.collect() });
         }
+
         response.member_epoch = next.member_epoch;
         response.heartbeat_interval_ms =
             settings.heartbeat_interval_ms(draft.is_changing() || draft.group.epoch > next.member_epoch);
@@ -147,6 +153,7 @@ impl Draft<ShareGroup> {
                 .cloned()
                 .collect(),
         };
+
         if old.is_none() {
             tracing::info!(
                 group_id = request.group_id,
@@ -154,6 +161,7 @@ impl Draft<ShareGroup> {
                 "member joined the group"
             );
         }
+
         let is_resubscribed =
             old.as_ref().is_none_or(|old| old.subscribed_topic_names != new.subscribed_topic_names);
         if old.as_deref() != Some(&new) {
@@ -168,6 +176,7 @@ impl Draft<ShareGroup> {
         if self.group.checked_topics.as_ref().is_some_and(|checked| checked.by_id.ptr_eq(&topics.by_id)) {
             return;
         }
+
         let names =
             BTreeSet::from_iter(self.group.members.values().flat_map(|it| &it.subscribed_topic_names));
         let subscribed = Vec::from_iter(names.into_iter().filter_map(|name| topics.topic(name)));
@@ -180,6 +189,7 @@ impl Draft<ShareGroup> {
         };
         let is_changed = std::mem::replace(&mut self.group.metadata_hash, hash) != hash || is_resubscribed;
         self.group.checked_topics = change.initialized.is_empty().then(|| topics.clone());
+
         if !change.initialized.is_empty() && !self.is_changing() {
             self.begin(change, topics);
         } else if is_changed {
@@ -194,6 +204,7 @@ impl Draft<ShareGroup> {
         {
             return;
         }
+
         let targets = group.assign(topics);
         for (id, target) in group
             .members
@@ -210,6 +221,7 @@ impl Draft<ShareGroup> {
             let value = wire::ShareGroupTargetAssignmentMemberValue { topic_partitions };
             self.write(key, Some(Value::ShareGroupTargetAssignmentMember(value)));
         }
+
         // An empty assignment does not delay the first real one.
         let assignment_timestamp = if targets.iter().all(BTreeSet::is_empty) { 0 } else { self.now.wall.0 };
         self.write_assignment_epoch(assignment_timestamp);
@@ -234,6 +246,7 @@ impl Draft<ShareGroup> {
                 .iter()
                 .filter_map(|name| Some(topics.topic(name)?.id)),
         );
+
         let target = self.group.targets.get(id).into_iter().flat_map(|target| target.iter());
         let assigned = by_topic(target.filter(|(topic_id, _)| subscribed.contains(topic_id)));
         let value = wire::ShareGroupCurrentMemberAssignmentValue {

@@ -87,10 +87,12 @@ impl GroupCoordinator {
                     error_message,
                 });
             }
+
             let topic_name = requested.topic_name.clone();
             let topic_id = topic.map(|it| it.id).unwrap_or_default();
             responses.push(AlterShareGroupOffsetsResponseTopic { topic_name, topic_id, partitions });
         }
+
         let response = GroupResponse::AlterShareGroupOffsets(wire::AlterShareGroupOffsetsResponse {
             responses,
             ..Default::default()
@@ -98,6 +100,7 @@ impl GroupCoordinator {
         if change.initialized.is_empty() {
             return Ok(self.respond(context, response));
         }
+
         draft.begin(change, topics);
         Ok(draft.respond(context, response))
     }
@@ -116,6 +119,7 @@ impl GroupCoordinator {
             let topic =
                 topics.topic(name).filter(|topic| draft.group.partitions.names.contains_key(&topic.id));
             change.deleted.extend(topic.into_iter().flat_map(|topic| all_of(topic)));
+
             let (error_code, error_message) =
                 fields(topic.is_none().then_some((UNKNOWN.0, "The group has no offsets for such a topic.")));
             let topic_name = name.clone();
@@ -127,9 +131,11 @@ impl GroupCoordinator {
                 error_message,
             });
         }
+
         if !change.deleted.is_empty() {
             draft.begin(change, topics);
         }
+
         Ok(draft.respond(
             context,
             GroupResponse::DeleteShareGroupOffsets(wire::DeleteShareGroupOffsetsResponse {

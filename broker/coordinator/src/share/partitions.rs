@@ -109,11 +109,13 @@ impl Draft<ShareGroup> {
             next.names.extend(topics.by_id.get(&topic_id).map(|topic| (topic_id, topic.name.to_string())));
             next.deleting.remove(&topic_id);
         }
+
         next.initializing.extend(change.initialized.keys());
         next.deleting.extend(change.deleted.iter().map(|(topic_id, _)| topic_id));
         for partitions in [&mut next.initialized, &mut next.initializing] {
             partitions.retain(|(topic_id, _)| !next.deleting.contains(topic_id));
         }
+
         self.write_partitions(&next);
         let group_id = Arc::clone(&self.group_id);
         let state_epoch = self.group.epoch;
@@ -143,6 +145,7 @@ impl GroupCoordinator {
             .ok()
             .filter(|_| self.awaits_change(change))?;
         draft.group.changing = (!has_succeeded).then(|| (change.state_epoch, now.instant + FAILURE_BACKOFF));
+
         if has_succeeded && change.deletes_group && draft.group.members.is_empty() {
             // In the order that Kafka's loader requires.
             let group_id = || change.group_id.to_string();

@@ -24,6 +24,7 @@ impl GroupCoordinator {
                 return DescribedGroup { error_code: code.code(), error_message: Some(message), ..described };
             }
         };
+
         let members = group.members.iter().map(|(id, member)| {
             let member = (**member).clone();
             let current = group.current(id);
@@ -52,6 +53,7 @@ impl GroupCoordinator {
                 ..Default::default()
             }
         });
+
         DescribedGroup {
             group_state: group.state().to_owned(),
             group_epoch: group.metadata.epoch,

@@ -204,12 +204,14 @@ impl Draft<StreamsGroup> {
             }
             _ => {}
         }
+
         let Some(topology) = &self.group.topology else {
             return reject(
                 ErrorCode::FencedMemberEpoch,
                 "The group has no topology. The member must rejoin.",
             );
         };
+
         let layout = match self.group.soft.layout.take() {
             Some((known, layout)) if known.by_id.ptr_eq(&topics.by_id) => layout,
             _ => Arc::new(Layout::from_topology(topology, topics)?),
@@ -258,11 +260,13 @@ impl Draft<StreamsGroup> {
             members = group.members.len(),
             "computed a new target assignment; the group is rebalancing"
         );
+
         for (id, target) in group.assign(layout, settings) {
             if self.group.targets.get(&id).is_none_or(|old| **old != target) {
                 self.write_target(&id, &target);
             }
         }
+
         self.write_assignment_epoch(self.now.wall.0);
     }
 

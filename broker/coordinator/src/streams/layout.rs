@@ -78,6 +78,7 @@ impl Layout {
                     .with(format!("These source topics do not exist: {}.", some_of(absent.iter()))),
             );
         }
+
         let mut counts = Counts::from_iter(external.iter().filter_map(|name| Some((*name, existing(name)?))));
         derive_repartitions(all, &mut counts)?;
         if let Err(problem) = all.iter().try_for_each(|it| {
@@ -85,6 +86,7 @@ impl Layout {
         }) {
             return failed(problem);
         }
+
         let mut layout =
             Self { hash: fnv(counts.values().flat_map(|count| count.to_be_bytes())), ..Self::default() };
         for it in all {
@@ -92,6 +94,7 @@ impl Layout {
             let task_count = sources(it).map(|name| counts[name]).max().unwrap_or(0);
             layout.stateful.extend((!it.state_changelog_topics.is_empty()).then(|| Arc::clone(&id)));
             layout.task_counts.insert(id, task_count);
+
             let repartitions = it.repartition_source_topics.iter().map(|topic| (topic, counts[&*topic.name]));
             for (topic, count) in
                 repartitions.chain(it.state_changelog_topics.iter().map(|topic| (topic, task_count)))
@@ -110,6 +113,7 @@ impl Layout {
                 }
             }
         }
+
         let task_count: i64 = layout.task_counts.values().copied().map(i64::from).sum();
         if task_count > TASK_COUNT_MAX {
             let message = format!(
@@ -117,6 +121,7 @@ impl Layout {
             );
             return reject(ErrorCode::StreamsInvalidTopology, message);
         }
+
         if !layout.missing.is_empty() {
             let names = some_of(layout.missing.iter().map(|topic| &topic.name));
             layout.problem = Some(
@@ -133,14 +138,17 @@ fn derive_repartitions<'a>(all: &'a [Subtopology], counts: &mut Counts<'a>) -> R
     counts.extend(
         repartitions().filter(|topic| topic.partitions > 0).map(|topic| (&*topic.name, topic.partitions)),
     );
+
     let mut readers = BTreeMap::<&str, Vec<usize>>::new();
     for (index, it) in all.iter().enumerate() {
         sources(it).for_each(|name| readers.entry(name).or_default().push(index));
     }
+
     // From the highest count down, so that each subtopology is visited once.
     let mut known = Vec::from_iter(counts.iter().map(|(name, count)| (*count, *name)));
     let mut visited = BTreeSet::new();
     known.sort();
+
     while let Some((count, name)) = known.pop() {
         for index in readers.remove(name).into_iter().flatten().filter(|index| visited.insert(*index)) {
             for sink in &all[index].repartition_sink_topics {
@@ -151,6 +159,7 @@ fn derive_repartitions<'a>(all: &'a [Subtopology], counts: &mut Counts<'a>) -> R
             }
         }
     }
+
     match repartitions().find(|topic| !counts.contains_key(&*topic.name)) {
         Some(topic) => reject(
             ErrorCode::StreamsInvalidTopology,
@@ -172,6 +181,7 @@ fn copartition<'a>(
             .iter()
             .filter_map(|index| it.repartition_source_topics.get(*index as usize)),
     );
+
     let external = group.source_topics.iter().filter_map(|index| it.source_topics.get(*index as usize));
     let fixed = external.chain(internal.iter().filter(|topic| topic.partitions > 0).map(|topic| &topic.name));
     let fixed = BTreeMap::from_iter(fixed.map(|name| (counts[&**name], name)));
@@ -180,6 +190,7 @@ fn copartition<'a>(
         return Err(Code::IncorrectlyPartitionedTopics
             .with(format!("Joined topics need the same number of partitions, but {named}.")));
     }
+
     let count = fixed.into_keys().next().or_else(|| internal.iter().map(|topic| counts[&*topic.name]).max());
     counts.extend(internal.iter().filter_map(|topic| Some((&*topic.name, count?))));
     Ok(())

@@ -104,6 +104,7 @@ impl Current {
             });
             lists
         };
+
         let [active_tasks, standby_tasks] = of(&self.assigned);
         let [active_tasks_pending_revocation, standby_tasks_pending_revocation] = of(&self.revoking);
         Record {
@@ -151,6 +152,7 @@ impl StreamsGroup {
         if current.is_stable_at(self.assignment_epoch) || may_own_any(&current.revoking) {
             return None;
         }
+
         let target = self.targets.get(member_id).cloned().unwrap_or_default();
         let previous_epoch = current.epoch;
         let (mut assigned, revoking): (HeldTasks, HeldTasks) =
@@ -164,10 +166,12 @@ impl StreamsGroup {
                 revoking,
             });
         }
+
         let epoch = self.assignment_epoch;
         for task in target.iter().filter(|task| self.is_free_for(member_id, task)) {
             assigned.entry(task.clone()).or_insert(epoch);
         }
+
         let state = if assigned.len() == target.len() { STABLE } else { UNRELEASED };
         let next = Current {
             epoch,

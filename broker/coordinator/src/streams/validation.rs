@@ -22,6 +22,7 @@ pub(super) fn validate(request: &Request) -> Result<Option<Topology>, Rejection>
         ("InstanceId", request.instance_id.as_ref()),
         ("RackId", request.rack_id.as_ref()),
     ])?;
+
     let is_joining = request.member_epoch == JOIN_EPOCH;
     let lists = [&request.active_tasks, &request.standby_tasks, &request.warmup_tasks]
         .map(|list| list.as_ref().map(Vec::len));
@@ -51,6 +52,7 @@ pub(super) fn validate(request: &Request) -> Result<Option<Topology>, Rejection>
     if let Some((_, message)) = faults.into_iter().find(|(is_faulty, _)| *is_faulty) {
         return reject(ErrorCode::InvalidRequest, message);
     }
+
     let topology = request.topology.as_ref().map(|it| {
         sorted(Topology {
             epoch: it.epoch,
@@ -80,6 +82,7 @@ fn fault_of(topology: &Topology) -> Option<String> {
             )
         })
     };
+
     let fits = || wire::encode_versioned(topology, 0).is_ok_and(|bytes| bytes.len() <= TOPOLOGY_BYTES_MAX);
     if all.len() > SUBTOPOLOGY_COUNT_MAX || names().count() > TOPIC_COUNT_MAX || !fits() {
         return Some(format!(
@@ -87,6 +90,7 @@ fn fault_of(topology: &Topology) -> Option<String> {
              Split the application, or use group.protocol=classic."
         ));
     }
+
     if let Some(name) =
         names().find(|name| model::is_internal_topic(name) || model::validate_topic_name(name).is_err())
     {
@@ -95,6 +99,7 @@ fn fault_of(topology: &Topology) -> Option<String> {
             &name[..name.floor_char_boundary(300)]
         ));
     }
+
     if all.iter().any(|it| it.subtopology_id.len() > SUBTOPOLOGY_ID_BYTES_MAX)
         || !all.is_sorted_by(|a, b| a.subtopology_id < b.subtopology_id)
     {
@@ -102,6 +107,7 @@ fn fault_of(topology: &Topology) -> Option<String> {
             "Each subtopology needs an id of its own, of at most {SUBTOPOLOGY_ID_BYTES_MAX} bytes."
         ));
     }
+
     all.iter().find_map(|it| {
         let are_within = |indexes: &[i16], count| indexes.iter().all(|index| (*index as usize) < count);
         let is_valid = |group: &CopartitionGroup| {

@@ -48,6 +48,7 @@ fn groups_are_listed_by_state_and_type() {
     harness.commit(9, "simple", (-1, ""), ("t", 0, 5));
     harness.stable_group("g", 1);
     harness.start_dynamic(Join::new("joining"));
+
     let list = |states: &[&str], types: &[&str]| {
         let text = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();
         let request = ListGroupsRequest { states_filter: text(states), types_filter: text(types) };
@@ -59,9 +60,11 @@ fn groups_are_listed_by_state_and_type() {
     assert_eq!(list(&["PreparingRebalance"], &["Classic"]), ["joining"]);
     assert_eq!(list(&["bogus"], &[]), [""; 0]);
     assert_eq!(list(&[], &["consumer", "nonsense"]), [""; 0]);
+
     let listed = harness.coordinator.list_groups(&ListGroupsRequest::default());
     assert_eq!((listed[0].protocol_type.as_str(), listed[0].group_type.as_str()), ("consumer", "classic"));
     assert_eq!((listed[2].protocol_type.as_str(), listed[2].group_state.as_str()), ("", "Empty"));
+
     let counts = harness.coordinator.counts();
     assert_eq!((counts.total, counts.empty, counts.stable, counts.offsets), (3, 1, 1, 1));
     let views = harness.coordinator.offsets_view();
@@ -86,14 +89,17 @@ fn only_empty_groups_are_deleted_and_their_offsets_with_them() {
     let member_id = harness.stable_group("g", 1).remove(0).member_id;
     harness.commit(9, "g", (1, &member_id), ("t", 0, 5));
     harness.commit(9, "", (-1, ""), ("t", 0, 5));
+
     let results = delete(&mut harness, &["g", "none", "none", ""]);
     let expected =
         [("g", ErrorCode::NonEmptyGroup), ("none", ErrorCode::GroupIdNotFound), ("", ErrorCode::None)];
     assert_eq!(results, expected.map(|(group_id, error)| (group_id.to_owned(), error)));
+
     harness.leave("g", &[(&member_id, None)]);
     assert_eq!(delete(&mut harness, &["g"]), [("g".to_owned(), ErrorCode::None)]);
     assert_eq!((harness.state("g"), harness.fetch("g", "t", 0)), (None, -1));
     assert_eq!(harness.rebuilt().counts(), GroupCounts::default());
+
     // No state survives: the group starts again at generation 1.
     assert_eq!(harness.stable_group("g", 1)[0].generation_id, 1);
 }

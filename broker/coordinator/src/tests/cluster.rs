@@ -38,6 +38,7 @@ impl Cluster {
             elr: Vec::new(),
             last_known_elr: Vec::new(),
         });
+
         let partitions =
             (0..partition_count).map(|index| (PartitionIndex(index), Arc::clone(&partition))).collect();
         let id = topic(name).id;

@@ -123,17 +123,21 @@ fn a_partition_moves_only_after_its_owner_has_revoked_it() {
     let mut b = Consumer::new("b", &["t"]);
     a.beat(&mut harness);
     assert_eq!((a.epoch, a.owned.len()), (2, 2));
+
     let waiting = harness.consumer_heartbeat(b.request());
     assert_eq!((waiting.member_epoch, waiting.heartbeat_interval_ms), (3, 100));
     harness.advance_ms(2_000);
     assert_eq!(harness.consumer_heartbeat(b.request()).heartbeat_interval_ms, 500);
+
     a.beat(&mut harness);
     b.beat(&mut harness);
     assert_eq!((a.epoch, a.owned.len(), b.owned.len()), (2, 1, 0), "a has not confirmed");
     assert_eq!(harness.described().group_state, "Reconciling");
+
     harness.fail_over();
     harness.converge(&mut [&mut a, &mut b]);
     assert_eq!((a.epoch, a.owned.len(), b.owned.len()), (3, 1, 1));
+
     let written = harness.log.len();
     assert_eq!(harness.consumer_heartbeat(b.request()).heartbeat_interval_ms, 5_000);
     assert_eq!(harness.log.len(), written, "a stable group writes nothing");
@@ -146,15 +150,18 @@ fn members_are_removed_after_their_session_or_rebalance_timeout() {
     let mut b = Consumer::new("b", &["t"]);
     a.beat(&mut harness);
     b.beat(&mut harness);
+
     // This member keeps sending heartbeats, but never revokes.
     for _ in 0..3 {
         assert_eq!(harness.consumer_heartbeat(a.request()).error_code, 0);
         harness.advance_ms(10_000);
     }
+
     assert_eq!(a.beat(&mut harness), ErrorCode::UnknownMemberId);
     harness.cluster.settings.session_timeout = Duration::from_secs(50);
     b.beat(&mut harness);
     assert_eq!(b.owned.len(), 2);
+
     harness.advance_ms(49_999);
     assert_eq!(harness.described().members.len(), 1);
     harness.advance_ms(1);
@@ -185,12 +192,14 @@ fn a_static_member_gets_its_partitions_back_without_a_rebalance() {
     let mut other = Consumer::new("other", &["u"]);
     harness.converge(&mut [&mut old, &mut other]);
     assert_eq!(new.beat(&mut harness), ErrorCode::UnreleasedInstanceId);
+
     old.leave(&mut harness, -2);
     other.beat(&mut harness);
     new.beat(&mut harness);
     assert_eq!((new.epoch, &new.owned, other.owned.len()), (old.epoch, &old.owned, 2));
     assert_eq!(old.beat(&mut harness), ErrorCode::FencedInstanceId);
     assert_eq!(harness.leave("g", &[("", Some("i"))]), [ErrorCode::None]);
+
     harness.converge(&mut [&mut other]);
     assert_eq!(other.owned.len(), 4);
 }
@@ -202,14 +211,17 @@ fn a_regular_expression_follows_the_topics_that_its_client_may_see() {
     let mut a = Consumer { regex: Some("t|.*orders".to_owned()), ..Consumer::new("a", &[]) };
     harness.converge(&mut [&mut a]);
     assert_eq!(a.owned.len(), 2);
+
     harness.cluster.put_topic("orders", 3);
     harness.cluster.delete_topic("t");
     harness.advance_ms(1_000);
     harness.converge(&mut [&mut a]);
     assert_eq!(a.owned, (0..3).map(|index| (topic("orders").id, index)).collect());
+
     a.regex = Some(String::new());
     harness.converge(&mut [&mut a]);
     assert!(a.owned.is_empty() && !harness.coordinator.is_subscribed("g", "orders"));
+
     a.regex = Some("(".to_owned());
     assert_eq!(a.beat(&mut harness), ErrorCode::InvalidRegularExpression);
 }
@@ -223,9 +235,11 @@ fn commits_are_checked_against_the_epoch_in_which_a_partition_was_assigned() {
     assert_eq!(a.owned, [(topic("t").id, 0)].into());
     assert_eq!(a.commit(&mut harness, 3, 0), ErrorCode::None);
     assert_eq!(a.commit(&mut harness, 2, 0), ErrorCode::None);
+
     for (epoch, index) in [(2, 1), (1, 0), (4, 0)] {
         assert_eq!(a.commit(&mut harness, epoch, index), ErrorCode::StaleMemberEpoch);
     }
+
     assert_eq!(harness.commit(8, "g", (3, "a"), ("t", 0, 5)), ErrorCode::UnsupportedVersion);
     assert_eq!(harness.commit(9, "g", (-1, ""), ("t", 0, 5)), ErrorCode::UnknownMemberId);
     let fetch = |member_epoch| {
@@ -255,9 +269,11 @@ fn offsets_expire_once_unsubscribed_and_then_the_empty_group_is_deleted() {
     harness.commit(9, "g", (a.epoch, "a"), ("u", 0, 7));
     harness.advance_ms(10_000);
     assert_eq!((harness.fetch("g", "t", 0), harness.fetch("g", "u", 0)), (5, -1));
+
     a.leave(&mut harness, -1);
     harness.advance_ms(10_000);
     assert_eq!(harness.rebuilt().counts(), GroupCounts::default());
+
     let last: BTreeMap<_, _> = harness.log.iter().cloned().collect();
     assert!(last.values().all(Option::is_none), "compaction can remove every record");
 }
@@ -359,6 +375,7 @@ fn a_member_loses_an_unsubscribed_topic_while_it_still_revokes_another_partition
     a.beat(&mut harness);
     b.beat(&mut harness);
     assert!(a.owned.is_empty() && b.owned.is_empty(), "a has confirmed nothing");
+
     harness.converge(&mut [&mut a, &mut b]);
     assert_eq!(b.owned.len(), 6);
 }

@@ -38,11 +38,13 @@ impl Harness {
             subscribed_topic_names,
             ..Default::default()
         };
+
         let (GroupResponse::ShareGroupHeartbeat(response), change) =
             self.exchange(GroupRequest::ShareGroupHeartbeat(request))
         else {
             panic!()
         };
+
         (response.assignment.unwrap().topic_partitions.pop().unwrap_or_default().partitions, change)
     }
 
@@ -110,6 +112,7 @@ fn join_topology() -> [Subtopology; 2] {
         source_topics: vec![topic.into()],
         ..Default::default()
     };
+
     let joined =
         CopartitionGroup { source_topics: vec![0], repartition_source_topics: vec![0], ..Default::default() };
     [
@@ -131,9 +134,11 @@ fn a_classic_group_becomes_a_streams_group_and_back() {
     harness.cluster.put_topic("t", 4);
     harness.cluster.delete_topic("u");
     assert_eq!(harness.streams("a", &topology).0.status.unwrap()[0].status_code, 1);
+
     harness.cluster.put_topic("u", 2);
     let (_, missing) = harness.streams("a", &topology);
     assert_eq!(missing, [("r".into(), 2), ("c".into(), 2)]);
+
     missing.iter().for_each(|(name, count)| harness.cluster.put_topic(name, *count));
     for (member, expected) in [("a", [6, 0]), ("b", [0, 1]), ("a", [3, 1]), ("b", [3, 1])] {
         let (response, _) = harness.streams(member, &topology);
@@ -147,6 +152,7 @@ fn a_classic_group_becomes_a_streams_group_and_back() {
         );
         harness.fail_over();
     }
+
     assert_eq!(harness.commit(9, "g", (1, "b"), ("t", 0, 9)), ErrorCode::StaleMemberEpoch);
     assert_eq!(harness.streams("c", &topology[..1]).0.error_code, ErrorCode::InvalidRequest.code());
     harness.advance_ms(61_000);

@@ -85,15 +85,18 @@ fn late_joiners_extend_the_initial_delay_up_to_the_rebalance_timeout() {
     let join = || Join::new("g").version(3).timeouts(10_000, 7_000);
     let first = harness.start_join(join());
     harness.advance_ms(2_000);
+
     let second = harness.start_join(join());
     harness.advance_ms(2_000); // The delay restarted at 3 s.
     let third = harness.start_join(join());
     harness.advance_ms(2_000); // And at 6 s, with 1 s left of the rebalance timeout.
     let fourth = harness.start_join(join());
     assert_eq!(harness.joined(first), None);
+
     harness.advance_ms(999);
     assert_eq!(harness.joined(first), None);
     harness.advance_ms(1);
+
     let generations =
         [first, second, third, fourth].map(|token| harness.joined(token).unwrap().generation_id);
     assert_eq!(generations, [1; 4]);
@@ -173,6 +176,7 @@ fn members_that_do_not_rejoin_are_left_out() {
     let other = &members[1].member_id;
     let (_, newcomer) = harness.start_dynamic(Join::new("g").timeouts(30_000, 20_000));
     assert_eq!(harness.heartbeat("g", 1, leader), ErrorCode::RebalanceInProgress);
+
     let again = harness.start_join(Join::new("g").member(leader));
     // The other member only sends heartbeats.
     for _ in 0..7 {
@@ -180,6 +184,7 @@ fn members_that_do_not_rejoin_are_left_out() {
         assert_eq!(harness.heartbeat("g", 1, other), ErrorCode::RebalanceInProgress);
         assert_eq!(harness.joined(newcomer), None);
     }
+
     harness.advance_ms(4_000);
     assert_eq!(harness.joined(newcomer).unwrap().generation_id, 2);
     assert_eq!(harness.joined(again).unwrap().members.len(), 2);
@@ -242,10 +247,12 @@ fn members_that_do_not_sync_are_removed() {
     let join = || Join::new("g").timeouts(30_000, 10_000);
     let tokens = [harness.start_dynamic(join()).1, harness.start_dynamic(join()).1];
     harness.advance_ms(6_000);
+
     let [leader, other] = tokens.map(|token| harness.joined(token).unwrap());
     let sync = harness.start_sync(&leader, "g", &[]);
     assert_eq!(harness.synced(sync).unwrap().error_code, 0);
     assert_eq!(harness.state("g"), Some(GroupState::Stable));
+
     harness.advance_ms(10_000);
     assert_eq!(harness.state("g"), Some(GroupState::PreparingRebalance));
     assert_eq!(harness.heartbeat("g", 1, &other.member_id), ErrorCode::UnknownMemberId);
@@ -436,6 +443,7 @@ fn leaving_starts_a_rebalance_and_the_last_member_empties_the_group() {
     assert_eq!(harness.state("g"), Some(GroupState::Empty));
     assert_eq!(harness.heartbeat("g", 1, other), ErrorCode::UnknownMemberId);
     assert_eq!(harness.leave("none", &[("who", None), ("", Some("i"))]), [ErrorCode::UnknownMemberId; 2]);
+
     // Being empty was a generation, too.
     harness.fail_over();
     assert_eq!(harness.stable_group("g", 1)[0].generation_id, 3);
@@ -462,6 +470,7 @@ fn before_version_3_leave_group_has_one_member() {
         };
         assert_eq!((response.error_code, response.members.len()), (error.code(), 0));
     }
+
     assert_eq!(harness.state("g"), Some(GroupState::Empty));
 }
 
@@ -493,15 +502,18 @@ fn a_new_coordinator_knows_the_last_generation() {
     let [Reply { token, response: GroupResponse::JoinGroup(response) }] = &replies[..] else {
         panic!("{replies:?}")
     };
+
     assert_eq!((*token, code(response)), (join, ErrorCode::NotCoordinator));
     assert_eq!(harness.state("g"), Some(GroupState::Stable));
     for member in &members {
         assert_eq!(harness.heartbeat("g", 1, &member.member_id), ErrorCode::None);
     }
+
     // Every member gets a full session timeout after the failover.
     harness.fail_over();
     harness.advance_ms(9_999);
     assert_eq!(harness.state("g"), Some(GroupState::Stable));
+
     harness.advance_ms(1);
     assert_eq!(harness.state("g"), Some(GroupState::Empty));
 }
@@ -512,6 +524,7 @@ fn a_decision_that_could_not_be_appended_leaves_no_trace() {
     let mut harness = Harness::new();
     let (_, join) = harness.start_dynamic(Join::new("g"));
     harness.advance_ms(3_000);
+
     let join = harness.joined(join).unwrap();
     let request = GroupRequest::SyncGroup(SyncGroupRequest {
         group_id: "g".to_owned(),
@@ -521,15 +534,18 @@ fn a_decision_that_could_not_be_appended_leaves_no_trace() {
         protocol_name: Some("range".to_owned()),
         ..SyncGroupRequest::default()
     });
+
     let token = harness.next_token();
     let decision = harness.decide(token, "client", 5, &request);
     assert_eq!(decision.records().len(), 1);
+
     harness.coordinator.abort(decision, harness.now);
     assert_eq!(harness.state("g"), Some(GroupState::CompletingRebalance));
     let response = request.append_failed(5, ErrorCode::NotEnoughReplicas);
     assert!(
         matches!(response, GroupResponse::SyncGroup(r) if r.error_code == ErrorCode::CoordinatorNotAvailable.code())
     );
+
     let sync = harness.start_sync(&join, "g", &[]);
     assert_eq!(harness.synced(sync).unwrap().error_code, 0);
 }

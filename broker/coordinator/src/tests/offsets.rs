@@ -20,6 +20,7 @@ fn standalone_commits_need_an_empty_group() {
     );
     assert_eq!(harness.commit(9, "", (-1, ""), ("t", 0, 8)), ErrorCode::None);
     assert_eq!(harness.fetch("", "t", 0), 8);
+
     harness.stable_group("g", 1);
     assert_eq!(harness.commit(9, "g", (-1, ""), ("t", 0, 1)), ErrorCode::UnknownMemberId);
     assert_eq!(harness.fetch("g", "t", 0), 5);
@@ -73,21 +74,25 @@ fn partitions_fail_one_by_one() {
     let mut too_long = request.topics[0].partitions[0].clone();
     too_long.partition_index = 1;
     too_long.committed_metadata = Some("ä".repeat(4_097));
+
     let mut missing = too_long.clone();
     missing.partition_index = 2;
     let mut longest = too_long.clone();
     longest.committed_metadata = Some("ä".repeat(4_096));
     request.topics[0].partitions.extend([too_long, missing, longest]);
+
     for name in ["nope", "secret"] {
         let mut topic = request.topics[0].clone();
         topic.partitions.truncate(1);
         topic.name = name.to_owned();
         request.topics.push(topic);
     }
+
     let token = harness.send(9, GroupRequest::OffsetCommit(request));
     let Some(GroupResponse::OffsetCommit(response)) = harness.take_response(token) else {
         panic!("no response")
     };
+
     let errors: Vec<ErrorCode> = response
         .topics
         .iter()
@@ -95,6 +100,7 @@ fn partitions_fail_one_by_one() {
         .map(|partition| ErrorCode::from_code(partition.error_code))
         .collect();
     use ErrorCode::*;
+
     let expected = [
         None,
         OffsetMetadataTooLarge,
@@ -120,6 +126,7 @@ fn a_commit_without_a_valid_partition_does_not_reach_the_group() {
         matches!(harness.take_response(token), Some(GroupResponse::OffsetCommit(r)) if r.topics.is_empty())
     );
     assert_eq!(harness.state("g"), None);
+
     let mut too_long = commit_request("g", (-1, ""), ("t", 0, 5));
     too_long.topics[0].partitions[0].committed_metadata = Some("x".repeat(4_097));
     assert_eq!(harness.send_commit(9, too_long), ErrorCode::OffsetMetadataTooLarge);
@@ -160,6 +167,7 @@ fn every_version_of_offset_fetch_has_its_shape() {
     let mut harness = Harness::new();
     harness.commit(9, "g", (-1, ""), ("t", 1, 5));
     harness.commit(9, "g", (-1, ""), ("u", 2, 6));
+
     let topics = vec![wire::offset_fetch_request::OffsetFetchRequestTopic {
         name: "t".to_owned(),
         partition_indexes: vec![1, 0, 9],
@@ -190,6 +198,7 @@ fn every_version_of_offset_fetch_has_its_shape() {
         let expected = (version < 2).then_some(ErrorCode::NotCoordinator.code());
         assert_eq!((failed.error_code, for_partition), (ErrorCode::NotCoordinator.code(), expected));
     }
+
     let group = |group_id: &str| OffsetFetchRequestGroup {
         group_id: group_id.to_owned(),
         topics: None,
@@ -220,10 +229,12 @@ fn delete(
             partitions: vec![OffsetDeleteRequestPartition { partition_index }],
         }],
     };
+
     let token = harness.send(0, GroupRequest::OffsetDelete(request));
     let Some(GroupResponse::OffsetDelete(response)) = harness.take_response(token) else {
         panic!("no response")
     };
+
     let for_partition =
         response.topics.first().map(|topic| ErrorCode::from_code(topic.partitions[0].error_code));
     (ErrorCode::from_code(response.error_code), for_partition)
@@ -274,6 +285,7 @@ fn offsets_expire_after_the_group_was_empty_for_the_retention_time() {
     let member_id = harness.stable_group("g", 1).remove(0).member_id;
     harness.commit(9, "g", (1, &member_id), ("t", 0, 5));
     harness.commit(9, "g", (1, &member_id), ("u", 0, 6));
+
     let mut days_alive = 0;
     // Alive for ten days: the subscribed topic's offset stays, and the other one expires after seven.
     while days_alive < 10 * DAY_MS {
@@ -281,10 +293,12 @@ fn offsets_expire_after_the_group_was_empty_for_the_retention_time() {
         days_alive += 9_000;
         assert_eq!(harness.heartbeat("g", 1, &member_id), ErrorCode::None);
     }
+
     assert_eq!((harness.fetch("g", "t", 0), harness.fetch("g", "u", 0)), (5, -1));
     harness.leave("g", &[(&member_id, None)]);
     harness.advance_ms(7 * DAY_MS - 1);
     assert_eq!(harness.fetch("g", "t", 0), 5);
+
     harness.advance_ms(600_000);
     assert_eq!((harness.fetch("g", "t", 0), harness.state("g")), (-1, None));
     assert_eq!(harness.rebuilt().counts(), GroupCounts::default());
@@ -310,10 +324,12 @@ fn offsets_of_other_protocols_stay_while_there_are_members() {
     let mut harness = Harness::new();
     harness.config.offsets_retention = Duration::from_secs(3_600);
     harness.fail_over();
+
     let (member_id, join) = harness.start_dynamic(Join::new("g").protocol_type("connect"));
     harness.advance_ms(3_000);
     assert!(harness.joined(join).is_some());
     assert_eq!(harness.state("g"), Some(GroupState::CompletingRebalance));
+
     let token = {
         let join = JoinGroupResponse {
             generation_id: 1,
@@ -325,11 +341,13 @@ fn offsets_of_other_protocols_stay_while_there_are_members() {
         harness.start_sync(&join, "g", &[])
     };
     assert_eq!(harness.synced(token).unwrap().error_code, 0);
+
     harness.commit(9, "g", (1, &member_id), ("t", 0, 5));
     for _ in 0..1_000 {
         harness.advance_ms(9_000);
         assert_eq!(harness.heartbeat("g", 1, &member_id), ErrorCode::None);
     }
+
     assert_eq!(harness.fetch("g", "t", 0), 5);
 }
 
@@ -376,12 +394,14 @@ fn one_large_group_expires_in_steps() {
             Err(ErrorCode::UnknownTopicId)
         }
     }
+
     let fill = |harness: &mut Harness, name: &str| {
         let mut request = commit_request("g", (-1, ""), (name, 0, 5));
         let partition = request.topics[0].partitions[0].clone();
         request.topics[0].partitions = (0..2_500)
             .map(|partition_index| OffsetCommitRequestPartition { partition_index, ..partition.clone() })
             .collect();
+
         let token = harness.next_token();
         let context = RequestContext {
             token,
@@ -395,9 +415,11 @@ fn one_large_group_expires_in_steps() {
             harness.coordinator.decide(&context, &GroupRequest::OffsetCommit(request), harness.now, &Large);
         harness.settle(decision);
     };
+
     let mut harness = Harness::new();
     fill(&mut harness, "t");
     fill(&mut harness, "u");
+
     let deleted = BTreeMap::from([("t".to_owned(), topic("t").id)]);
     let mut sizes = Vec::new();
     loop {
@@ -408,8 +430,10 @@ fn one_large_group_expires_in_steps() {
             break;
         }
     }
+
     assert_eq!(sizes, [1_000, 1_000, 500, 0]);
     assert_eq!(harness.coordinator.counts().offsets, 2_500);
+
     // One scan removes everything after 7 days; its steps do not wait for the check interval.
     harness.advance_ms(7 * DAY_MS);
     assert_eq!(harness.coordinator.counts(), GroupCounts::default());
@@ -434,14 +458,17 @@ fn deleting_a_topic_deletes_its_offsets() {
     harness.commit(9, "g", (-1, ""), ("t", 0, 5));
     harness.commit(9, "g", (-1, ""), ("u", 0, 6));
     harness.commit(9, "h", (-1, ""), ("t", 1, 7));
+
     let deleted = BTreeMap::from([("t".to_owned(), topic("t").id)]);
     let decision = harness.coordinator.on_topics_deleted(&deleted);
     assert_eq!(decision.records().len(), 2);
+
     harness.settle(decision);
     assert_eq!(
         (harness.fetch("g", "t", 0), harness.fetch("g", "u", 0), harness.fetch("h", "t", 1)),
         (-1, 6, -1)
     );
+
     let nothing = harness.coordinator.on_topics_deleted(&deleted);
     assert_eq!(nothing.records().len(), 0);
 }
@@ -462,6 +489,7 @@ fn offsets_do_not_apply_to_a_recreated_topic() {
             self.by_name("t")
         }
     }
+
     for (version, topics) in [(8, Some("t")), (10, Some("t")), (8, None), (10, None)] {
         let topics = topics.map(|name| {
             vec![OffsetFetchRequestTopics {
@@ -475,6 +503,7 @@ fn offsets_do_not_apply_to_a_recreated_topic() {
         let mut offsets = response.topics.iter().flat_map(|topic| &topic.partitions);
         assert!(offsets.all(|partition| partition.committed_offset == -1), "version {version}: {response:?}");
     }
+
     // The deletion may be reported after the new topic has offsets of its own.
     let late = BTreeMap::from([("t".to_owned(), Uuid([98; 16]))]);
     assert_eq!(harness.coordinator.on_topics_deleted(&late).records().len(), 0);

@@ -70,6 +70,7 @@ impl Run {
                     Some(client)
                 }
             };
+
             let owned: Vec<_> =
                 self.clients.iter().flatten().flat_map(|client| &client.state.owned).collect();
             assert_eq!(
@@ -78,12 +79,14 @@ impl Run {
                 "seed {}: a partition has two owners",
                 self.seed
             );
+
             if self.fault(50) {
                 self.harness.jobs.clear();
             } else if !self.has_faults || self.random.one_in(8) {
                 self.harness.run_jobs();
             }
         }
+
         if self.fault(30) {
             let count = self.harness.cluster.topics.topic("v").map_or(0, |topic| topic.partitions.len());
             if count > 6 {
@@ -92,6 +95,7 @@ impl Run {
                 self.harness.cluster.put_topic("v", count as i32 + 3)
             }
         }
+
         if self.fault(40) {
             let mut seen = BTreeSet::new();
             self.harness.log.reverse();
@@ -128,11 +132,13 @@ impl Run {
                     state.owned = assigned;
                     *must_report = true;
                 }
+
                 let mut request = state.request();
                 if !*must_report {
                     request.topic_partitions = None;
                     request.subscribed_topic_names = None;
                 }
+
                 let response = self.harness.consumer_heartbeat(request);
                 *must_report = self.fault(10);
                 if *must_report {
@@ -251,6 +257,7 @@ fn no_partition_has_two_owners() {
             // Large enough for assignment jobs.
             run.harness.cluster.put_topic("u", 1_001);
         }
+
         for _ in 0..300 {
             let is_classic =
                 |run: &Run| run.harness.coordinator.group("g").is_some_and(|(_, it)| it.member_count() > 0);
@@ -261,13 +268,16 @@ fn no_partition_has_two_owners() {
             upgrades += usize::from(before.0 && is_consumer(&run));
             downgrades += usize::from(before.1 && is_classic(&run));
         }
+
         run.has_faults = false;
         // This member keeps the group a consumer group, in which the coordinator is responsible for the assignment.
         if run.clients[2].is_none() {
             run.clients[2] = Some(run.start(2));
         }
+
         (0..150).for_each(|_| run.tick());
         run.check_converged();
     }
+
     assert!(upgrades > 10 && downgrades > 10, "{upgrades} upgrades and {downgrades} downgrades");
 }

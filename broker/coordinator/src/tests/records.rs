@@ -48,25 +48,31 @@ fn kafkas_group_is_taken_over() {
     for (key, value) in [(KAFKA_COMMIT_KEY, KAFKA_COMMIT), (KAFKA_GROUP_KEY, KAFKA_STABLE_GROUP)] {
         harness.log.push((hex(key), Some(hex(value))));
     }
+
     harness.fail_over();
     let committed = harness.coordinator.offsets().get("g1", "t", 0).map(|committed| committed.offset);
     assert_eq!((committed, harness.state("g1")), (Some(7), Some(GroupState::Empty)));
+
     let described = harness.coordinator.describe_group("sg1x", 6);
     assert_eq!(
         (described.group_state.as_str(), &described.members[0].member_assignment[..]),
         ("Stable", &b"asg"[..])
     );
+
     let restarted = harness.join(Join::new("sg1x").instance("i1"));
     assert_eq!((restarted.generation_id, restarted.skip_assignment), (1, true));
+
     // Other than its member ids and time, what we write is what Kafka wrote.
     let GroupRecord::Group { value: Some(kafka), .. } = decode(KAFKA_GROUP_KEY, Some(KAFKA_STABLE_GROUP))
     else {
         panic!("a group")
     };
+
     let (key, value) = harness.log.last().unwrap().clone();
     let GroupRecord::Group { value: Some(ours), .. } = GroupRecord::decode(key, value).unwrap() else {
         panic!("a group")
     };
+
     let mut expected = kafka.clone();
     expected.leader = Some(restarted.member_id.clone());
     expected.members[0].member_id = restarted.member_id;
@@ -133,12 +139,15 @@ fn an_inconsistent_group_record_is_repaired() {
     else {
         panic!("a group")
     };
+
     value.members.push(value.members[0].clone());
     value.leader = Some("nobody".to_owned());
     value.protocol = None;
+
     let mut harness = Harness::new();
     let record = GroupRecord::Group { group_id, value: Some(value) };
     harness.coordinator.apply(&record, RecordPosition { offset: Offset(0), producer_id: ProducerId::NONE });
+
     let (_, group) = harness.coordinator.group("sg1x").unwrap();
     group.check();
     assert_eq!((group.member_count(), group.protocol.as_deref()), (1, Some("")));

@@ -81,6 +81,7 @@ impl World {
                 None => client,
             })
             .collect();
+
         World {
             seed,
             random,
@@ -163,6 +164,7 @@ impl World {
         if assigns {
             self.attempts += 1;
         }
+
         let assignments =
             joined.members.iter().filter(|_| assigns).map(|member| SyncGroupRequestAssignment {
                 member_id: member.member_id.clone(),
@@ -172,6 +174,7 @@ impl World {
                     member.group_instance_id.as_deref().unwrap_or(&member.member_id),
                 ),
             });
+
         let request = SyncGroupRequest {
             group_id: GROUP.to_owned(),
             generation_id: joined.generation_id,
@@ -213,6 +216,7 @@ impl World {
             group_instance_id: client.instance_id.map(str::to_owned),
             reason: None,
         };
+
         let request = LeaveGroupRequest {
             group_id: GROUP.to_owned(),
             members: vec![member],
@@ -290,6 +294,7 @@ impl World {
         {
             self.offsets.insert(partition, offset);
         }
+
         let waits =
             |client: &Client| matches!(&client.phase, Phase::Awaiting(awaited, _) if *awaited == token);
         let Some(index) = self.clients.iter().position(waits) else { return };
@@ -332,12 +337,14 @@ impl World {
             self.on_error_code(index, error);
             return;
         }
+
         // All members of a generation get their parts of the same assignment.
         let client = &mut self.clients[index];
         let text = std::str::from_utf8(&response.assignment).expect("an assignment");
         let attempt: u64 = text.split(' ').next().and_then(|text| text.parse().ok()).expect("an attempt");
         let name = client.instance_id.unwrap_or(&client.member_id);
         assert_eq!(response.assignment, assignment(attempt, client.generation, name));
+
         let first = *self.attempt_of_generation.entry(client.generation).or_insert(attempt);
         assert_eq!(first, attempt, "two assignments in generation {}", client.generation);
         client.phase = Phase::In;
@@ -384,6 +391,7 @@ impl World {
         let ours = &self.harness.coordinator;
         let rebuilt = self.harness.rebuilt();
         assert_eq!(ours.offsets(), rebuilt.offsets());
+
         for (group_id, group) in ours.groups() {
             match (group.state, rebuilt.group(group_id)) {
                 (GroupState::Empty | GroupState::Stable, Some((_, rebuilt))) => {
@@ -408,6 +416,7 @@ impl World {
             self.pass_up_to(1_000);
             self.check();
         }
+
         self.check_rebuilt();
         assert_eq!(self.harness.state(GROUP), Some(GroupState::Stable));
         let group = self.harness.coordinator.group(GROUP).unwrap().1;
@@ -415,6 +424,7 @@ impl World {
             assert!(group.member(&client.member_id).is_some(), "{client:?} is not in the group");
             assert_eq!(client.generation, group.generation);
         }
+
         assert_eq!(group.member_count(), self.clients.len());
     }
 }
@@ -433,11 +443,13 @@ fn run(seed: u64, steps: usize) -> World {
             }
         }
     }
+
     let _guard = PrintSeedOnPanic(seed);
     let mut world = World::new(seed);
     for _ in 0..steps {
         world.step();
     }
+
     world.converge();
     assert_eq!(world.seed, seed);
     world

@@ -93,13 +93,16 @@ fn a_restart_before_the_assignment_rebalances() {
     let mut harness = Harness::new();
     let tokens = ["i1", "i2"].map(|instance_id| harness.start_join(Join::new("g").instance(instance_id)));
     harness.advance_ms(6_000);
+
     let [first, second] = tokens.map(|token| harness.joined(token).unwrap());
     let parked = harness.start_sync(&second, "g", &[]);
     let again = harness.start_join(Join::new("g").instance("i2"));
     assert_eq!(harness.synced(parked).unwrap().error_code, ErrorCode::FencedInstanceId.code());
     assert_eq!((harness.joined(again), harness.state("g")), (None, Some(GroupState::PreparingRebalance)));
+
     let mut heartbeat = || harness.static_heartbeat("g", 1, &first.member_id, Some("i1"));
     assert_eq!(heartbeat(), ErrorCode::RebalanceInProgress);
+
     // The other member does not rejoin, and its session expires before the rebalance timeout.
     harness.advance_ms(10_000);
     let again = harness.joined(again).unwrap();
@@ -124,10 +127,12 @@ fn an_absent_static_member_stays() {
     let join = |instance_id: &str| Join::new("g").instance(instance_id).timeouts(30_000, 10_000);
     let tokens = ["i1", "i2"].map(|instance_id| harness.start_join(join(instance_id)));
     harness.advance_ms(6_000);
+
     let members = harness.complete("g", tokens.to_vec());
     let leader = members[0].member_id.clone();
     let absent = members[1].member_id.clone();
     assert!(leader.starts_with("i1-"));
+
     let again = harness.start_join(join("i1").member(&leader));
     harness.advance_ms(10_000);
     let again = harness.joined(again).unwrap();
@@ -157,11 +162,13 @@ fn a_rebalance_without_joins_waits_for_sessions_to_expire() {
     let tokens = ["i1", "i2"].map(|instance_id| harness.start_join(join(instance_id)));
     harness.advance_ms(6_000);
     harness.complete("g", tokens.to_vec());
+
     // A dynamic member joins and leaves.
     let (dynamic, _) = harness.start_dynamic(Join::new("g"));
     harness.leave("g", &[(&dynamic, None)]);
     harness.advance_ms(29_999);
     assert_eq!(harness.state("g"), Some(GroupState::PreparingRebalance));
+
     harness.advance_ms(1);
     assert_eq!(harness.state("g"), Some(GroupState::Empty));
 }

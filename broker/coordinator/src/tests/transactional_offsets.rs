@@ -34,11 +34,13 @@ pub(super) fn send_version(
         random: 0,
         cluster: &Cluster::new(),
     };
+
     let decision = harness.coordinator.decide_txn_offset_commit(&context, request, harness.now, &Topics);
     harness.settle(decision);
     let Some(GroupResponse::TxnOffsetCommit(response)) = harness.take_response(token) else {
         panic!("no response")
     };
+
     let partitions = response.topics.iter().flat_map(|topic| &topic.partitions);
     partitions.map(|partition| ErrorCode::from_code(partition.error_code)).collect()
 }
@@ -49,11 +51,13 @@ fn an_offset_is_pending_until_all_its_transactions_end() {
     assert_eq!(send(&mut harness, &request(1, 10)), [ErrorCode::None]);
     assert_eq!(send(&mut harness, &request(2, 20)), [ErrorCode::None]);
     assert_eq!(harness.state("g"), Some(GroupState::Empty));
+
     let committed = |harness: &Harness| Some(harness.coordinator.offsets().get("g", "t", 0)?.offset);
     assert_eq!(committed(&harness), None);
     harness.coordinator.apply_end_transaction(ProducerId(1), true);
     assert_eq!(committed(&harness), Some(10));
     assert!(harness.coordinator.offsets().is_pending("g", "t", 0));
+
     harness.coordinator.apply_end_transaction(ProducerId(2), false);
     assert_eq!(harness.fetch("g", "t", 0), 10);
     assert_eq!(harness.coordinator.offsets().pending_of_group("g").count(), 0);
@@ -75,6 +79,7 @@ fn a_producer_is_fenced_like_its_consumer() {
         ..request(1, 10)
     };
     assert_eq!(send(&mut harness, &of("member", 1)), [ErrorCode::IllegalGeneration], "no such group");
+
     let member = harness.stable_group("g", 1).remove(0);
     let id = member.member_id.as_str();
     let generation = member.generation_id;
@@ -98,6 +103,7 @@ fn invalid_partitions_fail_alone() {
             ..valid
         },
     ]);
+
     let expected = [ErrorCode::None, ErrorCode::UnknownTopicOrPartition, ErrorCode::OffsetMetadataTooLarge];
     assert_eq!(send(&mut harness, &request), expected);
     assert_eq!(harness.log.len(), 1);

@@ -25,6 +25,7 @@ pub(super) fn from_process() -> Result<Krb5Conf, String> {
         }
         _ => Some(PathBuf::from(DEFAULT_PATH)).filter(|path| path.exists()).into_iter().collect(),
     };
+
     let mut conf = read(&paths)?;
     if let Some((realm, hosts)) = property("realm").zip(property("kdc")) {
         conf.default_realm = Some(realm.to_owned());
@@ -50,9 +51,11 @@ fn add(conf: &mut Krb5Conf, path: &Path, seen: &mut Vec<PathBuf>) -> Result<(), 
     if seen.len() == FILES_MAX {
         return Err(format!("more than {FILES_MAX} files are included; merge some"));
     }
+
     seen.push(path.to_owned());
     let bytes = file::read(path)
         .map_err(|error| format!("{error}; correct the path of the Kerberos configuration"))?;
+
     // Comments may be in any single-byte encoding.
     let text =
         text::decode(&bytes).or_else(|error| (!bytes.contains(&0)).then(|| file::ascii(&bytes)).ok_or(error));

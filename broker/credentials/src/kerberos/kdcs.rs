@@ -56,12 +56,14 @@ impl Kdcs {
                 "realms are case-sensitive; write {known} instead of {realm}"
             )));
         }
+
         if entries.is_empty() {
             return Err(KdcError::Refused(format!(
                 "no KDC is configured for realm {realm}, and DNS is not searched for one; add kdc = <host> under \
                  [realms] in krb5.conf, or {KDCS_OPTION}=\"<host>\" to the JAAS entry"
             )));
         }
+
         entries.sort_by_key(|entry| **entry != self.preferred);
         let frame = [&(request.message().len() as u32).to_be_bytes(), request.message()].concat();
         let mut untried = entries.into_iter();
@@ -71,6 +73,7 @@ impl Kdcs {
             if let Some(entry) = untried.next() {
                 running.push(attempt(entry, &frame));
             }
+
             let Ok(finished) = timeout(STAGGER, running.next()).await else { continue };
             let Some((entry, response)) = finished else { break };
             let response = response.map_err(|error| KdcError::Unavailable(error.to_string()));
@@ -82,6 +85,7 @@ impl Kdcs {
                 }
             }
         }
+
         Err(KdcError::Unavailable(format!(
             "the KDC of realm {realm} is unreachable ({}); check its address, and that it accepts TCP connections",
             causes.join("; ")

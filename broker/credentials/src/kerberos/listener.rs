@@ -38,17 +38,20 @@ impl ListenerKeytab {
         if entry.module_name() != MODULE || entry.option("principal").is_none() {
             return Err(incomplete());
         }
+
         let options = Options::read(entry)?;
         let path = options.keytab().ok_or_else(incomplete)?;
         let named = options.service_name(lookup)?;
         let is_optional = options.principal.is_none() || options.is_true(OPTIONAL_KEYTAB_OPTION);
         let Options { conf, principal, .. } = options;
+
         // In Active Directory, the principal may be an account, whose name says nothing about the service.
         let service = named
             .or_else(|| principal.as_ref().map(|own| own.primary().to_owned()))
             .ok_or_else(missing_service_name)?;
         let rules = NameRules::parse(lookup(RULES).as_deref().unwrap_or("DEFAULT"))
             .map_err(|reason| KeyError::new(RULES, reason))?;
+
         if rules.has_default() && conf.default_realm.is_none() {
             let reason = format!(
                 "the rule DEFAULT needs the default realm; set default_realm in krb5.conf, or add \
@@ -56,6 +59,7 @@ impl ListenerKeytab {
             );
             return Err(KeyError::new(RULES, reason));
         }
+
         let acceptor = Arc::new(Acceptor::new(AcceptorSettings { service, principal, rules, conf }, replays));
         Ok(Self { acceptor, path, is_optional })
     }

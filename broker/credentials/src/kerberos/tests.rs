@@ -31,6 +31,7 @@ async fn every_kdc_is_tried_and_named() {
         // Keeps the connection open until the test ends.
         std::future::pending::<()>().await;
     });
+
     let settings = KerberosSettings {
         principal: "app@A".into(),
         keytab: keytab.to_path_buf(),

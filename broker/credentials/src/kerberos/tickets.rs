@@ -83,6 +83,7 @@ impl Tickets {
         if let Some(held) = self.valid(&host).filter(|held| !held.is_due()) {
             return Ok(held.ticket);
         }
+
         fetcher.recent_failure(&host)?;
         let issued = fetcher.ticket(&host).await;
         let ticket = issued.or_else(|error| fetcher.cached_for(&host).ok_or(error)).inspect_err(|error| {
@@ -142,6 +143,7 @@ impl Fetcher {
         if let (Err(KdcError::Refused(_)), Some(realm)) = (&outcome, default) {
             outcome = self.ticket_in(&realm, host, &granting).await.or(outcome);
         }
+
         // The KDC may have new keys of its own, so the next attempt logs in again.
         if let (Err(KdcError::Refused(_)), Some(held)) = (&outcome, &mut self.granting) {
             held.since = TimestampMs(0);
@@ -174,6 +176,7 @@ impl Fetcher {
         if let Some(held) = held.as_ref().filter(|held| !held.is_due()) {
             return Ok(held.ticket.clone());
         }
+
         let mut outcome = Err(KdcError::Refused("there is neither a keytab nor a ticket cache".to_owned()));
         for identity in Arc::clone(&self.identities).iter() {
             outcome = match identity {
@@ -187,6 +190,7 @@ impl Fetcher {
                 break;
             }
         }
+
         match (outcome, held) {
             (Err(KdcError::WrongKey(error) | KdcError::Refused(error)), Some(held)) => {
                 tracing::warn!(
@@ -207,6 +211,7 @@ impl Fetcher {
         {
             return Err(error.clone());
         }
+
         let request = KdcRequest::login(principal, &keytab, &mut random)
             .map_err(|reason| KdcError::Refused(format!("{}: {reason}", path.display())))?;
         let outcome = self.kdcs.ticket(&self.conf, request).await;

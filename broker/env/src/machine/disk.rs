@@ -137,6 +137,7 @@ impl Disk for MachineDisk {
                     size_bytes: if metadata.is_dir() { 0 } else { metadata.len() },
                 });
             }
+
             entries.sort();
             Ok(entries)
         })
@@ -355,11 +356,13 @@ impl File for MachineFile {
         let (Ok(position), Ok(size_bytes)) = (i64::try_from(position), i64::try_from(size_bytes)) else {
             return;
         };
+
         // The call blocks when the device's queue is full, so it must not run inline.
         if self.volume.write_backs.fetch_add(1, Ordering::Relaxed) >= WRITE_BACKS_MAX {
             self.volume.write_backs.fetch_sub(1, Ordering::Relaxed);
             return;
         }
+
         let file = Arc::clone(&self.file);
         let volume = Arc::clone(&self.volume);
         drop(self.volume.pool.spawn_blocking(move || {
@@ -381,6 +384,7 @@ impl File for MachineFile {
                         Err(errno) => return Err(errno.into()),
                     }
                 }
+
                 // The allocator may have returned more capacity than requested.
                 buffer.truncate(size_bytes);
                 Ok(Bytes::from(buffer))

@@ -273,6 +273,7 @@ impl ConnWriter<MachineFile> for MachineWriter {
                         gathered.push(read_range(&file, cursor, size_bytes as usize).await?);
                         cursor += size_bytes;
                         gathered_from_files += size_bytes;
+
                         if gathered_from_files == gathered_bytes_max {
                             // `MSG_MORE` makes the kernel hold the data until more follows, so the end must not have it.
                             let is_end = cursor == end && parts.peek().is_none();
@@ -294,6 +295,7 @@ impl ConnWriter<MachineFile> for MachineWriter {
                 }
             }
         }
+
         self.send_bytes(&gathered, SendFlags::empty()).await
     }
 }
@@ -308,6 +310,7 @@ impl MachineWriter {
             Writer::Tls(writer) => return writer.send(slices, !last_flags.contains(SendFlags::MORE)).await,
         };
         IoSlice::advance_slices(&mut slices, 0);
+
         while !slices.is_empty() {
             let batch = &slices[..slices.len().min(BUFFERS_MAX)];
             let more = if batch.len() < slices.len() { SendFlags::MORE } else { last_flags };
@@ -347,6 +350,7 @@ impl MachineWriter {
                         })
                     })
                     .await?;
+
                 if sent == 0 {
                     return Err(io::Error::new(
                         io::ErrorKind::UnexpectedEof,
@@ -365,6 +369,7 @@ async fn read_range(file: &MachineFile, position: u64, size_bytes: usize) -> io:
     // rustls copies the bytes behind a record header in a buffer that is aligned like this one. On AMD's Zen 3, glibc copies
     // 15 times slower if the target lies a few bytes further into its page than the source.
     const TLS_HEADER_BYTES: usize = 5;
+
     let mut buffer = BytesMut::zeroed(TLS_HEADER_BYTES + size_bytes);
     buffer.advance(TLS_HEADER_BYTES);
     let read = match file.read_cached_at(&mut buffer, position)? {
@@ -374,6 +379,7 @@ async fn read_range(file: &MachineFile, position: u64, size_bytes: usize) -> io:
         }
         None => file.read_at(position, size_bytes).await?,
     };
+
     if read.len() < size_bytes {
         return Err(io::Error::new(
             io::ErrorKind::UnexpectedEof,

@@ -55,6 +55,7 @@ impl Resolver {
         if let Ok(ip) = host.parse::<IpAddr>() {
             return Ok(vec![SocketAddr::new(ip, port)]);
         }
+
         let mut outcome = self.join_or_start(host).await?;
         let outcome = outcome.wait_for(Option::is_some).await;
         let mut addresses = match outcome.as_deref() {
@@ -71,6 +72,7 @@ impl Resolver {
         if let Some(outcome) = self.in_flight().get(name) {
             return Ok(outcome.clone());
         }
+
         let permit = Arc::clone(&self.threads).acquire_owned().await.map_err(io::Error::other)?;
         let (sender, outcome) = watch::channel(None);
         {
@@ -80,6 +82,7 @@ impl Resolver {
             }
             in_flight.insert(name.to_owned(), outcome.clone());
         }
+
         let running = RunningLookup { resolver: Arc::clone(self), name: name.to_owned(), _permit: permit };
         let builder = thread::Builder::new().name("ottla-dns".to_owned()).stack_size(STACK_BYTES);
         builder.spawn(move || {

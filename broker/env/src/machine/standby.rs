@@ -153,6 +153,7 @@ impl Watch {
                 state = self.changed.wait_while(state, is_idle).unwrap_or_else(PoisonError::into_inner);
                 continue;
             }
+
             let waited = self.changed.wait_timeout_while(state, CHECK_INTERVAL, |state| !state.is_released);
             state = waited.unwrap_or_else(PoisonError::into_inner).0;
             match &state.running {
@@ -187,11 +188,13 @@ mod tests {
                     tokio::time::sleep(Duration::from_millis(1)).await;
                     sender.send(counted.load(Ordering::Relaxed))
                 });
+
                 let wait = || receiver.recv_timeout(Duration::from_secs(60));
                 match round % 2 {
                     0 => assert_eq!(guarded(&stalls, wait), Ok(1)),
                     _ => assert_eq!(replaced(wait), Ok(0)),
                 }
+
                 assert_eq!(stalls.load(Ordering::Relaxed), 0);
                 tokio::time::sleep(CHECK_INTERVAL * 2 * round).await;
             }

@@ -107,6 +107,7 @@ fn many_small_ranges_are_sent_without_delay() {
         let (near, far) = connected(&machine).await;
         let (_, mut writer) = near.split();
         let (mut reader, _) = far.split();
+
         // Exactly the bound: the flush falls on the last part.
         let count = super::net::GATHERED_BYTES_MAX / contents.len();
         let part = Part::File { file, position: 0, size_bytes: contents.len() as u64 };
@@ -155,11 +156,13 @@ fn reading_takes_no_more_than_the_spare_capacity() {
         let (_, mut writer) = near.split();
         let (mut reader, _) = far.split();
         send(&mut writer, vec![Part::Bytes(Bytes::from_static(b"0123456789"))]).await;
+
         let mut buffer = BytesMut::with_capacity(4);
         let capacity = buffer.capacity();
         while buffer.len() < capacity.min(4) {
             assert!(reader.read(&mut buffer).await.unwrap() > 0);
         }
+
         assert_eq!(buffer.capacity(), capacity);
         buffer.resize(capacity, 0);
         assert_eq!(reader.read(&mut buffer).await.unwrap(), 0);
@@ -174,12 +177,14 @@ fn sending_a_truncated_range_is_an_error() {
         let (near, far) = connected(&machine).await;
         let (_, mut writer) = near.split();
         let (mut reader, _) = far.split();
+
         for size_bytes in [1 << 20, 1000] {
             let position = (1 << 20) - size_bytes;
             let error =
                 writer.write(vec![Part::File { file: Arc::clone(&file), position, size_bytes }]).await;
             assert_eq!(error.unwrap_err().kind(), std::io::ErrorKind::UnexpectedEof);
         }
+
         drop(writer);
         assert_eq!(read_exact(&mut reader, 1 << 19).await, &pattern(1 << 20)[..1 << 19]);
     });
@@ -195,11 +200,13 @@ fn uncached_files_are_read_and_sent() {
         let (_, mut writer) = near.split();
         let (mut reader, _) = far.split();
         let size_bytes = contents.len() as u64;
+
         for small in [true, false] {
             file.sync().await.unwrap();
             let advice = rustix::fs::Advice::DontNeed;
             file.inline(|file| rustix::fs::fadvise(file, 0, None, advice)).unwrap();
             assert_eq!(file.read_at(2 << 20, 5000).await.unwrap(), &contents[2 << 20..(2 << 20) + 5000]);
+
             file.inline(|file| rustix::fs::fadvise(file, 0, None, advice)).unwrap();
             let size_bytes = if small { 5000 } else { size_bytes };
             let part = Part::File { file: Arc::clone(&file), position: 0, size_bytes };
@@ -208,6 +215,7 @@ fn uncached_files_are_read_and_sent() {
                 send(&mut writer, vec![part]).await;
                 let _ = done.send(writer);
             });
+
             let received = read_exact(&mut reader, size_bytes as usize).await;
             assert!(received == contents[..size_bytes as usize], "the bytes differ");
             writer = finished.await.unwrap();
@@ -222,6 +230,7 @@ fn positional_writes_and_reads() {
         let path = dir.join("file");
         assert_eq!(disk.open(&path, OpenMode::Read).unwrap_err().kind(), std::io::ErrorKind::NotFound);
         assert_eq!(disk.open(&path, OpenMode::Write).unwrap_err().kind(), std::io::ErrorKind::NotFound);
+
         let file = disk.open(&path, OpenMode::Create).unwrap();
         // More buffers than one system call accepts, some of them empty.
         let pieces: Vec<Vec<u8>> = (0..3000usize).map(|i| vec![i as u8; i % 5]).collect();
@@ -229,10 +238,12 @@ fn positional_writes_and_reads() {
         file.write_at(&mut slices, 100).unwrap();
         file.write_at(&mut [], 0).unwrap();
         file.write_at(&mut [IoSlice::new(&[])], 0).unwrap();
+
         let expected = pieces.concat();
         assert_eq!(file.size_bytes().unwrap(), 100 + expected.len() as u64);
         let read = file.read_at(100, expected.len() + 50).await.unwrap();
         assert_eq!(read, expected, "short only at the end of the file");
+
         let mut buffer = vec![1; expected.len() + 150];
         // The file system decides whether a page that was just written counts as cached.
         if let Some(count) = file.read_cached_at(&mut buffer, 0).unwrap() {
@@ -240,6 +251,7 @@ fn positional_writes_and_reads() {
             assert_eq!(buffer[..100], [0; 100]);
             assert_eq!(buffer[100..count], expected);
         }
+
         file.reserve(1 << 20);
         file.start_write_back(0, 4096);
         assert_eq!(
@@ -247,6 +259,7 @@ fn positional_writes_and_reads() {
             100 + expected.len() as u64,
             "preallocation keeps the file's length"
         );
+
         file.set_size(50).unwrap();
         file.sync().await.unwrap();
         assert_eq!(disk.read(&path).await.unwrap(), vec![0; 50]);
@@ -263,13 +276,16 @@ fn directories_and_atomic_files() {
         disk.write_atomic(&nested.join("meta"), Bytes::from_static(b"one")).await.unwrap();
         disk.write_atomic(&nested.join("meta"), Bytes::from_static(b"three")).await.unwrap();
         assert_eq!(disk.read(&nested.join("meta")).await.unwrap(), "three");
+
         disk.rename(&nested, &dir.join("c")).await.unwrap();
         disk.sync_dir(&dir).await.unwrap();
         let names: Vec<_> = disk.list(&dir).await.unwrap().into_iter().map(|e| (e.name, e.is_dir)).collect();
         assert_eq!(names, [("a".into(), true), ("c".into(), true)]);
+
         let inner = disk.list(&dir.join("c")).await.unwrap();
         assert_eq!((inner.len(), inner[0].size_bytes, inner[0].is_dir), (1, 5, false));
         disk.remove_file(&dir.join("c/meta")).await.unwrap();
+
         let error = disk.remove_file(&dir.join("c/meta")).await.unwrap_err();
         assert_eq!(error.kind(), std::io::ErrorKind::NotFound);
         disk.remove_dir_all(&dir.join("a")).await.unwrap();

@@ -241,6 +241,7 @@ impl Configs {
         if trusted.is_empty() && matches!(policy.client_auth, ClientAuth::Requested | ClientAuth::Required) {
             return Err(TlsError::Certificate("truststore"));
         }
+
         let verifier = Arc::new(Verifier {
             trusted: TrustStore::new(trusted)?,
             policy,
@@ -254,6 +255,7 @@ impl Configs {
         if identity.keystore.is_empty() {
             return Ok(Self { server: None, client: Arc::new(client.with_no_client_auth()), verifier });
         }
+
         let key = PrivateKeyDer::from_pem_slice(identity.keystore).map_err(TlsError::Key)?;
         let chain = certificates("keystore", identity.keystore)?;
         let clients = match policy.client_auth {
@@ -266,6 +268,7 @@ impl Configs {
             .with_client_cert_verifier(clients)
             .with_single_cert(chain.clone(), key.clone_key())
             .map_err(|error| unusable(&explain::describe(&error)))?;
+
         let mut client = client.with_client_auth_cert(chain, key).map_err(|error| unusable(&error))?;
         if policy.client_auth != ClientAuth::None {
             // A resumed session would skip the verification of a certificate that has expired since.
@@ -273,6 +276,7 @@ impl Configs {
             // The peers have the same policy, and the operator would hold a cache of 15 KB for each cluster.
             client.resumption = tokio_rustls::rustls::client::Resumption::disabled();
         }
+
         Ok(Self { server: Some(Arc::new(server)), client: Arc::new(client), verifier })
     }
 }
@@ -397,6 +401,7 @@ impl TlsReader {
                 return Err(explain(error));
             }
         };
+
         let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first).cloned();
         let (reader, writer) = OpenReader::split(stream.into(), certificate);
         // The writer may have been dropped.

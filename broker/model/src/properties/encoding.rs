@@ -16,10 +16,12 @@ pub(super) fn without_utf16(bytes: &[u8]) -> Result<Cow<'_, [u8]>, PropertiesErr
     };
     let not_text = |before: &str| PropertiesError::NotText { line: lines(before.as_bytes()).count() };
     let (pairs, odd_byte) = bytes.as_chunks();
+
     let mut text = String::with_capacity(pairs.len());
     for character in char::decode_utf16(pairs.iter().copied().map(unit)) {
         text.push(character.map_err(|_| not_text(&text))?);
     }
+
     if odd_byte.is_empty() { Ok(Cow::Owned(text.into_bytes())) } else { Err(not_text(&text)) }
 }
 

@@ -162,6 +162,7 @@ impl<E: Env> Backup<E> {
                 }
                 return;
             }
+
             self.report(Problem::waiting(format!("{count} of {needed} brokers have started; to restore to fewer, lower their number (ottla.restore.brokers)")));
             self.node.env.sleep(DUTY_INTERVAL).await;
         }

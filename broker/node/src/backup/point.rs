@@ -181,6 +181,7 @@ impl<E: Env> Backup<E> {
             else {
                 return Ok(None);
             };
+
             let topics =
                 self.reader().topics(&point).await?.into_iter().map(|topic| (topic.id, topic)).collect();
             Ok::<_, crate::remote::RemoteError>(Some(Predecessor { point, topics }))

@@ -61,6 +61,7 @@ impl DynamicConfig {
                 rate_max: given("max.connection.creation.rate").and_then(rate),
             }
         };
+
         let connection_overrides = match configs.effective_broker("max.connections.per.ip.overrides") {
             Some(ConfigValue::String(text)) => connection_overrides(&text).unwrap_or_default(),
             _ => Vec::new(),

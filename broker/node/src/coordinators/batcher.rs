@@ -158,6 +158,7 @@ impl<T: Entry> Queue<T> {
             entries.push(entry);
             senders.push(sender);
         }
+
         self.task_count -= usize::from(entries.is_empty());
         (!entries.is_empty()).then_some((entries, senders))
     }
@@ -180,6 +181,7 @@ mod tests {
             task_count += usize::from(queue.push(marker, sender));
             receivers.push(receiver);
         }
+
         assert_eq!(task_count, IN_FLIGHT_COUNT_MAX);
         drop(receivers.remove(2));
         let mut next = || {

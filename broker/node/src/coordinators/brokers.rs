@@ -58,6 +58,7 @@ impl<E: Env> BrokerConnections<E> {
             idle.extend((idle.len() < IDLE_COUNT_MAX).then_some(connection));
             Ok(response)
         };
+
         let response = tokio::select! {
             biased;
             response = exchange => {
@@ -66,6 +67,7 @@ impl<E: Env> BrokerConnections<E> {
             }
             () = self.fenced(broker) => Err(ClientError::Invalid(format!("broker {broker} is fenced"))),
         };
+
         // The other connections may lead to a process that is gone too.
         response.inspect_err(|_| drop(self.idle.lock().remove(&broker)))
     }

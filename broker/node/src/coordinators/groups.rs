@@ -100,6 +100,7 @@ impl<E: Env> Groups<E> {
             change = decision.take_state_change();
             decision
         });
+
         let pending = match written.await {
             Ok(pending) => pending,
             Err(WriteError::Loading) => {
@@ -110,6 +111,7 @@ impl<E: Env> Groups<E> {
         for job in jobs {
             self.start_job(shard, job, (caller.topic_filter)());
         }
+
         // A member learns of its partitions with a later heartbeat.
         let changed = change
             .map(|change| self.start_change(shard, change))
@@ -117,6 +119,7 @@ impl<E: Env> Groups<E> {
         let abandoned = request.failed(caller.version, ErrorCode::NotCoordinator);
         drop(request);
         on_decided();
+
         let mut response = pending.response().await.unwrap_or(abandoned);
         if let Some(changed) = changed
             && let Err(message) = changed.await

@@ -72,17 +72,20 @@ impl<E: Env> LagReader<E> {
             }
         });
         visit.await;
+
         for (key, state) in keys.iter().zip(coordinators.store.summaries(&keys, WAIT_MAX).await) {
             let known = image.topic_by_id(key.topic_id).zip(state.ok().and_then(|it| it.position()));
             if let Some((group, (topic, position))) = share_groups.get_mut(&key.group_id).zip(known) {
                 group.offsets.push((Arc::clone(&topic.name), key.partition, position));
             }
         }
+
         let mut read = BTreeSet::new();
         for group in groups.iter().chain(share_groups.values()) {
             read.extend(group.offsets.iter().map(|(topic, index, _)| (Arc::clone(topic), *index)));
             records::pause().await;
         }
+
         GroupPositions {
             groups,
             share_groups: share_groups.into_values().collect(),
@@ -102,6 +105,7 @@ impl<E: Env> LagReader<E> {
                 by_leader.entry(leader).or_default().push((topic, index));
             }
         }
+
         let deadline = self.node.env.now() + WAIT_MAX;
         let ends = by_leader.into_iter().map(|(leader, keys)| self.ends(leader, keys, deadline));
         futures::future::join_all(ends).await.into_iter().flatten().collect()

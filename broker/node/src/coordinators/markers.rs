@@ -42,6 +42,7 @@ pub(crate) async fn write_markers<E: Env>(
             }
         }
     }
+
     let deadline = replicas.node.env.now() + COMMIT_TIMEOUT;
     let mut commits = Vec::with_capacity(appends.len());
     for (key, appended) in appends {
@@ -53,6 +54,7 @@ pub(crate) async fn write_markers<E: Env>(
             (key, committed.err().unwrap_or(ErrorCode::None))
         });
     }
+
     for ((producer_id, topic, index), error) in futures::future::join_all(commits).await {
         results.entry(producer_id).or_default().entry(topic).or_default().insert(index, error);
     }
@@ -79,6 +81,7 @@ async fn append<E: Env>(
     if marker.producer_id.0 < 0 || marker.producer_epoch.0 < 0 {
         return Err(ErrorCode::InvalidRequest);
     }
+
     let appended = match topic {
         OFFSETS_TOPIC => groups.runtime.append_marker(partition.topic_partition.partition, marker).await,
         _ => partition.append_marker(&replicas.node.env, marker).await,

@@ -48,6 +48,7 @@ impl<E: Env> ProducerIds<E> {
             .request(&request, |context| controller::decide_allocate_producer_ids(context, &request))
             .await;
         let response = decided.map_err(|error| error.code())?;
+
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {
                 let start = response.producer_id_start;

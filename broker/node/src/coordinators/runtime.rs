@@ -178,6 +178,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if self.node.is_restoring(&image) {
             return Err(ErrorCode::CoordinatorLoadInProgress);
         }
+
         let partitions = image.topic(S::TOPIC).into_iter().flat_map(|topic| &topic.partitions);
         let own = self.node.config.node_id;
         // A broker that is starting or stopping also answers for the partitions that no other could take over.
@@ -251,6 +252,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             Ok(Some(batch)) => self.append(partition, &batch).await,
             Err(error) => Err(error),
         };
+
         let result = match appended {
             Ok((first, end)) => {
                 if has_records && !S::is_client_data(&decision) {
@@ -263,10 +265,12 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
                 Err(error)
             }
         };
+
         // Most heartbeats postpone the earliest deadline. The timer task notices that when it wakes for the old one.
         if state.deadline().is_some_and(|deadline| deadline_before.is_none_or(|before| deadline < before)) {
             deadlines_changed.notify_one();
         }
+
         // In the simulator, an inline append takes its time before any client hears of it. The caller may be cancelled
         // here, so the state must already match the log.
         if has_records {
@@ -295,6 +299,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             }
             error.code()
         })?;
+
         let end = LogEnd { epoch: written.epoch, offset: written.info.last_offset.plus(1) };
         if written.info.is_flush_due {
             // Earlier records are not committed without this flush either, and the caller may never wait for it.
@@ -316,6 +321,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if is_committed(partition, end) {
             return self.respond(S::responses(held, Ok(())));
         }
+
         let runtime = Arc::clone(self);
         let partition = Arc::clone(partition);
         self.node.env.spawn("coordinator-responses", async move {

@@ -30,6 +30,7 @@ impl<E: Env> Coordinators<E> {
         if request.group_id.is_empty() {
             return Err(ErrorCode::InvalidGroupId);
         }
+
         let shard = self.groups.runtime.shard_of(&request.group_id, image).await?;
         let id = ProducerId(request.producer_id);
         let epoch = ProducerEpoch(request.producer_epoch);
@@ -39,6 +40,7 @@ impl<E: Env> Coordinators<E> {
             knows_abortable: version >= ABORTABLE_VERSION,
             adds_partitions: version >= IMPLICIT_ADD_VERSION,
         };
+
         let partition = shard.partition();
         let check =
             match self.admit(&write, partition).map_err(|error| error_of_append(error.code(), false))? {
@@ -54,6 +56,7 @@ impl<E: Env> Coordinators<E> {
                     }
                 }
             };
+
         let producer = TransactionalProducer { id, epoch, check };
         let written = self.groups.runtime.write_as(&shard, Some(producer), |coordinator, token, now| {
             let cluster = &self.groups.cluster(image);
@@ -61,6 +64,7 @@ impl<E: Env> Coordinators<E> {
                 RequestContext { token, version, client_id: "", client_host: "", random: 0, cluster };
             coordinator.decide_txn_offset_commit(&context, request, now, &topics)
         });
+
         let pending = written.await.map_err(|error| match error {
             WriteError::Loading => ErrorCode::CoordinatorLoadInProgress,
             WriteError::Append(error) => error_of_append(error, true),

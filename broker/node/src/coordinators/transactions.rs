@@ -49,6 +49,7 @@ impl<E: Env> Transactions<E> {
             metadata: Arc::clone(metadata),
             prepared: sender,
         };
+
         Self {
             replicas: Arc::clone(replicas),
             producer_ids: Arc::clone(producer_ids),
@@ -80,11 +81,14 @@ impl<E: Env> Transactions<E> {
                     needs_producer_id = true;
                     return state.decision(Default::default(), None, now);
                 };
+
                 if response == Err(ErrorCode::ConcurrentTransactions) {
                     completing = state.completion(id).filter(|it| now.instant < it.wait_until).cloned();
                 }
+
                 state.decision(decision, completing.is_none().then_some((token, response)), now)
             });
+
             let pending = written.await.map_err(|error| match error {
                 WriteError::Loading => ErrorCode::CoordinatorLoadInProgress,
                 WriteError::Append(error) => write_error(error),

@@ -93,9 +93,11 @@ impl<E: Env> Call<E> {
         if self.peer.is_node.load(Ordering::Relaxed) {
             return;
         }
+
         let listener = &self.peer.listener;
         let is_used_by_nodes = listener.role == ListenerRole::Controller
             || listener.name == self.node().config.inter_broker_listener;
+
         // An administrator may send WriteTxnMarkers without these rights.
         let has_rights = self
             .parts

@@ -35,6 +35,7 @@ pub(crate) async fn describe<E: Env>(
         ListenerRole::Broker => (BROKERS, request.endpoint_type),
         ListenerRole::Controller => (CONTROLLERS, request.endpoint_type),
     };
+
     if requested != offered {
         let error = match requested {
             // Version 0 has no endpoint type and always means brokers.
@@ -50,6 +51,7 @@ pub(crate) async fn describe<E: Env>(
             ..DescribeClusterResponse::default()
         };
     }
+
     let image = call.image();
     let listener = &call.peer.listener.name;
     let node = |id: i32, endpoint: &Endpoint, rack: Option<String>, is_fenced| DescribeClusterBroker {
@@ -59,6 +61,7 @@ pub(crate) async fn describe<E: Env>(
         rack,
         is_fenced,
     };
+
     let (brokers, controller) = match role {
         ListenerRole::Broker => {
             let desired = image
@@ -88,6 +91,7 @@ pub(crate) async fn describe<E: Env>(
             (controllers.collect(), call.raft().leader().borrow().node.unwrap_or(NodeId::NONE).0)
         }
     };
+
     DescribeClusterResponse {
         endpoint_type: offered,
         cluster_id: call.node().cluster_id().to_owned(),
@@ -113,6 +117,7 @@ pub(crate) async fn describe_quorum<E: Env>(
     {
         return response;
     }
+
     let version = call.version();
     let mut is_within_limit = at_most(REPEAT_COUNT_MAX);
     let topics = request.topics.into_iter().map(|mut topic| {
@@ -133,6 +138,7 @@ pub(crate) async fn describe_quorum<E: Env>(
         });
         TopicData { partitions: partitions.collect(), topic_name: topic.topic_name }
     });
+
     let topics: Vec<TopicData> = topics.collect();
     let is_described =
         topics.iter().flat_map(|topic| &topic.partitions).any(|partition| partition.error_code == 0);
@@ -160,6 +166,7 @@ fn quorum_partition<E: Env>(call: &Call<E>) -> PartitionData {
             ..PartitionData::default()
         };
     };
+
     let version = call.version();
     let replica = |replica: &ReplicaDescription| ReplicaState {
         replica_id: replica.key.id.0,
@@ -171,6 +178,7 @@ fn quorum_partition<E: Env>(call: &Call<E>) -> PartitionData {
         last_fetch_timestamp: if version > 0 { replica.last_fetch.0 } else { -1 },
         last_caught_up_timestamp: if version > 0 { replica.last_caught_up.0 } else { -1 },
     };
+
     PartitionData {
         leader_id: quorum.leader.0,
         leader_epoch: quorum.epoch.0,

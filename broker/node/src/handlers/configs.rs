@@ -51,6 +51,7 @@ pub(crate) async fn describe<E: Env>(
     let resources = request.resources.iter().filter(|resource| {
         is_within_limit((resource.resource_type, &resource.resource_name, &resource.configuration_keys))
     });
+
     // Any name is a group with a configuration, so only the size of the results bounds the response.
     let bytes_max = call.node().config.memory.response_bytes_max;
     let mut size_bytes = request.resources.len() * RESULT_BYTES;
@@ -65,6 +66,7 @@ pub(crate) async fn describe<E: Env>(
                 entries
             }),
         };
+
         let (entries, error) = match found {
             Ok(entries) => (entries, (ErrorCode::None, String::new())),
             Err(error) => (Vec::new(), error),
@@ -354,12 +356,14 @@ pub(crate) async fn list_resources<E: Env>(
             (true, true) => KINDS.to_vec(),
             (true, false) => request.resource_types.iter().map(|id| Type::from_id(*id)).collect(),
         };
+
     if requested.iter().any(|kind| !KINDS.contains(kind)) {
         return ListConfigResourcesResponse {
             error_code: ErrorCode::UnsupportedVersion.code(),
             ..ListConfigResourcesResponse::default()
         };
     }
+
     let image = call.image();
     let mut config_resources = Vec::new();
     let mut is_first = at_most(1);
@@ -378,5 +382,6 @@ pub(crate) async fn list_resources<E: Env>(
             names.into_iter().map(|resource_name| ConfigResource { resource_name, resource_type: kind.id() }),
         );
     }
+
     ListConfigResourcesResponse { config_resources, ..ListConfigResourcesResponse::default() }
 }

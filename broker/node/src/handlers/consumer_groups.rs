@@ -42,6 +42,7 @@ async fn validated<E: Env>(
         let result = validate_consumer_heartbeat(config, &request, version);
         return (request, result);
     }
+
     let config = config.clone();
     let validate = move || {
         let result = validate_consumer_heartbeat(&config, &request, version);
@@ -62,11 +63,13 @@ pub(crate) async fn heartbeat<E: Env>(
             ..Default::default()
         };
     }
+
     let request = match validated(&call, request).await {
         (request, Ok(())) => request,
         (_, Err(response)) => return response,
     };
     let group_id = request.group_id.clone();
+
     match send_to_coordinator(&coordinators, &call, &group_id, GroupRequest::ConsumerGroupHeartbeat(request))
         .await
     {
@@ -99,6 +102,7 @@ pub(crate) async fn describe<E: Env>(
                 read.await
             }
         };
+
         let mut described = described.unwrap_or_else(|error| DescribedGroup {
             group_id,
             error_code: error.code(),
@@ -110,5 +114,6 @@ pub(crate) async fn describe<E: Env>(
         }
         groups.push(described);
     }
+
     ConsumerGroupDescribeResponse { groups, ..Default::default() }
 }

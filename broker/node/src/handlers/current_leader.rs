@@ -66,6 +66,7 @@ pub(super) fn add_to_produce<E: Env>(
     if version < PRODUCE_VERSION {
         return;
     }
+
     let mut leaders = Leaders::new(replicas);
     for topic in &mut response.responses {
         for partition in &mut topic.partition_responses {
@@ -76,6 +77,7 @@ pub(super) fn add_to_produce<E: Env>(
             }
         }
     }
+
     response.node_endpoints = leaders.endpoints(listener, |node_id, host, port, rack| {
         wire::produce_response::NodeEndpoint { node_id, host, port, rack }
     });
@@ -90,6 +92,7 @@ pub(super) fn add_to_fetch<E: Env>(
     if request.version() < FETCH_VERSION {
         return;
     }
+
     let errors = [ErrorCode::NotLeaderOrFollower.code(), ErrorCode::FencedLeaderEpoch.code()];
     let mut leaders = Leaders::new(replicas);
     for topic in &mut response.responses {
@@ -101,6 +104,7 @@ pub(super) fn add_to_fetch<E: Env>(
                 leaders.find(&topic.topic, topic.topic_id, partition.partition_index);
         }
     }
+
     response.node_endpoints = leaders.endpoints(&request.peer.listener.name, |node_id, host, port, rack| {
         wire::fetch_response::NodeEndpoint { node_id, host, port, rack }
     });

@@ -73,11 +73,13 @@ async fn try_create<E: Env>(
     if !request.renewers.iter().all(|it| Principal::new(&it.principal_type, &it.principal_name).is_user()) {
         return Err(ErrorCode::InvalidPrincipalType);
     }
+
     let decide = |context: &Context<'_>| {
         let id = Uuid::from_random(|| env.random_u64());
         controller::decide_create_token(context, request, requester, key(call), id, env.wall_clock())
     };
     let response = call.decide(request, decide).await.map_err(|error| error.code())?;
+
     if response.error_code == ErrorCode::None.code() && !call.is_forwarded {
         let token_id = &response.token_id;
         let owner = owner.as_str();
@@ -122,6 +124,7 @@ async fn change<E: Env, R: Request>(
     if let Err(error) = check_login(call) {
         return respond(error.code(), NO_TIMESTAMP);
     }
+
     // The published image may lack a token that the controller has just created.
     let id = controller::find_token(&call.raft().local_image(), key(call), hmac);
     let decide = |context: &Context<'_>| {
@@ -147,6 +150,7 @@ pub(crate) async fn describe<E: Env>(
             return DescribeDelegationTokenResponse { error_code: error.code(), ..Default::default() };
         }
     };
+
     let access = call.access();
     let is_visible = |id: &str, token: &DelegationToken| {
         access.as_ref().is_none_or(|access| {
@@ -155,6 +159,7 @@ pub(crate) async fn describe<E: Env>(
                 || access.reveals(Operation::DescribeTokens, ResourceType::User, &token.owner)
         })
     };
+
     let mut tokens = controller::describe_tokens(&call.image(), &request, key, is_visible);
     if call.version() < REQUESTER_VERSION {
         for token in &mut tokens {
@@ -162,5 +167,6 @@ pub(crate) async fn describe<E: Env>(
             token.token_requester_principal_name.clear();
         }
     }
+
     DescribeDelegationTokenResponse { tokens, ..Default::default() }
 }

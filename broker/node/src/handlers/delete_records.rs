@@ -33,6 +33,7 @@ pub(crate) async fn handle<E: Env>(
         let partitions: Vec<_> = topic.partitions.iter().map(begin).collect();
         (topic.name, partitions)
     });
+
     let mut topics = Vec::new();
     for (name, begun) in begun.collect::<Vec<_>>() {
         let mut partitions = Vec::new();
@@ -46,6 +47,7 @@ pub(crate) async fn handle<E: Env>(
         }
         topics.push(DeleteRecordsTopicResult { name, partitions });
     }
+
     DeleteRecordsResponse { topics, ..DeleteRecordsResponse::default() }
 }
 
@@ -58,6 +60,7 @@ fn begin<E: Env>(
     if model::is_internal_topic(topic) {
         return Err(ErrorCode::InvalidTopicException);
     }
+
     let partition = replicas.partition(topic, requested.partition_index)?;
     partition.check_leader(-1)?;
     let start = partition.with(|log| {

@@ -36,6 +36,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: DescribeAccessRequest
         );
         return failure(ErrorCode::InvalidRequest, &message);
     };
+
     let node = call.node();
     let (principal, expires_at) = match identified {
         Ok(identified) => identified,
@@ -57,6 +58,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: DescribeAccessRequest
             return failure(ErrorCode::SaslAuthenticationFailed, &message);
         }
     };
+
     let requester = Arc::new(Requester::new(principal, call.requester.address()));
     let access = call.access_of(&requester);
     let all: i32 = ResourceType::Topic.operations().iter().map(|operation| 1 << operation.code()).sum();
@@ -65,6 +67,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: DescribeAccessRequest
         access.iter().for_each(|access| access.restrict(&mut operations, ResourceType::Topic, topic));
         operations
     });
+
     DescribeAccessResponse {
         principal: requester.principal().to_string(),
         lifetime_ms: expires_at.map_or(-1, |time| time.0.saturating_sub(node.env.wall_clock().0).max(0)),
@@ -145,6 +148,7 @@ fn by_token<E: Env>(call: &Call<E>, token: &str) -> Identified {
             }
         }
     }
+
     without_key.iter().for_each(|security| security.unknown_signing_key.notify_one());
     Err(reasons)
 }
@@ -158,6 +162,7 @@ fn by_certificate<E: Env>(call: &Call<E>, chain: &[&[u8]]) -> Identified {
             reasons.push(format!("{name}: {reason}"));
             continue;
         }
+
         let principal = match CertificateIdentity::parse(chain[0]) {
             None => Err("the client certificate cannot be parsed".to_owned()),
             Some(CertificateIdentity { subject, serial })

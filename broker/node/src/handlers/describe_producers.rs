@@ -21,6 +21,7 @@ pub(crate) async fn handle<E: Env>(
             replicas.readable(&topic.name, *index).await;
         }
     }
+
     // A partition is described once, so that a small request cannot build an arbitrarily large response.
     let mut seen = std::collections::BTreeSet::new();
     let topics = request.topics.iter().map(|topic| {
@@ -38,6 +39,7 @@ fn describe<E: Env>(replicas: &ReplicaManager<E>, topic: &str, partition_index: 
         response.error_message = Some(error.to_string());
         return response;
     }
+
     match replicas.partition(topic, partition_index) {
         Ok(partition) => {
             response.active_producers =

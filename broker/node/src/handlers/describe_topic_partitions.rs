@@ -26,6 +26,7 @@ pub(crate) async fn handle<E: Env>(
     } else {
         request.topics.iter().map(|topic| topic.name.as_str()).collect()
     };
+
     if let Some((first, partition)) = start {
         // A page continues where the previous one ended, so the cursor's topic must be among the requested ones.
         if partition < 0 || (!lists_all_topics && !names.contains(first)) {
@@ -33,6 +34,7 @@ pub(crate) async fn handle<E: Env>(
         }
         names.retain(|name| *name >= first);
     }
+
     let mut remaining = usize::try_from(request.response_partition_limit)
         .unwrap_or(0)
         .clamp(1, call.node().config.described_partition_count_max);
@@ -48,6 +50,7 @@ pub(crate) async fn handle<E: Env>(
             }
         });
     }
+
     for name in names {
         let Some(topic) = image.topic(name) else {
             let error = match model::validate_topic_name(name) {
@@ -60,11 +63,13 @@ pub(crate) async fn handle<E: Env>(
             }
             continue;
         };
+
         let from = start.filter(|(first, _)| *first == name).map_or(0, |(_, partition)| partition);
         if remaining == 0 {
             response.next_cursor = Some(Cursor { topic_name: name.to_owned(), partition_index: from });
             break;
         }
+
         let (described, next) = describe(&image, topic, from, remaining, &call.peer.listener.name);
         remaining -= described.partitions.len();
         response.topics.push(described);
@@ -73,6 +78,7 @@ pub(crate) async fn handle<E: Env>(
             break;
         }
     }
+
     response.topics.extend(denied);
     response
 }
@@ -94,6 +100,7 @@ fn describe(
             Some(broker) if broker.endpoint(listener).is_none() => ErrorCode::ListenerNotFound,
             Some(_) => ErrorCode::None,
         };
+
         let is_offline = |node: &&NodeId| image.cluster.brokers.get(*node).is_none_or(|broker| broker.fenced);
         partitions.push(DescribeTopicPartitionsResponsePartition {
             error_code: error.code(),
@@ -107,6 +114,7 @@ fn describe(
             offline_replicas: partition.replicas.iter().filter(is_offline).map(|node| node.0).collect(),
         });
     }
+
     let next = rest.next().map(|(index, _)| index.0);
     let described = DescribeTopicPartitionsResponseTopic {
         error_code: ErrorCode::None.code(),

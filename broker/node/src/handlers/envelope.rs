@@ -63,6 +63,7 @@ async fn handle_enclosed<E: Env>(
     if !call.raft().is_active() {
         return Err(ErrorCode::NotController);
     }
+
     let requester = requester_of(&request)?.into();
     let Ok((head, body)) = frame::decode_request(request.request_data) else {
         return Err(ErrorCode::UnsupportedVersion);
@@ -70,16 +71,19 @@ async fn handle_enclosed<E: Env>(
     if !FORWARDABLE.contains(&head.api_key) {
         return Err(ErrorCode::InvalidRequest);
     }
+
     let peer = call.peer.address;
     let context = RequestContext { head, requester, is_forwarded: true, is_admitted: false, ..call.context };
     if !context.is_served() {
         return Err(ErrorCode::UnsupportedVersion);
     }
+
     let outcome = router.route(context, body);
     if let HandlerOutcome::Malformed(reason) = &outcome {
         tracing::info!(%peer, reason, "refused a request that a broker forwarded");
         return Err(ErrorCode::InvalidRequest);
     }
+
     let response = outcome.response().await;
     response.map(unframed::<E>).ok_or(ErrorCode::UnsupportedVersion)
 }

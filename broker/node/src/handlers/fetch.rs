@@ -63,15 +63,18 @@ async fn fetch<E: Env>(
         tracing::warn!(peer = %peer.address, replica_id, "rejected a replica fetch on a client listener");
         return reply.encode(failure(ErrorCode::ClusterAuthorizationFailed), &[]);
     }
+
     if follower.is_some() {
         call.mark_as_node();
     } else if replica_id != ANY_REPLICA {
         *peer.kind.lock() = PeerKind::Consumer;
     }
+
     // Any client can claim a replica id, which must not end its quotas.
     let is_client = call.has_quotas() && !names_other_broker(call.client_id(), call.node(), &call.image());
     peer.is_replica.store(follower.is_some() && !is_client, Ordering::Relaxed);
     peer.is_node.fetch_and(!is_client, Ordering::Relaxed);
+
     // A response far beyond the quota would mute the connection for longer than the client waits.
     let quota = || call.remaining_quota(QuotaKind::Fetch).filter(|_| follower.is_none());
     let is_over_quota = || quota().is_some_and(|bytes| bytes < 0.0);
@@ -97,12 +100,14 @@ async fn fetch<E: Env>(
             deposed_count: replicas.deposed_count.load(Ordering::Acquire),
         },
     };
+
     let session = session_request(request, uses_topic_ids, &limits.conditions);
     let session_epoch = session.epoch;
     if replicas.node.env.buggify(200) {
         // Simulates an eviction from the session cache.
         replicas.fetch_sessions.forget(session.id);
     }
+
     let mut context = match replicas.fetch_sessions.begin(session, replicas.node.env.now()) {
         Ok(context) => context,
         Err(error) => {
@@ -110,6 +115,7 @@ async fn fetch<E: Env>(
             return reply.encode(failure(error), &[]);
         }
     };
+
     let deny = |partitions: &[PartitionFetch]| match &access {
         Some(access) => denials(access, partitions, is_denied_replica),
         None => Vec::new(),
@@ -121,11 +127,13 @@ async fn fetch<E: Env>(
         }
         memory.requested()
     };
+
     let mut reads = read_allowed(replicas, &memory_requested, &mut context, deny, &limits).await;
     if is_over_quota() {
         // Other connections have used it while this fetch waited.
         reads.iter_mut().for_each(PartitionRead::withhold_records);
     }
+
     respond(replicas, call, reply, &context, uses_topic_ids, &limits.conditions, reads)
 }
 
@@ -156,6 +164,7 @@ fn preferred_brokers<E: Env>(replicas: &ReplicaManager<E>, rack: &str, listener:
     {
         return Vec::new();
     }
+
     let image = replicas.metadata.image();
     let brokers = image.cluster.brokers.values();
     let nearer = brokers
@@ -183,11 +192,13 @@ fn session_request(
             max_bytes: partition.partition_max_bytes,
         }));
     }
+
     let mut forgotten = Vec::new();
     for topic in request.forgotten_topics_data {
         let topic_key = key(topic.topic, topic.topic_id);
         forgotten.extend(topic.partitions.iter().map(|partition| (topic_key.clone(), *partition)));
     }
+
     SessionRequest {
         id: request.session_id,
         epoch: request.session_epoch,
@@ -211,6 +222,7 @@ fn respond<E: Env>(
     if follower.is_none() {
         reply.charge(QuotaKind::Fetch, reads.iter().map(|read| read.size_bytes).sum());
     }
+
     let results: Vec<_> = reads.iter().map(PartitionRead::for_session).collect();
     let (session_id, named) = replicas.fetch_sessions.finish(
         context,
@@ -220,6 +232,7 @@ fn respond<E: Env>(
         replicas.node.env.now(),
         || replicas.node.env.random_u64(),
     );
+
     let mut response = FetchResponse { session_id, ..FetchResponse::default() };
     let mut files = Vec::new();
     for ((fetch, read), named) in context.partitions.iter().zip(reads).zip(named) {
@@ -231,11 +244,13 @@ fn respond<E: Env>(
         if !named {
             continue;
         }
+
         let out = if follower.is_some() { Traffic::ReplicationBytesOut } else { Traffic::BytesOut };
         replicas.count(partition, out, read.size_bytes);
         if let (Some(follower), Some(partition), 1..) = (follower, partition, read.size_bytes) {
             replicas.leader_throttle(partition).record(partition, follower, read.size_bytes);
         }
+
         let data = partition_data(fetch.partition, &read, files.len() as u32);
         files.push(read.parts);
         let (topic, topic_id) = match &fetch.topic {
@@ -247,6 +262,7 @@ fn respond<E: Env>(
             _ => response.responses.push(FetchableTopicResponse { topic, topic_id, partitions: vec![data] }),
         }
     }
+
     current_leader::add_to_fetch(replicas, request, &mut response);
     reply.encode(response, &files)
 }

@@ -32,6 +32,7 @@ pub(crate) async fn handle<E: Env>(
     if is_batched {
         return FindCoordinatorResponse { coordinators, ..FindCoordinatorResponse::default() };
     }
+
     let found = coordinators.pop().unwrap_or_default();
     FindCoordinatorResponse {
         error_code: found.error_code,
@@ -52,6 +53,7 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
         error_code: error.code(),
         error_message: Some(message.to_owned()),
     };
+
     let (name, prefix, users) = match key_type {
         GROUP => (OFFSETS_TOPIC, "offsets.topic", "consumer groups"),
         TRANSACTION => (TRANSACTIONS_TOPIC, "transaction.state.log", "transactions"),
@@ -70,6 +72,7 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
     if call.node().is_restoring(&call.image()) {
         return refused(key, ErrorCode::CoordinatorNotAvailable, controller::RESTORING);
     }
+
     if call.image().topic(name).is_none() {
         let topic = implicit_topic(call.node(), name);
         let replication_factor = topic.replication_factor;
@@ -80,15 +83,18 @@ async fn find<E: Env>(call: &Call<E>, key_type: i8, key: String) -> Coordinator 
             return refused(key, ErrorCode::CoordinatorNotAvailable, &message);
         }
     }
+
     let image = call.image();
     let Some(topic) = image.topic(name) else {
         return refused(key, ErrorCode::CoordinatorNotAvailable, &format!("{name} is being created"));
     };
+
     let partition = model::group_partition(&key, topic.partitions.len() as i32);
     let leader =
         topic.partitions.get(&partition).and_then(|partition| image.cluster.brokers.get(&partition.leader));
     let leader = leader.filter(|broker| call.node().config.peer_domain.has_broker(broker));
     let endpoint = leader.and_then(|broker| Some((broker.id, broker.endpoint(&call.peer.listener.name)?)));
+
     match endpoint {
         Some((node, endpoint)) => Coordinator {
             key,

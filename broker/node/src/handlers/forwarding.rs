@@ -30,6 +30,7 @@ impl<E: Env> Call<E> {
         if role == ListenerRole::Broker && !self.raft().is_active() {
             return self.forward(request, Duration::ZERO).await;
         }
+
         let start = self.raft().committed_offset();
         let response = self.controller().local.decide(decide).await?;
         // The client's next request to this node sees the change. A forwarded one shares its connection with heartbeats.
@@ -65,6 +66,7 @@ fn envelope(request_data: Bytes, requester: &Requester) -> Result<EnvelopeReques
     principal.string(requester.principal().principal_type(), true)?;
     principal.string(requester.principal().name(), true)?;
     principal.bool(requester.has_token_login());
+
     // No tagged fields.
     principal.i8(0);
     let client_host_address = match requester.address() {

@@ -106,12 +106,14 @@ pub(crate) async fn describe<E: Env>(
                 group
             })
             .await;
+
         let mut described =
             described.unwrap_or_else(|error| wire::describe_groups_response::DescribedGroup {
                 group_id,
                 error_code: error.code(),
                 ..Default::default()
             });
+
         described.authorized_operations = if !request.include_authorized_operations {
             NO_OPERATIONS
         } else if described.error_code == 0 {
@@ -121,6 +123,7 @@ pub(crate) async fn describe<E: Env>(
         };
         groups.push(described);
     }
+
     DescribeGroupsResponse { groups, ..DescribeGroupsResponse::default() }
 }
 
@@ -162,6 +165,7 @@ pub(crate) async fn delete<E: Env>(
         let response =
             send_and_release(&coordinators, &call, &nothing, &group_id, GroupRequest::DeleteGroups(one))
                 .await;
+
         match response {
             GroupResponse::DeleteGroups(response) => results.extend(response.results),
             _ => results.push(DeletableGroupResult {
@@ -171,5 +175,6 @@ pub(crate) async fn delete<E: Env>(
             }),
         }
     }
+
     DeleteGroupsResponse { results, ..DeleteGroupsResponse::default() }
 }

@@ -47,6 +47,7 @@ async fn init<E: Env>(
             epoch: ProducerEpoch(0),
         });
     };
+
     let init = Request::Init { timeout_ms: request.transaction_timeout_ms, current };
     coordinators.transactions.handle(id, init).await.map(|response| response.producer)
 }

@@ -53,12 +53,14 @@ pub(crate) async fn handle<E: Env>(
         (ANY_REPLICA, _) => FetchIsolation::AnyReplicaLogEnd,
         _ => FetchIsolation::LogEnd,
     };
+
     let remote_ms = match (request.timeout_ms, &replicas.remote) {
         (..=0, Some(remote)) => remote.setting("remote.list.offsets.request.timeout.ms").min(i32::MAX as u64),
         (ms, _) => ms.unsigned_abs().into(),
     };
     let deadline = replicas.node.env.now() + Duration::from_millis(remote_ms);
     let concurrency = if replicas.remote.is_some() { CONCURRENT_REMOTE_LOOKUPS } else { 1 };
+
     let mut topics = Vec::with_capacity(request.topics.len());
     for topic in request.topics {
         let mut count: BTreeMap<i32, usize> = BTreeMap::new();
@@ -66,6 +68,7 @@ pub(crate) async fn handle<E: Env>(
             .partitions
             .iter()
             .for_each(|requested| *count.entry(requested.partition_index).or_default() += 1);
+
         let mut partitions = Vec::with_capacity(topic.partitions.len());
         let distinct =
             topic.partitions.into_iter().filter_map(|it| Some((count.remove(&it.partition_index)?, it)));
@@ -80,6 +83,7 @@ pub(crate) async fn handle<E: Env>(
             };
             (requested, found)
         });
+
         let mut lookups = lookups.buffered(concurrency);
         while let Some((requested, found)) = lookups.next().await {
             let (found, error) = match found {
@@ -94,9 +98,11 @@ pub(crate) async fn handle<E: Env>(
                 leader_epoch: if has_epoch { found.leader_epoch.0 } else { LeaderEpoch::NONE.0 },
             });
         }
+
         drop(lookups);
         topics.push(ListOffsetsTopicResponse { name: topic.name, partitions });
     }
+
     ListOffsetsResponse { topics, ..ListOffsetsResponse::default() }
 }
 
@@ -128,6 +134,7 @@ async fn find<E: Env>(
         _ => replicas.partition(topic, requested.partition_index)?,
     };
     partition.readable(&replicas.node.env).await;
+
     // A follower also reports a wrong epoch, so that the client learns which of them has stale metadata.
     let client_epoch = requested.current_leader_epoch;
     let checked = partition.check_replica(client_epoch).and_then(|_| partition.check_leader(client_epoch));
@@ -137,11 +144,13 @@ async fn find<E: Env>(
         }
         (_, led) => led?,
     };
+
     let first = FIRST_VERSIONS.iter().find(|(timestamp, _)| *timestamp == requested.timestamp);
     let is_unknown = requested.timestamp < EARLIEST && first.is_none();
     if is_unknown || first.is_some_and(|(_, version)| call.version() < *version) {
         return Err(ErrorCode::UnsupportedVersion);
     }
+
     // Until a new leader's high watermark has caught up, the latest offset could go backwards (KIP-207).
     let has_caught_up = matches!(isolation, FetchIsolation::LogEnd | FetchIsolation::AnyReplicaLogEnd)
         || partition.has_caught_up();
@@ -154,11 +163,13 @@ async fn find<E: Env>(
         let start = log.log_start_offset();
         (upper, start, log.leader_epochs().epoch_of(start))
     });
+
     let not_available = match call.version() {
         NOT_AVAILABLE_VERSION.. => ErrorCode::OffsetNotAvailable,
         _ => ErrorCode::LeaderNotAvailable,
     };
     let at = |offset, leader_epoch| TimestampedOffset { timestamp: TimestampMs::NONE, offset, leader_epoch };
+
     match requested.timestamp {
         LATEST if !has_caught_up => Err(not_available),
         LATEST => Ok(at(upper_bound, epoch)),

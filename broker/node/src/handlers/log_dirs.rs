@@ -40,6 +40,7 @@ pub(crate) async fn describe<E: Env>(
         if described.iter().any(has) {
             return;
         }
+
         let mut add = |dir: usize, size_bytes: u64, offset_lag, is_future_key| {
             let partition_size = size_bytes as i64;
             let log = DescribeLogDirsPartition { partition_index, partition_size, offset_lag, is_future_key };
@@ -59,6 +60,7 @@ pub(crate) async fn describe<E: Env>(
             }
         });
     };
+
     let partitions = match &request.topics {
         None => logs.table.all(),
         // The work is linear in the request's size, whatever its order and duplicates.
@@ -73,10 +75,12 @@ pub(crate) async fn describe<E: Env>(
         partition.readable(&call.node().env).await;
         describe(&partition);
     }
+
     let mut results = Vec::new();
     for (dir, topics) in log_dirs.all.iter().zip(described) {
         results.push(result(&call.node().env, &logs, dir, topics).await);
     }
+
     DescribeLogDirsResponse { results, ..DescribeLogDirsResponse::default() }
 }
 
@@ -97,6 +101,7 @@ async fn result<E: Env>(
             (None, ErrorCode::KafkaStorageError)
         }
     };
+
     // Removed replicas are deleted as soon as their space is needed. If they counted as used, a balancer would move more.
     let usable = |free_bytes| match dir.log_dir.space().usable_of(free_bytes) {
         0 => 0,
@@ -142,6 +147,7 @@ pub(crate) async fn alter_replicas<E: Env>(
             }
         }
     }
+
     let partition = |(partition_index, error): (i32, ErrorCode)| AlterReplicaLogDirPartitionResult {
         partition_index,
         error_code: error.code(),
@@ -165,6 +171,7 @@ fn set_target_dir<E: Env>(
     if logs.is_cordoned(dir) {
         return ErrorCode::InvalidReplicaAssignment;
     }
+
     let known = image.topic(topic).filter(|topic| topic.partitions.contains_key(&PartitionIndex(index)));
     let Some(topic) = known else { return ErrorCode::UnknownTopicOrPartition };
     if logs.dirs.all.len() > 1 {

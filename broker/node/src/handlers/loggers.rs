@@ -42,6 +42,7 @@ pub(super) fn alter<E: Env>(
     if let Err(error) = config.loggers.change(|levels| levels.alter(configs, validate_only)) {
         return (error.code.code(), Some(error.message));
     }
+
     for change in configs.iter().filter(|_| !validate_only) {
         let logger = &change.name;
         let peer = call.peer.address;

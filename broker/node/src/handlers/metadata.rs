@@ -39,6 +39,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> M
     };
     let operations =
         if request.include_topic_authorized_operations { TOPIC_OPERATIONS } else { NO_OPERATIONS };
+
     let mut topics = Vec::new();
     if lists_all_topics {
         let image = call.image();
@@ -61,6 +62,7 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: MetadataRequest) -> M
             topics.push(one_topic(&call, topic, may_create, operations).await);
         }
     }
+
     let image = call.image();
     let cluster_operations =
         if request.include_cluster_authorized_operations { CLUSTER_OPERATIONS } else { NO_OPERATIONS };
@@ -96,13 +98,16 @@ async fn one_topic<E: Env>(
             },
         };
     };
+
     if let Some(known) = image.topic(&name) {
         return known_topic(&image, known, call, operations);
     }
+
     let may_create = may_create && call.node().config.auto_create_topics;
     if may_create && call.access().is_some_and(|access| !access.check_topic_creation(&name)) {
         return failed_topic(name, Uuid::ZERO, ErrorCode::TopicAuthorizationFailed);
     }
+
     let missing = |name, error| MetadataResponseTopic {
         topic_authorized_operations: operations,
         ..failed_topic(name, Uuid::ZERO, error)
@@ -113,6 +118,7 @@ async fn one_topic<E: Env>(
     if !may_create {
         return missing(name, ErrorCode::UnknownTopicOrPartition);
     }
+
     let created = create_implicitly(call, implicit_topic(call.node(), &name)).await;
     let image = call.image();
     match (created, image.topic(&name)) {
@@ -147,6 +153,7 @@ pub(super) fn implicit_topic<E: Env>(
     if name == crate::coordinators::TRANSACTIONS_TOPIC {
         return crate::coordinators::transactions_topic(node_config);
     }
+
     wire::create_topics_request::CreatableTopic {
         name: name.to_owned(),
         num_partitions: node_config.partition_count_default.unwrap_or(-1),
@@ -184,6 +191,7 @@ fn known_topic<E: Env>(
             Some(broker) if broker.endpoint(listener).is_none() => ErrorCode::LeaderNotAvailable,
             Some(_) => ErrorCode::None,
         };
+
         let is_offline = |node: &&NodeId| image.cluster.brokers.get(*node).is_none_or(|broker| broker.fenced);
         let mut described = MetadataResponsePartition {
             error_code: error.code(),

@@ -52,12 +52,14 @@ pub(crate) fn handle<E: Env>(
         let replicas = &*replicas;
         let link = request.link.as_str();
         create_logs(replicas, &request).await;
+
         let mut begun = Vec::new();
         for topic in &request.topics {
             for data in &topic.partitions {
                 begun.push(begin(replicas, link, topic, data).await);
             }
         }
+
         appended.store(true, Ordering::Relaxed);
         // The records are freed before the wait for followers.
         let partitions = request.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
@@ -65,6 +67,7 @@ pub(crate) fn handle<E: Env>(
             .flat_map(|data| &mut data.records)
             .for_each(|records| *records = Records::Bytes(Bytes::new()));
         call.memory.keep_at_most(begun.len() * RESULT_BYTES);
+
         let mut begun = begun.into_iter();
         let mut topics = Vec::new();
         for topic in &request.topics {
@@ -80,8 +83,10 @@ pub(crate) fn handle<E: Env>(
             }
             topics.push(MirrorAppendTopicResult { name: topic.name.clone(), partitions });
         }
+
         reply.encode(MirrorAppendResponse { topics, ..Default::default() }, &[])
     });
+
     match outcome {
         HandlerOutcome::Later(response) if !all_appended.load(Ordering::Relaxed) => {
             HandlerOutcome::Blocked(response)
@@ -143,6 +148,7 @@ async fn begin<E: Env>(
         let (epoch, end) = partition.mirror_end(link, expected_end).map_err(failed)?;
         return Ok(Pending { partition, epoch, end, flush: None });
     };
+
     let count = |kind, count| replicas.count(Some(&partition), kind, count);
     count(Traffic::Produce, 1);
     let append = async {
@@ -155,6 +161,7 @@ async fn begin<E: Env>(
         count(Traffic::MessagesIn, batches.record_count());
         Ok(appended)
     };
+
     let (epoch, info) = append.await.map_err(|error: PartitionError| {
         count(Traffic::FailedProduce, 1);
         if let PartitionError::Append(error) = &error {
@@ -165,6 +172,7 @@ async fn begin<E: Env>(
     if info.has_rolled {
         replicas.logs.flush_soon(&partition);
     }
+
     let end = info.last_offset.plus(1);
     let flush = info.is_flush_due.then(|| replicas.logs.flush(&partition, end).boxed());
     Ok(Pending { partition, epoch, end, flush })
@@ -181,11 +189,13 @@ async fn finish<E: Env>(
     if let Some(flush) = flush {
         flush.await.map_err(|error| error.code())?;
     }
+
     match partition.wait_for_commit(&replicas.node.env, *epoch, *end, deadline).await {
         // Nothing was written, and the high watermark has reached the log end.
         Err(ErrorCode::NotEnoughReplicasAfterAppend) if data.records.is_none() => {}
         committed => committed?,
     }
+
     if data.log_start_offset > 0 {
         partition.raise_mirror_start(link, Offset(data.log_start_offset))?;
         partition.checkpoint_log_start(&replicas.logs).await.map_err(|_| ErrorCode::KafkaStorageError)?;

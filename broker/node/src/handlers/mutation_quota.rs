@@ -46,6 +46,7 @@ pub(super) fn decide_within_quota<E: Env, R: Mutation>(
         remaining -= partition_count as f64;
         is_admitted
     });
+
     let mut decision = decide(&admitted);
     add_errors(&mut decision.response);
     let partition_counts = decision.records.iter().map(|(record, _)| match record {
@@ -124,6 +125,7 @@ impl Mutation for DeleteTopicsRequest {
             error_code: EXCEEDED.code(),
             error_message: Some(MESSAGE.to_owned()),
         };
+
         let by_name = self.topic_names.extract_if(.., |name| !admits(partition_count(image, name)));
         let mut errors: Vec<_> = by_name.map(|name| error(Some(name), model::Uuid::ZERO)).collect();
         let by_either = self.topics.extract_if(.., |topic| {
@@ -152,6 +154,7 @@ impl Mutation for wire::AlterMirrorTopicsRequest {
                 (topic.partition_count.max(0) as usize).saturating_sub(partition_count(image, &topic.name));
             added > 0 && !admits(added)
         });
+
         let errors: Vec<_> = rejected
             .map(|topic| AlterMirrorTopicResult {
                 name: topic.name,

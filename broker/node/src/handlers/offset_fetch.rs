@@ -25,6 +25,7 @@ pub(crate) async fn handle<E: Env>(
     let mut results = Vec::new();
     let mut groups = offset_fetch::groups_of(request, version);
     limit_repeated_partitions(&mut groups);
+
     let groups = at_most_twice(groups, |group| group.topics.is_none().then_some(&group.group_id));
     let mut reads = GroupReads::new(&call.memory, groups.len());
     for group in groups {
@@ -40,6 +41,7 @@ pub(crate) async fn handle<E: Env>(
             .await;
         results.push(result.unwrap_or_else(|error| offset_fetch::group_error(&group, version, error)));
     }
+
     offset_fetch::response(results, version)
 }
 

@@ -45,12 +45,14 @@ fn epoch_end<E: Env>(
     } else {
         replicas.partition(topic, requested.partition)
     };
+
     let checked = found.and_then(|partition| {
         // A follower also reports a wrong epoch, so that the client learns which of them has stale metadata.
         partition.check_replica(requested.current_leader_epoch)?;
         partition.check_leader(requested.current_leader_epoch)?;
         Ok(partition)
     });
+
     match checked {
         Err(error) => response.error_code = error.code(),
         Ok(partition) => {

@@ -20,6 +20,7 @@ pub(super) fn describe<E: Env>(call: &Call<E>, resource: &DescribeConfigsResourc
     if !is_requested || call.access().is_some_and(|access| !access.has_on_cluster(Operation::Alter)) {
         return Vec::new();
     }
+
     let entry = |(name, value): (&str, String)| ConfigEntry {
         name: name.to_owned(),
         value: Some(value),

@@ -84,9 +84,11 @@ pub(crate) fn handle<E: Env>(
         .flat_map(|topic| &topic.partition_data)
         .filter_map(|data| data.records.as_ref()?.as_bytes());
     reply.charge(QuotaKind::Produce, records.map(|records| records.len() as u64).sum());
+
     let RequestContext { head, peer, memory, .. } = call.context;
     let acks = request.acks;
     let timeout = Duration::from_millis(request.timeout_ms.max(0) as u64);
+
     // After a power loss, any in-sync replica may become the leader.
     let needs_all = acks == -1 || acks == 1 && replicas.logs.flushes_every_write;
     let policy = AckPolicy { needs_all, deadline: replicas.node.env.now() + timeout };
@@ -101,6 +103,7 @@ pub(crate) fn handle<E: Env>(
                 partitions.push(failed(data.index, error));
                 continue;
             }
+
             let partition = match head.api_version {
                 TOPIC_ID_VERSION.. => replicas.logs.table.by_id(topic.topic_id, data.index),
                 _ => replicas.logs.table.by_name(&topic.name, data.index),
@@ -126,8 +129,10 @@ pub(crate) fn handle<E: Env>(
             limit_record_errors(&mut appended, &mut record_error_count);
             partitions.push(appended);
         }
+
         topics.push((topic.name, topic.topic_id, partitions));
     }
+
     let all_appended = topics
         .iter()
         .flat_map(|(.., partitions)| partitions)
@@ -139,10 +144,12 @@ pub(crate) fn handle<E: Env>(
             let all = topics.iter_mut().flat_map(|(.., partitions)| partitions).collect();
             Box::pin(append_rest(&replicas, &head, transaction.as_deref(), all, policy)).await;
         }
+
         let waiting_bytes =
             topics.iter().map(|(name, _, partitions)| name.len() + size_of_val(&partitions[..])).sum();
         mistakes::inject!(FollowersQueueBehindProducers => let waiting_bytes = usize::MAX);
         memory.keep_at_most(waiting_bytes);
+
         let mut responses = Vec::with_capacity(topics.len());
         for (name, topic_id, partitions) in topics {
             let mut partition_responses = Vec::with_capacity(partitions.len());
@@ -151,6 +158,7 @@ pub(crate) fn handle<E: Env>(
             }
             responses.push(TopicProduceResponse { name, topic_id, partition_responses });
         }
+
         let mut response = ProduceResponse { responses, ..ProduceResponse::default() };
         current_leader::add_to_produce(&replicas, head.api_version, &peer.listener.name, &mut response);
         respond(reply, acks, response)
@@ -189,9 +197,11 @@ fn append<E: Env>(
     {
         return failed(index, ErrorCode::InvalidTopicException);
     }
+
     let Some(config) = partition.if_writable(|log| Arc::clone(log.config())) else {
         return Appended::ToValidate(partition, records.clone(), index);
     };
+
     let validated =
         ProducedBatch::validate(records, head.api_version, &config, replicas.node.env.wall_clock());
     let batch = match validated {
@@ -199,6 +209,7 @@ fn append<E: Env>(
         Err(AppendError::LargeRecords) => return Appended::ToValidate(partition, records.clone(), index),
         Err(error) => return rejected(replicas, head, &partition, index, records, error),
     };
+
     let (partition, batch) = if batch.header().attributes.is_transactional() {
         match transaction::admit(replicas, head, transaction, (partition, batch, index)) {
             Appended::ToAppend(partition, batch, _) => (partition, batch),
@@ -210,6 +221,7 @@ fn append<E: Env>(
     if replicas.node.env.buggify(50) {
         return Appended::ToAppend(partition, batch, index);
     }
+
     match partition.append_inline(&batch, policy.needs_all) {
         Ok(written) => appended(replicas, partition, &batch, index, written, policy),
         Err(PartitionError::Append(AppendError::Missing(_))) => Appended::ToAppend(partition, batch, index),
@@ -233,6 +245,7 @@ fn appended<E: Env>(
     if info.has_rolled {
         replicas.logs.flush_soon(&partition);
     }
+
     let response = PartitionProduceResponse {
         index,
         base_offset: info.first_offset.0,
@@ -240,6 +253,7 @@ fn appended<E: Env>(
         log_start_offset: info.log_start_offset.0,
         ..PartitionProduceResponse::default()
     };
+
     // It starts now, so that the flushes of all partitions overlap.
     let flush = info.is_flush_due.then(|| replicas.logs.flush(&partition, info.last_offset.plus(1)).boxed());
     if info.is_flush_due || (policy.needs_all && written.awaits_followers) {
@@ -263,6 +277,7 @@ async fn append_rest<E: Env>(
             without_files.push(Arc::clone(partition));
         }
     }
+
     replicas.logs.create_logs(without_files).await;
     let mut record_error_count = 0;
     for appended in &mut all {
@@ -270,6 +285,7 @@ async fn append_rest<E: Env>(
         limit_record_errors(appended, &mut record_error_count);
         append_waiting(replicas, head, appended, policy).await;
     }
+
     if let Some(transaction) = transaction {
         transaction.verify(replicas, head, &mut all).await;
         for appended in all {
@@ -291,6 +307,7 @@ async fn validate_waiting<E: Env>(
         *appended = refused(replicas, head, &partition, index, error);
         return;
     }
+
     let config = partition.with(|log| Arc::clone(log.config()));
     let now = replicas.node.env.wall_clock();
     let validated = storage::validate_large(&*partition, records, head.api_version, &config, now).await;
@@ -371,6 +388,7 @@ fn refused<E: Env>(
     if let PartitionError::Append(error) = &error {
         replicas.logs.failures.append_failed(&partition.topic_partition, error);
     }
+
     let mut response = response_of(index, error.code());
     if head.api_version >= ERROR_MESSAGE_VERSION {
         if let PartitionError::Append(error) = &error {

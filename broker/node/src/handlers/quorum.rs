@@ -109,6 +109,7 @@ pub(crate) async fn vote<E: Env>(call: Call<E>, mut request: VoteRequest) -> Vot
         }
         (checked, _) => Err(checked.err().unwrap_or(ErrorCode::InvalidRequest)),
     };
+
     match replied {
         Ok(reply) => {
             let partition = vote_response::PartitionData {
@@ -118,6 +119,7 @@ pub(crate) async fn vote<E: Env>(call: Call<E>, mut request: VoteRequest) -> Vot
                 vote_granted: reply.content == ReplyContent::Vote { is_granted: true },
                 ..Default::default()
             };
+
             let topic_name = METADATA_TOPIC.to_owned();
             let topics = vec![vote_response::TopicData { topic_name, partitions: vec![partition] }];
             let node_endpoints = endpoints(&call, reply.leader, |node_id, address| {
@@ -140,6 +142,7 @@ pub(crate) async fn begin_epoch<E: Env>(
             let epoch = LeaderEpoch(requested.leader_epoch);
             let leader = NodeId(requested.leader_id);
             let replied = submit(&call, Request::BeginEpoch { epoch, leader }).await;
+
             // Do not trust the endpoint in a rejected request.
             if replied.as_ref().is_ok_and(|reply| reply.error.is_none())
                 && let Some(endpoint) = request.leader_endpoints.into_iter().next()
@@ -147,6 +150,7 @@ pub(crate) async fn begin_epoch<E: Env>(
                 let address = ControllerAddress { host: endpoint.host, port: endpoint.port };
                 call.raft().learn(leader, address);
             }
+
             // The leader is adopted even if the request was meant for another voter.
             let own = call.raft().own_key();
             let is_for_this = [-1, own.id.0].contains(&request.voter_id)
@@ -211,6 +215,7 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
             if let Some(other) = call.image().cluster.brokers.get(&NodeId(id)) {
                 *call.peer.broker.lock() = Some((other.id, other.epoch));
             }
+
             let epoch = LeaderEpoch(requested.last_fetched_epoch);
             let fetch = Request::Fetch {
                 epoch: LeaderEpoch(requested.current_leader_epoch),
@@ -219,14 +224,17 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
                 high_watermark: Some(Offset(requested.high_watermark)).filter(|offset| offset.0 < i64::MAX),
                 wait_max: Duration::from_millis(request.max_wait_ms.max(0) as u64),
             };
+
             let is_valid = request.max_wait_ms >= 0
                 && requested.fetch_offset >= 0
                 && requested.last_fetched_epoch >= 0
                 && requested.current_leader_epoch >= 0;
+
             // The sender chooses how long it waits, so it must hold no memory meanwhile.
             let bytes_max = request.max_bytes;
             drop(request);
             call.memory.release();
+
             let reply = if is_valid { submit(&call, fetch).await } else { Err(ErrorCode::InvalidRequest) };
             let leader = reply.as_ref().ok().and_then(|reply| reply.leader);
             response.node_endpoints =
@@ -236,6 +244,7 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
                     port: i32::from(address.port),
                     ..Default::default()
                 });
+
             let mut partition = fetched(&call, reply, &requested, bytes_max, &mut files).await;
             partition.aborted_transactions = None;
             response.responses = vec![fetch_response::FetchableTopicResponse {
@@ -246,6 +255,7 @@ async fn fetch_metadata<E: Env>(call: Call<E>, mut request: FetchRequest) -> Opt
         }
         (checked, _) => response.error_code = checked.err().unwrap_or(ErrorCode::InvalidRequest).code(),
     }
+
     dispatch::encode::<FetchRequest, E>(call.version(), call.head.correlation_id, &response, &files)
 }
 
@@ -273,6 +283,7 @@ async fn fetched<E: Env>(
         },
         ..empty
     };
+
     let ReplyContent::Fetch { high_watermark, fetched } = reply.content else { return partition };
     partition.high_watermark = high_watermark.map_or(-1, |offset| offset.0);
     match fetched {
@@ -318,17 +329,20 @@ pub(crate) async fn fetch_snapshot<E: Env>(
         }
         _ => None,
     };
+
     let checked = check(&call, request.cluster_id.as_deref(), requested.is_some());
     let (Ok(()), Some((name, requested))) = (checked, requested) else {
         let error = checked.err().unwrap_or(ErrorCode::InvalidRequest);
         return FetchSnapshotResponse { error_code: error.code(), ..Default::default() };
     };
+
     let leader = *call.raft().leader().borrow();
     let part = if name == METADATA_TOPIC && requested.partition == 0 {
         snapshot_part(&call, leader, &requested, (request.replica_id, request.max_bytes)).await
     } else {
         Err(ErrorCode::UnknownTopicOrPartition)
     };
+
     let (error, (bytes, size_bytes)) = match part {
         Ok(part) => (ErrorCode::None, part),
         Err(error) => (error, Default::default()),
@@ -349,6 +363,7 @@ pub(crate) async fn fetch_snapshot<E: Env>(
         position: requested.position,
         unaligned_records: Some(Records::Bytes(bytes)),
     };
+
     let node_endpoints = endpoints(&call, leader.node, |node_id, address| {
         fetch_snapshot_response::NodeEndpoint { node_id, host: address.host, port: address.port }
     });
@@ -371,6 +386,7 @@ async fn snapshot_part<E: Env>(
         }
         Ordering::Equal => {}
     }
+
     let id = SnapshotId {
         end_offset: Offset(requested.snapshot_id.end_offset),
         epoch: LeaderEpoch(requested.snapshot_id.epoch),

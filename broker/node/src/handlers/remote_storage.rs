@@ -25,6 +25,7 @@ pub(crate) async fn describe<E: Env>(
     let Some(remote) = &replicas.remote else { return response };
     response.has_bucket = true;
     response.is_enabled = call.node().configs(&call.image()).is_tiering_enabled();
+
     let access = call.access();
     let is_first_page = request.first_topic.is_empty();
     let with_bucket = is_first_page && access.as_ref().is_none_or(|access| access.has_on_cluster(Describe));
@@ -45,6 +46,7 @@ pub(crate) async fn describe<E: Env>(
         response.generation = status.generation.map_or(-1, i64::from);
         (response.reason, response.detail) = fields(status.problem.as_ref());
     }
+
     let topics: Option<BTreeSet<_>> = request.topics.as_ref().map(|topics| topics.iter().collect());
     for partition in replicas.logs.table.all() {
         let topic_partition = &partition.topic_partition;
@@ -55,9 +57,11 @@ pub(crate) async fn describe<E: Env>(
                 >= (&request.first_topic, request.first_partition)
             && topics.as_ref().is_none_or(|topics| topics.contains(&topic_partition.topic))
             && is_visible();
+
         let Some(view) = (is_listed || with_bucket).then(|| remote.view(&partition)).flatten() else {
             continue;
         };
+
         if with_bucket && view.problem.is_some() {
             response.partition_problem_count += 1;
             if response.partition_reason.is_empty() && is_visible() {
@@ -66,6 +70,7 @@ pub(crate) async fn describe<E: Env>(
                 response.partition_detail = format!("partition {topic_partition}: {detail}");
             }
         }
+
         if is_listed && response.replicas.len() == PAGE_REPLICA_COUNT_MAX {
             response.has_more = true;
         } else if is_listed {

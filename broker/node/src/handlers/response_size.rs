@@ -78,6 +78,7 @@ fn demand(api: ApiKey, shape: Shape, bytes_max: usize) -> Option<Demand> {
     if bytes > bytes_max {
         return None;
     }
+
     let likely_bytes = match api {
         // The size depends on the resources, so the handler enforces the limit.
         ApiKey::DescribeConfigs => bytes + shape.entry_count * TOPIC_CONFIG_BYTES,

@@ -278,6 +278,7 @@ fn authorize<R: RequiredRights, E: Env>(
         let body = body.restart(body_start, Limits::REQUEST);
         return Err(Box::new(Deferred { context: call.context, body, demand }));
     }
+
     let mut reply = Reply::to(&call);
     if let Some(access) = call.access() {
         match request.authorize(&access) {
@@ -288,6 +289,7 @@ fn authorize<R: RequiredRights, E: Env>(
             Verdict::Amend(amendment) => reply.amend(amendment, access),
         }
     }
+
     if is_node_request(&call) {
         call.mark_as_node();
     }

@@ -76,10 +76,12 @@ fn check_matches(
     let acls = image.acls.values().map(|acl| acl.resource_name.len() + acl.principal.len() + acl.host.len());
     let (largest, all) =
         acls.map(memory_bytes).fold((0, 0), |(largest, all), one| (one.max(largest), all + one));
+
     // The controller limits the number of matches, which is enough for ACLs of the usual size.
     if largest <= 2 * RESULT_BYTES || request.filters.len().saturating_mul(all) <= bytes_max {
         return Ok(());
     }
+
     let mut size_bytes = 0;
     for filter in &request.filters {
         let filter = DescribeAclsRequest {

@@ -76,6 +76,7 @@ pub(crate) async fn heartbeat<E: Env>(
     else {
         unreachable!("the coordinator returned a response of another API");
     };
+
     let mut statuses = response.status.iter_mut().flatten();
     if let Some(status) = statuses.find(|status| status.status_code == MISSING_INTERNAL_TOPICS) {
         match Box::pin(create(call, topics)).await {
@@ -97,6 +98,7 @@ async fn create<E: Env>(mut call: Call<E>, mut topics: Vec<CreatableTopic>) -> R
     {
         return Err(format!("{}: the client needs CREATE on that topic.", topic.name));
     }
+
     topics.truncate(CREATED_COUNT_MAX);
     let env = call.node().env.clone();
     let request = CreateTopicsRequest { topics, ..Default::default() };

@@ -53,6 +53,7 @@ pub(crate) async fn delete<E: Env>(call: Call<E>, request: DeleteTopicsRequest) 
             error_code: error.code().code(),
             error_message: Some(error.to_string()),
         };
+
         let by_name = request.topic_names.iter().map(|name| failed(Some(name.clone()), model::Uuid::ZERO));
         let by_either = request.topics.iter().map(|topic| failed(topic.name.clone(), topic.topic_id));
         DeleteTopicsResponse {
@@ -96,6 +97,7 @@ pub(crate) async fn create_implicitly<E: Env>(
     if call.node().is_restoring(&call.image()) {
         return ErrorCode::LeaderNotAvailable;
     }
+
     let request = CreateTopicsRequest {
         topics: vec![topic],
         timeout_ms: call.node().config.request_timeout.as_millis() as i32,
@@ -107,6 +109,7 @@ pub(crate) async fn create_implicitly<E: Env>(
     let start = call.raft().committed_offset();
     let decided = call.controller().request(&request, decide).await;
     call.raft().applied_from(start).await;
+
     match decided {
         Ok(response) => {
             response.topics.first().map_or(ErrorCode::None, |topic| ErrorCode::from_code(topic.error_code))

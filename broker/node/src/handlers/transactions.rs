@@ -110,6 +110,7 @@ pub(crate) async fn add_partitions<E: Env>(
             add(&coordinators, &call, id, producer, &request.v3_and_below_topics, false).await;
         return response;
     }
+
     let added = request.transactions.iter().map(|transaction| async {
         let id = &transaction.transactional_id;
         let verify_only = transaction.verify_only;
@@ -134,6 +135,7 @@ async fn add<E: Env>(
     let version = call.version();
     let Some(partitions) = requested.existing(&image) else { return requested.refused(&image, |_| None) };
     let added = TransactionPartitions { transactional_id, producer, partitions: &partitions, verify_only };
+
     // A broker adds partitions only for clients of transaction version 2.
     let protocol = if version < BATCHED_VERSION { TransactionVersion::V0 } else { TransactionVersion::V2 };
     let errors = coordinators.transactions.add_partitions(added, protocol).await;
@@ -171,6 +173,7 @@ pub(crate) async fn end<E: Env>(
         is_commit: request.committed,
         version: if bumps_epoch { TransactionVersion::V2 } else { TransactionVersion::V0 },
     };
+
     let (next, error) = match coordinators.transactions.handle(&request.transactional_id, end).await {
         Ok(response) if bumps_epoch => (response.producer, ErrorCode::None),
         result => (Producer::NONE, result.err().unwrap_or(ErrorCode::None)),
@@ -223,6 +226,7 @@ pub(crate) async fn list<E: Env>(
         Ok(filter) => coordinators.transactions.list(&filter).await,
         Err(error) => Err(error),
     };
+
     match listed {
         Ok(transaction_states) => ListTransactionsResponse {
             unknown_state_filters: ListFilter::unknown_states(&request),

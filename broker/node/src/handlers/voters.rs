@@ -86,9 +86,11 @@ async fn add_voter<E: Env>(call: &Call<E>, request: AddRaftVoterRequest) -> Resu
         host: listener.host,
         port: listener.port,
     };
+
     let endpoints = request.listeners.into_iter().map(endpoint).collect();
     let voter = Voter::new(key(request.voter_id, request.voter_directory_id), endpoints);
     change(call, None, VoterChange::Add(voter.clone()), ChangeStage::Possible).await?;
+
     // An unreachable node must not become a voter.
     let kraft_versions = call.raft().kraft_versions_of(&voter).await.map_err(|error| {
         tracing::info!(node = request.voter_id, %error, "rejected a new voter: failed to query its supported kraft.version");
@@ -111,6 +113,7 @@ pub(crate) async fn remove<E: Env>(
         let forwarded = call.forward(&request, RESIGNATION_GRACE).await;
         return forwarded.unwrap_or_else(|error| respond(error.code()));
     }
+
     let removed = async {
         check_cluster(&call, request.cluster_id.as_deref())?;
         let voter = key(request.voter_id, request.voter_directory_id);
@@ -135,6 +138,7 @@ pub(crate) async fn update<E: Env>(
         endpoints: request.listeners.into_iter().map(endpoint).collect(),
         kraft_versions: levels.min_supported_version..=levels.max_supported_version,
     };
+
     let updated = async {
         check_cluster(&call, request.cluster_id.as_deref())?;
         let epoch = Some(LeaderEpoch(request.current_leader_epoch));

@@ -32,6 +32,7 @@ fn split(request: WriteTxnMarkersRequest, count_max: usize) -> Vec<WriteTxnMarke
     if topics.map(|topic| topic.partition_indexes.len()).sum::<usize>() <= count_max {
         return vec![request];
     }
+
     let mut parts = Vec::new();
     let mut markers = Vec::new();
     let mut count = 0;
@@ -49,6 +50,7 @@ fn split(request: WriteTxnMarkersRequest, count_max: usize) -> Vec<WriteTxnMarke
             }
         }
     }
+
     parts.push(WriteTxnMarkersRequest { markers });
     parts
 }
@@ -58,6 +60,7 @@ fn merge(mut responses: Vec<WriteTxnMarkersResponse>) -> WriteTxnMarkersResponse
     if responses.len() == 1 {
         return responses.remove(0);
     }
+
     let mut all = BTreeMap::<i64, BTreeMap<String, Vec<WritableTxnMarkerPartitionResult>>>::new();
     for marker in responses.into_iter().flat_map(|response| response.markers) {
         let topics = all.entry(marker.producer_id).or_default();
@@ -65,6 +68,7 @@ fn merge(mut responses: Vec<WriteTxnMarkersResponse>) -> WriteTxnMarkersResponse
             topics.entry(topic.name).or_default().extend(topic.partitions);
         }
     }
+
     let topic = |(name, mut partitions): (String, Vec<WritableTxnMarkerPartitionResult>)| {
         // The last result of a repeated partition counts.
         partitions.reverse();
@@ -72,6 +76,7 @@ fn merge(mut responses: Vec<WriteTxnMarkersResponse>) -> WriteTxnMarkersResponse
         partitions.dedup_by_key(|partition| partition.partition_index);
         WritableTxnMarkerTopicResult { name, partitions }
     };
+
     let markers = all.into_iter().map(|(producer_id, topics)| WritableTxnMarkerResult {
         producer_id,
         topics: topics.into_iter().map(topic).collect(),

@@ -47,6 +47,7 @@ impl<E: Env> Node<E> {
                 remote,
                 &controller,
             ));
+
             let coordinators = Arc::new(Coordinators::new(&replicas, &controller));
             BrokerParts {
                 shares: Shares::new(&replicas, &coordinators),

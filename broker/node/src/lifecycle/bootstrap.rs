@@ -31,6 +31,7 @@ impl Bootstrap {
         if !config.has_role(ListenerRole::Controller) {
             return Ok(Self { records: Vec::new(), may_start_cluster: false, has_bucket });
         }
+
         let mut records: Records = match read_bootstrap(env, log_dir.path()).await? {
             Some(records) => records.into_iter().map(|record| (record, 0)).collect(),
             None => bootstrap_records(MetadataVersion::DEFAULT, &Default::default()),
@@ -38,6 +39,7 @@ impl Bootstrap {
         if config.remote.as_ref().is_some_and(|remote| remote.restore.is_some()) {
             records.extend(controller::restore_bootstrap_records());
         }
+
         // The first voters of a dynamic quorum are in a snapshot that formatting writes.
         let may_start_cluster = config.static_voters.contains_key(&config.node_id)
             || !list_snapshots(env, &metadata_partition_dir(log_dir.path())).await?.is_empty();

@@ -39,9 +39,11 @@ pub(super) fn log(before: &NodeConfigs<'_>, now: &NodeConfigs<'_>, delta: &Metad
                  the topic, and will not start again. Delete it, or disable its tiered storage on an Apache Kafka controller"
             );
         }
+
         if kind == ConfigResourceType::Topic && is_fsync_durability(now.file) {
             log_conflicts_with_durability(now, name);
         }
+
         let earlier = before.image.config(resource);
         let is_broker = kind == ConfigResourceType::Broker;
         let has_no_effect =

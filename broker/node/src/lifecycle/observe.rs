@@ -211,6 +211,7 @@ impl<E: Env> Node<E> {
             let topic_partition = partition.topic_partition.clone();
             // Skip a partition that was deleted from the metadata and is about to be removed here.
             let registration = image.partition(partition.topic_id, topic_partition.partition)?;
+
             // The partitions of a topic are consecutive.
             if isr_min.0 != partition.topic_id {
                 let value = match configs.topic_value(&topic_partition.topic, "min.insync.replicas") {
@@ -219,6 +220,7 @@ impl<E: Env> Node<E> {
                 };
                 isr_min = (partition.topic_id, value);
             }
+
             let traffic = partition.traffic.get();
             let is_leader = partition.leader_epoch().is_some();
             partition.with_within(stall_deadline.saturating_since(self.context.env.now()), |log| {
@@ -243,6 +245,7 @@ impl<E: Env> Node<E> {
                 }
             })
         });
+
         let brokers = &image.cluster.brokers;
         let mut global = 0;
         let mut offline = 0;
@@ -252,6 +255,7 @@ impl<E: Env> Node<E> {
             offline += usize::from(!partition.is_available());
             imbalanced += usize::from(partition.replicas.first() != Some(&partition.leader));
         }
+
         let topic_size = |name: &Arc<str>| Some((Arc::clone(name), image.topic(name)?.partitions.len()));
         let fenced_broker_count = brokers.values().filter(|broker| broker.fenced).count();
         let log_dirs = self.logs.dirs.all.iter().map(|dir| {
@@ -265,6 +269,7 @@ impl<E: Env> Node<E> {
                 stalled_write_count: self.context.env.disk().stalled_call_count(dir.log_dir.path()),
             }
         });
+
         let transactions =
             self.broker.as_ref().map(|broker| broker.coordinators.transactions.counts()).unwrap_or_default();
         let now = self.context.env.wall_clock();
@@ -277,6 +282,7 @@ impl<E: Env> Node<E> {
                 // A fetch waits for its download, never for the pool.
                 waiting_count: 0,
             });
+
         let share_pool = self.broker.as_ref().map(|broker| MemoryPoolView {
             name: "share_groups",
             bytes_max: self.context.config.memory.share_group_bytes,
@@ -284,6 +290,7 @@ impl<E: Env> Node<E> {
             // What does not fit is refused.
             waiting_count: 0,
         });
+
         let producers = self.logs.producers.counts();
         let producer_pool = self.broker.is_some().then_some(MemoryPoolView {
             name: "producers",
@@ -292,6 +299,7 @@ impl<E: Env> Node<E> {
             // What does not fit is refused.
             waiting_count: 0,
         });
+
         let backup = self.broker.as_ref().and_then(|broker| broker.backup.as_ref());
         NodeView {
             backup: backup.map(|it| it.backup_status()),

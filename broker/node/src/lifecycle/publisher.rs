@@ -61,6 +61,7 @@ impl<E: Env> Publisher<E> {
                 publisher.set_image(&image);
                 is_refused = true;
             }
+
             async move {
                 if !is_refused {
                     publisher.publish(image, shutdown_state.unwrap_or_default(), applying).await;
@@ -87,15 +88,18 @@ impl<E: Env> Publisher<E> {
         let Some((assigner, coordinators)) = &self.broker else {
             return self.set_image(&image);
         };
+
         let _exclusive = self.logs.unopened.hold().await;
         if self.node.is_stopping() {
             // The logs are being closed, so none may be opened.
             return;
         }
+
         let before = self.metadata.image();
         let delta = MetadataDelta::between(&before, &image);
         let mut changes = AssignmentChanges::new(Arc::clone(&image), shutdown_state, Some(applying.clone()));
         assigner.apply_deletions(&mut changes, &delta).await;
+
         // Readers see the new image before its partitions lead, so that an acknowledged append belongs to a known topic.
         self.set_image(&image);
         assigner.apply_changes(changes, &before, &delta).await;
@@ -103,6 +107,7 @@ impl<E: Env> Publisher<E> {
         if has_added_partitions(&delta, OFFSETS_TOPIC) {
             coordinators.groups.on_partitions_added();
         }
+
         let deleted = delta.topics.iter().filter(|topic| matches!(topic.change, TopicChange::Deleted));
         let deleted: BTreeMap<_, _> =
             deleted.map(|topic| (topic.topic.name.to_string(), topic.topic.id)).collect();
@@ -121,15 +126,18 @@ impl<E: Env> Publisher<E> {
             self.client_quotas.update(&before, image);
             self.credentials.update(image);
         }
+
         if let Some(ConfigValue::String(levels)) =
             self.node.configs(image).effective_broker(controller::LOG_LEVEL_KEY)
         {
             self.node.config.loggers.configure(&levels);
         }
+
         if !before.configs.ptr_eq(&image.configs) {
             let now = DynamicConfig::new(&self.node.config, image);
             self.node.dynamic.send_if_modified(|known| std::mem::replace(known, now) != *known);
         }
+
         self.metadata.set_image(Arc::clone(image));
     }
 }

@@ -117,6 +117,7 @@ impl<E: Env> Membership<E> {
         };
         self.check_registered(response.error_code)?;
         self.node.set_epoch(BrokerEpoch(response.broker_epoch));
+
         loop {
             match self.heartbeat().await {
                 Ok(response) => {
@@ -155,19 +156,23 @@ impl<E: Env> Membership<E> {
                 endpoint.port = listener.advertised_port;
             }
         }
+
         if endpoints == own.listeners {
             return Ok(());
         }
+
         let listeners = endpoints.into_iter().map(|endpoint| Listener {
             name: endpoint.listener,
             host: endpoint.host,
             port: endpoint.port,
             security_protocol: endpoint.security_protocol,
         });
+
         let request = self.broker_registration(listeners.collect(), own.log_dirs.clone());
         let response = self.send_registration(&request).await?;
         self.check_registered(response.error_code)?;
         self.node.set_epoch(BrokerEpoch(response.broker_epoch));
+
         let addresses: Vec<String> =
             request.listeners.iter().map(|it| format!("{}://{}:{}", it.name, it.host, it.port)).collect();
         tracing::info!(listeners = addresses.join(","), "registered new advertised listeners");
@@ -318,6 +323,7 @@ impl<E: Env> Membership<E> {
         {
             return Ok(());
         }
+
         self.is_leaving.store(true, Ordering::Release);
         let end = self.node.env.now() + self.node.config.cluster.broker_session_timeout;
         let mut limit = self.node.config.cluster.broker_heartbeat_interval;
@@ -363,6 +369,7 @@ impl<E: Env> Membership<E> {
             cordoned_log_dirs: self.unreported_cordoned_dirs(),
             ..BrokerHeartbeatRequest::default()
         };
+
         let decide = |context: &controller::Context<'_>| {
             decide_broker_heartbeat(context, &mut self.controller.local.heartbeats.lock(), &request)
         };

@@ -30,6 +30,7 @@ impl<E: Env> Node<E> {
         if let Some(broker) = &self.broker {
             env::timeout(&self.context.env, UNLOAD_TIMEOUT, broker.coordinators.stop()).await;
         }
+
         self.context.cancel_tasks();
         // Waits for the logs that are being opened, so that they are closed too.
         if env::timeout(&self.context.env, DISK_WORK_TIMEOUT, self.logs.unopened.idle()).await.is_none() {
@@ -37,19 +38,23 @@ impl<E: Env> Node<E> {
                 "logs are still being opened or removed; stopping anyway, and the next start recovers all logs");
             is_clean = false;
         }
+
         if let Some(broker) = &self.broker {
             broker.replicas.stop();
         }
+
         // A former broker that is only a controller now has not opened its logs, and must leave their checkpoints alone.
         let owns_logs = self.broker.is_some() || !self.has_replicas();
         if owns_logs {
             is_clean &= self.logs.close().await;
         }
+
         self.raft.stop();
         if let Err(error) = self.raft.close().await {
             tracing::error!(%error, "failed to close the metadata log; the next start recovers it");
             is_clean = false;
         }
+
         is_clean && (!owns_logs || self.logs.mark_clean_shutdown().await)
     }
 

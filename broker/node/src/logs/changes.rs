@@ -59,6 +59,7 @@ impl ChangeEntry {
             awaits_upload: log.awaits_upload(),
             version,
         };
+
         // A task that reads the list now takes this log's lock afterwards, and so sees the change.
         if let Some((position, before)) = &mut self.last
             && (*before == now || *position >= self.logs.unread.load(Ordering::Acquire))
@@ -66,10 +67,12 @@ impl ChangeEntry {
             *before = now;
             return;
         }
+
         let (list, next) = &mut *self.logs.list.lock();
         if let Some((position, _)) = self.last.replace((*next, now)) {
             list.remove(&position);
         }
+
         list.insert(*next, key);
         *next += 1;
     }

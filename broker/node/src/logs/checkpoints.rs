@@ -149,9 +149,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     None => file.visits.repeat(key),
                 }
             }
+
             if !needed.iter().any(|key| file.visits.is_repeated(key)) {
                 return file.write(&dir.log_dir, which).await.inspect_err(|error| report(which, error));
             }
+
             drop(file);
             self.node.env.sleep(STALL_CHECK_INTERVAL).await;
         }

@@ -83,10 +83,12 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
                 self.find_due_logs().await;
                 checked_at = env.now();
             }
+
             self.start_passes(config.cleaner, config.cleaner_count);
             let oldest = self.due.values().map(|due| due.since).min();
             let overdue = oldest.map_or(0, |since| env.now().saturating_since(since).as_secs());
             node.metrics.compaction_overdue_seconds.set(overdue as i64);
+
             let left = interval.saturating_sub(env.now().saturating_since(checked_at));
             let (key, outcome) = tokio::select! {
                 biased;
@@ -96,6 +98,7 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
             };
             self.running.remove(&key);
             self.visits.repeat(key);
+
             let backoff = match outcome {
                 CleaningOutcome::Cleaned => {
                     self.due.remove(&key);
@@ -117,12 +120,14 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
         let since = env.now();
         let now = env.wall_clock();
         due.retain(|key, _| logs.table.by_id(key.0, key.1).is_some());
+
         for key in visits.take_due(&logs.changed, now) {
             turn.step().await;
             let Some(partition) = logs.table.by_id(key.0, key.1).filter(|_| !running.contains_key(&key))
             else {
                 continue;
             };
+
             let config = partition.try_with(|log| {
                 let is_cleanable =
                     log.config().cleanup_policy.compact && log.segment_count() > 1 && log.future().is_none();
@@ -136,6 +141,7 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
                     {
                         visits.repeat(key);
                     }
+
                     let failures = Arc::clone(&logs.failures);
                     let reading = logs.node.spawn_with_output("cleaner", async move {
                         let dirtiness = storage::dirtiness(&*partition, now).await;
@@ -148,6 +154,7 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
                 Some(None) => Some(None),
                 None => None,
             };
+
             match dirtiness {
                 Some(Some(dirt)) if dirt.is_due && dirt.ratio > 0.0 => {
                     due.entry(key).or_insert(Due { since, ratio: 0.0, backoff_end: since }).ratio =
@@ -169,6 +176,7 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
             }
             stalled_count += usize::from(now >= progress.1 + STALL_MAX);
         }
+
         while self.running.len() < count + stalled_count.min(1) {
             let waiting = self
                 .due
@@ -178,12 +186,14 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
                 .min_by(|(_, a), (_, b)| a.backoff_end.cmp(&b.backoff_end).then(b.ratio.total_cmp(&a.ratio)));
             let Some((&key, due)) = first else { break };
             let partition = self.logs.table.by_id(key.0, key.1);
+
             let Some(partition) =
                 partition.filter(|it| it.try_with(|log| log.config().cleanup_policy.compact) == Some(true))
             else {
                 due.backoff_end = now + SUPERVISION_INTERVAL;
                 continue;
             };
+
             let pace = CleanerPace::new(config.io_bytes_per_second_max);
             let key_bytes_max = config.key_bytes_max / count.max(1) as u64;
             let pass = Arc::clone(&self.logs).clean(
@@ -197,6 +207,7 @@ impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
             );
             self.running.insert(key, Running { pace, progress: (0, now) });
         }
+
         let rate = config.io_bytes_per_second_max / (self.running.len() - stalled_count).max(1) as f64;
         self.running.values().for_each(|running| running.pace.set_rate(rate));
     }

@@ -33,12 +33,14 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         self.flusher.clear();
         let partitions = self.table.all();
         self.table.clear();
+
         let count = partitions.len();
         let has_stalled = AtomicBool::new(false);
         let closing =
             futures::stream::iter(partitions).map(|partition| self.close_log(partition, &has_stalled));
         let closed: Vec<_> = closing.buffer_unordered(CLOSE_CONCURRENCY).collect().await;
         let closed: Vec<Closed> = closed.into_iter().flatten().collect();
+
         let mut is_clean = closed.len() == count && closed.iter().all(|log| log.is_clean);
         for dir in &self.dirs.all {
             let entries: Vec<_> = closed
@@ -52,6 +54,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 writing.await
             };
         }
+
         for topic_partition in self.unopened.all() {
             tracing::warn!(partition = %topic_partition, "the log was never opened; the next start recovers all logs");
             is_clean = false;
@@ -69,6 +72,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             }
             storage::wait_for_file_io(&*partition).await;
         };
+
         let limit = if has_stalled.load(Ordering::Relaxed) { RELEASE_WAIT } else { STALL_WAIT_MAX };
         if env::timeout(env, limit, ready).await.is_none() {
             has_stalled.store(true, Ordering::Relaxed);
@@ -76,10 +80,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 "failed to close the log because its disk does not respond; the next start recovers all logs");
             return None;
         }
+
         // A log that is not closed keeps these offsets. Without them, deleted records would reappear at the next start.
         let (dirs, checkpoint) =
             partition.with(|log| (self.dirs.checkpoint_dirs(log).collect(), log.checkpoint()));
         let unclosed = Closed { topic_partition, dirs, checkpoint, is_clean: false };
+
         // A request in progress may hold the partition a moment longer.
         for _ in 0..RELEASE_ATTEMPTS {
             partition = match Arc::try_unwrap(partition) {
@@ -95,6 +101,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             };
             env.sleep(RELEASE_WAIT).await;
         }
+
         tracing::warn!(partition = %unclosed.topic_partition,
             "failed to close the log because it is still in use; the next start recovers all logs");
         Some(unclosed)

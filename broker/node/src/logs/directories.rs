@@ -129,12 +129,14 @@ impl LogPlacement {
         if let [only] = &all[..] {
             return Ok(only);
         }
+
         let mut found = None;
         for dir in all {
             if found.is_none() && dir.log_dir.has(topic_partition).await? {
                 found = Some(dir);
             }
         }
+
         let mut counts = self.counts.lock();
         let counts = counts.get_or_insert_with(|| {
             let mut counts = vec![0; all.len()];
@@ -143,6 +145,7 @@ impl LogPlacement {
             }
             counts
         });
+
         let dir = found.unwrap_or_else(|| {
             let requested =
                 logs.dirs.requested_dirs.lock().get(&(topic_id, topic_partition.partition.0)).copied();

@@ -33,6 +33,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             let (misplaced, is_complete) = self.misplaced_replicas(&image, cursor.as_ref()).await;
             cursor = (misplaced.len() == PARTITION_COUNT_MAX)
                 .then(|| misplaced[PARTITION_COUNT_MAX - 1].0.topic_partition().clone());
+
             if !misplaced.is_empty() {
                 let request = self.assign_request(&misplaced);
                 let decide =
@@ -46,6 +47,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     }
                 }
             }
+
             let is_settled = is_complete && misplaced.is_empty();
             drop(misplaced);
             let is_unchanged = || {
@@ -72,6 +74,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         if versions.is_none_or(|versions| versions.partition_change == 0) {
             return (Vec::new(), false);
         }
+
         let mut misplaced = Vec::new();
         let mut is_complete = after.is_none();
         let mut turn = Turn::default();
@@ -82,6 +85,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             {
                 continue;
             }
+
             let registration = image.partition(partition.key().0, partition.topic_partition().partition);
             let known =
                 registration.and_then(|registration| registration.directory_of(self.node.config.node_id));

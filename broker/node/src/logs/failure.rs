@@ -48,6 +48,7 @@ impl<E: Env> DiskFailures<E> {
         if error.is_unreadable() {
             return tracing::error!(partition = %partition, %error, "failed to read a file of a partition; check the disk");
         }
+
         if error.is_transient() {
             let count = self.transient_count.fetch_add(1, Ordering::Relaxed) + 1;
             // Clients keep retrying, so log at exponentially growing intervals.
@@ -61,6 +62,7 @@ impl<E: Env> DiskFailures<E> {
             }
             return;
         }
+
         tracing::error!(partition = %partition, %error, "log directory failed; stopping the node. Check the disk");
         self.node.metrics.offline_log_dirs.set(1);
         let dir = self

@@ -23,6 +23,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         if self.dirs.all.len() > 1 {
             node.spawn("move-logs", Arc::clone(self).move_logs());
         }
+
         node.spawn("retention", Arc::clone(self).retention_loop());
         node.spawn("file-check", Arc::clone(self).file_check_loop());
         if config.scrub_bytes_per_second > 0 {
@@ -31,10 +32,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         if config.cleaner.is_some() {
             node.spawn("cleaner", Cleaner::new(Arc::clone(self), raft).run());
         }
+
         node.spawn("flush", Arc::clone(self).flush_on_time());
         let expiry = config.producer_expiration_check_interval;
         node.spawn_periodic("producers", expiry, self, Self::expire_producers);
         node.spawn("producer-limit", Arc::clone(self).limit_producers());
+
         for (which, interval) in [
             (OffsetCheckpoint::HighWatermark, config.high_watermark_checkpoint_interval),
             (OffsetCheckpoint::RecoveryPoint, config.recovery_point_checkpoint_interval),
@@ -59,6 +62,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             if !self.has_timed_flushes.load(Ordering::Relaxed) {
                 continue;
             }
+
             let now = env.now();
             let mut flushes = Vec::new();
             for key in visits.take_due(&self.changed, env.wall_clock()) {
@@ -73,6 +77,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 let end = partition.try_with(|log| log.is_flush_due(now).then(|| log.log_end_offset()));
                 flushes.extend(end.flatten().map(|end| self.flush(&partition, end)));
             }
+
             // A slow flush goes on by itself. A failure is reported, and the next check tries again.
             env::timeout(env, interval, futures::future::join_all(flushes)).await;
         }

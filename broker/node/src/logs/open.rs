@@ -97,10 +97,12 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 "found the log of an earlier topic with the same name; renamed it as a stray and starting an empty log. \
                 Delete the stray directory if it is not needed");
         }
+
         let is_known = on_disk == Some(opening.topic.id);
         if !is_known {
             home.checkpoints.forget(&home.log_dir, std::slice::from_ref(partition)).await?;
         }
+
         let checkpointed = opening.shutdown_state.checkpointed.get(home.index).filter(|_| is_known);
         let offset = |of: fn(&Checkpointed) -> &Offsets| {
             checkpointed.and_then(|checkpointed| of(checkpointed).get(partition)).copied().unwrap_or_default()
@@ -116,6 +118,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             high_watermark: offset(|of| &of.high_watermarks),
             first_dirty_offset: offset(|of| &of.first_dirty_offsets),
         };
+
         let mut log = log.open().await?;
         // Consumers can go on reading and committing when all brokers are full.
         let access = if model::is_internal_topic(&partition.topic) {
@@ -124,6 +127,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             ReserveAccess::None
         };
         log.set_space(Arc::clone(home.log_dir.space()), access);
+
         if !is_known && log.log_end_offset() == Offset(0) {
             log.set_topic(opening.topic.id);
         } else if !is_known {

@@ -66,6 +66,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             // It was stalled when it was chosen.
             return Ok(());
         }
+
         create_files(&self.node.env, partition).await?;
         let mut relocation = Relocation::begin(&**partition, partition.topic_partition(), &dir.log_dir).await;
         let caught_up = async {
@@ -78,6 +79,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             };
             relocation.catch_up(&**partition, throttle).await
         };
+
         let caught_up = caught_up.await;
         let logs = Arc::clone(self);
         let partition = Arc::clone(partition);
@@ -88,6 +90,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 Ok(true) => relocation.finish(&*partition, dirs, may_finish).await,
                 other => other.map(|_| None),
             };
+
             match &finished {
                 Ok(Some(old)) => {
                     tracing::info!(partition = %partition.topic_partition(), dir = %dirs.1.path().display(),
@@ -131,6 +134,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             if wait < CHECK_INTERVAL {
                 return true;
             }
+
             remaining_bytes = (remaining_bytes - bytes_per_second * wait.as_secs_f64()).max(0.0);
         }
         false

@@ -86,11 +86,13 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     Err(error) => self.failures.storage_failed(&log.topic_partition, &error),
                 }
             }
+
             if let Some((first, _)) = renamed.first()
                 && let Err(error) = home.log_dir.sync().await
             {
                 self.failures.storage_failed(&first.partition, &error);
             }
+
             for (dir, remains) in renamed {
                 self.remove_later(home.index, dir, remains);
             }
@@ -130,6 +132,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 || self.unopened.is_busy(topic_partition)
         };
         checkpoints.retain(is_known).await;
+
         let contents = match log_dir.list().await {
             Ok(contents) => contents,
             Err(error) => {
@@ -142,6 +145,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             tracing::warn!(log_dir = %log_dir.path().display(), %name,
                 "ignoring a directory whose name is not that of a partition");
         }
+
         for dir in contents.partitions {
             match dir.state {
                 PartitionDirState::Deleted => self.remove_later(*index, dir, Arc::default()),
@@ -166,6 +170,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                         }
                         continue;
                     }
+
                     match log_dir.retire(&dir.partition, PartitionDirState::Stray).await {
                         Ok(stray) => {
                             tracing::warn!(partition = %dir.partition, dir = %stray.name,

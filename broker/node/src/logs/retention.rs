@@ -43,6 +43,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                     Some(false) => continue,
                     None => false,
                 };
+
                 match partition.try_with(|log| log.earliest_expiry()).filter(|_| is_applied) {
                     Some(Some(time)) => {
                         visits.repeat_at(key, time.min(TimestampMs(now.0 + VISIT_INTERVAL_MS_MAX)))

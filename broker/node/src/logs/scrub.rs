@@ -25,6 +25,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             if starts_over {
                 started_at = self.node.env.now();
             }
+
             let mut turn = Turn::default();
             for partition in self.table.all() {
                 turn.step().await;

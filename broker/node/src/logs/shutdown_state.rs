@@ -36,6 +36,7 @@ impl ShutdownState {
             let recovery_points = or_none(log_dir.read_checkpoint(OffsetCheckpoint::RecoveryPoint).await)?;
             let log_starts = or_none(log_dir.read_checkpoint(OffsetCheckpoint::LogStart).await)?;
             let first_dirty_offsets = or_none(log_dir.read_checkpoint(OffsetCheckpoint::Cleaner).await)?;
+
             // Without recovery points, even cleanly closed logs must be recovered.
             shutdown_state.is_clean &= recovery_points.is_some();
             shutdown_state.checkpointed.push(Checkpointed {
@@ -45,12 +46,14 @@ impl ShutdownState {
                 first_dirty_offsets: first_dirty_offsets.unwrap_or_default(),
             });
         }
+
         let mut epochs = Vec::new();
         for log_dir in log_dirs {
             let clean = log_dir.take_clean_shutdown().await?;
             shutdown_state.is_clean &= clean.is_some();
             epochs.push(clean.and_then(|clean| clean.broker_epoch));
         }
+
         epochs.dedup();
         if let [epoch] = epochs[..]
             && epoch.is_some()

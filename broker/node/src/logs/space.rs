@@ -45,6 +45,7 @@ fn fit_metadata_log(config: &mut NodeConfig, reserve_bytes: u64) {
             bytes.max(METADATA_LIMIT_BYTES_MIN)
         }
     };
+
     let segment_bytes = limit("metadata.log.segment.bytes", reserve_bytes / 12);
     let snapshot_bytes = limit("metadata.log.max.record.bytes.between.snapshots", reserve_bytes / 12);
     let retention_bytes = limit("metadata.max.retention.bytes", reserve_bytes / 5 * 2);
@@ -74,6 +75,7 @@ fn update<E: Env>(log_dir: &LogDir<E>, measured: &SpaceMeasurement) {
     let free_bytes = measured.usage.usable_bytes;
     let was_full = space.is_full();
     space.update(measured);
+
     if space.is_full() && !was_full {
         let reserve_bytes = measured.reserve_bytes;
         let resume_bytes = measured.resume_bytes();
@@ -107,6 +109,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let env = &self.node.env;
         let config = &self.node.config;
         let dir = &self.dirs.all[index];
+
         // Unknown at first: the previous process may have left one.
         let mut has_ballast = None;
         loop {
@@ -119,6 +122,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
                 self.release_space(dir).await;
                 measured = measure(env, &dir.log_dir, config).await;
             }
+
             update(&dir.log_dir, &measured);
             if measured.is_low() {
                 dir.space_low.notify_waiters();
@@ -126,6 +130,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             } else if measured.reserve_bytes > 0 && has_ballast != Some(true) {
                 has_ballast = dir.log_dir.hold_ballast(ballast_bytes(&measured)).ok().map(|()| true);
             }
+
             env.sleep(MEASURE_INTERVAL_MIN).await;
             env::timeout(env, MEASURE_INTERVAL, dir.log_dir.space().measurement_due()).await;
         }

@@ -28,6 +28,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             Some(ConfigValue::Long(ms)) => ms,
             _ => LogConfig::default().producer_id_expiration_ms,
         };
+
         let validation = self.node.config.produce_validation;
         let link = image.mirror_mark(topic).link;
         let memory = self.node.config.memory.logs.with_producers(&self.producers);
@@ -39,20 +40,24 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         if config.flush_messages > 1 {
             config.flush_rule = flush_rule(&configs, topic);
         }
+
         if configs.is_tiered(topic) {
             config.tiering = Some(tiering(&effective));
             // A broker default must not make the local records differ from the uploaded ones.
             config.cleanup_policy.compact = false;
         }
+
         if configs.is_backed_up(topic) {
             let limit = if topic == SCHEMAS_TOPIC { SCHEMAS_INTERVAL_MAX } else { Duration::MAX };
             config.backup_interval = Some(tiering(&effective).upload_interval.min(limit));
         }
+
         // Retention must not delete what a restore brings back.
         if image.is_restoring() || image.is_hidden_name(topic) || configs.is_retention_held(topic) {
             config.retention_ms = None;
             config.retention_bytes = None;
         }
+
         self.has_timed_flushes.fetch_or(config.flush_ms < i64::MAX, Ordering::Relaxed);
         Arc::new(config)
     }

@@ -26,6 +26,7 @@ pub(crate) async fn accept<E: Env>(
     let is_for_nodes = listener.is_for_nodes(&server.node.config);
     let unauthenticated = Arc::new(Unauthenticated::default());
     server.unauthenticated.lock().push(Arc::clone(&unauthenticated));
+
     let env = env_of_listener(&server.node.env, listener.role);
     let limits = &server.node.config.security;
     loop {
@@ -37,16 +38,19 @@ pub(crate) async fn accept<E: Env>(
                 continue;
             }
         };
+
         let address = conn.peer_addr();
         if let Some(delay) = accept_delay(&server, &listener.name, is_for_nodes) {
             server.node.env.sleep(delay).await;
         }
+
         let Some(slot) = ConnectionSlot::take(&server, &listener, (!is_for_nodes).then(|| address.ip()))
         else {
             server.node.metrics.connections_refused.add(1);
             tracing::info!(peer = %address, "closed a new connection: max.connections or max.connections.per.ip is reached");
             continue;
         };
+
         server.node.metrics.connections_accepted.add(1);
         let is_secured = listener.security_protocol != SecurityProtocol::Plaintext;
         let login_slot = is_secured.then(|| unauthenticated.enter(limits.unauthenticated_count_max));
@@ -55,6 +59,7 @@ pub(crate) async fn accept<E: Env>(
             let server = &slot.server;
             let mut excess =
                 if is_for_nodes { None } else { server.client_quotas.charge_connection(address.ip()) };
+
             // Where no broker is expected, the connection costs no TLS handshake.
             let is_admitted = match excess.take_if(|_| !expects_brokers(server, &listener)) {
                 Some(excess) => Box::pin(connection::wait_for_admission(server, address, excess)).await,
@@ -94,6 +99,7 @@ pub(super) async fn resolve_overrides<E: Env>(server: Arc<SocketServer<E>>) {
             Ok(config) => overrides = config.connection_overrides.clone(),
             Err(_) => return,
         }
+
         let mut resolved = HashMap::new();
         for (host, count_max) in &overrides {
             match server.node.env.net().resolve(host).await {
@@ -104,6 +110,7 @@ pub(super) async fn resolve_overrides<E: Env>(server: Arc<SocketServer<E>>) {
                     "failed to resolve a host of max.connections.per.ip.overrides; its limit has no effect. Use its IP address"),
             }
         }
+
         server.connection_counts.lock().overrides = resolved;
     }
 }
@@ -138,6 +145,7 @@ impl<E: Env> ConnectionSlot<E> {
         if *for_listener >= config.listener_connections[&listener.name].count_max {
             return None;
         }
+
         if let Some(address) = address {
             let all = server.node.metrics.connections.get();
             let count_max = config.connections.count_max;
@@ -149,6 +157,7 @@ impl<E: Env> ConnectionSlot<E> {
             }
             *by_address.entry(address).or_default() += 1;
         }
+
         *for_listener += 1;
         server.node.metrics.connections.add(1);
         Some(Self { server: Arc::clone(server), listener: Arc::clone(listener), address })

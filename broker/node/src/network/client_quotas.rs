@@ -128,6 +128,7 @@ impl<E: Env> ClientQuotas<E> {
             (_, Some(throttle)) => throttle,
         };
         self.node.metrics.throttled_requests.add(u64::from(amount > 0.0));
+
         // A forwarded request shares its connection with those of other clients.
         if !request.is_forwarded {
             let until = self.node.env.now() + throttle;

@@ -77,6 +77,7 @@ pub(crate) async fn serve<E: Env>(
             }
             connection.run().await
         };
+
         let ended = tokio::select! {
             biased;
             ended = served => ended,
@@ -84,6 +85,7 @@ pub(crate) async fn serve<E: Env>(
             () = peer.evicted.notified() => Err(CloseReason::Evicted),
         };
         report_end(&server, &peer, &ended);
+
         if let (Err(CloseReason::Refused(_)), Some(connection)) = (ended, &mut connection) {
             tokio::select! {
                 biased;
@@ -92,6 +94,7 @@ pub(crate) async fn serve<E: Env>(
             }
         }
     }
+
     let other = *peer.broker.lock();
     if let Some((node, epoch)) = other {
         Box::pin(server.controller.probe_liveness(node, epoch)).await;
@@ -240,6 +243,7 @@ impl<E: Env> Connection<E> {
             // Health checks connect and close.
             _ => CloseReason::Io(error),
         })?;
+
         let session =
             Session::new(server, peer, reader.peer_certificate()).map_err(CloseReason::Authentication)?;
         let frame_bytes_max = server.node.config.security.unauthenticated_bytes_max;
@@ -298,6 +302,7 @@ impl<E: Env> Connection<E> {
                 last_active = env.now();
                 self.accept(frame)?;
             }
+
             match self.in_flight.front().map(|front| &front.response) {
                 Some(ResponseState::Ready(_)) => {
                     // Handle requests that have arrived meanwhile, so that their responses share the write.
@@ -319,6 +324,7 @@ impl<E: Env> Connection<E> {
                     }
                 }
             }
+
             let muted_until = self.muted_until();
             let may_read = muted_until.is_none() && may_accept(&self.in_flight);
             let unmuted = async {
@@ -327,6 +333,7 @@ impl<E: Env> Connection<E> {
                     None => std::future::pending().await,
                 }
             };
+
             let Self { server, peer, frames, in_flight, .. } = &mut *self;
             let front_ready = poll_fn(|cx| {
                 advance(server, peer, in_flight, cx);
@@ -337,6 +344,7 @@ impl<E: Env> Connection<E> {
                     Some(_) => Poll::Ready(()),
                 }
             });
+
             tokio::select! {
                 biased;
                 () = front_ready => {}
@@ -402,6 +410,7 @@ impl<E: Env> Connection<E> {
                     let outcome;
                     (outcome, timeline) =
                         dispatch::handle(&self.server, &self.peer, &self.session.requester, frame);
+
                     match outcome {
                         HandlerOutcome::Ready(response) => (ResponseState::Ready(response), false),
                         HandlerOutcome::Later(response) => {
@@ -461,10 +470,12 @@ impl<E: Env> Connection<E> {
             self.in_flight.pop_front();
             if parts.is_empty() { parts = response } else { parts.extend(response) }
         }
+
         self.server.node.env.settle().await;
         let sending = self.server.node.env.now();
         self.write(parts).await?;
         drop(charges);
+
         let sent = self.server.node.env.now();
         let muted_until = *self.peer.muted_until.lock();
         for timeline in timelines.iter().flatten() {

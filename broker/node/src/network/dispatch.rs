@@ -80,10 +80,12 @@ impl RequestContext {
         if self.is_admitted {
             return true;
         }
+
         let memory = &self.peer.memory;
         if demand.may_be_large && !memory.unsent(self.budget).has_room() {
             return false;
         }
+
         memory
             .for_response(self.budget)
             .take(demand.reserved_bytes)
@@ -257,6 +259,7 @@ pub(super) fn handle<E: Env>(
     let key = head.api_key;
     let version = head.api_version;
     let listener = wire_listener(peer.listener.role);
+
     if head.is_unsupported_api_versions(listener) {
         let response = frame::unsupported_api_versions(listener);
         let outcome = finish::<wire::ApiVersionsRequest, E>(
@@ -266,6 +269,7 @@ pub(super) fn handle<E: Env>(
         );
         return (outcome, None);
     }
+
     let request = RequestContext {
         peer: Arc::clone(peer),
         head,
@@ -280,6 +284,7 @@ pub(super) fn handle<E: Env>(
     if !request.is_served() {
         return (HandlerOutcome::Malformed(format!("{key} version {version} is not served")), None);
     }
+
     let charged = server.client_quotas.is_active().then(|| request.clone());
     let outcome = (server.handler)(request, body);
     let handled = server.node.env.now();
@@ -289,6 +294,7 @@ pub(super) fn handle<E: Env>(
     if started.saturating_since(received) >= REPLICA_DELAY_MAX && peer.is_replica.load(Ordering::Relaxed) {
         server.node.metrics.delayed_replica_fetches.add(1);
     }
+
     server.node.metrics.count_request(key, version);
     (outcome, Some(Timeline { key, received, started, handled, ready: handled }))
 }
@@ -328,6 +334,7 @@ pub(crate) fn encode<R: Request, E: Env>(
             return None;
         }
     };
+
     let mut parts = Vec::with_capacity(chunks.len());
     for chunk in chunks {
         match chunk {

@@ -154,6 +154,7 @@ impl Progress {
         if arrived < self.rate_min.bytes && is_needed {
             return Err(FrameError::TooSlow { arrived, frame_size: self.frame_size, within });
         }
+
         self.last_check = (now, received);
         self.rate_min = RATE_MIN;
         Ok(())
@@ -234,10 +235,12 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         if self.partial.is_some() {
             return Ok(None);
         }
+
         let Some(frame_size) = self.announced_size()? else { return Ok(None) };
         if self.buffer.len() < 4 + frame_size {
             return Ok(None);
         }
+
         let Some((budget, share)) = self.admit(frame_size) else { return Ok(None) };
         let mut bytes = self.buffer.split_to(4 + frame_size);
         let _length = bytes.split_to(4);
@@ -258,6 +261,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             if self.partial.is_some() {
                 return self.finish_large_frame().await.map(Some);
             }
+
             let announced = self.announced_size()?.filter(|frame_size| 4 + frame_size > self.buffer_size);
             if let Some(frame_size) = announced {
                 self.buffer_size = (4 + frame_size).next_power_of_two().min(self.buffer_bytes_max);
@@ -274,15 +278,18 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
                     continue;
                 }
             }
+
             self.reserve_capacity();
             self.reader.expect_bytes(
                 self.announced_size()?.map_or(0, |size| (4 + size).saturating_sub(self.buffer.len())),
             );
+
             let had_bytes = !self.buffer.is_empty();
             let count = self.reader.read(&mut self.buffer).await?;
             if count == 0 {
                 return if had_bytes { Err(FrameError::Truncated) } else { Ok(None) };
             }
+
             self.last_read = self.env.now();
             if self.buffer.len() == self.buffer.capacity() {
                 self.buffer_size = (self.buffer_size * 2).min(self.buffer_bytes_max);
@@ -348,12 +355,14 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             self.admission = Admission::Granted(share);
             return false;
         }
+
         let now = self.env.now();
         let ahead =
             self.ahead.get_or_insert_with(|| Box::new(ReadAhead::new(frame_size, self.buffer.len(), now)));
         if ahead.make_room(&mut self.buffer, self.memory.for_arriving(), now) {
             return true;
         }
+
         let pool = Arc::clone(pool);
         let allowance = Arc::clone(allowance);
         self.admission = Admission::Waiting(Box::pin(async move {
@@ -411,6 +420,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         let mut buffer = BytesMut::with_capacity(frame_size);
         buffer.extend_from_slice(&arrived);
         self.end_read_ahead();
+
         let last_check = (self.env.now(), buffer.len());
         let queued = last_check.0.saturating_since(self.last_read);
         let mut rate_min = RATE_MIN;
@@ -418,6 +428,7 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
             rate_min = RATE_MIN_AFTER_QUEUE;
             self.stall_check = Some(timer(&self.env, rate_min.within));
         }
+
         self.partial = Some(Partial {
             buffer,
             progress: Progress { frame_size, last_check, rate_min },
@@ -435,16 +446,19 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
                 self.admission = Admission::Granted(share.await);
                 self.stall_check = None;
             }
+
             if self.partial.is_none()
                 && self.ahead.is_none()
                 && matches!(self.admission, Admission::NotRequested)
             {
                 return std::future::pending().await;
             }
+
             self.stall_check.get_or_insert_with(|| timer(&self.env, STALL_MAX)).await;
             if let Err(stalled) = self.check_rate() {
                 return stalled;
             }
+
             if let Admission::Granted(share) = &self.admission
                 && share.is_needed()
             {
@@ -459,11 +473,13 @@ impl<E: Env, R: ConnReader> FrameReader<E, R> {
         {
             self.read_large_frame().await?;
         }
+
         let Some(Partial { mut buffer, progress: Progress { frame_size, .. }, budget, mut share, queued }) =
             self.partial.take()
         else {
             return Err(FrameError::Truncated);
         };
+
         share.remove_added();
         // The allocator may have rounded the buffer up, and the next frame's start may lie in it.
         self.buffer.extend_from_slice(&buffer[frame_size..]);

@@ -86,6 +86,7 @@ impl RequestMemory {
             large_frames: None,
             responses: Pool::new(node_bytes(1)),
         };
+
         let pools = Budget::ALL.map(|budget| match budget {
             Budget::Clients => by_size(client_bytes, SMALL_FRAME_BYTES_MAX, config.response_building_bytes),
             Budget::Logins => by_size(config.login_request_bytes, SMALL_LOGIN_BYTES_MAX, 0),
@@ -93,6 +94,7 @@ impl RequestMemory {
             Budget::Transactions | Budget::Controller => for_nodes(2),
             Budget::NewReplicas | Budget::NewNodes => for_nodes(1),
         });
+
         Self(Arc::new(Budgets {
             pools,
             allowances: [(); 2].map(|()| Pool::new(client_bytes / 8 * 3)),
@@ -121,6 +123,7 @@ impl RequestMemory {
                 waiting_count,
             }
         };
+
         let Budgets { arriving, allowances, .. } = &*self.0;
         let others = [
             MemoryPoolView {

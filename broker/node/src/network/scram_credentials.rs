@@ -66,6 +66,7 @@ impl ScramCredentials {
             self.replace(&mut state, local);
             return true;
         }
+
         let mut formatted = MetadataImage::default();
         let records =
             bootstrap.iter().filter(|(record, _)| matches!(record, MetadataRecord::UserScramCredential(_)));
@@ -95,6 +96,7 @@ impl ScramCredentials {
                 DiffItem::Remove(key, _) => drop(created_in.remove(key)),
             }
         }
+
         *stored = image.scram.clone();
         for change in tokens.diff(&image.delegation_tokens) {
             has_changed = true;
@@ -104,6 +106,7 @@ impl ScramCredentials {
                 }
             }
         }
+
         *tokens = image.delegation_tokens.clone();
         self.version.fetch_add(u64::from(has_changed), Ordering::Release);
     }
@@ -122,6 +125,7 @@ impl ScramCredentials {
         let owner = token.owner.clone();
         let expires_at = token.valid_until();
         let cached = state.derived.get(&key(mechanism, id)).cloned();
+
         // Other logins do not wait for the derivation.
         drop(state);
         let credential = cached.unwrap_or_else(|| {

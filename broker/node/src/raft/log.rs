@@ -174,6 +174,7 @@ impl<E: Env> MetadataLog<E> {
             None if voted.is_some() => QuorumRole::Voted,
             None => QuorumRole::Unattached,
         };
+
         QuorumState {
             role,
             leader: quorum.leader(),
@@ -242,6 +243,7 @@ impl<E: Env> MetadataLog<E> {
         if records.len() > BATCH_RECORD_COUNT_MAX && !records.iter().all(|(record, _)| stands_alone(record)) {
             return Err(RecordError::TooLarge(records.len()));
         }
+
         let now = self.env.wall_clock();
         for batch in records.chunks(BATCH_RECORD_COUNT_MAX) {
             let base = state.log.log_end_offset();
@@ -250,6 +252,7 @@ impl<E: Env> MetadataLog<E> {
                 let value = record.encode(*version)?;
                 builder.push(now, None, Some(&value), &[]);
             }
+
             if let Err(error) = state.append(leadership.epoch(), &builder.build()) {
                 if let AppendError::Storage(error) = &error {
                     if error.is_transient() {
@@ -260,9 +263,11 @@ impl<E: Env> MetadataLog<E> {
                 }
                 return Err(error.into());
             }
+
             state.apply_speculatively(batch.iter().map(|(record, _)| record));
             state.last_append_time = now;
         }
+
         Ok((response, Recorded { epoch: leadership.epoch(), end: state.log.log_end_offset() }))
     }
 

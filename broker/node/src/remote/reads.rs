@@ -163,6 +163,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         if !matches!(slot.content, Content::Failed(_)) {
             slot.used_at = self.node.env.now();
         }
+
         Some(match &slot.content {
             Content::Ready { batches, aborted, .. } => {
                 Ok(ReadyBlock { key, end: slot.end, batches: batches.clone(), aborted: Arc::clone(aborted) })
@@ -202,6 +203,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         if !matches!(self.role(), Role::Owner(_)) || !self.is_healthy() {
             return Err(RemoteError::retry("it is not available"));
         }
+
         let Located { entry, footer, agreed_end } = self.locate(partition, offset).await?;
         let block = &footer.blocks_from(offset)[0];
         let _memory = self.blocks.reserve(&self.node.env, block.size_bytes(), || true).await;

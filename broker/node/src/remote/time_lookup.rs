@@ -79,14 +79,17 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
                 if block.max_timestamp < time || !overlaps(block.offsets.clone()) {
                     continue;
                 }
+
                 let Some(record) =
                     self.search_block(partition, (&entry, block), &offsets, (query, time)).await?
                 else {
                     continue;
                 };
+
                 if matches!(query, TimeQuery::From(_)) || record.timestamp.0 == i64::MAX {
                     return Ok(Some(record));
                 }
+
                 time = TimestampMs(record.timestamp.0 + 1);
                 best = Some(record);
             }

@@ -107,6 +107,7 @@ impl<E: Env> Assigner<E> {
         let image = Arc::clone(&changes.image);
         let mut turn = Turn::default();
         replicas.fetchers.resize(&image);
+
         for topic in &delta.topics {
             let changed: Vec<_> = match &topic.change {
                 TopicChange::Deleted => continue,
@@ -124,6 +125,7 @@ impl<E: Env> Assigner<E> {
                 self.assign(&mut changes, &TopicPartition::new(&*topic.topic.name, index));
             }
         }
+
         // Only after former leaders have resigned: a smaller `min.insync.replicas` would let one of them commit alone.
         for partition in self.reconfigured(before, &image, delta) {
             turn.step().await;
@@ -134,6 +136,7 @@ impl<E: Env> Assigner<E> {
             }
             self.reconfigure(&mut changes, &partition);
         }
+
         if !delta.configs.is_empty() {
             // A topic may accept data loss now.
             replicas.logs.failures.retry_repairs();
@@ -151,6 +154,7 @@ impl<E: Env> Assigner<E> {
             if node.is_stopping() {
                 return;
             }
+
             let mut changes = self.current_changes(None);
             let postponed = std::mem::take(&mut *self.postponed.lock());
             for partition in postponed.into_iter().filter_map(|key| logs.table.by_id(key.0, key.1)) {
@@ -198,15 +202,18 @@ impl<E: Env> Assigner<E> {
         let logs = &self.replicas.logs;
         let assigned = self.assigned(&changes.image, topic_partition);
         self.remove_unless(changes, topic_partition, assigned.as_ref().map(|(topic, _)| topic.id));
+
         let Some((topic, registration)) = assigned.filter(|_| !logs.unopened.is_busy(topic_partition)) else {
             return;
         };
+
         if let Some(partition) = logs.table.at(topic_partition) {
             if !self.lead_or_follow(&changes.image, &partition, &registration) {
                 self.postpone(&partition);
             }
             return;
         }
+
         let index = topic_partition.partition;
         let (config, _) = self.config_of(changes, topic.id, &topic.name);
         let shutdown_state = logs
@@ -230,6 +237,7 @@ impl<E: Env> Assigner<E> {
             logs.table.remove(partition.topic_id, topic_partition.partition.0);
             self.stop_leading(partition, || partition.resign());
         }
+
         logs.unopened.remove(topic_partition);
         logs.unopened.set_busy(topic_partition, true);
         changes.removals.push((topic_partition.clone(), partition));
@@ -245,13 +253,16 @@ impl<E: Env> Assigner<E> {
         if !self.apply_mirror_truncation(image, partition, registration) {
             return false;
         }
+
         let replicas = &self.replicas;
         let node = &self.replicas.node;
         let topic = &partition.topic_partition.topic;
         let own_id = node.config.node_id;
+
         // Its first local offset must not reach other brokers as the log start offset.
         let leader =
             if node.configs(image).is_tiered_by_kafka(topic) { NodeId::NONE } else { registration.leader };
+
         // A leadership of this broker's previous process does not count: it may have had records that this one lacks.
         let is_elected = leader == own_id && node.is_registered_in(image);
         if is_elected && registration.is_comparing_logs() {
@@ -264,6 +275,7 @@ impl<E: Env> Assigner<E> {
                 }
                 return false;
             }
+
             let was_leader = partition.leader_epoch().is_some();
             // A new leader must not accept writes after a link has drained the old one. The mark is not applied earlier,
             // because a deposed leader would then confirm a log end that is not final.
@@ -276,6 +288,7 @@ impl<E: Env> Assigner<E> {
                 replicas.logs.flush_if_needed(partition);
                 self.listener.on_elected(partition);
             }
+
             if leads
                 && replicas.remote.is_some()
                 && registration.leader_recovery_state == image::LEADER_RECOVERING
@@ -284,9 +297,11 @@ impl<E: Env> Assigner<E> {
             }
             return leads;
         }
+
         if [NodeId::NONE, own_id].contains(&leader) {
             return self.stop_leading(partition, || partition.resign());
         }
+
         let follows = self.stop_leading(partition, || partition.follow(leader, registration.leader_epoch));
         if follows {
             replicas.fetchers.fetch(partition, leader);
@@ -328,12 +343,14 @@ impl<E: Env> Assigner<E> {
         {
             return table.all();
         }
+
         let topics = delta.configs.iter().filter(|resource| resource.kind == ConfigResourceType::Topic);
         let mut names: BTreeSet<&str> = topics.map(|resource| resource.name.as_str()).collect();
         let is_flushed = |image, topic| self.replicas.node.configs(image).has_flush_policy(topic);
         if names.iter().any(|topic| is_flushed(before, topic) != is_flushed(image, topic)) {
             names.extend(TOPICS_WITH_FLUSH_RULES);
         }
+
         names
             .into_iter()
             .filter_map(|name| image.topic(name))

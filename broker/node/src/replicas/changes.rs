@@ -17,6 +17,7 @@ pub(super) fn log_changes(
         let leader_epoch = now.leader_epoch.0;
         tracing::info!(%partition, from, to, leader_epoch, "partition leader changed");
     }
+
     if now.leader != own_id {
         return;
     }
@@ -26,6 +27,7 @@ pub(super) fn log_changes(
     if now.isr.iter().any(|replica| !before.isr.contains(replica)) {
         tracing::info!(%partition, from = ?ids(&before.isr), to = ?ids(&now.isr), "ISR expanded");
     }
+
     if now.is_reassigning() && !before.is_reassigning() {
         let adding = ids(&now.adding_replicas);
         let removing = ids(&now.removing_replicas);

@@ -225,6 +225,7 @@ impl FetchSessions {
             let kind = if request.epoch == FINAL_EPOCH { FetchKind::Sessionless } else { FetchKind::Full };
             return Ok(FetchContext { partitions: request.partitions, kind });
         }
+
         let mut shard = self.shard(request.id);
         let Some(session) = shard.get_mut(&request.id) else {
             return Err(ErrorCode::FetchSessionIdNotFound);
@@ -235,6 +236,7 @@ impl FetchSessions {
         if session.uses_topic_ids != request.uses_topic_ids {
             return Err(ErrorCode::FetchSessionTopicIdError);
         }
+
         let size_before = session.size_bytes;
         for partition in request.partitions {
             session.put(partition);
@@ -242,12 +244,14 @@ impl FetchSessions {
         for key in request.forgotten {
             session.forget(&key);
         }
+
         session.epoch = next_epoch(session.epoch);
         session.last_used = now;
         if session.conditions != *request.conditions {
             session.conditions = request.conditions.clone();
             session.active = session.order.keys().copied().collect();
         }
+
         session.activate_changed(Weak::new(), now);
         let size_now = session.size_bytes;
         let positions = Vec::from_iter(session.active.iter().copied());
@@ -259,6 +263,7 @@ impl FetchSessions {
             // The difference wraps if the session has shrunk.
             self.size_bytes.fetch_add(size_now.wrapping_sub(size_before), Relaxed);
         }
+
         drop(shard);
         let fits = || self.make_space(&self.admission.lock(), 0, request.conditions, now);
         if size_now == 0 || size_now > size_before && !fits() {
@@ -268,6 +273,7 @@ impl FetchSessions {
                 kind: FetchKind::Sessionless,
             });
         }
+
         Ok(FetchContext { partitions, kind: FetchKind::Incremental(incremental) })
     }
 
@@ -310,6 +316,7 @@ impl FetchSessions {
                     // Evicted or overtaken while the fetch waited. After an eviction, the next request gets the error.
                     return (*id, vec![true; partitions.len()]);
                 };
+
                 let included =
                     partitions.iter().zip(positions).zip(results).map(|((partition, position), result)| {
                         if result.activity == Activity::Idle {
@@ -400,6 +407,7 @@ impl Session {
         };
         let failed = !result.error.is_none();
         let must_respond = result.has_records || result.redirects || failed || *cached != Some(current);
+
         // After an error, the next successful response must include the partition.
         *cached = (!failed).then_some(current);
         if result.has_records
@@ -467,10 +475,12 @@ impl FetchSessions {
         {
             return 0;
         }
+
         if self.len() >= self.slot_count_max {
             let Some(&(_, oldest, _)) = self.evictable(&session.conditions, now).first() else { return 0 };
             self.remove(oldest);
         }
+
         loop {
             let id = (random_u64() & 0x7fff_ffff) as i32;
             let mut shard = self.shard(id);

@@ -136,10 +136,12 @@ impl<E: Env> FetcherManager<E> {
             });
             fetcher
         });
+
         let broker_epoch = image.cluster.brokers.get(&leader).map_or(-1, |leader| leader.epoch.0);
         if fetcher.broker_epoch.swap(broker_epoch, Ordering::Relaxed) != broker_epoch {
             fetcher.restarted.notify_one();
         }
+
         let registration = image.partition(partition.topic_id, partition.topic_partition.partition);
         let is_in_sync = registration.is_some_and(|it| it.isr.contains(&self.node.config.node_id));
         fetcher.added.lock().insert(key, (Arc::clone(partition), is_in_sync));
@@ -160,9 +162,11 @@ impl<E: Env> FetcherManager<E> {
             for fetcher in std::mem::take(&mut generation.fetchers).into_values() {
                 fetcher.retired.notify_one();
             }
+
             let retired = std::mem::take(&mut generation.tasks);
             let held = generation.tasks.subscribe();
             generation.earlier_tasks = retired.clone();
+
             // The next generation waits for these tasks too, even if this one starts none.
             self.node.spawn("retire-fetchers", async move { retired.closed().map(|()| drop(held)).await });
         }

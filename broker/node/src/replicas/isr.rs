@@ -67,6 +67,7 @@ impl<E: Env> IsrUpdater<E> {
             if changes.is_empty() {
                 continue;
             }
+
             let response = self.alter_partition(self.alter_partition_request(&changes)).await;
             // Accepted changes arrive with the metadata. The others are requested again.
             let results = response.iter().filter(|response| response.error_code == 0);
@@ -77,6 +78,7 @@ impl<E: Env> IsrUpdater<E> {
                 };
                 topic.partitions.iter().map(for_partition)
             });
+
             let results: HashMap<(Uuid, i32), (ErrorCode, i32)> = results.collect();
             for IsrChange { partition, partition_epoch, isr, .. } in &changes {
                 let mut deliver = |outcome: ResponseCallback| {
@@ -111,6 +113,7 @@ impl<E: Env> IsrUpdater<E> {
                 };
                 self.node.metrics.isr_updates_failed.add(1);
                 tracing::debug!(partition = %partition.topic_partition, ?result, "the controller did not change the ISR");
+
                 // Other errors mean that the controller's metadata is newer or older than this leader's.
                 deliver(Box::new(match result {
                     Some(ErrorCode::IneligibleReplica) => LeaderView::on_isr_rejected,
@@ -129,6 +132,7 @@ impl<E: Env> IsrUpdater<E> {
             self.alter_partition_late(request, 1 << (self.node.env.random_u64() % 12));
             return Err(RecordError::NotLeader);
         }
+
         let response =
             self.controller.request(&request, |context| decide_alter_partition(context, &request)).await?;
         let mut results = response.topics.iter().flat_map(|topic| &topic.partitions);
@@ -164,6 +168,7 @@ impl<E: Env> IsrUpdater<E> {
         if self.logs.dirs.is_any_full() {
             unsettled.extend(self.logs.table.all().iter().map(|partition| partition.key()));
         }
+
         let mut changes = Vec::new();
         unsettled.retain(|(topic_id, index)| {
             let Some(partition) = self.logs.table.by_id(*topic_id, *index) else { return false };
@@ -173,6 +178,7 @@ impl<E: Env> IsrUpdater<E> {
             else {
                 return true;
             };
+
             if let Some((isr, partition_epoch)) =
                 locked.next_isr(lag_max, now, |node, epoch| may_join(&image, node, epoch))
             {
@@ -183,6 +189,7 @@ impl<E: Env> IsrUpdater<E> {
                     partition_epoch,
                 });
             }
+
             let is_settled = locked.is_isr_settled();
             if is_settled {
                 locked.watch(&self.changes, Interest::Isr, 0);
@@ -204,6 +211,7 @@ impl<E: Env> IsrUpdater<E> {
                 partition_epoch: change.partition_epoch,
                 ..PartitionData::default()
             };
+
             let topic_id: Uuid = change.partition.topic_id;
             // The partitions of a topic are consecutive.
             match topics.last_mut() {
@@ -211,6 +219,7 @@ impl<E: Env> IsrUpdater<E> {
                 _ => topics.push(TopicData { topic_id, partitions: vec![data] }),
             }
         }
+
         AlterPartitionRequest {
             broker_id: self.node.config.node_id.0,
             broker_epoch: self.node.epoch().0,

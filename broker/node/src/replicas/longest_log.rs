@@ -83,12 +83,14 @@ impl<E: Env> LogComparison<E> {
                 {
                     break;
                 }
+
                 if self.node.env.now() >= warn_at && !others.is_empty() {
                     warn_at = self.node.env.now() + WARNING_INTERVAL;
                     tracing::warn!(brokers = ?others,
                         "partitions are offline after all their replicas crashed; waiting for these brokers to report their log end \
                         offsets, for the controller, or for the bucket. Start the brokers, or run an unclean leader election, which may lose records");
                 }
+
                 self.node.env.sleep(RETRY_BACKOFF).await;
             }
         }
@@ -104,6 +106,7 @@ impl<E: Env> LogComparison<E> {
             .flat_map(|(.., partition)| partition.last_known_elr.iter().copied())
             .collect();
         let results = join_all(others.iter().map(|other| self.log_ends(&image, *other))).await;
+
         let mut ends: BTreeMap<NodeId, LogEnds> = BTreeMap::new();
         for (other, result) in others.iter().zip(results) {
             self.failures.record(*other, &result, self.node.env.now());
@@ -114,6 +117,7 @@ impl<E: Env> LogComparison<E> {
                 }
             }
         }
+
         let elect_longest = |topic: &TopicImage, index: PartitionIndex, partition: &PartitionRegistration| {
             let own = self.logs.table.by_id(topic.id, index.0)?;
             let end_of = |other: &NodeId| {
@@ -122,15 +126,18 @@ impl<E: Env> LogComparison<E> {
             let own_end = own.with(|log| log.log_end_offset());
             let (leader, end) =
                 replication::longest_log((own_id, own_end), partition.last_known_elr.iter().map(end_of))?;
+
             // Once the controller has the result, nothing shows that records may have been lost.
             if leader == own_id
                 && self.remote_recovery.as_ref().is_some_and(|it| !it.allows(&image, &own, partition))
             {
                 return None;
             }
+
             if partition.is_comparing_logs() {
                 tracing::info!(partition = %own.topic_partition, broker = leader.0, %end, "found the longest log after all replicas crashed");
             }
+
             let broker_epoch = image.cluster.brokers.get(&leader)?.epoch.0;
             Some(PartitionData {
                 partition_index: index.0,
@@ -142,6 +149,7 @@ impl<E: Env> LogComparison<E> {
                 ..PartitionData::default()
             })
         };
+
         let topics = image.topics.by_id.values().map(|topic| {
             let waiting = topic.partitions.iter().filter(|(index, partition)| {
                 self.must_compare(partition) || self.has_read_bucket((topic, **index, partition))
@@ -149,6 +157,7 @@ impl<E: Env> LogComparison<E> {
             let partitions = waiting.filter_map(|(index, partition)| elect_longest(topic, *index, partition));
             TopicData { topic_id: topic.id, partitions: partitions.collect() }
         });
+
         let topics: Vec<TopicData> = topics.filter(|topic| !topic.partitions.is_empty()).collect();
         if !topics.is_empty() {
             let request =
@@ -194,6 +203,7 @@ impl<E: Env> LogComparison<E> {
                 });
             ListOffsetsTopic { name: topic.name.to_string(), partitions: requested.collect() }
         });
+
         let topics = topics.filter(|topic| !topic.partitions.is_empty()).collect();
         let request = ListOffsetsRequest { replica_id: ANY_REPLICA, topics, ..ListOffsetsRequest::default() };
         let send = async {

@@ -320,6 +320,7 @@ impl<E: Env> Partition<E> {
                 checked => checked?,
             }
         }
+
         if !state.refusals.is_empty()
             && let Some(code) =
                 state.refusals.error_for(batch.header(), state.log.producers(), state.log.env().now())
@@ -359,6 +360,7 @@ impl<E: Env> Partition<E> {
         state.on_batch_waiting(batch, info.last_offset.plus(1));
         let visible_from = state.advance_high_watermark();
         let is_replicated = state.is_replicated();
+
         // The lock may have been released since the append.
         let is_deposed = self.leader_epoch() != Some(epoch);
         let awaits_followers = is_deposed || is_replicated && state.log.high_watermark() <= info.last_offset;
@@ -368,6 +370,7 @@ impl<E: Env> Partition<E> {
         if is_replicated {
             self.followers.wake_all();
         }
+
         // A marker also makes the records of its transaction visible to `read_committed` consumers.
         let is_new_data = !info.is_duplicate && !batch.header().attributes.is_control();
         match visible_from {
@@ -378,6 +381,7 @@ impl<E: Env> Partition<E> {
             Some(_) => self.waiters.wake_all(),
             None => {}
         }
+
         LeaderAppend { info, epoch, awaits_followers }
     }
 
@@ -404,10 +408,12 @@ impl<E: Env> Partition<E> {
                 appended => Ok(Some(appended?)),
             };
         }
+
         let mut state = self.lock();
         if !self.follows(following) {
             return Err(AppendError::NotLeader);
         }
+
         self.fetch_lag.set((high_watermark.0 - state.log.log_end_offset().0).max(0));
         let end = replication::follower_high_watermark(state.log.log_end_offset(), high_watermark);
         if state.log.update_high_watermark(end) {
@@ -442,6 +448,7 @@ impl<E: Env> Partition<E> {
             self.lasting_read_count.fetch_sub(1, Ordering::Relaxed);
             return read.await;
         }
+
         let task = async move {
             let output = read.await;
             partition.lasting_read_count.fetch_sub(1, Ordering::Relaxed);
@@ -468,6 +475,7 @@ impl<E: Env> Partition<E> {
                 position: 0,
                 reason: format!("at offset {offset}: {reason}"),
             };
+
             let bytes = read_parts(&slice.parts).await.map_err(|error| {
                 match StorageError::of("read", &dir())(error) {
                     error if error.is_unreadable() => corrupt(next, error.to_string()),
@@ -477,6 +485,7 @@ impl<E: Env> Partition<E> {
             if bytes.is_empty() {
                 return Ok(());
             }
+
             for batch in Batches::new(&bytes) {
                 let batch = batch.and_then(|batch| batch.verify_crc().map(|()| batch));
                 let batch = batch.map_err(|error| corrupt(next, error.to_string()))?;
@@ -534,6 +543,7 @@ impl<E: Env> PartitionState<E> {
         if matches!(error, PartitionError::NotEnoughReplicas) {
             self.on_batch_waiting(batch, self.log.log_end_offset());
         }
+
         // The log itself keeps the order behind a throttled first batch, without memory for each producer.
         let is_throttled = matches!(error, PartitionError::Append(AppendError::TooManyProducers { .. }));
         if is_throttled && batch.header().base_sequence == 0 {

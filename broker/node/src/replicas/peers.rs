@@ -43,18 +43,21 @@ pub(crate) async fn connect_to_broker<E: Env>(
     let endpoint = endpoint.ok_or_else(|| {
         ClientError::Invalid(format!("broker {other} has no inter-broker listener registered"))
     })?;
+
     if !node.config.peer_domain.contains(&endpoint.host) {
         let host = &endpoint.host;
         return Err(ClientError::Invalid(format!(
             "broker {other} is registered at {host}, outside ottla.peer.domain"
         )));
     }
+
     let config = ConnectionConfig {
         client_id: format!("broker-{}-{purpose}", node.config.node_id),
         sasl: node.config.security.broker_login.clone(),
         connect_timeout: node.config.cluster.connect_timeout,
         ..ConnectionConfig::default()
     };
+
     let env = node.env.protected_as(&node.config.inter_broker_listener);
     let connection = Connection::connect(&env, &endpoint.host, endpoint.port, &config).await?;
     if !image.client_quotas.is_empty() {

@@ -77,6 +77,7 @@ pub(crate) async fn read_shared<E: Env>(
         acl_version,
         deposed_count,
     };
+
     let read = PartitionQuery {
         replicas,
         fetch,
@@ -88,10 +89,12 @@ pub(crate) async fn read_shared<E: Env>(
     }
     .read()
     .await;
+
     let Some(partition) = read.partition.as_ref().filter(|_| is_redelivery && read.end_offset.is_some())
     else {
         return read;
     };
+
     let offset = Offset(fetch.fetch_offset);
     let must_verify = partition.read_positions.lock().record(
         offset,
@@ -120,6 +123,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     if limits.conditions.follower.is_none() {
         deny_unknown(replicas, &context.partitions, &mut reads, &mut denials);
     }
+
     let may_read_any = context.has_idle() || denials.iter().flatten().count() < context.partitions.len();
     // As in Kafka, a fetch waits for a download even if it would not wait for new records.
     let wait_max = match replicas.remote.as_ref().filter(|_| awaits_download(&reads)) {
@@ -131,6 +135,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     if wait_max.is_zero() || !may_read_any || is_enough(&reads, limits) {
         return reads;
     }
+
     drop(reads);
     let mut deadline = replicas.node.env.now() + wait_max;
     let _waiting = WaitingFetch::count(&replicas.node.metrics);
@@ -140,6 +145,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
         let known_count = context.partitions.len();
         replicas.fetch_sessions.add_changed(context, &waiter, replicas.node.env.now());
         denials.extend(deny(&context.partitions[known_count..]));
+
         for partition in &context.partitions {
             if let Some(partition) = replicas.partition_by_key(&partition.topic, partition.partition) {
                 let waiters = match limits.conditions.follower {
@@ -149,10 +155,12 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
                 waiters.add(&waiter);
             }
         }
+
         let reads = read_all(replicas, context, &denials, limits).await;
         if replicas.node.env.now() >= deadline || is_enough(&reads, limits) {
             return reads;
         }
+
         // Bytes appended between registering and reading count twice. An extra read is better than a delayed response.
         waiter.add(size_of_all(&reads));
         let mut left = deadline.saturating_since(replicas.node.env.now());
@@ -167,6 +175,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
         if reads.into_iter().any(|read| read.activity == Activity::Stalled) {
             left = left.min(STALL_CHECK_INTERVAL);
         }
+
         tokio::select! {
             biased;
             _ = env::timeout(&replicas.node.env, left, waiter.woken()) => {}
@@ -223,6 +232,7 @@ async fn read_all<E: Env>(
             reads.push(PartitionRead::denied(*error));
             continue;
         }
+
         let conditions = &limits.conditions;
         let watcher = context.watcher(index);
         let read =
@@ -234,6 +244,7 @@ async fn read_all<E: Env>(
         if aborted_count > ABORTED_COUNT_MAX {
             bytes_left = 0;
         }
+
         at_least_one &= read.size_bytes == 0;
         reads.push(read);
     }

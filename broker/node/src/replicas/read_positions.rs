@@ -35,9 +35,11 @@ impl ReadPositions {
             }
             self.next_offsets.push_back(end);
         }
+
         if is_sequential || self.verified_until.is_some_and(|until| now < until) {
             return false;
         }
+
         let seconds = size_bytes.max(VERIFIED_BYTES_MIN) as f64 / VERIFIED_BYTES_PER_SECOND_MAX;
         self.verified_until = Some(now + Duration::from_secs_f64(seconds));
         true
@@ -57,9 +59,11 @@ mod tests {
             positions.record(Offset(offset), Offset(offset + 10), 1 << 20, now)
         };
         assert!(fetch(0, 100) && fetch(0, 100), "the first fetch of each of two readers");
+
         for offset in (10..1000).step_by(10) {
             assert!(!fetch(offset, 100) && !fetch(offset, 100), "both continue at {offset}");
         }
+
         assert!(fetch(990, 100), "a retry");
         assert!(!fetch(990, 1), "the rate is limited");
         assert!(fetch(990, 100));

@@ -200,6 +200,7 @@ impl<E: Env> RemoteRecovery<E> {
             tracing::debug!(partition = %partition.topic_partition, %error, "failed to compare a leader's log with the bucket; retrying");
             env.sleep(RETRY_BACKOFF).await;
         }
+
         if let Some((_, is_done)) =
             partition.tiered().recovery.lock().as_mut().filter(|(known, _)| *known == epoch)
         {
@@ -263,11 +264,13 @@ impl<E: Env> RemoteRecovery<E> {
             let to = head.as_ref().map_or(start, |head| head.end());
             tracing::warn!(partition = %partition.topic_partition, %from, %to, "the leader lacks records that the bucket has; adding them to its log");
         }
+
         if head.is_some() && election.deadline.is_none() {
             let own = Arc::clone(partition);
             spawn_detached(env, "create", async move { storage::create(&*own).await }).await?;
             env.disk().write_atomic(&partition.with(|log| log.download_marker()), Default::default()).await?;
         }
+
         if start != from || has_epochs || history.is_some() {
             let keeps_records = head.as_ref().is_some_and(|head| start > head.log_start);
             let restart = match history {
@@ -277,6 +280,7 @@ impl<E: Env> RemoteRecovery<E> {
             };
             self.restart(partition, epoch, restart).await?;
         }
+
         if let Some(head) = head {
             self.remote
                 .refill(partition, &head, || Self::is_settled(partition) && self.is_elected(partition, epoch))

@@ -78,6 +78,7 @@ impl<E: Env> Repairer<E> {
             if self.logs.failures.retries_repairs.swap(false, Ordering::Relaxed) {
                 backoff.values_mut().for_each(|(until, _)| *until = now);
             }
+
             let is_due = |log: &CorruptSegment| backoff.get(log).is_none_or(|(until, _)| *until <= now);
             if let Some(corrupt) = self.logs.failures.next_corrupt_segment(is_due) {
                 let has_waited = backoff.get(&corrupt).is_some_and(|(_, delay)| *delay == RETRY_MAX);
@@ -92,12 +93,14 @@ impl<E: Env> Repairer<E> {
                 }
                 continue;
             }
+
             let backoff_elapsed = async {
                 match backoff.values().map(|(until, _)| until).filter(|until| **until > now).min() {
                     Some(until) => self.node.env.sleep_until(*until).await,
                     None => std::future::pending().await,
                 }
             };
+
             tokio::select! {
                 biased;
                 () = self.logs.failures.repair_due.notified() => {}
@@ -244,6 +247,7 @@ impl<E: Env> Repairer<E> {
         let mut sources = self.other_replicas(partition);
         sources.retain(|id| image.cluster.brokers.get(id).is_some_and(|broker| broker.is_active()));
         sources.sort_by_key(|id| !in_sync.contains(id));
+
         for source in sources {
             match self.copy_from(source, partition, offset).await {
                 Ok(bytes) => return Ok(bytes),
@@ -266,6 +270,7 @@ impl<E: Env> Repairer<E> {
             partition_max_bytes: COPY_BYTES_MAX,
             ..FetchPartition::default()
         };
+
         let topic = FetchTopic {
             topic: partition.topic_partition.topic.clone(),
             topic_id: partition.topic_id,
@@ -277,6 +282,7 @@ impl<E: Env> Repairer<E> {
             topics: vec![topic],
             ..FetchRequest::default()
         };
+
         let connection = connect(&self.node, &self.metadata, source).await?;
         for _ in 0..COPY_COUNT_MAX {
             let response = connection.request(&request, self.node.config.request_timeout).await?;
@@ -289,6 +295,7 @@ impl<E: Env> Repairer<E> {
                 }
             }
         }
+
         Err(ClientError::NotAvailable(format!("no committed records at offset {offset}")))
     }
 }

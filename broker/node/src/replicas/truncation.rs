@@ -121,6 +121,7 @@ impl<E: Env> Truncations<E> {
             .rev()
             .flat_map(|truncation| dirs_of(truncation).map(move |dir| (dir, truncation)))
             .collect();
+
         let keys: Vec<_> = truncations.iter().map(|Truncation(partition)| partition.key()).collect();
         for (dir, Truncation(first)) in dirs {
             for which in
@@ -133,6 +134,7 @@ impl<E: Env> Truncations<E> {
                 }
             }
         }
+
         for truncation in
             truncations.into_iter().filter(|truncation| dirs_of(truncation).any(|dir| failed.contains(&dir)))
         {

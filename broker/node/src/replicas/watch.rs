@@ -125,6 +125,7 @@ impl Watches {
             if !ends && (!is_reported || watch.has_reported) {
                 return true;
             }
+
             let Some(changes) = watch.changes.upgrade() else { return false };
             let mut list = changes.0.lock();
             if !std::mem::replace(&mut watch.has_reported, true) {
@@ -155,9 +156,11 @@ mod tests {
         changes.take_for_fetch(Arc::downgrade(&waiter), Instant::default());
         watches.add(&changes, Interest::Follower(NodeId(2)), 6);
         watches.add(&changes, Interest::Follower(NodeId(2)), 7);
+
         let committed = Position { high_watermark: Offset(1), ..Position::default() };
         watches.report(KEY, &Position::default(), &committed);
         assert!(waiter.woken().now_or_never().is_none());
+
         watches.report(KEY, &committed, &Position { log_end: Offset(2), ..committed });
         assert!(waiter.woken().now_or_never().is_some());
         assert_eq!((changes.take(), watches.0.len()), (vec![(KEY, 7)], 0));

@@ -76,18 +76,22 @@ fn compacted_topics_keep_the_newest_record_of_each_key() {
             let key = if timestamp == 1 { "once" } else { "again" };
             assert_eq!(put(&client, key, timestamp * 1_000).await, 0);
         }
+
         world.sleep(Duration::from_secs(20)).await;
         // The active segment is never cleaned.
         let expected =
             [(0, "once"), (17, "again"), (18, "again")].map(|(partition, key)| (partition, key.to_owned()));
         assert_eq!(read_all(&client).await, expected);
+
         let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         let checkpoint = OffsetCheckpoint::Cleaner.read(&env, Path::new(DIR)).await.unwrap();
         assert_eq!(checkpoint, BTreeMap::from([(partition.clone(), Offset(18))]));
         assert!(node.stop().await);
+
         let node = Node::start(host.boot(), config()).await.unwrap();
         assert_eq!(read_all(&client).await, expected);
         delete(&client).await;
+
         let checkpoint = OffsetCheckpoint::Cleaner.read(&host.boot(), Path::new(DIR)).await.unwrap();
         assert_eq!(checkpoint, BTreeMap::new(), "a recreated topic must not inherit the checkpoint");
         assert_eq!(node.failed().now_or_never(), None);
@@ -117,6 +121,7 @@ fn a_topic_may_be_deleted_while_it_is_cleaned() {
                 delete(&client).await;
                 host.slow_disk(1);
             }
+
             assert_eq!(node.failed().now_or_never(), None);
         });
     }
@@ -188,12 +193,15 @@ fn the_cleaner_follows_its_dynamic_configs_and_reports_an_overdue_log() {
         for timestamp in 1..20 {
             assert_eq!(put(&client, "again", timestamp * 1_000).await, 0);
         }
+
         set("log.cleaner.io.max.bytes.per.second", "1").await;
         set("log.cleaner.backoff.ms", "1000").await;
         world.sleep(Duration::from_secs(60)).await;
+
         let overdue = || node.metrics().compaction_overdue_seconds.get();
         assert!((57..=60).contains(&overdue()), "{}", overdue());
         assert_eq!(read_all(&client).await.len(), 19);
+
         set("log.cleaner.io.max.bytes.per.second", "1000000").await;
         world.sleep(Duration::from_secs(5)).await;
         assert_eq!((read_all(&client).await.len(), overdue()), (2, 0));

@@ -205,6 +205,7 @@ async fn write(client: &Client<SimEnv>, topic: &str, numbers: Range<u32>) {
         };
         deliveries.push(producer.send(record).await.unwrap());
     }
+
     producer.flush().await;
     for delivery in deliveries {
         delivery.wait().await.unwrap();
@@ -222,6 +223,7 @@ async fn write_to_isolated_leader<'a>(
     for other in hosts.iter().filter(|other| other.name() != host.name()) {
         world.partition(host, other);
     }
+
     let alone = client_of(world, &[leader]);
     let producer =
         Producer::new(alone, ProducerConfig { acks: client::Acks::Leader, ..ProducerConfig::default() });
@@ -234,6 +236,7 @@ async fn write_to_isolated_leader<'a>(
         };
         producer.send(record).await.unwrap();
     }
+
     producer.flush().await;
     host
 }
@@ -302,19 +305,23 @@ fn logs_that_open_slowly_cause_no_election() {
             let client = start_all(&world, &hosts).await;
             let before = client.describe_quorum().await.unwrap();
             hosts[before.leader.0 as usize - 1].slow_disk(30);
+
             let topic = CreateTopic {
                 name: TOPIC.to_owned(),
                 partition_count: Some(600),
                 replication_factor: Some(3),
                 ..CreateTopic::default()
             };
+
             let started_at = world.now();
             for (_, created) in client.create_topics(&[topic], false).await {
                 created.unwrap();
             }
+
             write(&client, TOPIC, 0..60).await;
             let took = world.now().saturating_since(started_at);
             assert!(took > Duration::from_secs(4), "seed {seed}: too fast to show anything: {took:?}");
+
             let after = client.describe_quorum().await.unwrap();
             assert_eq!(
                 (after.leader, after.leader_epoch),
@@ -342,6 +349,7 @@ fn acknowledged_records_survive_the_loss_of_any_node() {
                         written += 60;
                     }
                 };
+
                 let failing = async {
                     world.sleep(Duration::from_millis(world.random(|rng| rng.below(200)))).await;
                     match seed % 2 {
@@ -355,6 +363,7 @@ fn acknowledged_records_survive_the_loss_of_any_node() {
                 while !is_in_sync(&client).await {
                     world.sleep(Duration::from_millis(100)).await;
                 }
+
                 let committed = client.fetch_offsets("group", None).await.unwrap();
                 let offsets: Vec<i64> = committed.values().map(|commit| commit.offset.0).collect();
                 assert_eq!(offsets, [i64::from(written - 600)], "seed {seed}, node {node}");
@@ -373,22 +382,26 @@ fn an_unpolled_fetcher_does_not_block_the_client() {
             let client = start_all(&world, &hosts).await;
             create(&client, TOPIC, 1).await;
             write(&client, TOPIC, 0..600).await;
+
             let leaders = client.all_topics().await.unwrap();
             let of = |node: i32| {
                 let mut partitions = leaders.topics[TOPIC].partitions.iter();
                 let led = partitions.find(|partition| partition.leader == NodeId(node)).unwrap();
                 TopicPartition::new(TOPIC, led.index)
             };
+
             let config =
                 FetcherConfig { fetch_bytes_max: 100, partition_bytes_max: 100, ..FetcherConfig::default() };
             let mut fetcher = Fetcher::new(client.clone(), config);
             fetcher.assign(of(1), Offset(0));
             assert!(!fetcher.poll(Duration::from_secs(5)).await.partitions.is_empty());
+
             // The second node is fenced, while the client still has its partitions cached.
             hosts[1].kill();
             while client.refresh().await.unwrap().brokers.contains_key(&NodeId(2)) {
                 world.sleep(Duration::from_millis(100)).await;
             }
+
             fetcher.assign(of(2), Offset(0));
             for _ in 0..3 {
                 fetcher.poll(Duration::from_secs(1)).await;
@@ -410,6 +423,7 @@ fn a_leader_that_lost_power_is_followed_again() {
             write(&client, TOPIC, 0..60).await;
             hosts[0].lose_power();
             start(&hosts[0], NODES[0]);
+
             let first_leads = async || {
                 let preferred =
                     ElectLeadersRequest { topic_partitions: None, ..ElectLeadersRequest::default() };
@@ -420,11 +434,13 @@ fn a_leader_that_lost_power_is_followed_again() {
                 let mut partitions = leaders.topics[TOPIC].partitions.iter();
                 partitions.any(|partition| partition.leader == NodeId(NODES[0]))
             };
+
             // Wait until the node is fenced and other leaders are elected.
             world.sleep(Duration::from_secs(10)).await;
             while !first_leads().await {
                 world.sleep(Duration::from_millis(100)).await;
             }
+
             let leads_since = world.now();
             write(&client, TOPIC, 60..120).await;
             let took = world.now().saturating_since(leads_since);
@@ -450,6 +466,7 @@ fn the_latest_offset_never_decreases() {
             };
             write(&client, TOPIC, 0..600).await;
             assert_eq!(ends().await, 600);
+
             hosts[world.random(|rng| rng.below(3)) as usize].kill();
             assert_eq!(ends().await, 600, "seed {seed}");
         });
@@ -501,9 +518,11 @@ fn a_restarted_leader_writes_nothing_in_its_old_epoch() {
                 format(host, node).await;
                 start_with(host, config(node));
             }
+
             let client = client_of_all(&world, &NODES).await;
             create(&client, TOPIC, 3).await;
             create(&client, "deleted", 3).await;
+
             let commit = async |topic: &str, offset: i64| {
                 let partition = TopicPartition::new(topic, PartitionIndex(0));
                 let offsets = [(partition, OffsetCommit::from(Offset(offset)))].into();
@@ -514,6 +533,7 @@ fn a_restarted_leader_writes_nothing_in_its_old_epoch() {
             commit("deleted", 1).await;
             world.sleep(Duration::from_secs(2)).await;
             commit(TOPIC, 0).await;
+
             // Wait until the high watermark is checkpointed.
             world.sleep(Duration::from_secs(10)).await;
             let metadata = client.all_topics().await.unwrap();
@@ -521,14 +541,17 @@ fn a_restarted_leader_writes_nothing_in_its_old_epoch() {
             let index = model::group_partition("group", groups.partitions.len() as i32);
             let coordinator = groups.partition(index).unwrap().leader;
             commit(TOPIC, 1).await;
+
             let host = &hosts[coordinator.0 as usize - 1];
             host.lose_power();
             start_with(host, config(coordinator.0));
+
             // The node is up, but the session of its previous process has not expired yet.
             world.sleep(Duration::from_secs(4)).await;
             for (_, deleted) in client.delete_topics(&["deleted".to_owned()]).await {
                 deleted.unwrap();
             }
+
             world.sleep(Duration::from_secs(20)).await;
             let dir = Path::new(DIR).join(format!("__consumer_offsets-{index}"));
             let mut logs = Vec::new();
@@ -544,6 +567,7 @@ fn a_restarted_leader_writes_nothing_in_its_old_epoch() {
                 }
                 logs.push(log);
             }
+
             assert!(logs.iter().all(|log| *log == logs[0]), "seed {seed}: the logs differ");
         });
     }
@@ -567,6 +591,7 @@ fn a_copy_of_a_compacted_log_has_the_same_epochs() {
         for (_, created) in client.create_topics(&[topic], false).await {
             created.unwrap();
         }
+
         let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         // The brokers take turns as leader, and each receives the same key repeatedly.
         let producer = Producer::new(client.clone(), ProducerConfig::default());
@@ -580,11 +605,13 @@ fn a_copy_of_a_compacted_log_has_the_same_epochs() {
                 world.sleep(Duration::from_millis(200)).await;
             }
         }
+
         write_key(&producer, "another").await;
         // Wait for the cleaner.
         world.sleep(Duration::from_secs(60)).await;
         reassign(&world, &client, &partition, &[2, 3]).await;
         world.sleep(Duration::from_secs(1)).await;
+
         let path = Path::new(DIR).join(format!("{TOPIC}-0")).join("leader-epoch-checkpoint");
         let epochs = |host: &Host| {
             let env = host.boot();
@@ -615,6 +642,7 @@ async fn reassign(world: &World, client: &Client<SimEnv>, partition: &TopicParti
     for (_, started) in client.alter_partition_reassignments(&targets, true).await {
         started.unwrap();
     }
+
     loop {
         let metadata = client.all_topics().await.unwrap();
         // The broker that responds may not know a new topic yet.
@@ -635,10 +663,12 @@ fn deleted_records_do_not_come_back_with_another_leader() {
         let client = start_all(&world, &hosts).await;
         create(&client, TOPIC, 3).await;
         write(&client, TOPIC, 0..60).await;
+
         let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         for (_, deleted) in client.delete_records(&[(partition.clone(), Some(Offset(5)))].into()).await {
             assert_eq!(deleted.unwrap(), Offset(5));
         }
+
         let leader = client.topic(TOPIC).await.unwrap().partitions[0].leader;
         hosts[leader.0 as usize - 1].kill();
         let earliest = [(partition, OffsetSpec::Earliest)].into();
@@ -657,6 +687,7 @@ fn a_reassignment_moves_the_log() {
             let client = start_all(&world, &hosts).await;
             create(&client, TOPIC, 1).await;
             write(&client, TOPIC, 0..60).await;
+
             // The logs start within their first batches.
             let partitions =
                 (0..PARTITION_COUNT).map(|index| TopicPartition::new(TOPIC, PartitionIndex(index)));
@@ -664,6 +695,7 @@ fn a_reassignment_moves_the_log() {
             for (_, deleted) in client.delete_records(&starts).await {
                 assert_eq!(deleted.unwrap(), Offset(1));
             }
+
             write(&client, TOPIC, 60..120).await;
             let partitions =
                 (0..PARTITION_COUNT).map(|index| TopicPartition::new(TOPIC, PartitionIndex(index)));
@@ -671,6 +703,7 @@ fn a_reassignment_moves_the_log() {
             for (_, started) in client.alter_partition_reassignments(&targets, true).await {
                 started.unwrap();
             }
+
             loop {
                 let metadata = client.all_topics().await.unwrap();
                 let mut partitions = metadata.topics[TOPIC].partitions.iter();
@@ -679,9 +712,11 @@ fn a_reassignment_moves_the_log() {
                 }
                 world.sleep(Duration::from_millis(100)).await;
             }
+
             read(&client, TOPIC, 60..120).await;
             // The other brokers apply the change a moment later.
             world.sleep(Duration::from_secs(1)).await;
+
             for (node, dirs) in client.describe_log_dirs(&NODES.map(NodeId)).await {
                 let replicas = dirs.unwrap().into_iter().flat_map(|dir| dir.replicas);
                 let count = replicas.filter(|replica| replica.partition.topic == TOPIC).count();
@@ -793,17 +828,20 @@ fn a_reassignment_can_be_cancelled() {
             let of_2 = topic.partitions.iter().find(|p| p.leader == NodeId(2)).unwrap();
             let partition = TopicPartition::new(TOPIC, of_2.index);
             hosts[0].kill();
+
             let alter = async |replicas: Option<Vec<NodeId>>| {
                 let targets = [(partition.clone(), replicas)].into();
                 let outcomes = client.alter_partition_reassignments(&targets, true).await;
                 outcomes.into_iter().try_for_each(|(_, outcome)| outcome)
             };
             alter(Some(vec![NodeId(1)])).await.unwrap();
+
             let moving = client.list_partition_reassignments().await.unwrap();
             assert_eq!(moving.keys().collect::<Vec<_>>(), [&partition], "seed {seed}");
             let moving = &moving[&partition];
             assert_eq!((&moving.adding[..], &moving.removing[..]), (&[NodeId(1)][..], &[NodeId(2)][..]));
             assert_eq!(moving.target(), [NodeId(1)]);
+
             alter(None).await.unwrap();
             assert!(client.list_partition_reassignments().await.unwrap().is_empty(), "seed {seed}");
             let again = alter(None).await.unwrap_err();

@@ -71,6 +71,7 @@ fn the_documentation_of_a_key_says_whether_it_has_no_effect() {
             .remove(0)
             .1
             .unwrap();
+
         let has_no_effect = |name: &str| {
             let entry = entries.iter().find(|it| it.name == name).unwrap();
             entry.documentation.as_ref().unwrap().contains("no effect")

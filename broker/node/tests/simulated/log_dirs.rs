@@ -150,32 +150,39 @@ fn a_move_survives_a_crash_at_any_moment() {
             for time in [10, 20, 30] {
                 connection.send(&produce_at(TimestampMs(time)), 9).unwrap().wait().await.unwrap();
             }
+
             client.delete_records(&[(first(), Some(Offset(1)))].into()).await.remove(0).1.unwrap();
             // Wait until the log start offset is checkpointed.
             world.sleep(with_both().log_start_checkpoint_interval).await;
+
             let written = keep_writing(&world, &client);
             assert_eq!(move_to(&client, OTHER).await, None);
             let crash_at = world.now() + Duration::from_micros(seed * 700);
+
             // A third of the seeds crash at the moment when both directories exist.
             while world.now() < crash_at || seed % 3 == 0 {
                 if on_disk(&host).await.contains(&format!("{OTHER}/{TOPIC}-0")) && seed % 3 == 0 {
                     break;
                 }
             }
+
             if seed % 2 == 0 {
                 host.lose_power()
             } else {
                 host.kill()
             }
+
             let both = [DIR, OTHER].map(|dir| format!("{dir}/{TOPIC}-0"));
             superseded_count.fetch_add(i64::from(on_disk(&host).await == both), Ordering::Relaxed);
             start_with(&host, with_both());
+
             let (start, end) = bounds(&client).await;
             assert!(
                 start == 1 && end >= 3 + written.load(Ordering::Relaxed),
                 "seed {seed}: {start} to {end}"
             );
             assert_eq!(move_to(&client, OTHER).await, None);
+
             wait_for(&world, &client, ["", "0"]).await;
             fill(&client, 1).await;
             world.sleep(Duration::from_secs(1)).await;
@@ -195,6 +202,7 @@ fn the_old_directory_does_not_reappear_after_a_restart_and_a_power_loss() {
             fill(&client, 1).await;
             // Move out of the second directory, because every start syncs the metadata directory.
             assert_eq!(move_to(&client, OTHER).await, None);
+
             wait_for(&world, &client, ["", "0"]).await;
             assert_eq!(move_to(&client, DIR).await, None);
             let is_there = async |dir: &str, name: &str| {
@@ -228,6 +236,7 @@ fn a_move_catches_up_with_a_producer_that_exceeds_its_rate() {
         for _ in 0..10 {
             write().await;
         }
+
         set(&client, RATE, "100000").await;
         assert_eq!(move_to(&client, OTHER).await, None);
         let began = world.now();
@@ -236,6 +245,7 @@ fn a_move_catches_up_with_a_producer_that_exceeds_its_rate() {
             write().await;
             world.sleep(Duration::from_millis(333)).await;
         }
+
         assert!((30..45).contains(&seconds()), "{} s", seconds());
     });
 }
@@ -303,10 +313,12 @@ fn a_removed_replica_counts_as_usable_before_and_after_its_deletion() {
         for _ in 0..4 {
             connection.send(&produce_of(TimestampMs(1), &vec![0; 1 << 19]), 9).unwrap().wait().await.unwrap();
         }
+
         let dirs = async || client.describe_log_dirs(&[NodeId(1)]).await.remove(0).1.unwrap();
         let (home, before) =
             dirs().await.into_iter().enumerate().find(|(_, dir)| !dir.replicas.is_empty()).unwrap();
         client.delete_topics(&[TOPIC.to_owned()]).await.remove(0).1.unwrap();
+
         for (seconds, remaining_count) in [(5, 1), (60, 0)] {
             world.sleep(Duration::from_secs(seconds)).await;
             let freed = dirs().await[home].usable_bytes.unwrap() - before.usable_bytes.unwrap();

@@ -87,10 +87,12 @@ fn a_recreated_topic_inherits_nothing() {
             for _ in 0..5 {
                 assert_eq!(produce_one(&client).await, ErrorCode::None);
             }
+
             let deleted = client.delete_records(&BTreeMap::from([(partition(0), Some(Offset(4)))])).await;
             assert!(deleted.into_iter().all(|(_, start)| start.unwrap() == Offset(4)));
             world.sleep(Duration::from_secs(61)).await;
             delete(&client).await;
+
             if restarts_between {
                 drop(node);
                 host.kill();
@@ -99,10 +101,12 @@ fn a_recreated_topic_inherits_nothing() {
             } else {
                 std::mem::forget(node);
             }
+
             create(&client, &[]).await;
             for _ in 0..2 {
                 assert_eq!(produce_one(&client).await, ErrorCode::None);
             }
+
             host.kill();
             let _node = Node::start(host.boot(), config()).await.unwrap();
             assert_eq!(bounds(&client).await, (0, 2));
@@ -137,6 +141,7 @@ fn a_topic_may_be_deleted_while_it_is_written_to() {
             let node = Node::start(host.boot(), config).await.unwrap();
             let client = client_of(&world);
             let configs = [("segment.ms", "1"), ("flush.messages", flush_messages), ("retention.ms", "1")];
+
             for round in 0..10 {
                 create(&client, &configs).await;
                 host.slow_disk(1 + round % 3 * 20);
@@ -152,6 +157,7 @@ fn a_topic_may_be_deleted_while_it_is_written_to() {
                 }
                 host.slow_disk(1);
             }
+
             create(&client, &[("retention.ms", "-1")]).await;
             assert_eq!(produce_one(&client).await, ErrorCode::None);
             assert_eq!(bounds(&client).await, (0, 1));
@@ -275,19 +281,23 @@ fn logs_that_cannot_be_opened_on_a_full_disk_are_kept() {
             format(&host).await;
             let _first = Node::start(host.boot(), config_without_reserve()).await.unwrap();
             create_partitions(&client, PARTITION_COUNT, &[]).await;
+
             for index in 0..PARTITION_COUNT {
                 for _ in 0..3 {
                     assert_eq!(produce_to(&client, index).await, ErrorCode::None);
                 }
             }
+
             let all = (0..PARTITION_COUNT).map(|index| (partition(index), Some(Offset(2))));
             let trimmed = client.delete_records(&all.collect()).await;
             assert!(trimmed.into_iter().all(|(_, start)| start.unwrap() == Offset(2)));
+
             world.sleep(Duration::from_secs(61)).await;
             host.kill();
             // As if the logs had just been truncated.
             let stale = (0..PARTITION_COUNT).map(|index| (partition(index), Offset(100))).collect();
             OffsetCheckpoint::Cleaner.write(&host.boot(), Path::new(DIR), &stale).await.unwrap();
+
             // Recovery needs disk space for each log's time index, and the start itself needs some too.
             let mut node = None;
             for free_bytes in (0..).map(|count| count * 4096) {
@@ -300,12 +310,14 @@ fn logs_that_cannot_be_opened_on_a_full_disk_are_kept() {
                     Err(_) => host.kill(),
                 }
             }
+
             world.sleep(Duration::from_secs(61)).await;
             let mut unopened_count = 0;
             for index in 0..PARTITION_COUNT {
                 let refused = produce_to(&client, index).await == ErrorCode::NotLeaderOrFollower;
                 unopened_count += usize::from(refused);
             }
+
             assert!(unopened_count > 0, "there was enough space for every log");
             assert_eq!(node.as_ref().unwrap().failed().now_or_never(), None);
             host.set_disk_capacity(u64::MAX);
@@ -313,11 +325,13 @@ fn logs_that_cannot_be_opened_on_a_full_disk_are_kept() {
                 host.kill();
                 node = Some(Node::start(host.boot(), config()).await.unwrap());
             }
+
             world.sleep(Duration::from_secs(2)).await;
             for index in 0..PARTITION_COUNT {
                 let (start, end) = bounds_of(&client, index).await;
                 assert!(start == 2 && (3..=4).contains(&end), "{index}: {start}..{end}");
             }
+
             let cleaned = OffsetCheckpoint::Cleaner.read(&host.boot(), Path::new(DIR)).await.unwrap();
             assert!(cleaned.values().all(|offset| *offset <= Offset(3)), "{cleaned:?}");
             assert!(node.unwrap().stop().await);
@@ -361,10 +375,12 @@ fn a_request_that_does_not_fit_one_metadata_batch_is_refused() {
             replication_factor: Some(1),
             ..CreateTopic::default()
         };
+
         let topics: Vec<CreateTopic> = (0..5_001).map(topic).collect();
         for (_, created) in client.create_topics(&topics, false).await {
             assert_eq!(created.unwrap_err().code(), Some(ErrorCode::PolicyViolation));
         }
+
         let (_, described) = client.describe_topics(&["topic-0".to_owned()]).await.remove(0);
         assert_eq!(described.unwrap_err().code(), Some(ErrorCode::UnknownTopicOrPartition));
     });
@@ -384,6 +400,7 @@ fn deleted_records_stay_deleted_when_a_log_cannot_be_closed() {
         for _ in 0..5 {
             assert_eq!(produce_one(&client).await, ErrorCode::None);
         }
+
         let deleted = client.delete_records(&BTreeMap::from([(partition(0), Some(Offset(4)))])).await;
         assert!(deleted.into_iter().all(|(_, start)| start.unwrap() == Offset(4)));
         world.sleep(Duration::from_secs(61)).await;
@@ -391,6 +408,7 @@ fn deleted_records_stay_deleted_when_a_log_cannot_be_closed() {
         assert_ne!(produce_one(&client).await, ErrorCode::None);
         assert!(node.failed().await.contains(TOPIC));
         assert!(!node.stop().await);
+
         host.kill();
         let _node = Node::start(host.boot(), config()).await.unwrap();
         assert_eq!(bounds(&client).await.0, 4);
@@ -410,6 +428,7 @@ fn the_metadata_log_waits_for_a_file_handle() {
         let node = node.await.unwrap();
         create(&client, &[]).await;
         host.slow_disk(100);
+
         let refusing = async {
             world.sleep(Duration::from_millis(10)).await;
             host.refuse_opens("__cluster_metadata", 1);
@@ -417,6 +436,7 @@ fn the_metadata_log_waits_for_a_file_handle() {
         futures::join!(delete(&client), refusing);
         assert_eq!(host.refused_opens_left(), 0, "the flush must have hit the failing open");
         assert_eq!(node.failed().now_or_never(), None);
+
         create(&client, &[]).await;
         assert_eq!(produce_one(&client).await, ErrorCode::None);
     });
@@ -434,10 +454,12 @@ fn a_deleted_topic_is_removed_although_file_handles_ran_out() {
         let node = Node::start(env.clone(), config()).await.unwrap();
         create(&client, &[("file.delete.delay.ms", "1000")]).await;
         assert_eq!(produce_one(&client).await, ErrorCode::None);
+
         // The second failure would hit a listing of the directory.
         host.refuse_opens("data", 2);
         delete(&client).await;
         world.sleep(Duration::from_secs(5)).await;
+
         let entries = env.disk().list(Path::new(DIR)).await.unwrap();
         assert!(entries.iter().all(|entry| !entry.name.starts_with(TOPIC)), "{entries:?}");
         assert_eq!(node.failed().now_or_never(), None);
@@ -476,14 +498,17 @@ fn old_metadata_is_removed_behind_snapshots() {
             metadata_retention: RetentionPolicy { bytes_max: Some(16 << 10), age_max: None },
             ..config()
         };
+
         let node = Node::start(env.clone(), node_config()).await.unwrap();
         for _ in 0..200 {
             create(&client, &[]).await;
             delete(&client).await;
         }
+
         create(&client, &[]).await;
         // Longer than the interval between retention checks.
         world.sleep(Duration::from_secs(600)).await;
+
         let entries = env.disk().list(&Path::new(DIR).join("__cluster_metadata-0")).await.unwrap();
         let names = |ending| entries.iter().filter(move |entry| entry.name.ends_with(ending));
         let size_bytes: u64 = futures::future::join_all(names(".log").map(async |entry| {
@@ -497,6 +522,7 @@ fn old_metadata_is_removed_behind_snapshots() {
         assert!(size_bytes < 64 << 10, "{size_bytes}");
         assert!((1..=4).contains(&names(".checkpoint").count()), "{entries:?}");
         assert!(node.stop().await);
+
         host.lose_power();
         let _node = Node::start(host.boot(), node_config()).await.unwrap();
         assert_eq!(produce_one(&client).await, ErrorCode::None, "the topic is there");

@@ -169,12 +169,15 @@ fn a_fetch_beyond_the_high_watermark_is_not_out_of_range() {
         start(&host);
         let client = client_of(&world);
         create_flushed_topic(&client).await;
+
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
         // The first append waits for the log's files to be created; the next one must not.
         connection.send(&produce(), 9).unwrap().wait().await.unwrap();
+
         let produced = connection.send(&produce(), 9).unwrap();
         let fetched = connection.send(&fetch(2), 11).unwrap();
         assert_eq!(produced.wait().await.unwrap().responses[0].partition_responses[0].error_code, 0);
+
         let fetched = &fetched.wait().await.unwrap().responses[0].partitions[0];
         assert_eq!((fetched.error_code, fetched.high_watermark), (0, 1));
     });
@@ -191,10 +194,12 @@ fn a_fetch_does_not_wait_for_data_beyond_its_size_limit() {
         start(&host);
         let client = client_of(&world);
         create_flushed_topic(&client).await;
+
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
         for _ in 0..30 {
             connection.send(&produce(), 9).unwrap().wait().await.unwrap();
         }
+
         let mut fetch = FetchRequest { min_bytes: 1000, max_wait_ms: 5000, ..fetch(0) };
         fetch.topics[0].partitions[0].partition_max_bytes = 1000;
         let started = world.now();
@@ -221,19 +226,24 @@ fn a_consumer_receives_records_appended_during_a_flush() {
         start(&host);
         let client = client_of(&world);
         create_flushed_topic(&client).await;
+
         let producer = client.broker(NodeId(1), Lane::Shared).await.unwrap();
         let consumer = client.broker(NodeId(1), Lane::Fetch).await.unwrap();
         let waiting = |offset| FetchRequest { max_wait_ms: 600_000, min_bytes: 1, ..fetch(offset) };
         host.slow_disk(300);
+
         let fetched = consumer.send(&waiting(0), 11).unwrap();
         let first = producer.send(&produce(), 9).unwrap();
         world.sleep(Duration::from_millis(20)).await;
+
         let second = producer.send(&produce(), 9).unwrap();
         let before = world.now();
         assert_eq!(fetched.wait().await.unwrap().responses[0].partitions[0].high_watermark, 1);
+
         let fetched = consumer.send(&waiting(1), 11).unwrap();
         assert_eq!(fetched.wait().await.unwrap().responses[0].partitions[0].high_watermark, 2);
         assert!(world.now().saturating_since(before) < Duration::from_secs(60));
+
         for produced in [first, second] {
             assert_eq!(produced.wait().await.unwrap().responses[0].partition_responses[0].error_code, 0);
         }

@@ -52,6 +52,7 @@ fn assert_others_are_not_blocked(send: impl AsyncFnOnce(&Connection<SimEnv>, &Wo
         let request_memory_bytes = REQUEST_MEMORY_BYTES;
         let request_bytes_max = REQUEST_MEMORY_BYTES;
         start_with(&host, NodeConfig { request_memory_bytes, request_bytes_max, groups, ..config() });
+
         let client = client_of(&world);
         create_flushed_topic(&client).await;
         // The first commit starts the group coordinators.
@@ -59,12 +60,14 @@ fn assert_others_are_not_blocked(send: impl AsyncFnOnce(&Connection<SimEnv>, &Wo
         let partition = TopicPartition::new(TOPIC.to_owned(), PartitionIndex(0));
         let committed = client.commit_offsets("group", &BTreeMap::from([(partition, offset)])).await;
         committed.into_iter().for_each(|(_, done)| done.unwrap());
+
         let waiting = client.broker(NodeId(1), Lane::Fetch).await.unwrap();
         send(&waiting, &world).await;
         let other = client.broker(NodeId(1), Lane::Produce).await.unwrap();
         let before = world.now();
         let produced = other.send(&large_produce(), 9).unwrap().wait().await.unwrap();
         assert_eq!(produced.responses[0].partition_responses[0].error_code, 0);
+
         let took = world.now().saturating_since(before);
         assert!(took < Duration::from_secs(1), "{took:?}");
     });
@@ -100,6 +103,7 @@ fn a_waiting_join_does_not_block_other_clients() {
                 protocols: vec![JoinGroupRequestProtocol { name: "range".to_owned(), metadata }],
                 ..JoinGroupRequest::default()
             };
+
             // From version 4 on, the first response would be `MEMBER_ID_REQUIRED`.
             drop(connection.send(&join, 3).unwrap());
             settle(world).await;
@@ -130,14 +134,17 @@ fn delete_groups_holds_its_memory_until_it_completes() {
         format(&host).await;
         let node = Node::start(host.boot(), config()).await.unwrap();
         create_flushed_topic(&client).await;
+
         let partition = TopicPartition::new(TOPIC.to_owned(), PartitionIndex(0));
         let commit = BTreeMap::from([(partition, OffsetCommit::from(Offset(0)))]);
         client.commit_offsets("group", &commit).await.into_iter().for_each(|(_, done)| done.unwrap());
+
         let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
         let others = (0..FRAME_BYTES / 16).map(|number| format!("group-{number:010}"));
         let groups_names = std::iter::once("group".to_owned()).chain(others).collect();
         let free_bytes = || node.view().request_memory_free_bytes;
         let all_free = free_bytes();
+
         // Deleting the first group takes seconds.
         host.slow_disk(100_000);
         let deleting = connection.send(&DeleteGroupsRequest { groups_names }, 2).unwrap();
@@ -148,6 +155,7 @@ fn delete_groups_holds_its_memory_until_it_completes() {
         };
         until(&|| free_bytes() < all_free).await;
         until(&|| free_bytes() == all_free).await;
+
         let released_at = world.now();
         assert_eq!(deleting.wait().await.unwrap().results[0].error_code, 0);
         let took = world.now().saturating_since(released_at);

@@ -40,12 +40,14 @@ fn requests_with_many_short_entries_are_served() {
             ..Default::default()
         };
         assert_eq!(socket.request(&request, 9).await.unwrap().topics.len(), ENTRY_COUNT);
+
         let request = wire::DescribeGroupsRequest { groups: names().collect(), ..Default::default() };
         assert_eq!(socket.request(&request, 5).await.unwrap().groups.len(), ENTRY_COUNT);
         let groups =
             names().map(|group_id| OffsetFetchRequestGroup { group_id, ..Default::default() }).collect();
         let request = wire::OffsetFetchRequest { groups, ..Default::default() };
         assert_eq!(socket.request(&request, 8).await.unwrap().groups.len(), ENTRY_COUNT);
+
         let resources = names()
             .map(|resource_name| DescribeConfigsResource {
                 resource_type: 2,

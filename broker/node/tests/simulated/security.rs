@@ -60,6 +60,7 @@ fn config(node: i32) -> NodeConfig {
         subject_claim: "sub".to_owned(),
         clock_skew: Duration::ZERO,
     };
+
     let security = ListenerSecurity {
         sasl: ServerConfig {
             mechanisms: vec![Mechanism::Scram(MECHANISM), Mechanism::Plain, Mechanism::OAuthBearer],
@@ -70,6 +71,7 @@ fn config(node: i32) -> NodeConfig {
         session_lifetimes: [(Mechanism::Plain, PLAIN_LIFETIME)].into(),
         ..Default::default()
     };
+
     NodeConfig {
         listeners: vec![ListenerConfig {
             name: name.to_owned(),
@@ -125,11 +127,13 @@ fn with_cluster(change: impl Fn(&mut NodeConfig), test: impl AsyncFnOnce(&Cluste
             change(&mut config);
             start_with(&host, config);
         }
+
         let env = world.host("client").boot();
         let cluster = Cluster { world: &world, admin: client(&env, Some(scram("admin"))), env };
         while cluster.admin.refresh().await.map_or(0, |metadata| metadata.brokers.len()) < 2 {
             world.sleep(SECOND / 10).await;
         }
+
         let topic = CreateTopic {
             name: TOPIC.to_owned(),
             assignments: vec![vec![NodeId(2), NodeId(3)]],

@@ -29,6 +29,7 @@ fn a_group_needs_a_usable_id_and_is_described_after_a_downgrade() {
         format(&host).await;
         start(&host);
         set_level(&world, 1, UpgradeType::Upgrade).await;
+
         let client = client_of(&world);
         let long = "é".repeat(16_380);
         // The message quotes the id, and so exceeds the longest string.
@@ -36,6 +37,7 @@ fn a_group_needs_a_usable_id_and_is_described_after_a_downgrade() {
             client.describe_any_group(&long).await.unwrap_err().code(),
             Some(ErrorCode::GroupIdNotFound)
         );
+
         create_flushed_topic(&client).await;
         let starts = [(TopicPartition::new(TOPIC, PartitionIndex(0)), Offset(0).into())].into();
         let invalid = Err(Some(ErrorCode::InvalidGroupId));
@@ -43,6 +45,7 @@ fn a_group_needs_a_usable_id_and_is_described_after_a_downgrade() {
             let (_, outcome) = client.set_group_offsets(OffsetKind::Share, id, &starts).await.remove(0);
             assert_eq!(outcome.map_err(|error| error.code()), expected);
         }
+
         set_level(&world, 0, UpgradeType::SafeDowngrade).await;
         assert_eq!(client_of(&world).describe_any_group("g").await.unwrap().kind, "Share");
     });
@@ -56,9 +59,11 @@ fn a_deleted_state_topic_is_created_again() {
         format(&host).await;
         start(&host);
         set_level(&world, 1, UpgradeType::Upgrade).await;
+
         let client = client_of(&world);
         let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
         create_flushed_topic(&client).await;
+
         let starts = [(partition.clone(), Offset(0).into())].into();
         for _ in 0..2 {
             client
@@ -84,6 +89,7 @@ fn sessions_are_refused_while_the_pool_is_full() {
         format(&host).await;
         let node = Node::start(host.boot(), config).await.unwrap();
         set_level(&world, 1, UpgradeType::Upgrade).await;
+
         let used_bytes =
             || node.view().memory_pools.iter().find(|it| it.name == "share_groups").unwrap().used_bytes;
         let client = client_of(&world);
@@ -99,10 +105,12 @@ fn sessions_are_refused_while_the_pool_is_full() {
             let expected = if member < 15 { ErrorCode::None } else { ErrorCode::ShareSessionLimitReached };
             assert_eq!(send(member, 0).await, expected.code(), "member {member}");
         }
+
         assert!((POOL_BYTES * 9 / 10..=POOL_BYTES).contains(&used_bytes()));
         for member in 0..15 {
             assert_eq!(send(member, -1).await, 0);
         }
+
         assert_eq!(used_bytes(), 0);
         assert_eq!(send(29, 0).await, 0);
     });

@@ -123,6 +123,7 @@ impl Cluster {
                 ("metadata.version", 30),
                 ("ottla.remote.version", level),
             ];
+
             let format = Format {
                 cluster_id: "MkU3OEVBNTcwNTJENDM2Qg".to_owned(),
                 node_id: NodeId(node),
@@ -163,9 +164,11 @@ impl Cluster {
         };
         config.listeners.retain(|it| (it.role == ListenerRole::Controller) == (node == CONTROLLER));
         config.listeners[0].advertised_host = self.host(node).name();
+
         let keys =
             [("ottla.remote.url", "sim://bucket"), ("transaction.partition.verification.enable", "false")];
         config.static_config.extend(keys.map(|(key, value)| (key.to_owned(), value.to_owned())));
+
         let stop = if node == 1 { Arc::clone(&self.stop) } else { Arc::default() };
         self.host(node).start(|env| async move {
             let node = ottla_node::Node::start(env, config).await.unwrap();
@@ -279,6 +282,7 @@ impl Cluster {
         let mut fetcher = Fetcher::new(self.client.clone(), config);
         let mut offsets = Vec::new();
         fetcher.assign(partition(), Offset(start));
+
         while fetcher.position(&partition()) < end.map(Offset) {
             let fetched = fetcher.poll(SECOND).await;
             assert!(fetched.errors.is_empty(), "{:?}", fetched.errors);

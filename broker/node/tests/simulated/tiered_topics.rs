@@ -35,6 +35,7 @@ fn a_node_refuses_to_serve_and_opens_no_log() {
                 ConfigRecord { resource_type: 2, resource_name, name, value: Some(value.to_owned()) }.into(),
             ]);
             storage::write_bootstrap(&env, dir, &records).await.unwrap();
+
             let segment = dir.join(format!("{TOPIC}-0/00000000000000000000.log"));
             // The second start finds the topic in its own metadata log.
             for _ in 0..2 {
@@ -50,6 +51,7 @@ fn a_node_refuses_to_serve_and_opens_no_log() {
                 assert!(refusal.is_none_or(|text| text.contains(TOPIC) && text.contains("link")));
                 host.kill();
             }
+
             let size_bytes = host.boot().disk().open(&segment, OpenMode::Read).unwrap().size_bytes().unwrap();
             assert_eq!(size_bytes > 0, is_tiered, "recovery truncates a log that is opened");
         });

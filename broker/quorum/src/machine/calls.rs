@@ -137,6 +137,7 @@ impl Quorum {
                 .collect(),
             Role::Idle | Role::Unattached { .. } => Vec::new(),
         };
+
         let if_idle = |(id, due): (NodeId, Instant)| match self.calls.get(&id) {
             None => Some((id, due)),
             Some(Call { id: None, not_before }) => Some((id, due.max(*not_before))),
@@ -173,6 +174,7 @@ impl Quorum {
             };
             return Some(Request::ChangeVoters { epoch: Some(epoch), change, stage });
         }
+
         let directory_of = |id| self.voters().get(id).map_or(Uuid::ZERO, |voter| voter.key.directory_id);
         let vote = |is_pre_vote| Request::Vote {
             epoch,
@@ -181,6 +183,7 @@ impl Quorum {
             log_end: self.log.last(),
             is_pre_vote,
         };
+
         Some(match &self.role {
             Role::Idle => return None,
             Role::Prospective(_) => vote(true),
@@ -221,22 +224,26 @@ impl Quorum {
                 call.not_before = now + retry;
             }
         }
+
         let Some(reply) = reply else { return Ok(()) };
         mistakes::inject!(LatePreVoteIsAVote if matches!(self.role, Role::Candidate(_)) => let is_awaited = true);
         // An Apache Kafka voter names its previous leader even while it grants a pre-vote.
         let is_vote_against_leader = matches!(self.role, Role::Prospective(_))
             && matches!(reply.content, ReplyContent::Vote { is_granted: true })
             && (reply.epoch, reply.leader) == (self.election.epoch, self.election.leader);
+
         // A response to a request from an earlier role only updates the epoch and the leader.
         if !is_vote_against_leader && self.adopt(reply.epoch, reply.leader, now, actions) || !is_awaited {
             return Ok(());
         }
+
         if !reply.error.is_none() {
             if reply.epoch == self.election.epoch && reply.leader.is_none() {
                 self.on_leader_resigned(from, &[], now);
             }
             return Ok(());
         }
+
         match (&mut self.role, reply.content) {
             (Role::Prospective(ballot) | Role::Candidate(ballot), ReplyContent::Vote { is_granted }) => {
                 if is_granted { &mut ballot.granted } else { &mut ballot.refused }.insert(from);

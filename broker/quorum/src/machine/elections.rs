@@ -18,11 +18,13 @@ impl Quorum {
         if self.is_voter() && self.voters().len() == 1 {
             return self.campaign(now, actions);
         }
+
         if self.election.leader == Some(self.own_id()) {
             // The other voters may still follow this node, which is no longer the leader.
             self.resign(now, actions);
             return Ok(());
         }
+
         // Pre-votes are rejected while there is a leader, so a short wait is safe.
         let until = self.random_deadline(now, self.config.timeouts.election / 5);
         self.transition_to(Role::Unattached { until }, actions);
@@ -60,6 +62,7 @@ impl Quorum {
         if is_newer {
             self.election = ElectionState { epoch, leader: None, voted: None };
         }
+
         self.election.leader = leader;
         let role = match leader {
             Some(leader) => Role::Follower(Follower {
@@ -174,6 +177,7 @@ impl Quorum {
             let ballot = self.new_ballot(now);
             self.transition_to(Role::Candidate(ballot), actions);
         }
+
         match &self.role {
             Role::Candidate(ballot) if ballot.granted.len() >= majority => {
                 let granted = ballot.granted.iter().copied().collect();
@@ -207,6 +211,7 @@ impl Quorum {
             voters: voters.iter().map(|entry| voter(entry.key.id)).collect(),
             granting_voters: granted.into_iter().map(voter).collect(),
         })];
+
         let changed = match self.needed_change() {
             Some(VoterChange::Update(own)) => Some(voters.with(own)),
             _ => self.writes_bootstrap_voters().then(|| voters.clone()),
@@ -216,6 +221,7 @@ impl Quorum {
             records.push(ControlRecord::KRaftVersion(KRaftVersionRecord { version: 0, k_raft_version }));
             records.push(ControlRecord::Voters(changed));
         }
+
         ControlBatch { epoch: leadership.epoch, records }
     }
 
@@ -244,17 +250,20 @@ impl Quorum {
                     }
             }
         };
+
         let own_end = self.log.last();
         let is_up_to_date = log_end >= own_end;
         mistakes::inject!(VoteIgnoresLastEpoch if log_end.offset >= own_end.offset => let is_up_to_date = true);
         mistakes::inject!(VoteIgnoresLength if log_end.epoch == own_end.epoch => let is_up_to_date = true);
         let is_granted = may_vote && is_up_to_date;
+
         if is_granted && !is_pre_vote {
             self.election.voted = Some(candidate);
             let until = self.election_deadline(now);
             self.calls.clear();
             self.role = Role::Unattached { until };
         }
+
         Reply { content: ReplyContent::Vote { is_granted }, ..self.error_reply(ErrorCode::None) }
     }
 
@@ -280,6 +289,7 @@ impl Quorum {
             Some(rank) => now + backoff.mul_f64(rank as f64 / successors.len() as f64),
             None => self.random_deadline(now, backoff),
         };
+
         if let Role::Follower(follower) = &mut self.role
             && follower.leader == leader
         {

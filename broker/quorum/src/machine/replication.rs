@@ -53,17 +53,20 @@ impl Quorum {
             Ordering::Greater => return Some(self.error_reply(ErrorCode::UnknownLeaderEpoch)),
             Ordering::Equal => {}
         }
+
         let result = self.fetch_result(fetch.log_end);
         let voters = self.voters.current();
         let Role::Leader(leader) = &mut self.role else {
             return Some(self.error_reply(ErrorCode::NotLeaderOrFollower));
         };
+
         if let Fetched::Diverging(_) | Fetched::Snapshot(_) = result {
             leader.record_contact(voters, replica, now);
             mistakes::inject!(DivergingVoterCountsForTheCommit => leader.record_fetch(voters, replica, fetch.log_end.offset, self.log.end(), now));
             mistakes::inject!(DivergingVoterCountsForTheCommit => self.advance_commit(now, actions));
             return Some(self.fetch_reply(result));
         }
+
         leader.record_fetch(voters, replica, fetch.log_end.offset, self.log.end(), now);
         leader.park(fetch);
         self.advance_commit(now, actions);
@@ -77,12 +80,14 @@ impl Quorum {
         let is_behind = replica_end.offset < start.offset
             || replica_end.offset == start.offset && replica_end.epoch != start.epoch
             || replica_end.epoch < start.epoch;
+
         if !is_new
             && is_behind
             && let Some(snapshot) = self.snapshot.newest()
         {
             return Fetched::Snapshot(snapshot);
         }
+
         let common = self.log.end_of(replica_end.epoch);
         if !is_new && (common.epoch != replica_end.epoch || common.offset < replica_end.offset) {
             Fetched::Diverging(common)
@@ -127,6 +132,7 @@ impl Quorum {
         follower.until = now + self.config.timeouts.fetch;
         follower.has_fetched = true;
         follower.high_watermark = follower.high_watermark.max(high_watermark.unwrap_or(Offset(0)));
+
         match fetched {
             Fetched::Nothing => self.advance_commit(now, actions),
             Fetched::Records => {

@@ -60,6 +60,7 @@ impl Quorum {
             Some(epoch) if epoch > self.election.epoch => return Err(ErrorCode::UnknownLeaderEpoch),
             _ => {}
         }
+
         let voters = self.voters();
         let is_valid = match &change {
             VoterChange::Add(voter) | VoterChange::Update(voter) => self.is_reachable(voter),
@@ -77,6 +78,7 @@ impl Quorum {
         if self.voters.is_changing() {
             return Err(ErrorCode::RequestTimedOut);
         }
+
         match change {
             VoterChange::Add(voter) if voters.get(voter.key.id).is_some() => Err(ErrorCode::DuplicateVoter),
             VoterChange::Add(voter) | VoterChange::Update(voter)
@@ -152,6 +154,7 @@ impl Quorum {
         if voters.kraft_version() < KRAFT_VERSION_DYNAMIC || config.endpoints.is_empty() {
             return None;
         }
+
         let voter = Voter::new(own, config.endpoints.clone());
         match voters.get(own.id) {
             Some(known) if known.key == own => {

@@ -168,6 +168,7 @@ fn invariants_hold_under_crashes_partitions_and_lost_messages() {
         elections += world.leaders.len() as u64;
         changes += world.check_changes() as u64;
     }
+
     assert!(elections > count, "{elections} elections in {count} runs are too few");
     println!("{elections} elections, {changes} changes of voters");
     assert!(changes > count, "{changes} changes of voters in {count} runs are too few");
@@ -211,6 +212,7 @@ impl World {
             self.write();
             self.change_voters();
         }
+
         self.is_failing = false;
         self.blocked.clear();
         let dead = self.some_minority();
@@ -218,10 +220,12 @@ impl World {
         for node in 0..self.nodes.len() {
             if dead.contains(&node) { self.crash(node) } else { self.start(node) }
         }
+
         let end = end + RECOVERY;
         while self.now < end {
             self.run_next(end);
         }
+
         self.write_all();
         let living = self.nodes.iter().enumerate().filter(is_alive);
         let written = living.map(|(_, node)| node.disk.records.len()).max().unwrap();
@@ -229,6 +233,7 @@ impl World {
         while self.now < end {
             self.run_next(end);
         }
+
         for (number, node) in self.nodes.iter().enumerate().filter(is_alive) {
             let committed = node.process.as_ref().map(|process| process.committed);
             let role = node.process.as_ref().map(|process| &process.quorum);
@@ -277,6 +282,7 @@ impl World {
         };
         let timer = self.nodes.iter().enumerate().filter_map(deadline).min();
         let message = self.messages.first_key_value().map(|(key, _)| key.0);
+
         match (timer, message) {
             (Some((index, node)), message)
                 if index < end && message.is_none_or(|message| index < message) =>
@@ -332,6 +338,7 @@ impl World {
         if !self.rng.one_in(15) || !self.has_all_disks() {
             return;
         }
+
         let [index, about] = [(); 2].map(|()| self.rng.below(self.nodes.len() as u64) as usize);
         let replica = self.nodes[about].disk.replica;
         let change = match self.rng.below(5) {
@@ -339,6 +346,7 @@ impl World {
             2..4 => VoterChange::Remove(replica),
             _ => VoterChange::Update(voter(replica, 1)),
         };
+
         let stage = if self.rng.one_in(2) { ChangeStage::Appended } else { ChangeStage::Committed };
         let id = RequestId(self.number());
         if let Some(process) = &mut self.nodes[index].process {
@@ -352,10 +360,12 @@ impl World {
         if self.nodes[index].process.as_ref().is_some_and(|process| !process.quorum.is_stopping()) {
             return;
         }
+
         self.crash(index);
         let node_count = self.nodes.len();
         let node = &mut self.nodes[index];
         node.incarnation += 1;
+
         let disk = &node.disk;
         let mut epochs: Vec<(LeaderEpoch, Offset)> = Vec::new();
         for (offset, record) in disk.records.iter().enumerate().skip(disk.log_start.offset.0 as usize) {
@@ -363,9 +373,11 @@ impl World {
                 epochs.push((record.epoch, Offset(offset as i64)));
             }
         }
+
         let covered = disk.snapshot.map_or(0, |id| id.end_offset.0 as usize);
         let mut voters = VoterHistory::new(disk.voters_at(covered).clone());
         disk.voters_from(covered).into_iter().for_each(|(offset, set)| voters.push(offset, set));
+
         let boot = RecoveredState {
             election: disk.election,
             voters,
@@ -377,6 +389,7 @@ impl World {
             bytes_since_snapshot: 0,
             seed: self.rng.below(u64::MAX),
         };
+
         let config = QuorumConfig {
             replica: disk.replica,
             endpoints: voter(disk.replica, 0).endpoints,
@@ -385,6 +398,7 @@ impl World {
             timeouts: Timeouts::default(),
             snapshot: SnapshotPolicy { record_bytes_max: 40, interval_max: Some(Duration::from_secs(5)) },
         };
+
         node.process = Some(Process {
             quorum: Quorum::open(config, boot, self.now).unwrap(),
             committed: 0,
@@ -393,6 +407,7 @@ impl World {
             fetched: BTreeMap::new(),
             snapshot: Vec::new(),
         });
+
         // What recovery found may never have been flushed.
         self.flush_soon(index);
         self.step(index, Event::Start);
@@ -550,6 +565,7 @@ impl World {
                         disk.election.is_none_or(|before| before.epoch <= state.epoch),
                         "the epoch decreased"
                     );
+
                     if !crashes || writes_first {
                         disk.election = Some(state);
                     }
@@ -606,6 +622,7 @@ impl World {
                 if to == ADMINISTRATOR {
                     return;
                 }
+
                 let records = match reply.content {
                     ReplyContent::Fetch { fetched: Fetched::Records, .. } => {
                         let behind = &self.nodes[index].disk.records[start..];
@@ -613,6 +630,7 @@ impl World {
                     }
                     _ => Vec::new(),
                 };
+
                 self.send(index, to, || Message::Reply {
                     from: index,
                     to,
@@ -625,6 +643,7 @@ impl World {
                 let node = &mut self.nodes[index];
                 let records = node.process.as_mut().unwrap().fetched.remove(&id).unwrap();
                 assert!(!records.is_empty());
+
                 let is_corrupt = self.is_failing && self.rng.one_in(50);
                 let records = if is_corrupt { Vec::new() } else { records };
                 let disk = &mut self.nodes[index].disk;
@@ -634,6 +653,7 @@ impl World {
                 let batches = batches.collect();
                 let size_bytes = records.len() as u64;
                 disk.records.extend(records);
+
                 let voters = disk.voters_from(base as usize);
                 let end = self.flush_soon(index);
                 events.push_back(Event::Replicated { batches, end, size_bytes, voters });
@@ -656,6 +676,7 @@ impl World {
                 let records = std::mem::take(&mut node.process.as_mut().unwrap().snapshot);
                 assert_eq!(records.len() as i64, id.end_offset.0);
                 assert!(self.committed.starts_with(&records), "the snapshot has uncommitted records");
+
                 let log_start = LogEnd { epoch: id.epoch, offset: id.end_offset };
                 let flushed = records.len();
                 let disk = &mut node.disk;
@@ -674,11 +695,13 @@ impl World {
         assert_eq!(node.process.as_ref().unwrap().committed as i64, id.end_offset.0);
         let end = id.end_offset.0 as usize;
         assert_eq!(node.disk.records[end - 1].epoch, id.epoch);
+
         let voters = node.process.as_ref().unwrap().quorum.committed_voters();
         assert_eq!(voters, node.disk.voters_at(end), "the snapshot of {end} has other voters");
         if self.rng.one_in(4) {
             return events.push_back(Event::SnapshotFailed(id));
         }
+
         node.disk.snapshot = Some(id);
         events.push_back(Event::SnapshotWritten(id));
         if self.rng.one_in(2) {

@@ -122,6 +122,7 @@ fn a_removed_voter_can_lead_until_its_removal_is_replicated() {
         RecoveredState { voters, voters_are_bootstrap: false, log_epochs, log_end: Offset(10), ..boot() };
     let mut quorum = Quorum::open(config(), boot, at(0)).unwrap();
     step(&mut quorum, Event::Start, 0);
+
     // Every vote is granted.
     let mut granted = 0;
     let mut ms = 0;
@@ -140,6 +141,7 @@ fn a_removed_voter_can_lead_until_its_removal_is_replicated() {
         ms += 1;
         sent.extend(step(&mut quorum, event, ms));
     }
+
     assert_eq!((quorum.leader(), granted), (Some(key().id), 2), "by a pre-vote and a vote, without its own");
 }
 
@@ -172,6 +174,7 @@ fn a_vote_counts_though_it_names_the_old_leader() {
         };
         ms += 10;
         assert!(ms < 20_000, "no leader was elected");
+
         sent.extend(step(&mut quorum, event, ms));
     }
 }

@@ -16,9 +16,11 @@ pub(super) fn check(data: &[u8]) -> Result<(), &'static str> {
     if flags & INDEPENDENT_BLOCKS == 0 {
         return Err("the frame has linked blocks, but Kafka requires independent blocks");
     }
+
     let optional = |flag: u8, size_bytes: usize| if flags & flag == 0 { 0 } else { size_bytes };
     // Flags, block descriptor and header checksum.
     rest = rest.get(3 + optional(CONTENT_SIZE, 8)..).ok_or(INCOMPLETE)?;
+
     loop {
         let (length, remaining) = rest.split_first_chunk().ok_or(INCOMPLETE)?;
         match (u32::from_le_bytes(*length) & BLOCK_LENGTH_MASK) as usize {

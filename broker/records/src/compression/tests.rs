@@ -123,6 +123,7 @@ fn lz4_frames_that_the_java_client_cannot_read_are_rejected() {
         encoder.write_all(&[7; 1000]).unwrap();
         encoder.finish().unwrap()
     };
+
     let with_options = FrameInfo::new().block_checksums(true).content_checksum(true).content_size(Some(1000));
     for valid in [frame(FrameInfo::new()), frame(with_options)] {
         assert_eq!(Compression::Lz4.check_framing(&valid), Ok(()));
@@ -130,6 +131,7 @@ fn lz4_frames_that_the_java_client_cannot_read_are_rejected() {
             assert!(Compression::Lz4.check_framing(&valid[..length]).is_err(), "truncated to {length}");
         }
     }
+
     let linked = Compression::Lz4.check_framing(&frame(FrameInfo::new().block_mode(BlockMode::Linked)));
     assert!(linked.unwrap_err().to_string().contains("independent blocks"));
 }
@@ -147,6 +149,7 @@ fn a_reused_zstd_context_is_not_affected_by_an_earlier_failure() {
         assert_eq!(read(&frame[..length]), None, "truncated to {length}");
         assert_eq!(read(&frame).as_ref(), Some(&data));
     }
+
     assert_eq!(read(&frame.repeat(2)), Some(data.repeat(2)));
     assert_eq!(read(&[&frame[..], b"trailing bytes"].concat()), None);
 }

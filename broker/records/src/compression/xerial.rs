@@ -82,6 +82,7 @@ impl io::Read for Reader<'_> {
             self.position = 0;
             snap::raw::Decoder::new().decompress(block, &mut self.block).map_err(io::Error::other)?;
         }
+
         let count = io::Read::read(&mut &self.block[self.position..], buffer)?;
         self.position += count;
         Ok(count)
@@ -108,6 +109,7 @@ impl<'a> Blocks<'a> {
         if self.rest.is_empty() {
             return Ok(None);
         }
+
         let (length, remaining) = self.rest.split_first_chunk::<4>().ok_or(TRUNCATED)?;
         let length =
             usize::try_from(i32::from_be_bytes(*length)).map_err(|_| "a block has a negative length")?;

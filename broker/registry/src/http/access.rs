@@ -64,6 +64,7 @@ impl Caller {
         if self.allowed(permission, BTreeSet::from([topic])).await?.contains(topic) {
             return Ok(());
         }
+
         let operations: Vec<&str> =
             permission.operations().iter().map(|operation| operation.name()).collect();
         let what = subject.map_or_else(

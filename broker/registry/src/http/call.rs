@@ -54,9 +54,11 @@ impl IntoResponse for ApiError {
         if status.is_server_error() {
             tracing::warn!(error = self.message, "failed a request");
         }
+
         let mut response =
             (status, json!({"error_code": self.code, "message": self.message}).to_string()).into_response();
         response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(CONTENT_TYPES[0]));
+
         if status == StatusCode::UNAUTHORIZED {
             response.headers_mut().insert(
                 WWW_AUTHENTICATE,
@@ -96,6 +98,7 @@ impl FromRequest<Arc<App>> for Call {
         } else {
             read_body(app, &parts.headers, body).await?
         };
+
         Ok(Call {
             app: Arc::clone(app),
             caller,
@@ -121,16 +124,19 @@ async fn read_body(
     if kind.is_some_and(|kind| !CONTENT_TYPES.contains(&kind.as_str())) {
         return Err(ApiError::new(415, "HTTP 415 Unsupported Media Type"));
     }
+
     let too_large = || {
         ApiError::new(
             code::TOO_LARGE,
             format!("The request exceeds the limit of {} MiB, or was cut short", BODY_BYTES_MAX >> 20),
         )
     };
+
     let size = header(CONTENT_LENGTH).and_then(|text| text.parse().ok()).unwrap_or(BODY_BYTES_MAX);
     if size > BODY_BYTES_MAX {
         return Err(too_large());
     }
+
     let permit = Arc::clone(&app.body_bytes).acquire_many_owned(size as u32).await.ok();
     let read = tokio::time::timeout(BODY_LIMIT, axum::body::to_bytes(body, size)).await;
     let read = read.map_err(|_| {

@@ -66,6 +66,7 @@ impl App {
                     is_failing = true;
                 }
             }
+
             self.is_topic_readable.store(!is_failing, Ordering::Relaxed);
             self.logins.iter().for_each(super::Logins::expire);
             tokio::time::sleep(FOLLOW_INTERVAL).await;
@@ -110,6 +111,7 @@ impl App {
             "Writes that were decided again because another replica wrote first.",
         )
         .sample(&[], self.log.conflicts());
+
         let mut family =
             page.summary("ottla_registry_request_duration_seconds", "Requests by route and HTTP status.");
         for ((route, status), (count, time)) in self.requests.0.lock().iter() {

@@ -52,6 +52,7 @@ impl Call {
                 reference.subject = subject::qualify(subject::split(subject).0, &reference.subject);
             }
         }
+
         let is_written = self.accepts_unknown && version.timestamp != 0;
         SchemaReply {
             subject: Some(subject),
@@ -92,6 +93,7 @@ impl Call {
         else {
             return Ok(None);
         };
+
         let format = format.to_owned();
         let subject = subject.to_owned();
         let content = Arc::clone(content);

@@ -42,6 +42,7 @@ async fn find(call: &Call, locate: impl Fn(&State) -> Result<(String, i32)>) -> 
         }
         None => log.read().await?,
     };
+
     let (context, id) = locate(&view.state)?;
     let content = Arc::clone(view.state.schema(&context, id).ok_or_else(|| not_found(&id.to_string()))?);
     let mut last: Option<Arc<str>> = None;
@@ -52,12 +53,14 @@ async fn find(call: &Call, locate: impl Fn(&State) -> Result<(String, i32)>) -> 
             .take(SUBJECTS_PER_CHECK)
             .cloned()
             .collect();
+
         let Some(next) = subjects.last().cloned() else {
             let message = format!(
                 "User is denied access to schema {id}: it needs READ or WRITE on the topic of one of its subjects"
             );
             return Err(ApiError::new(code::FORBIDDEN, message));
         };
+
         if let Some(subject) = call.readable(subjects, |subject| subject).await?.pop() {
             return Ok(Found { view, context, id, subject, content });
         }
@@ -102,12 +105,14 @@ async fn content(call: &Call, found: &Found) -> Reply {
         }
         _ => &found.subject,
     };
+
     let version = version_in(subject).ok_or_else(|| not_found(&found.id.to_string()))?;
     let version = Version { content: Arc::clone(&found.content), ..*version };
     let mut body = call.version_reply(subject, &version);
     body.schema = formatted.as_deref().unwrap_or(body.schema);
     body.id = None;
     body.version = named.and(body.version);
+
     // It tells the client the context of the references.
     body.subject =
         (named.is_some() || (call.accepts_unknown && found.context != DEFAULT_CONTEXT)).then_some(subject);
@@ -196,6 +201,7 @@ pub async fn list(call: Call) -> Reply {
             versions.iter().rev().filter(|version| with_deleted || !version.is_deleted).take(count).collect();
         shown.into_iter().rev().map(move |version| (subject, version))
     });
+
     let rule_type = call.query("ruleType").filter(|name| !name.is_empty());
     let versions = versions.filter(|(_, version)| {
         let rule_set = || version.content.rule_set.as_ref()?.read::<RuleSet>();

@@ -43,12 +43,14 @@ async fn respond(router: Router, request: Request<Incoming>) -> Response {
             router.oneshot(request).await.unwrap_or_else(|never| match never {})
         }
     };
+
     // Clients parse every error, also that of an unknown route, as a registry's.
     let is_own = |kind: &HeaderValue| kind == CONTENT_TYPES[0];
     if !response.status().is_success() && !response.headers().get(CONTENT_TYPE).is_some_and(is_own) {
         let status = response.status();
         response = ApiError::new(status.as_u16().into(), format!("HTTP {status}")).into_response();
     }
+
     response
         .headers_mut()
         .insert(CONTENT_TYPE, HeaderValue::from_static(content_type.unwrap_or(CONTENT_TYPES[0])));
@@ -86,6 +88,7 @@ fn normalize_path(request: &mut Request<Body>) {
             .insert(Context(format!(".{}", context.trim_matches(':').trim_start_matches('.'))));
         segments.drain(..2);
     }
+
     let query = uri.query().map(|query| format!("?{query}")).unwrap_or_default();
     if let Ok(uri) = format!("/{}{query}", segments.join("/")).parse() {
         *request.uri_mut() = uri;

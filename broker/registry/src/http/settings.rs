@@ -74,6 +74,7 @@ pub async fn delete_mode(call: Call) -> Reply {
             call.require(Permission::Configure, subject.as_deref()).await?;
         }
     }
+
     let mode = write(&call, move |state, current, scope| {
         settings::delete_mode(state, current, scope, below.as_deref())
     })

@@ -45,6 +45,7 @@ pub async fn versions(call: Call) -> Reply {
     if as_negative {
         versions = view.state.versions(&subject).iter().collect();
     }
+
     let sign = |version: &Version| if version.is_deleted && as_negative { -1 } else { 1 };
     reply(
         &call.page(
@@ -146,6 +147,7 @@ pub async fn register(call: Call) -> Reply {
     if request.id.is_some_and(|id| id >= 0) {
         call.require(Permission::Register, None).await?;
     }
+
     // A client may cache the response in place of the descriptor that it sent.
     let format = call.query("format").or(request.is_descriptor().then_some("serialized"));
     let app = Arc::clone(&call.app);
@@ -155,10 +157,12 @@ pub async fn register(call: Call) -> Reply {
         rules::register::register(state, &app.settings(state, Some(&name)), &name, &request, normalize)
     };
     let version = call.app.log.write(decide).await?;
+
     // A client must learn of metadata and rules, to which the registry may have added.
     if !call.accepts_unknown && version.content.metadata.is_none() && version.content.rule_set.is_none() {
         return reply(&json!({"id": version.id}));
     }
+
     let view = call.app.log.last_view().unwrap_or(view);
     let formatted = call.formatted_as(format, &view, &subject, &version.content).await?;
     let mut body = call.version_reply(&subject, &version);

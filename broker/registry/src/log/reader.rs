@@ -124,6 +124,7 @@ impl<E: Env> Log<E> {
                 view.cursor = Some((cursor, header.max_timestamp));
             }
         }
+
         let applied = RecordIter::new(batch, DECOMPRESSED_BYTES_MAX).and_then(|mut records| {
             records.try_for_each(|record| record.map(|record| self.apply_record(view, &record, is_by_ottla)))
         });
@@ -136,6 +137,7 @@ impl<E: Env> Log<E> {
         if record.offset < view.position {
             return;
         }
+
         for header in record.headers.iter().filter(|header| header.key == WRITE_ID_HEADER) {
             let id =
                 header.value.as_ref().and_then(|id| u64::from_str_radix(str::from_utf8(id).ok()?, 16).ok());
@@ -143,6 +145,7 @@ impl<E: Env> Log<E> {
             let _ =
                 self.0.awaited_write.compare_exchange(id.unwrap_or(0), 0, Ordering::SeqCst, Ordering::SeqCst);
         }
+
         let key = record.key.as_deref().ok_or_else(|| "it has no key".to_owned());
         let written = Written { timestamp: record.timestamp.0, is_by_ottla };
         if let Err(reason) = key.and_then(|key| view.state.apply(key, record.value.as_deref(), written)) {

@@ -37,6 +37,7 @@ impl<E: Env> Log<E> {
                  its own, create the topic with one partition and cleanup.policy=compact"
             )));
         }
+
         let failed = |error: ClientError| self.failure("create", &error);
         let replicas = match self.0.replication_factor {
             Some(count) => count,
@@ -49,6 +50,7 @@ impl<E: Env> Log<E> {
                 .len()
                 .min(REPLICAS_DEFAULT_MAX) as i16,
         };
+
         let configs =
             [("cleanup.policy", "compact".to_owned()), ("max.message.bytes", MESSAGE_BYTES_MAX.to_string())];
         let topic = CreateTopic {
@@ -58,6 +60,7 @@ impl<E: Env> Log<E> {
             configs: configs.map(|(key, value)| (key.to_owned(), value)).into(),
             ..Default::default()
         };
+
         match self.client().create_topics(&[topic], false).await.pop().and_then(|(_, outcome)| outcome.err())
         {
             None => tracing::info!(topic = self.topic(), replicas, "created the topic"),
@@ -78,6 +81,7 @@ impl<E: Env> Log<E> {
             );
             return Err(ApiError::new(code::STORE, message));
         }
+
         let described = self
             .client()
             .describe_configs(&[ConfigResource::topic(name)], Some(&["cleanup.policy".to_owned()]), false)

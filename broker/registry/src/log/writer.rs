@@ -55,12 +55,14 @@ impl<E: Env> Log<E> {
             let decide = Arc::clone(&decide);
             self.compute(&view, move |state| decide(state))
         };
+
         // Most registrations find their schema, and need not wait for other writes.
         let view = self.read().await?;
         let mut decided = Some((Arc::clone(&view), decide(view).await?));
         if let Some((_, (_, result))) = decided.take_if(|(_, (changes, _))| changes.is_empty()) {
             return Ok(result);
         }
+
         let written = async {
             let mut writer = self.0.writing.lock().await;
             let mut is_checked = false;
@@ -86,12 +88,14 @@ impl<E: Env> Log<E> {
                 if !std::mem::replace(&mut is_checked, true) {
                     self.check_topic().await?;
                 }
+
                 let cursor = view.cursor.map(|(cursor, _)| cursor).unwrap_or_default();
                 let is_old = view.cursor.is_some_and(|(_, time)| {
                     // After the clock has stepped back, the age is unknown.
                     self.client().env().wall_clock().0.saturating_sub(time.0).saturating_abs()
                         > CURSOR_AGE_MAX_MS
                 });
+
                 if is_old && !std::mem::replace(&mut is_refreshed, true) {
                     self.append(&view, cursor, &[Change::MaxIds]).await?;
                 } else if self.append(&view, cursor, &changes).await? {
@@ -144,10 +148,12 @@ impl<E: Env> Log<E> {
         for (key, value) in view.state.encode(changes) {
             batch.push(env.wall_clock(), Some(&key), value.as_deref(), &std::mem::take(&mut headers));
         }
+
         let compression =
             if batch.size_bytes() > PLAIN_BYTES_MAX { Compression::Gzip } else { Compression::None };
         let batches = [(self.0.partition.clone(), batch.compression(compression, None).build())].into();
         self.0.awaited_write.store(write_id, Ordering::SeqCst);
+
         if let Some((_, Err(error))) = self.client().produce_batches(&batches).await.pop() {
             use ErrorCode::{
                 DuplicateSequenceNumber, InvalidProducerEpoch, OutOfOrderSequenceNumber, UnknownProducerId,
@@ -178,10 +184,12 @@ impl<E: Env> Log<E> {
                 _ => return Err(self.failure("write to", &error)),
             }
         }
+
         self.read().await?;
         if self.0.awaited_write.load(Ordering::SeqCst) != 0 {
             self.read_past_transactions().await?;
         }
+
         Ok(self.0.awaited_write.swap(0, Ordering::SeqCst) == 0)
     }
 
@@ -190,6 +198,7 @@ impl<E: Env> Log<E> {
         let env = self.client().env();
         let deadline = env.now() + TRANSACTION_WAIT;
         let end = || self.offset(OffsetSpec::Latest, IsolationLevel::ReadUncommitted);
+
         // If the topic is gone, the caller's next read finds that.
         while let Ok(end) = end().await
             && self.read().await?.position < end

@@ -35,6 +35,7 @@ pub(super) fn problems(
     if level == "NONE" {
         return Vec::new();
     }
+
     let group = settings.get::<String>("compatibilityGroup");
     let is_in_group = |version: &&&Version| {
         group.as_ref().is_none_or(|name| {
@@ -42,6 +43,7 @@ pub(super) fn problems(
                 == contract::property(contract.metadata.as_ref(), name)
         })
     };
+
     let count = if level.ends_with("TRANSITIVE") { usize::MAX } else { 1 };
     for version in previous.iter().rev().filter(is_in_group).take(count) {
         let content = &version.content;
@@ -60,6 +62,7 @@ pub(super) fn problems(
                 }
             }
         }
+
         if !problems.is_empty() {
             problems.push(format!("{{oldSchemaVersion: {}}}", version.number));
             problems.push(format!("{{validateFields: 'false', compatibility: '{level}'}}"));
@@ -86,9 +89,11 @@ pub fn check(
             vec![version(state, subject, id, false).map_err(|_| ApiError::version_not_found(number))?]
         }
     };
+
     let normalize = Normalize { by_client: normalize, by_config: settings.normalizes() };
     let candidate = Candidate::new(state, subject, request, normalize, None)?;
     candidate.validate(settings)?;
+
     let contract = candidate.contract.completed(
         &settings.config,
         previous.last().map(|version| &*version.content),

@@ -45,6 +45,7 @@ fn checked<T: Serialize + DeserializeOwned>(sent: &Json, name: &str, code: u32) 
     if !sent.text().starts_with('{') {
         return Err(ApiError::new(code, format!("The {name} must be a JSON object")));
     }
+
     let value = serde_json::from_str::<T>(sent.text()).map_err(|error| {
         ApiError::new(code, format!("The {name} is not valid: {:.300}", error.to_string()))
     })?;

@@ -13,17 +13,20 @@ pub fn subject(state: &State, settings: &Settings, subject: &str, is_permanent: 
         let message = format!("Subject '{subject}' was not deleted first before being permanently deleted");
         return Err(ApiError::new(code::SUBJECT_NOT_SOFT_DELETED, message));
     }
+
     if !is_permanent && !has_live {
         let message =
             format!("Subject '{subject}' was soft deleted.Set permanent=true to delete permanently");
         return Err(ApiError::new(code::SUBJECT_SOFT_DELETED, message));
     }
+
     settings.require_writable(subject)?;
     versions.retain(|version| is_permanent || !version.is_deleted);
     let numbers: Vec<i32> = versions.iter().map(|version| version.number).collect();
     numbers
         .iter()
         .try_for_each(|number| require_unreferenced(state, subject, *number, is_permanent, Some(subject)))?;
+
     // The record replaces that of an earlier deletion, so it must cover those versions too.
     let changes = match state.versions(subject).last() {
         Some(last) if !is_permanent => vec![Change::DeleteSubject(subject.to_owned(), last.number)],
@@ -48,12 +51,14 @@ pub fn one_version(
         );
         return Err(ApiError::new(code::VERSION_NOT_SOFT_DELETED, message));
     }
+
     if !is_permanent && found.is_deleted {
         let message = format!(
             "Subject '{subject}' Version {number} was soft deleted. Set permanent=true to delete permanently"
         );
         return Err(ApiError::new(code::VERSION_SOFT_DELETED, message));
     }
+
     settings.require_writable(subject)?;
     require_unreferenced(state, subject, number, is_permanent, None)?;
     let changes = if is_permanent {

@@ -63,15 +63,18 @@ impl Candidate {
                 }
                 (None, _) => return Err(ApiError::new(code::INVALID_SCHEMA, "Empty schema")),
             };
+
         if text.len() > TEXT_BYTES_MAX || references.len() > DEPENDENCIES_MAX {
             let message = format!(
                 "The schema exceeds the limit of {TEXT_BYTES_MAX} bytes or {DEPENDENCIES_MAX} references; split it by references"
             );
             return Err(ApiError::new(code::TOO_LARGE, message));
         }
+
         for reference in &mut references {
             reference.version = target(state, subject::split(subject).0, reference).1;
         }
+
         let mut schema = parse(state, subject, kind, text, &references)?;
         if normalize.by_client {
             schema.set_normalized_by_client();
@@ -80,6 +83,7 @@ impl Candidate {
             references.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
             references.dedup();
         }
+
         let text = if is_normalized { schema.normalized() } else { schema.canonical() };
         Ok(Self {
             schema,
@@ -100,9 +104,11 @@ impl Candidate {
                 "once formatted it exceeds the limit of {TEXT_BYTES_MAX} bytes; move parts of it into references"
             )));
         }
+
         if settings.get("validateNewSchemas") == Some(false) {
             return Ok(());
         }
+
         self.schema.validate().map_err(|error| {
             ApiError::invalid_schema(format!(
                 "{error} (validateNewSchemas=false in the config skips this check)"
@@ -125,6 +131,7 @@ pub fn by_schema(
     let normalize = Normalize { by_client: normalize, by_config: settings.normalizes() };
     let mut candidate = Candidate::new(state, subject, request, normalize, None)?;
     let completed = candidate.contract.completed(&settings.config, latest, 0, false);
+
     // What a registration would find comes first.
     let found = [false, true].into_iter().find_map(|is_lookup| {
         candidate.is_lookup = is_lookup;

@@ -51,6 +51,7 @@ impl Candidate {
                 .map(|reference| (reference.name.clone(), target(state, context, reference)))
                 .collect()
         };
+
         let own = targets(&self.references);
         let alike = versions.iter().rev().copied().filter(|version| {
             version.content.kind == self.schema.kind()
@@ -77,6 +78,7 @@ impl Candidate {
                 .copied()
                 .find(|version| is_it(&version.content) && !self.schema.is_misread_by(&version.content.text))
         };
+
         let shortened = LazyCell::new(|| self.shortened());
         let own_hash = LazyCell::new(|| hash(&self.text));
         let take = |Step { rewrite, is_normalized, applies_to }| {
@@ -90,6 +92,7 @@ impl Candidate {
                         .is_some_and(|forms| Some(forms.comparable[usize::from(is_normalized)]) == *own)
             })
         };
+
         find(&|content| content.origin == Origin::Shortened && shortened.as_deref() == Some(&content.text))
             .or_else(|| find(&|content| *content.text == self.text))
             .or_else(|| {
@@ -122,11 +125,13 @@ impl Candidate {
                     steps.push(step(None, is_normalized, any));
                     steps.push(step(Some(Rewrite::Confluent), is_normalized, foreign));
                 }
+
                 // A new version would lack the custom options of the file, which a compiler also reorders.
                 let has_custom_options = || self.shortened() != Some(self.schema.comparable(false));
                 if self.is_descriptor && !self.is_lookup && !self.is_normalized && has_custom_options() {
                     steps.push(step(Some(Rewrite::AllOptions), true, any));
                 }
+
                 // Karapace drops so much that, in a schema of another origin, a change would go unregistered.
                 let is_normalized = self.is_normalized || self.is_descriptor;
                 steps.push(step(Some(Rewrite::Karapace), is_normalized, |origin| origin == Origin::Karapace));

@@ -143,11 +143,13 @@ fn check_new(
             )));
         }
     }
+
     candidate.validate(settings)?;
     let problems = compatibility::problems(state, settings, subject, candidate, contract, live);
     if problems.is_empty() {
         return Ok(());
     }
+
     let message = format!(
         "Schema being registered is incompatible with an earlier schema for subject \"{subject}\", details: [{}]",
         problems.join(", ")
@@ -170,6 +172,7 @@ fn choose_id(
         Content::new(candidate.schema.kind(), text.into(), candidate.references.clone(), metadata, rule_set)
     };
     let content = with_text(&candidate.text);
+
     if let Some(id) = given {
         let Some(known) = state.schema(context, id) else { return Ok((id, Arc::new(content))) };
         let known = Version { number: 0, id, is_deleted: false, timestamp: 0, content: Arc::clone(known) };
@@ -179,6 +182,7 @@ fn choose_id(
             || ApiError::not_permitted(format!("Overwrite new schema with id {id} is not permitted."));
         return is_same.then_some((id, known.content)).ok_or_else(refusal);
     }
+
     let find = |content: &Content| {
         state.with_digest(content.digest).filter(|(found, _)| *found == context).find_map(|(_, id)| {
             Some((id, Arc::clone(state.schema(context, id).filter(|known| known.is_same(content))?)))

@@ -52,6 +52,7 @@ impl<'a> Closure<'a> {
             if !self.seen.insert((&reference.name, (subject.clone(), number))) {
                 continue;
             }
+
             let named =
                 || format!("the reference '{}' to version {number} of subject '{subject}'", reference.name);
             let version = self.state.version(&subject, number);
@@ -59,6 +60,7 @@ impl<'a> Closure<'a> {
                 .ok_or_else(|| format!("{} does not exist; register that schema first", named()))?
                 .content;
             self.bytes += content.text.len();
+
             if content.kind != self.kind {
                 return Err(format!(
                     "{} is of type {}, not {}",
@@ -67,18 +69,21 @@ impl<'a> Closure<'a> {
                     self.kind.name()
                 ));
             }
+
             if depth > REFERENCE_DEPTH_MAX {
                 return Err(format!(
                     "{} is more than the limit of {REFERENCE_DEPTH_MAX} references deep",
                     named()
                 ));
             }
+
             if self.seen.len() > DEPENDENCIES_MAX || self.bytes > DEPENDENCY_BYTES_MAX {
                 return Err(format!(
                     "its references exceed the limit of {DEPENDENCIES_MAX} schemas or {} MiB",
                     DEPENDENCY_BYTES_MAX >> 20
                 ));
             }
+
             self.add(subject::split(&subject).0, &content.references, depth + 1)?;
             if self.dependencies.iter().all(|known| known.name != reference.name) {
                 self.dependencies.push(Dependency { name: &reference.name, text: &content.text });

@@ -33,6 +33,7 @@ impl Settings {
             context.map(|context| subject::join(context, "")),
             scope.map(str::to_owned),
         ];
+
         let default_level = Json::from_value(&default_level);
         let mut config = Config::from_iter([(LEVEL.to_owned(), default_level.clone())]);
         config.extend(
@@ -42,6 +43,7 @@ impl Settings {
                 .flatten()
                 .map(|(name, value)| (name.clone(), value.clone())),
         );
+
         let mut modes = scopes.iter().filter_map(|scope| state.mode(scope));
         let mode = modes.clone().find(|mode| *mode == Mode::ReadOnlyOverride).or(modes.next_back());
         Self { config, mode: mode.unwrap_or(Mode::ReadWrite), default_level }
@@ -97,15 +99,18 @@ pub fn set_config(state: &State, settings: &Settings, scope: &Scope, request: &C
         let stored_name = if field == REQUESTED_LEVEL { LEVEL } else { field };
         accepted.extend(config_value(scope, field, sent)?.map(|value| (stored_name.to_owned(), value)));
     }
+
     // Such a request has most likely misspelled the level's field.
     if accepted.is_empty() && !request.is_empty() {
         compatibility::level("")?;
     }
+
     settings.require_writable(name(scope))?;
     let before = state.config(scope).cloned().unwrap_or_default();
     let mut config = before.clone();
     config.extend(accepted);
     config.retain(|_, value| !value.is_null());
+
     let change = (before != config).then(|| Change::Config(scope.clone(), config.clone()));
     let level = config.remove(LEVEL);
     config.extend(level.map(|level| (REQUESTED_LEVEL.to_owned(), level)));
@@ -183,6 +188,7 @@ pub fn set_mode(
     if request.get("mode").is_some_and(Json::is_null) {
         return Ok((mode_removals(state, [scope]), None));
     }
+
     let text = request.get("mode").and_then(Json::read::<String>).map(|text| text.to_ascii_uppercase());
     let mode: Mode = Json::from_value(&text.filter(|text| text != "FORWARD")).read().ok_or_else(|| {
         ApiError::new(
@@ -190,6 +196,7 @@ pub fn set_mode(
             "Invalid mode. Valid values are READWRITE, READONLY, READONLY_OVERRIDE, and IMPORT.",
         )
     })?;
+
     let mut changes = Vec::new();
     if mode == Mode::Import && settings.mode != Mode::Import && !is_forced {
         if state.subjects_in(scope).any(|(_, versions)| versions.iter().any(|version| !version.is_deleted)) {
@@ -197,6 +204,7 @@ pub fn set_mode(
                 "Cannot import since found existing subjects; add force=true to import beside them",
             ));
         }
+
         // As in Confluent's registry, an import starts without the soft-deleted schemas, whose ids it may need.
         let deleted = state.soft_deleted(scope);
         for (subject, number) in &deleted {
@@ -207,11 +215,13 @@ pub fn set_mode(
                 super::delete::require_unreferenced(state, subject, *number, true, None)?;
             }
         }
+
         changes.extend(deleted.first().map(|_| Change::MaxIds));
         changes.extend(
             deleted.iter().map(|(subject, number)| Change::Remove(Key::Schema(subject.to_string(), *number))),
         );
     }
+
     changes.extend((state.mode(scope) != Some(mode)).then(|| Change::Mode(scope.clone(), mode)));
     Ok((changes, Some(mode)))
 }

@@ -37,12 +37,14 @@ impl State {
             self.delete(key);
             return Ok(());
         };
+
         let entry = Entry::decode(&key, value, written).inspect_err(|_| {
             if let Key::Schema(subject, number) = &key {
                 self.unreadable.insert((subject.as_str().into(), *number));
                 self.raise_max_id(subject::split(subject).0, record::id_in(value).unwrap_or(0));
             }
         })?;
+
         match entry {
             Entry::Version(subject, version) => {
                 self.check_id(&subject, &version)?;
@@ -97,6 +99,7 @@ impl State {
         self.remove(subject, version.number);
         let context = subject::split(subject).0;
         self.raise_max_id(context, version.id);
+
         let schema = (self.context(context), version.id);
         let subject =
             self.subjects.get_key_value(subject).map_or_else(|| subject.into(), |(name, _)| Arc::clone(name));
@@ -106,9 +109,11 @@ impl State {
             Some(_) => self.digests.extend([(version.content.guid, schema.clone())]),
             None => self.set_schema(schema.clone(), Some(Arc::clone(&version.content))),
         }
+
         for reference in &version.content.references {
             self.referrers.insert((reference.key(context), user.clone()));
         }
+
         self.users.insert((schema, user));
         let versions =
             Arc::make_mut(self.subjects.entry(subject).or_insert_with(|| Arc::new(Vec::with_capacity(1))));
@@ -121,6 +126,7 @@ impl State {
             self.unreadable.remove(&(Arc::from(subject), number));
             self.duplicates.remove(&(Arc::from(subject), number));
         }
+
         let Some(version) = self.version(subject, number).cloned() else { return };
         let context = subject::split(subject).0;
         let user: VersionKey = (subject.into(), number);
@@ -131,9 +137,11 @@ impl State {
         for reference in &version.content.references {
             self.referrers.remove(&(reference.key(context), user.clone()));
         }
+
         let schema = (self.context(context), version.id);
         self.users.remove(&(schema.clone(), user));
         self.digests.remove(&(version.content.guid, schema.clone()));
+
         let other =
             self.users(context, version.id).find_map(|(subject, number)| self.version(subject, *number));
         self.set_schema(schema, other.map(|other| Arc::clone(&other.content)));

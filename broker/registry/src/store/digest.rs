@@ -28,11 +28,13 @@ pub(super) fn compute(
     let mut add = |bytes: &dyn AsRef<[u8]>| md5.update(bytes);
     let string = |value: Json| value.read::<String>().unwrap_or_default();
     add(&text);
+
     for reference in references {
         add(&reference.name);
         add(&reference.subject);
         add(&reference.version.to_be_bytes());
     }
+
     if let Some(metadata) = metadata {
         let Written { tags, properties, sensitive } = metadata.read().unwrap_or_default();
         add(&[1]);
@@ -40,6 +42,7 @@ pub(super) fn compute(
         properties.into_iter().flatten().for_each(|(name, value)| add(&(name + &string(value))));
         add(&sensitive.unwrap_or_default().concat());
     }
+
     if let Some(rule_set) = rule_set {
         let rule_set: RuleSet = rule_set.read().unwrap_or_default();
         add(&[1]);
@@ -55,6 +58,7 @@ pub(super) fn compute(
                 add(&[1]);
             }
         }
+
         add(&string(Json::from_value(&rule_set.enable_at)));
     }
     md5.finalize().into()

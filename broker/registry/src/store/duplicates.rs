@@ -16,6 +16,7 @@ impl State {
         if self.schema(context, id).is_none_or(|known| self.mean_the_same(subject, known, &version.content)) {
             return Ok(());
         }
+
         let owner = self.users(context, id).next().map(|(owner, _)| owner.to_string()).unwrap_or_default();
         tracing::error!(
             id,
@@ -66,6 +67,7 @@ impl State {
                 Some((subject::split(subject).0, self.version(subject, number)?.id))
             })
             .collect();
+
         let repairs = self.duplicates.iter().filter_map(|((subject, number), id)| {
             match self.version(subject, *number) {
                 Some(first) => Some(Change::Version(subject.to_string(), first.clone())),

@@ -53,6 +53,7 @@ impl Key {
             version: Option<i32>,
             context: Option<String>,
         }
+
         let fields: Fields =
             serde_json::from_slice(bytes).map_err(|error| format!("the key is not a registry's: {error}"))?;
         let Fields { keytype, subject, version, context } = fields;

@@ -45,6 +45,7 @@ pub(super) fn decode(number: i32, bytes: &[u8], written: Written) -> Result<Vers
         }
         _ => Origin::Other,
     };
+
     let metadata = value.metadata.clone().map(Json::conformed::<Metadata>);
     let rule_set = value.rule_set.map(Json::conformed::<RuleSet>);
     let content = Content::new(kind, value.schema, value.references.unwrap_or_default(), metadata, rule_set);

@@ -156,6 +156,7 @@ fn the_descriptors_of_an_earlier_release_keep_their_ids_in_every_subject() {
         assert_eq!(registry.ids(&descriptor(text), false), (Some(*id), *id));
         assert_eq!(registry.add(&format!("other{id}"), &descriptor(text)).0, *id);
     }
+
     // A new schema shares no id with a spelling in which Confluent's registry would not find it.
     assert_eq!(registry.add("a", &proto("message N { N n = 1; }")).0, 4);
     assert_eq!(registry.add("b", &proto("message N { .N n = 1; }")).0, 5);

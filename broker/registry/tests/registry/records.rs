@@ -12,6 +12,7 @@ fn records_have_confluents_format() {
     registry.configure(None, &json!({"compatibility": "FULL"})).unwrap();
     registry.delete("a", false).unwrap();
     registry.set_mode(Some("a"), "READONLY", false).unwrap();
+
     let lines = registry.topic.iter().map(|(key, value)| {
         format!("{} {}", str::from_utf8(key).unwrap(), str::from_utf8(value.as_ref().unwrap()).unwrap())
     });
@@ -42,6 +43,7 @@ fn another_registrys_spelling_is_found_and_stays_deleted() {
         .unwrap();
     assert_eq!(registry.add("a", &json!({"schema": "\"int\""})), (5, 1));
     assert_eq!(registry.add("a", &json!({"schema": "\"string\""})), (6, 2));
+
     registry.delete("a", false).unwrap();
     registry.delete("a", true).unwrap();
     assert_eq!(registry.compacted().contents(), [". up to 6"]);
@@ -61,6 +63,7 @@ fn an_unreadable_record_keeps_its_key_and_id() {
     ];
     assert!(unreadable.iter().all(|(key, value)| registry.append(key, Some(value)).is_err()));
     assert_eq!(registry.add("a", &record(&[])), (9, 3));
+
     registry.delete("a", false).unwrap();
     registry.delete("a", true).unwrap();
     assert_eq!(registry.compacted().topic[..unreadable.len()], registry.topic[..unreadable.len()]);

@@ -24,6 +24,7 @@ fn a_contract_has_only_confluents_fields() {
         registry.register("s", &with(record(&["x"]), json!({"metadata": metadata}))).unwrap().content;
     assert_eq!(json!(stored.metadata), json!({"tags": {"x": ["A", "B"]}, "properties": {"n": "1"}}));
     assert!(!format!("{:?}", registry.topic).contains("rows"));
+
     for (expected, more) in [
         (42209, json!({"metadata": {"properties": {"a": "x".repeat(1 << 20)}}})),
         (42201, json!({"metadata": {"properties": {"a": []}}})),
@@ -51,6 +52,7 @@ fn a_config_is_returned_whole_and_with_a_level() {
     assert_eq!(put(json!({"normalize": "true"})), json!({"normalize": true}));
     assert_eq!(put(json!({"compatibility": "full"})), json!({"normalize": true, "compatibility": "FULL"}));
     assert_eq!(put(json!({"compatibility": null})), json!({"normalize": true}));
+
     let config = settings::config(&registry.state, &registry.settings(Some("s")), &Some("s".into()), false);
     assert_eq!(json!(config.unwrap()), json!({"normalize": true, "compatibilityLevel": "BACKWARD"}));
 }

@@ -36,6 +36,7 @@ fn each_level_checks_its_directions_and_versions() {
         });
         assert_eq!(accepted, expected, "{level}");
     }
+
     let mut registry = Registry::default();
     registry.add("a", &record(&[]));
     registry.add("a", &record(&["x?"]));
@@ -93,9 +94,11 @@ fn a_referenced_schema_cannot_be_deleted() {
         [code(registry.delete("T0", false)), code(registry.delete_version("T0", 1, false))],
         [42206; 2]
     );
+
     registry.delete("T1", false).unwrap();
     registry.delete("T0", false).unwrap();
     assert_eq!(code(registry.delete("T0", true)), 42206);
+
     registry.delete("T1", true).unwrap();
     registry.delete("T0", true).unwrap();
 }
@@ -131,6 +134,7 @@ fn an_import_keeps_ids_and_versions() {
         [code(registry.register("b", &imported(70, 4, "y"))), code(registry.set_mode(None, "IMPORT", false))],
         [42205; 2]
     );
+
     registry.set_mode(Some("b"), "import", false).unwrap();
     assert_eq!(
         [
@@ -140,9 +144,11 @@ fn an_import_keeps_ids_and_versions() {
         ],
         [(70, 4), (70, 4), (9, 2)]
     );
+
     for refused in [imported(1, 5, "w"), imported(71, 4, "w"), record(&["w"])] {
         assert_eq!(code(registry.register("b", &refused)), 42205, "{refused}");
     }
+
     assert_eq!(registry.add("c", &record(&["w"])), (71, 1));
 }
 
@@ -153,12 +159,14 @@ fn a_read_only_registry_still_finds_its_schemas() {
     registry.set_mode(None, "READONLY", false).unwrap();
     registry.set_mode(Some("b"), "READWRITE", false).unwrap();
     assert_eq!([registry.add("a", &record(&["x"])), registry.add("b", &record(&["y"]))], [(1, 1), (2, 1)]);
+
     let refused = [
         code(registry.register("a", &record(&[]))),
         code(registry.delete("a", false)),
         code(registry.configure(None, &json!({"compatibility": "NONE"}))),
     ];
     assert_eq!(refused, [42205; 3]);
+
     registry.set_mode(None, "READONLY_OVERRIDE", false).unwrap();
     assert_eq!(
         [code(registry.register("b", &record(&[]))), code(registry.set_mode(None, "SLEEPY", false))],
@@ -181,6 +189,7 @@ fn metadata_and_rules_are_kept_inherited_and_merged() {
         [registry.add("a", &first), registry.add("a", &first), registry.add("a", &record(&["x"]))],
         [(1, 1); 3]
     );
+
     let second = registry.register("a", &record(&["x", "y?"])).unwrap();
     let rule = json!({"name": "positive", "kind": "CONDITION", "mode": "WRITEREAD", "expr": "message.x > 0", "disabled": false});
     assert_eq!(json!(second.content.rule_set), json!({"domainRules": [rule]}));
@@ -191,6 +200,7 @@ fn metadata_and_rules_are_kept_inherited_and_merged() {
         (3, 3)
     );
     assert_eq!(lookup::by_metadata(&registry.state, "a", &[("major", "1")], false).unwrap().number, 2);
+
     let found = lookup::by_schema(
         &registry.state,
         &registry.settings(Some("a")),

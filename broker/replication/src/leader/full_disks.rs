@@ -89,10 +89,12 @@ impl LeaderView {
         if self.full.is_empty() {
             return;
         }
+
         let isr_min = self.full.isr_min.min(self.assignment.replicas.len()).max(1);
         let is_member = |id: &NodeId| self.assignment.isr.contains(id);
         let is_full = |id: &NodeId| self.full.followers.contains(id);
         isr.retain(|id| is_member(id) || !is_full(id));
+
         let others: Vec<NodeId> =
             isr.iter().copied().filter(|id| *id != self.own_id && !is_full(id)).collect();
         if others.len() + usize::from(self.full.own_since.is_none()) >= isr_min {
@@ -102,6 +104,7 @@ impl LeaderView {
             }
             return;
         }
+
         let needed = self.followers.iter().filter(|(id, follower)| {
             let may_return =
                 self.has_caught_up_with(follower, high_watermark) && may_join(**id, follower.epoch);

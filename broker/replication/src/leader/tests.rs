@@ -57,6 +57,7 @@ fn a_joining_replica_is_in_the_maximal_isr() {
     let mut view = leader(&[1]);
     view.on_fetch(replica(2), Offset(0)..Offset(9), Offset(20), at(1));
     assert_eq!(view.next_isr(Offset(5), Offset(20), LAG, at(1), all_eligible), None, "the epoch began at 10");
+
     view.on_fetch(replica(2), Offset(0)..Offset(12), Offset(20), at(1));
     assert_eq!(
         view.next_isr(Offset(13), Offset(20), LAG, at(1), all_eligible),
@@ -70,9 +71,11 @@ fn a_joining_replica_is_in_the_maximal_isr() {
         "a request is in flight"
     );
     assert_eq!(view.committed_end(Offset(20), 1), Some(Offset(12)));
+
     view.on_isr_rejected();
     assert_eq!(view.committed_end(Offset(20), 1), Some(Offset(20)));
     assert!(view.next_isr(Offset(12), Offset(20), LAG, at(1), all_eligible).is_some());
+
     view.reassign(assignment(&[1, 2], 5), Offset(20), at(2));
     assert_eq!(view.in_sync_count(), 1, "the partition epoch is stale");
     view.reassign(assignment(&[1, 2], 6), Offset(20), at(2));
@@ -143,7 +146,9 @@ fn a_lagging_follower_leaves_the_isr() {
         view.on_fetch(replica(2), Offset(0)..Offset(end - 100), Offset(end), at(second));
         view.on_fetch(replica(3), Offset(0)..Offset(10), Offset(end), at(second));
     }
+
     assert_eq!(view.next_isr(Offset(10), Offset(4010), LAG, at(40), all_eligible), Some((isr(&[1, 2]), 5)));
+
     // A follower that stops fetching does not lag until there are new records.
     let mut view = leader(&[1, 2]);
     view.on_fetch(replica(2), Offset(0)..Offset(10), Offset(10), at(1));
@@ -201,6 +206,7 @@ fn an_offline_replica_leaves_the_maximal_isr_after_an_unknown_outcome() {
     let mut view = leader(&[1]);
     view.on_fetch(replica(2), Offset(0)..Offset(12), Offset(12), at(1));
     assert!(view.next_isr(Offset(12), Offset(12), LAG, at(1), all_eligible).is_some());
+
     view.on_isr_outcome_unknown();
     let again = view.next_isr(Offset(12), Offset(20), LAG, at(2), |_, _| false);
     assert_eq!(
@@ -209,6 +215,7 @@ fn an_offline_replica_leaves_the_maximal_isr_after_an_unknown_outcome() {
         "the same ISR: the response settles the outcome of the first request"
     );
     assert_eq!(view.committed_end(Offset(50), 1), Some(Offset(12)));
+
     view.on_isr_confirmed();
     assert_eq!(view.committed_end(Offset(50), 1), Some(Offset(50)));
     assert_eq!(view.next_isr(Offset(50), Offset(50), LAG, at(2), |_, _| false), None);

@@ -29,6 +29,7 @@ impl Rules for Resolution<'_> {
                 .fail_with("NAME_MISMATCH", description, || Some(format!("expected: {}", writer.label())));
             comparison.leave();
         }
+
         match (&reader.shape, &writer.shape) {
             (_, Shape::Union(branches)) => {
                 for (index, &branch) in branches.iter().enumerate() {
@@ -69,6 +70,7 @@ impl Resolution<'_> {
                 return;
             }
         }
+
         let description = "The union at {path} in {reader} has no branch for a type in {writer}";
         comparison.fail_with("MISSING_UNION_BRANCH", description, || {
             Some(format!("reader union lacking writer type: {}", writer.keyword().to_uppercase()))
@@ -102,9 +104,11 @@ fn check_fields(comparison: &mut Comparison<'_, Resolution<'_>>, reader: &Record
         if !comparison.spend(names().map(|name| 1 + name.len() / 64).sum()) {
             return;
         }
+
         let mut positions: Vec<_> = names().filter_map(|name| writer.positions.get(name)).collect();
         positions.dedup();
         comparison.enter(format_args!("fields/{index}"));
+
         match positions[..] {
             [&position] => _ = comparison.require_at("type", field.type_id, writer.fields[position].type_id),
             [] if field.default.is_some() => {}
@@ -130,6 +134,7 @@ fn check_symbols(comparison: &mut Comparison<'_, Resolution<'_>>, reader: &Enum,
     {
         return;
     }
+
     let symbols = writer.symbols.iter().map(String::as_str);
     let missing: Vec<_> = symbols.filter(|&symbol| !reader.positions.contains_key(symbol)).collect();
     if !missing.is_empty() {

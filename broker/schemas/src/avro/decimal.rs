@@ -52,6 +52,7 @@ impl Decimal {
         {
             return None;
         }
+
         let mut bytes = vec![if unscaled < 0 { 0xff } else { 0 }; size - needed];
         bytes.extend(&unscaled.to_be_bytes()[16 - needed..]);
         Some(bytes)

@@ -54,6 +54,7 @@ impl<'a> Reader<'a> {
                 "the Avro value is nested more than {NESTING_MAX} levels deep, or exceeds {DECODED_BYTES_MAX} bytes as JSON"
             )));
         }
+
         let current = &self.schema.types[id];
         match &current.shape {
             Shape::Primitive(primitive) => self.primitive(current, *primitive)?,
@@ -113,6 +114,7 @@ impl<'a> Reader<'a> {
                 // The size of the block in bytes.
                 read_varint(&mut self.input)?;
             }
+
             for _ in 0..count.unsigned_abs() {
                 if self.out.len() > start {
                     self.out.push(',');

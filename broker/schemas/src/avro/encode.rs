@@ -18,6 +18,7 @@ impl Avro {
         let mut writer = Writer { schema: self, out, steps: 0, reads_times: false };
         let start = writer.out.len();
         let mut result = writer.value(self.root, value, 1);
+
         // Only in a second pass, so that a union of a time and a string takes a string as a string.
         if result.is_err() && self.types.iter().any(|current| Temporal::from_type(current).is_some()) {
             writer.out.truncate(start);
@@ -25,6 +26,7 @@ impl Avro {
             writer.reads_times = true;
             result = writer.value(self.root, value, 1);
         }
+
         check_size(writer.out.len())?;
         result.map_err(|mismatch| {
             if writer.steps > STEPS_MAX {
@@ -73,6 +75,7 @@ impl Writer<'_> {
         if depth > NESTING_MAX || self.steps > STEPS_MAX || self.out.len() > RECORD_BYTES_MAX {
             return Err(Mismatch::new(format!("is nested more than {NESTING_MAX} levels deep")));
         }
+
         let current = &self.schema.types[id];
         match (&current.shape, value) {
             (Shape::Union(branches), _) => self.union(branches, value, depth),
@@ -116,6 +119,7 @@ impl Writer<'_> {
         if let Some((key, _)) = object.iter().find(|(key, _)| !record.positions.contains_key(*key)) {
             return Err(Mismatch::new("is not a field of the schema".to_owned()).at(key));
         }
+
         for field in &record.fields {
             let result = match object.get(&field.name).or(field.default.as_ref()) {
                 Some(value) => self.value(field.type_id, value, depth + 1),
@@ -137,6 +141,7 @@ impl Writer<'_> {
             Some((branches.iter().position(|&id| schema.types[id].label() == key)?, inner))
         });
         let plain = (0..branches.len()).map(|index| (index, value));
+
         // Each form that decoding writes is tried first.
         let (before, after) = if schema.is_optional(branches) { (None, wrapped) } else { (wrapped, None) };
         let start = self.out.len();
@@ -153,6 +158,7 @@ impl Writer<'_> {
                 deepest = Some(mismatch);
             }
         }
+
         Err(deepest.unwrap_or_else(|| {
             let names: Vec<_> = branches.iter().take(10).map(|&id| describe(&schema.types[id])).collect();
             Mismatch::expected(&names.join(" or "), value)

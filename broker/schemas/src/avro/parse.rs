@@ -99,6 +99,7 @@ impl Parser {
             }
             branches.push(id);
         }
+
         Ok(self.add(Shape::Union(branches), Object::default()))
     }
 
@@ -106,6 +107,7 @@ impl Parser {
         let Some(keyword) = object.text("type") else {
             return Err(Invalid::new("a type that is an object needs the attribute \"type\" with a string"));
         };
+
         let properties =
             object.without(|key| TYPE_ATTRIBUTES.contains(&key) || (keyword == "enum" && key == "default"));
         let shape = match keyword {
@@ -150,6 +152,7 @@ impl Parser {
                 "the type {name} is defined twice; use only its name after the first definition"
             )));
         }
+
         let id = match self.undefined.remove(&name) {
             Some(id) => {
                 self.types[id].naming = Some(Box::new(naming));
@@ -167,6 +170,7 @@ impl Parser {
                 "the record {name} needs the attribute \"fields\" with an array"
             )));
         };
+
         let mut record = Box::new(Record { is_error, fields: Vec::new(), positions: HashMap::new() });
         for item in items {
             let (object, field_name, field_type) = field_parts(item, name)?;
@@ -195,6 +199,7 @@ impl Parser {
                 }
             },
         };
+
         let mut default = object.get("default").cloned();
         // Java reads a string as a number here, which is how a schema writes NaN.
         if let Shape::Primitive(Primitive::Float | Primitive::Double) = self.types[type_id].shape
@@ -203,6 +208,7 @@ impl Parser {
         {
             default = Some(Json::Number(json::java_double(value)));
         }
+
         Ok(Field {
             name: name.to_owned(),
             type_id,
@@ -238,15 +244,18 @@ fn naming(keyword: &str, object: &Object, enclosing: &Arc<str>) -> Result<Naming
     let Some(text) = object.text("name") else {
         return Err(Invalid::new(format!("each {keyword} type needs the attribute \"name\" with a string")));
     };
+
     let name = Name::new(text, &object.text("namespace").map_or_else(|| Arc::clone(enclosing), Arc::from));
     if name.simple.is_empty() || name.namespace.len() + name.simple.len() > NAME_BYTES_MAX {
         return Err(Invalid::new(format!("the name \"{name}\" must have 1 to {NAME_BYTES_MAX} bytes")));
     }
+
     if name.namespace.is_empty() && Primitive::from_name(&name.simple).is_some() {
         return Err(Invalid::new(format!(
             "the {keyword} type {name} has the name of a primitive type; rename it"
         )));
     }
+
     let mut seen = HashSet::new();
     let aliases = aliases(object, text)?.into_iter().map(|alias| Name::new(alias, &name.namespace));
     let aliases = aliases.filter(|alias| seen.insert(alias.clone())).collect();
@@ -272,18 +281,21 @@ fn enumeration(object: &Object, name: &Name) -> Result<Shape, Invalid> {
             "the enum {name} needs the attribute \"symbols\" with an array of strings"
         )));
     };
+
     let mut positions = HashMap::new();
     for (position, &symbol) in symbols.iter().enumerate() {
         if positions.insert(symbol.to_owned(), position).is_some() {
             return Err(Invalid::new(format!("the enum {name} has the symbol {symbol} twice; remove one")));
         }
     }
+
     let default = object.text("default").map(str::to_owned);
     if let Some(default) = default.as_ref().filter(|&default| !positions.contains_key(default)) {
         return Err(Invalid::new(format!(
             "the default {default} of the enum {name} must be one of its symbols"
         )));
     }
+
     let symbols = symbols.into_iter().map(str::to_owned).collect();
     Ok(Shape::Enum(Box::new(Enum { symbols, positions, default })))
 }

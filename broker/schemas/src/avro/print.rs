@@ -97,6 +97,7 @@ impl<'a> Printer<'a> {
         self.text("name", Some(&naming.name.simple));
         self.text("namespace", (namespace != enclosing).then_some(namespace));
         self.text("doc", naming.doc.as_deref().filter(|doc| !(self.style.sorts_keys && doc.is_empty())));
+
         match &current.shape {
             Shape::Record(record) => {
                 self.key("fields");
@@ -113,11 +114,13 @@ impl<'a> Printer<'a> {
             }
             _ => {}
         }
+
         self.type_properties(&current.properties);
         let mut aliases: Vec<_> = naming.aliases.iter().collect();
         if self.style.sorts_keys {
             aliases.sort();
         }
+
         // A leading dot keeps an alias in the null namespace.
         let alias = |alias: &Name| {
             if alias.namespace.is_empty() && !namespace.is_empty() {
@@ -138,11 +141,13 @@ impl<'a> Printer<'a> {
         if let Some(default) = &field.default {
             self.value("default", default);
         }
+
         self.text("order", field.order);
         let mut aliases = field.aliases.clone();
         if self.style.sorts_keys {
             aliases.sort();
         }
+
         self.aliases(&aliases);
         self.properties(&field.properties, &[]);
         self.out.push('}');

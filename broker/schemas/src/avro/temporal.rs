@@ -50,6 +50,7 @@ impl Temporal {
         let time =
             Offset::UTC.to_datetime(Timestamp::from_nanosecond(nanos.rem_euclid(DAY_NANOS)).ok()?).time();
         let digits = 9_usize.saturating_sub(self.unit.ilog10() as usize);
+
         match self.kind {
             Kind::Date => Some(date.to_string()),
             Kind::Time => (date == EPOCH.date()).then(|| format!("{time:.digits$}")),

@@ -14,16 +14,19 @@ impl Avro {
             let Some(naming) = &current.naming else { continue };
             let name = &naming.name;
             check_name(&name.simple, || format!("the type {name}"))?;
+
             if !name.namespace.is_empty() {
                 for part in name.namespace.split('.') {
                     check_name(part, || format!("the namespace {}", name.namespace))?;
                 }
             }
+
             if let Shape::Enum(enumeration) = &current.shape {
                 for symbol in &enumeration.symbols {
                     check_name(symbol, || format!("a symbol of the enum {name}"))?;
                 }
             }
+
             let Shape::Record(record) = &current.shape else { continue };
             for field in &record.fields {
                 check_name(&field.name, || format!("a field of the record {name}"))?;
@@ -31,6 +34,7 @@ impl Avro {
                 if self.is_valid_default(field.type_id, default, 0, &mut steps) {
                     continue;
                 }
+
                 let problem = if steps > STEPS_MAX {
                     "expands to too many values; simplify it".to_owned()
                 } else {
@@ -54,6 +58,7 @@ impl Avro {
         if *steps > STEPS_MAX || depth > NESTING_MAX {
             return false;
         }
+
         let mut is_valid = |id: TypeId, value: &Json| self.is_valid_default(id, value, depth + 1, steps);
         match (&self.types[id].shape, value) {
             (Shape::Primitive(Primitive::Int), _) => value.number::<i32>().is_some(),

@@ -48,6 +48,7 @@ impl<'a> Parser<'a> {
             if !self.allows_comments {
                 return;
             }
+
             if rest.starts_with("//") {
                 rest = rest.split_once('\n').map_or("", |(_, after)| after);
             } else if let Some((_, after)) = rest.strip_prefix("/*").and_then(|body| body.split_once("*/")) {
@@ -55,6 +56,7 @@ impl<'a> Parser<'a> {
             } else {
                 return;
             }
+
             self.position = self.text.len() - rest.len();
         }
     }
@@ -109,6 +111,7 @@ impl<'a> Parser<'a> {
             }
             members.push((key, self.value(depth)?));
         }
+
         members.shrink_to_fit();
         Ok(Json::Object(Object::new(members)))
     }

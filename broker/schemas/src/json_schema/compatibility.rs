@@ -108,6 +108,7 @@ impl<'a> Subset<'a> {
         if new.is_connect_bytes && old.is_connect_bytes {
             return true;
         }
+
         match (&new.kind, &old.kind) {
             (Kind::Combined(criterion, branches), _)
                 if branches.len() == 1 || *criterion != Criterion::All =>
@@ -200,18 +201,21 @@ fn check_combined(
         let description = "The subschemas at {path} are combined more strictly in {reader} than in {writer}";
         return check.fail("COMBINED_TYPE_CHANGED", description);
     }
+
     if new.len() > old.len() && new_criterion == Criterion::All {
         check.fail(
             "PRODUCT_TYPE_EXTENDED",
             "The allOf at {path} has more subschemas in {reader} than in {writer}",
         );
     }
+
     if new.len() < old.len() && old_criterion != Criterion::All {
         check.fail(
             "SUM_TYPE_NARROWED",
             "The type at {path} has fewer alternatives in {reader} than in {writer}",
         );
     }
+
     let is_matched = match_all(new.len().min(old.len()), new.len().max(old.len()), |few, many| {
         let (new_index, old_index) = if new.len() < old.len() { (few, many) } else { (many, few) };
         check.spend(0).then(|| check.can_read(reader.at(new[new_index]), writer.at(old[old_index])))
@@ -247,6 +251,7 @@ fn match_all(few: usize, many: usize, mut fits: impl FnMut(usize, usize) -> Opti
                 queue.push_back(owner);
             }
         }
+
         while let Some(candidate) = free {
             let item = reached_from[&candidate];
             owners.insert(candidate, item);

@@ -34,6 +34,7 @@ impl<'a> Subset<'a> {
         if !check.spend(cost(new.properties.keys()) + cost(old.properties.keys())) {
             return;
         }
+
         for (name, &id) in &new.properties {
             let is_newly_required = new.required.contains(name) && !old.required.contains(name);
             if is_newly_required && old.properties.contains_key(name) && !self.has_default(reader.at(id)) {
@@ -42,6 +43,7 @@ impl<'a> Subset<'a> {
                 check.fail_at(format_args!("required/{name}"), "REQUIRED_ATTRIBUTE_ADDED", description);
             }
         }
+
         for (name, &id) in &old.properties {
             check.enter(format_args!("properties/{name}"));
             if let Some(&new_id) = new.properties.get(name) {
@@ -52,12 +54,14 @@ impl<'a> Subset<'a> {
             }
             check.leave();
         }
+
         for (name, &id) in new.properties.iter().filter(|(name, _)| !old.properties.contains_key(*name)) {
             check.enter(format_args!("properties/{name}"));
             let model = self.object_model(check, writer, old, name);
             self.check_added_property(check, reader.at(id), new.required.contains(name), model);
             check.leave();
         }
+
         check_dependencies(check, (reader, new), (writer, old));
         self.check_rest(check, ("Properties", "PROPERTIES"), (reader, new.rest), (writer, old.rest));
         check_bounds(check, &new.bounds, &old.bounds);
@@ -74,10 +78,12 @@ impl<'a> Subset<'a> {
             (Some(_), None) => check.fail_at("items", "SCHEMA_ADDED", ADDED),
             (None, _) => {}
         }
+
         for index in 0..new.tuple.len().max(old.tuple.len()) {
             if !check.spend(1) {
                 return;
             }
+
             check.enter(format_args!("items/{index}"));
             match (new.tuple.get(index), old.tuple.get(index)) {
                 (Some(&new), Some(&old)) => _ = check.require(reader.at(new), writer.at(old)),
@@ -91,6 +97,7 @@ impl<'a> Subset<'a> {
             }
             check.leave();
         }
+
         self.check_rest(check, ("Items", "ITEMS"), (reader, new.rest), (writer, old.rest));
         check_bounds(check, &new.bounds, &old.bounds);
         if new.is_unique && !old.is_unique {
@@ -205,6 +212,7 @@ impl<'a> Subset<'a> {
             (true, true) => ("REQUIRED_", "_WITH_DEFAULT"),
         };
         self.check_added(check, "PROPERTY", affixes, property, model);
+
         if is_required && !has_default && !matches!(model, Model::Open) {
             let description =
                 "The required property at {path} in {reader} is not in {writer}, and has no default";
@@ -228,10 +236,12 @@ impl<'a> Subset<'a> {
                 _ = check.require(reader.at(new), writer.at(old))
             }
         }
+
         check.leave();
         let Some(new) = new.unevaluated.map(|id| reader.at(id)) else { return };
         let old = old.unevaluated.map(|id| writer.at(id));
         check.enter(format_args!("unevaluated{keyword}"));
+
         match (&self.node(new).kind, old.map(|old| (old, &self.node(old).kind))) {
             (_, Some((_, Kind::False))) | (Kind::Empty, Some(_)) => {}
             (Kind::False, _) => check.fail(&format!("UNEVALUATED_{noun}_REMOVED"), STRICTER),

@@ -72,6 +72,7 @@ impl<'a> Loader<'a> {
             rest: self.rest(object, "additionalProperties", "unevaluatedProperties"),
             names: object.get("propertyNames").map(|json| self.child(json, "propertyNames")),
         };
+
         let keywords: &[&str] = if self.is_modern {
             &["dependencies", "dependentRequired", "dependentSchemas"]
         } else {
@@ -110,6 +111,7 @@ impl<'a> Loader<'a> {
         } else {
             self.keyword(object, tuple_keyword, "an array", Json::as_array)
         };
+
         let tuple = tuple.unwrap_or_default().iter().enumerate();
         let flag = |json: &Json| if let Json::Bool(value) = json { Some(*value) } else { None };
         ArrayRules {

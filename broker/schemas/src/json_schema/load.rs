@@ -52,6 +52,7 @@ pub(super) fn load(documents: &[Document]) -> Result<(Vec<Node>, Option<Invalid>
         problem: None,
     };
     loader.enqueue((&documents[0].json, 0), "#");
+
     while let Some((id, (json, document), path)) = loader.pending.pop_front() {
         if loader.nodes.len() > NODES_MAX {
             return Err(Invalid::new(format!(
@@ -136,12 +137,14 @@ impl<'a> Loader<'a> {
                 ..Node::default()
             };
         };
+
         let mut kinds: Vec<Kind> = self.reference(object).into_iter().collect();
         // Before 2019-09, the keywords beside a `$ref` have no effect.
         if kinds.is_empty() || self.is_modern {
             self.applicators(object, &mut kinds);
             self.types(object, &mut kinds);
         }
+
         let kind = match kinds.len() {
             0 | 1 => kinds.pop().unwrap_or_default(),
             _ => Kind::Combined(Criterion::All, kinds.into_iter().map(|kind| self.add(kind)).collect()),
@@ -159,6 +162,7 @@ impl<'a> Loader<'a> {
         if let Some(target) = self.index.resolve(object, reference) {
             return Some(Kind::Reference(self.enqueue(target, reference)));
         }
+
         if !reference.split_once("://").is_some_and(|(_, rest)| rest.starts_with("json-schema.org/")) {
             self.report(|path| {
                 format!(
@@ -167,6 +171,7 @@ impl<'a> Loader<'a> {
                 )
             });
         }
+
         Some(Kind::Unresolved(reference.to_owned()))
     }
 
@@ -174,6 +179,7 @@ impl<'a> Loader<'a> {
         if let Some(values) = self.keyword(object, "enum", "an array", Json::as_array) {
             kinds.push(Kind::Enum(values.iter().map(|value| value.to_text(BY_VALUE)).collect()));
         }
+
         for criterion in [Criterion::All, Criterion::Any, Criterion::One] {
             let keyword = criterion.keyword();
             let Some(items) = self.keyword(object, keyword, "an array of schemas", Json::as_array) else {
@@ -185,6 +191,7 @@ impl<'a> Loader<'a> {
             let branches = branches.map(|(index, item)| self.child(item, format_args!("{keyword}/{index}")));
             kinds.push(Kind::Combined(criterion, branches.collect()));
         }
+
         kinds.extend(object.get("not").map(|json| Kind::Not(self.child(json, "not"))));
         kinds.extend(object.get("const").map(|value| Kind::Const(value.to_text(BY_VALUE))));
         let conditions: Vec<_> =
@@ -204,6 +211,7 @@ impl<'a> Loader<'a> {
             names.retain(|&name| seen.insert(name));
             Some((names, json.as_array().is_some()))
         });
+
         let (names, is_list) = declared.unwrap_or_default();
         let typed: Vec<_> = names.iter().map(|name| self.typed(name, object)).collect();
         if is_list {
@@ -212,6 +220,7 @@ impl<'a> Loader<'a> {
         } else {
             kinds.extend(typed);
         }
+
         for (name, keywords) in IMPLIED_TYPES {
             let modern = MODERN_IMPLIED_TYPES.iter().filter(|(other, _)| self.is_modern && *other == name);
             let mut keywords = keywords.iter().chain(modern.flat_map(|(_, keywords)| *keywords));

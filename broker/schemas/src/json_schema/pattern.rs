@@ -8,10 +8,12 @@ pub(super) fn check(pattern: &str) -> Checked<()> {
     let mut rest = Rest(pattern);
     let mut depth = 0_usize;
     let mut has_operand = false;
+
     // Quoting changes what all other characters mean.
     if pattern.contains("\\Q") {
         return Ok(());
     }
+
     while let Some(character) = rest.next() {
         match character {
             '\\' => _ = rest.escape()?,
@@ -40,6 +42,7 @@ pub(super) fn check(pattern: &str) -> Checked<()> {
         }
         has_operand = !"(|*+?{".contains(character);
     }
+
     if depth == 0 { Ok(()) } else { Err("a ( is not closed") }
 }
 
@@ -90,6 +93,7 @@ impl<'a> Rest<'a> {
         let mut is_first = true;
         let mut previous = None;
         self.take("^");
+
         while depth > 0 {
             let character = self.next().ok_or("a [ is not closed")?;
             match (character, previous.take()) {

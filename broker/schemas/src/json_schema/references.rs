@@ -52,6 +52,7 @@ impl<'a> Index<'a> {
             _ => return Ok(()),
         };
         let base = self.identify(object, (json, document), base)?;
+
         for (key, value) in object.iter().filter(|(key, _)| !DATA.contains(key)) {
             match value.as_object().filter(|_| MAPS.contains(&key)) {
                 Some(map) => map.iter().try_for_each(|(_, child)| self.scan((child, document), &base))?,
@@ -75,6 +76,7 @@ impl<'a> Index<'a> {
             check_length(&base)?;
             self.targets.entry(base.to_string()).or_insert(located);
         }
+
         let anchors = [Some(fragment), object.text("$anchor"), object.text("$dynamicAnchor")];
         for anchor in anchors.into_iter().flatten().filter(|anchor| !anchor.is_empty()) {
             self.targets.entry(format!("{base}#{anchor}")).or_insert(located);
@@ -93,6 +95,7 @@ impl<'a> Index<'a> {
         let by_name = || self.names.get(relative.trim_start_matches("./"));
         let &(resource, document) = self.targets.get(&uri).or_else(by_name)?;
         let pointer = percent_decode(fragment);
+
         if pointer.is_empty() || pointer.starts_with('/') {
             let target = pointer.split('/').skip(1).try_fold(resource, step).or_else(|| {
                 // Confluent treats the two places for definitions as one.
@@ -106,6 +109,7 @@ impl<'a> Index<'a> {
                 return Some((target, document));
             }
         }
+
         let own_uri = resource.as_object().and_then(id).map(|id| join(&uri, without_fragment(id)));
         [Some(uri), own_uri]
             .into_iter()
@@ -153,12 +157,14 @@ fn join(base: &str, relative: &str) -> String {
     if relative.split_once(':').is_some_and(|(scheme, _)| !scheme.contains('/')) {
         return relative.to_owned();
     }
+
     let path_start = base.find("://").map_or(0, |scheme| {
         base[scheme + 3..].find('/').map_or(base.len(), |authority| scheme + 3 + authority)
     });
     let (origin, path) = base.split_at(path_start);
     let directory =
         if relative.starts_with('/') { "" } else { path.rsplit_once('/').map_or("", |(start, _)| start) };
+
     let mut segments = Vec::new();
     for segment in directory.split('/').chain(relative.split('/')) {
         match segment {
@@ -167,6 +173,7 @@ fn join(base: &str, relative: &str) -> String {
             _ => segments.push(segment),
         }
     }
+
     format!("{origin}/{}{}", segments.join("/"), if relative.ends_with('/') { "/" } else { "" })
 }
 

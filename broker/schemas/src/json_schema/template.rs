@@ -57,6 +57,7 @@ impl<'a> Rules<'a> {
                 hints.iter().find(|(keyword, _)| self.first(keyword).is_some()).map_or("object", |it| it.1),
             ];
         }
+
         let allows = |json: &Json, name: &str| {
             let mut names =
                 json.as_array().unwrap_or(std::slice::from_ref(json)).iter().filter_map(Json::as_str);
@@ -93,6 +94,7 @@ impl<'a> Writer<'a> {
             if *schema == Json::Bool(false) || rules.0.len() == MERGED_MAX {
                 return None;
             }
+
             let Some(schema) = schema.as_object() else { continue };
             rules.0.push(schema);
             let list = |keyword| schema.get(keyword).and_then(Json::as_array);
@@ -125,6 +127,7 @@ impl<'a> Writer<'a> {
         if let Some(given) = rules.first("const").or(example).or(listed("enum")) {
             return Some(given.to_text(Style { numbers: Numbers::Decimal, sorts_keys: false }));
         }
+
         rules.types().into_iter().find_map(|name| match name {
             "object" => self.members(rules, nth, walk),
             "array" => self.items(rules, walk),
@@ -139,6 +142,7 @@ impl<'a> Writer<'a> {
         let properties: Vec<_> = rules.all("properties").filter_map(Json::as_object).collect();
         let required = || rules.all("required").filter_map(Json::as_array).flatten().filter_map(Json::as_str);
         walk.spend(required().map(|name| 1 + name.len()).sum())?;
+
         let needed = required().collect::<HashSet<_>>();
         let mut seen = HashSet::new();
         let mut members = Vec::new();
@@ -147,6 +151,7 @@ impl<'a> Writer<'a> {
             if !seen.insert(name) || !(needed.contains(name) || walk.shows_optional()) {
                 continue;
             }
+
             let mut schemas: Vec<_> = properties.iter().filter_map(|all| all.get(name)).collect();
             if schemas.is_empty() {
                 schemas.extend(rules.all("additionalProperties"));
@@ -156,6 +161,7 @@ impl<'a> Writer<'a> {
                 value => members.extend(value.map(|value| (name.to_owned(), value))),
             }
         }
+
         for index in members.len()..rules.counts("minProperties").max().unwrap_or(0) {
             members.push((
                 format!("key{index}"),
@@ -179,6 +185,7 @@ impl<'a> Writer<'a> {
             let Some(value) = value else { break };
             items.push(value);
         }
+
         (items.len() >= least).then(|| format!("[{}]", items.join(",")))
     }
 }

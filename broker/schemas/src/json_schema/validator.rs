@@ -27,6 +27,7 @@ impl JsonSchema {
                  back to itself; simplify its allOf, anyOf, oneOf and $ref"
             )));
         }
+
         let mut root = value(&self.documents[0])?;
         let references =
             self.documents[1..].iter().map(|document| Ok((document.name.clone(), value(document)?)));
@@ -38,6 +39,7 @@ impl JsonSchema {
         if let Some(object) = root.as_object_mut() {
             object.remove("$schema");
         }
+
         let mut repairs = 0..REPAIRS_MAX;
         loop {
             let options = jsonschema::options().with_draft(draft).with_retriever(references.clone());
@@ -46,6 +48,7 @@ impl JsonSchema {
                 Err(error) => error,
             };
             let path = error.instance_path().to_string();
+
             if repairs.next().and_then(|_| repair(&mut root, &path, &mut draft)).is_none() {
                 let path = path.trim_start_matches('/');
                 return Err(Invalid::new(format!(
@@ -65,6 +68,7 @@ impl JsonSchema {
             _ => kind.children(),
         };
         known[id] = Some(usize::MAX);
+
         let size = children
             .into_iter()
             .fold(1, |size: usize, child| size.saturating_add(self.expansion(child, depth + 1, known)));

@@ -108,6 +108,7 @@ pub(super) fn files() -> &'static [FileDescriptorProto] {
                 ..file.expect("protox has the well-known files").into()
             }
         });
+
         let others = OTHERS.iter().map(|(path, body)| {
             let package = path.rsplit_once('/').map_or("", |(directory, _)| directory).replace('/', ".");
             let file = source::parse(&format!("syntax = 'proto3'; package {package}; {body}"));

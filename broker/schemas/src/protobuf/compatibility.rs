@@ -53,10 +53,12 @@ impl Rules for Files<'_> {
             let writer = self.writer.symbols.package(old);
             return self.check_messages(check, (reader, &new.message_type), (writer, &old.message_type));
         };
+
         let (Some((new, _)), Some((old, _))) = (self.reader.message(reader), self.writer.message(writer))
         else {
             return;
         };
+
         let size = |message: &DescriptorProto| -> usize {
             let names = message.oneof_decl.iter().map(|oneof| 1 + oneof.name().len() / 64);
             4 * message.field.len() + message.nested_type.len() + names.sum::<usize>()
@@ -101,11 +103,13 @@ impl<'a> Files<'a> {
             message.field.iter().map(|field| (field.number(), field)).collect::<BTreeMap<_, _>>()
         });
         check_merged_oneofs(check, new, old, &old_fields);
+
         // A oneof may be removed or renamed as a whole. Confluent does not compare a field that moves.
         let oneofs = new.field.iter().filter_map(|field| oneof_index(new, field)).collect::<HashSet<_>>();
         let by_name: HashMap<_, _> =
             oneofs.into_iter().map(|index| (new.oneof_decl[index].name(), index)).collect();
         let kept: Vec<_> = old.oneof_decl.iter().map(|oneof| by_name.get(oneof.name()).copied()).collect();
+
         for (number, &field) in &old_fields {
             let oneof = oneof_index(old, field);
             let has_stayed = |other| oneof_index(new, other).map(Some) == oneof.map(|index| kept[index]);
@@ -133,6 +137,7 @@ impl<'a> Files<'a> {
                 _ => {}
             }
         }
+
         for (number, field) in new_fields {
             let is_new = old_fields.get(&number).is_none_or(|before| oneof_index(old, before).is_some());
             if field.label() == Label::Required && is_new {

@@ -33,6 +33,7 @@ pub(super) fn decode_portable(bytes: &[u8]) -> Result<FileDescriptorProto, Inval
         }
         schema.link_for_options().expect("the built-in files are valid")
     });
+
     let mut file = decode(bytes, Some(&POOL)).or_else(|_| decode(bytes, None))?;
     options::visit(&mut file, &mut |options| {
         options.retain(|option| {
@@ -53,6 +54,7 @@ pub(super) fn decode(bytes: &[u8], pool: Option<&DescriptorPool>) -> Result<File
     let mut message = DynamicMessage::decode(described, bytes).map_err(undecodable)?;
     message.clear_field_by_name("source_code_info");
     rewrite_options(&mut message).map_err(undecodable)?;
+
     let mut file: FileDescriptorProto = message.transcode_to().map_err(undecodable)?;
     if !["", "proto2", "proto3"].contains(&file.syntax()) {
         return Err(Invalid::new(format!(
@@ -60,6 +62,7 @@ pub(super) fn decode(bytes: &[u8], pool: Option<&DescriptorPool>) -> Result<File
             file.syntax()
         )));
     }
+
     options::prepare(&mut file)?;
     Ok(file)
 }
@@ -88,9 +91,11 @@ fn uninterpreted(options: &DynamicMessage) -> Vec<UninterpretedOption> {
     let described = options.descriptor();
     let mut standard: Vec<_> =
         options.fields().filter(|(field, _)| field.name() != "uninterpreted_option").collect();
+
     // Confluent prints them in the order of their declarations.
     let declared = &described.descriptor_proto().field;
     standard.sort_by_cached_key(|(field, _)| declared.iter().position(|other| other.name() == field.name()));
+
     let standard =
         standard.into_iter().map(|(field, value)| (field.name().to_owned(), false, field.kind(), value));
     let custom =
@@ -125,6 +130,7 @@ fn fields_text(message: &DynamicMessage) -> String {
             format!("key : {key} value : {value}")
         };
     }
+
     let fields = message
         .fields()
         .map(|(field, value)| format!("{} : {}", field.name(), value_text(value, &field.kind())));

@@ -56,6 +56,7 @@ impl Protobuf {
             pending.extend(file.dependency.iter().cloned());
             files.push((index, file));
         }
+
         files.sort_by_key(|&(index, _)| index);
         let mut pool = DescriptorPool::new();
         pool.add_file_descriptor_protos(files.into_iter().map(|(_, file)| file))
@@ -80,6 +81,7 @@ impl Protobuf {
         if !keeps_options {
             options::keep_essential(&mut file);
         }
+
         let package = self.symbols.package(&file);
         options::visit(&mut file, &mut |options| {
             for part in options.iter().flat_map(|option| &option.name).filter(|part| part.is_extension) {
@@ -90,6 +92,7 @@ impl Protobuf {
         if index != self.root_index() {
             file.public_dependency.clear();
         }
+
         let imported: HashSet<_> = self.files[index].dependency.iter().map(String::as_str).collect();
         let names = used.into_iter().filter(|&other| other != index).map(|other| self.files[other].name());
         file.dependency.extend(names.filter(|name| !imported.contains(name)).map(str::to_owned));

@@ -52,6 +52,7 @@ fn visit_members(
     for enumeration in enums {
         visit_each!(enumeration.value, visitor);
     }
+
     visit_each!(messages, visitor);
     for message in messages {
         visit_each!(message.field, visitor);
@@ -70,11 +71,13 @@ pub(super) fn prepare(file: &mut FileDescriptorProto) -> Result<(), Invalid> {
         };
         invalid = invalid.take().or_else(|| options.iter().find(is_invalid).map(name));
     });
+
     if let Some(name) = invalid {
         return Err(Invalid::new(format!(
             "the value of the option {name} must be in Protobuf's text format, nested at most {DEPTH_MAX} levels deep"
         )));
     }
+
     file.message_type.iter_mut().for_each(mark_map_entries);
     Ok(())
 }

@@ -98,12 +98,15 @@ impl<'a> Printer<'a> {
             _ if self.normalizes => {}
             _ => self.line("syntax = \"proto2\";"),
         }
+
         if !file.package().is_empty() {
             self.line(format_args!("package {};", file.package()));
         }
+
         self.imports();
         self.section(!written!(file).is_empty());
         self.option_lines(written!(file), self.package);
+
         let groups = message::groups(&file.message_type, file.extension.iter());
         let messages: Vec<_> =
             file.message_type.iter().filter(|message| !groups.contains_key(message.name())).collect();
@@ -119,6 +122,7 @@ impl<'a> Printer<'a> {
             self.types(&messages, &file.enum_type, self.package);
             self.extensions(&file.extension, &groups, self.package);
         }
+
         self.section(!file.service.is_empty());
         for service in &file.service {
             self.service(service);
@@ -135,6 +139,7 @@ impl<'a> Printer<'a> {
         if self.normalizes {
             imports.dedup();
         }
+
         self.section(!imports.is_empty());
         let weak = file.weak_dependency.iter().filter(|_| self.form == Form::Descriptor);
         let weak: HashSet<_> =
@@ -154,6 +159,7 @@ impl<'a> Printer<'a> {
         let ranges = enumeration.reserved_range.iter().map(|range| (range.start(), range.end()));
         self.reserved(ranges.collect(), &enumeration.reserved_name, i32::MAX);
         self.option_lines(written!(enumeration), scope);
+
         let mut values: Vec<_> = enumeration.value.iter().collect();
         if self.normalizes {
             // The default must stay first.
@@ -161,6 +167,7 @@ impl<'a> Printer<'a> {
             let default = values.first().filter(|_| !is_proto3).map_or(0, |first| first.number());
             values.sort_by_key(|value| (value.number() != default, value.number(), value.name()));
         }
+
         for value in values {
             let options = self.options(written!(value), scope);
             self.member(format_args!("{} = {}", value.name(), value.number()), &options);
@@ -172,6 +179,7 @@ impl<'a> Printer<'a> {
         self.open(format_args!("service {}", service.name()));
         self.option_lines(written!(service), self.package);
         self.section(!service.method.is_empty());
+
         for method in &service.method {
             let argument = |is_stream: bool, name: &str| {
                 format!("({}{})", if is_stream { "stream " } else { "" }, self.type_name(self.package, name))
@@ -179,6 +187,7 @@ impl<'a> Printer<'a> {
             let input = argument(method.client_streaming(), method.input_type());
             let output = argument(method.server_streaming(), method.output_type());
             let head = format!("rpc {} {input} returns {output}", method.name());
+
             if written!(method).is_empty() {
                 self.line(format_args!("{head};"));
             } else {

@@ -46,6 +46,7 @@ impl Messages {
                 break;
             }
         }
+
         message.ok_or_else(|| {
             Invalid::new("the message indexes of the data name no message of the Protobuf schema")
         })
@@ -70,12 +71,14 @@ impl Messages {
                 known.join(", ")
             ))
         })?;
+
         // The path alternates between a field number of the descriptor and an index.
         let indexes: Vec<_> =
             message.path().iter().skip(1).step_by(2).map(|&index| i64::from(index)).collect();
         if indexes != [0] {
             write_varint(indexes.len() as i64, out);
         }
+
         indexes.into_iter().for_each(|index| write_varint(index, out));
         Ok(message)
     }

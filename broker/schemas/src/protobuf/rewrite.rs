@@ -66,6 +66,7 @@ impl Protobuf {
         if is_normalized {
             options::visit(&mut file, &mut |options| options.iter_mut().for_each(drop_inner_parentheses));
         }
+
         let imports = std::mem::take(&mut file.dependency).into_iter().zip(0..);
         let public = std::mem::take(&mut file.public_dependency);
         for (path, index) in imports.filter(|(_, index)| file.weak_dependency.binary_search(index).is_err()) {
@@ -73,6 +74,7 @@ impl Protobuf {
                 .extend(public.binary_search(&index).ok().map(|_| file.dependency.len() as i32));
             file.dependency.push(path);
         }
+
         visit_messages(&mut file.message_type, &|message| match self.descriptor {
             Some(_) => groups_as_messages(message),
             None => {
@@ -107,6 +109,7 @@ impl Protobuf {
                 field.json_name = None;
             });
         });
+
         let options = &mut file.options.get_or_insert_default().uninterpreted_option;
         options.retain(|option| option.aggregate_value.is_none());
         for option in options {
@@ -127,6 +130,7 @@ fn option_in_karapace(option: &mut UninterpretedOption) {
     {
         option.string_value = Some(bytes);
     }
+
     let Some(value @ Value::Message(_)) = Value::from_option(option) else { return };
     let as_string = |text: String| {
         if tokens::is_string(&text) {

@@ -21,6 +21,7 @@ pub(super) fn parse(text: &str) -> Result<FileDescriptorProto, Invalid> {
             _ => format!("invalid Protobuf: {error}"),
         })
     })?;
+
     let mut file = FileDescriptorProto::from(parsed);
     file.source_code_info = None;
     file.message_type.iter_mut().for_each(move_map_entries_last);
@@ -42,6 +43,7 @@ fn without_comments(text: &str) -> Result<String, Invalid> {
     let mut depth = 0_usize;
     let mut is_in_reserved = false;
     let mut is_in_bytes = false;
+
     // The first token of the statement, and the last three tokens.
     let mut statement = "";
     let mut before = [""; 3];
@@ -56,6 +58,7 @@ fn without_comments(text: &str) -> Result<String, Invalid> {
         if [";", "{", "}"].contains(&before[2]) {
             statement = token;
         }
+
         let next = || tokens::split(rest).next().unwrap_or_default();
         match token {
             "{" => depth += 1,
@@ -70,6 +73,7 @@ fn without_comments(text: &str) -> Result<String, Invalid> {
             }
             _ => {}
         }
+
         let respelled = match (before, token) {
             ([.., last], ",") if is_in_reserved && is_string(last) != is_string(next()) => {
                 Some(";reserved ".to_owned())

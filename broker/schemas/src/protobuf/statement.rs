@@ -59,12 +59,14 @@ pub(super) fn read<'a>(rest: &mut &'a [&'a str], parent: Option<Kind>) -> Vec<St
             (option, end) = take_until(rest, &[",", "]"]);
             options.push(option);
         }
+
         if end == "]" {
             end = take_until(rest, &[";", "{"]).1;
         }
         if end == "}" {
             break;
         }
+
         if !head.is_empty() {
             let kind = if is_option { Kind::Option } else { kind(head, parent, end == "{") };
             let body = if end == "{" { read(rest, Some(kind)) } else { Vec::new() };

@@ -67,6 +67,7 @@ impl Symbols {
             children: HashMap::new(),
             definition: Definition::Package,
         };
+
         let mut symbols = Self(vec![root]);
         for (index, file) in files.iter().enumerate() {
             if file.package().split('.').count() > DEPTH_MAX {
@@ -96,10 +97,12 @@ impl Symbols {
             let type_name = extension.type_name().to_owned();
             self.add(scope, extension.name(), Some(Definition::Extension { file, is_repeated, type_name }))?;
         }
+
         for enumeration in enums {
             check_ranges(enumeration.name(), enumeration.reserved_range.len())?;
             self.add(scope, enumeration.name(), Some(Definition::Enum { file }))?;
         }
+
         for (index, message) in messages.iter().enumerate() {
             check_ranges(message.name(), message.reserved_range.len() + message.extension_range.len())?;
             let position = [outer, &[index]].concat();
@@ -108,6 +111,7 @@ impl Symbols {
                 message.name(),
                 Some(Definition::Message { file, position: position.clone() }),
             )?;
+
             self.add_members(
                 id,
                 file,
@@ -130,6 +134,7 @@ impl Symbols {
                 "the full name of {name} is longer than {NAME_BYTES_MAX} bytes; shorten it"
             )));
         }
+
         let next = self.0.len();
         let id = *self.0[parent].children.entry(name.to_owned()).or_insert(next);
         if id == next {
@@ -141,6 +146,7 @@ impl Symbols {
                 definition: Definition::Package,
             });
         }
+
         let Some(definition) = definition else { return Ok(id) };
         if self.0[id].definition.file() == definition.file() {
             return Err(Invalid::new(format!(
@@ -148,6 +154,7 @@ impl Symbols {
                 self.full_name(id)
             )));
         }
+
         self.0[id].definition = definition;
         Ok(id)
     }
@@ -218,6 +225,7 @@ impl Symbols {
         let parts = self.parts(target);
         let mut chain: Vec<_> = self.outwards(target).filter(|&id| id != ROOT).collect();
         chain.reverse();
+
         let is_package = |&id: &SymbolId| matches!(self.definition(id), Definition::Package);
         let is_local = self.outwards(target).find(is_package) == Some(package);
         let starts =

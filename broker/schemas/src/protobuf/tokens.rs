@@ -16,6 +16,7 @@ pub(super) fn length(text: &str) -> usize {
     if is_string(text) {
         return string_length(text);
     }
+
     let (token, rest) = text.split_at(word(text));
     let has_exponent = token.strip_suffix(['e', 'E']).is_some_and(|digits| number(digits).is_some());
     match rest.strip_prefix(['+', '-']) {
@@ -104,6 +105,7 @@ pub(super) fn unquote(literal: &str, escapes: Escapes) -> Option<Vec<u8>> {
                 after[start..].chars().take(count_max).take_while(|digit| digit.is_digit(radix)).count();
             Some((u32::from_str_radix(&after[start..start + count], radix).ok()?, start + count))
         };
+
         let ((code, length), is_byte) = match (first, "abtnvfr".find(first)) {
             (_, Some(index)) => ((7 + index as u32, 1), false),
             ('0'..='7', _) => (digits(0, 3, 8)?, true),
@@ -112,6 +114,7 @@ pub(super) fn unquote(literal: &str, escapes: Escapes) -> Option<Vec<u8>> {
             ('U', _) if escapes == Escapes::Protoc => (digits(1, 8, 16)?, false),
             _ => ((first.into(), first.len_utf8()), false),
         };
+
         if is_byte && escapes == Escapes::Protoc {
             out.push(code.try_into().ok()?)
         } else {
@@ -119,6 +122,7 @@ pub(super) fn unquote(literal: &str, escapes: Escapes) -> Option<Vec<u8>> {
         }
         rest = &after[length..];
     }
+
     out.extend(rest.bytes());
     Some(out)
 }

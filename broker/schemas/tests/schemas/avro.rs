@@ -50,6 +50,7 @@ fn referenced_types_appear_by_name_unless_resolved() {
     assert_eq!(schema.canonical(), text);
     assert_eq!(schema.formatted("resolved"), Some(format!("[{},\"a.Id\"]", user.replace("\"a.Id\"", &id))));
     assert_eq!(schema.formatted("serialized"), None);
+
     let error = try_parse(Avro, &text, &[("b.User", &user)]).unwrap_err().to_string();
     assert!(
         error.starts_with("the reference b.User is invalid: the type \"a.Id\" is not defined"),

@@ -91,6 +91,7 @@ fn shared_types_are_compared_once() {
     let [old, new] = ["long", "int"].map(|leaf| valid(Avro, &avro_chain(120, 3, leaf), &[]));
     assert_eq!(verdict(&old, &new), "");
     assert_eq!(new.incompatibilities(&old, true).len(), 100);
+
     let [old, new] = ["{'type':'number'}", "{'type':'integer'}"].map(|last| {
         valid(
             Json,

@@ -148,6 +148,7 @@ fn nested_messages_keep_their_indexes() {
     };
     let (order, mut file) = names(&proto3("message M { map<string, string> tags = 1; message Inner {} }"));
     assert_eq!(order, ["Inner", "TagsEntry"]);
+
     file.message_type[0].nested_type.reverse();
     assert_eq!(names(&STANDARD.encode(file.encode_to_vec())).0, ["TagsEntry", "Inner"]);
 }

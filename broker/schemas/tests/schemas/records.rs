@@ -71,6 +71,7 @@ fn avro_values_make_the_round_trip() {
         assert_eq!(encode(Avro, &json(schema), &[], value).as_deref(), Ok(bytes), "{schema}");
         assert_eq!(decode(Avro, &json(schema), bytes), Ok(json(value)), "{schema}");
     }
+
     assert_eq!(
         decode(Avro, &json("{'type':'array','items':'int'}"), b"\x01\x02\x02\x02\x04\0").unwrap(),
         "[1,2]"
@@ -126,6 +127,7 @@ fn json_is_validated_with_references() {
     let number = json("{'type':'integer'}");
     let references = [("dir/n.json", number.as_str())];
     assert_eq!(encode(Json, &schema, &references, " {'n': 1} ").unwrap(), b"{\"n\": 1}");
+
     let error = encode(Json, &schema, &references, "{'next':{'n':'x'}}").unwrap_err();
     assert!(error.starts_with("the value at /next/n violates the schema"), "{error}");
     assert!(
@@ -161,10 +163,12 @@ fn protobuf_records_name_their_message() {
     for name in ["Second.Inner", "p.Second.Inner"] {
         assert_eq!(encoder(name).unwrap().encode("{\"on\":true}").unwrap()[5..], *b"\x04\x02\0\x10\x01");
     }
+
     assert_eq!(
         encoder("Third").unwrap_err().to_string(),
         "the schema has no message Third; it has First, Second"
     );
+
     let header = [&[1; 17][..], b"\x04\x02\0"].concat();
     let framed = Framed::new(b"\x10\x01", Some(&header)).unwrap();
     assert_eq!(
@@ -180,9 +184,11 @@ fn invalid_protobuf_is_refused() {
         encode(Protobuf, "message M { required int32 a = 1; }", &[], "{}").unwrap_err(),
         "the required field M.a is missing"
     );
+
     for indexes in [&b"\x02\x04"[..], b"\x01", b"\xfe\xff\xff\x7f\0\0"] {
         assert!(decode(Protobuf, MESSAGES, indexes).unwrap_err().contains("name no message"));
     }
+
     let mut any = Vec::new();
     for _ in 0..2000 {
         any = prost::Message::encode_to_vec(&prost_types::Any {
@@ -190,6 +196,7 @@ fn invalid_protobuf_is_refused() {
             value: any,
         });
     }
+
     let mut body = b"\x04\x02\0".to_vec();
     prost::encoding::bytes::encode(1, &any, &mut body);
     assert!(decode(Protobuf, MESSAGES, &body).unwrap_err().contains("nested more than"));
@@ -233,6 +240,7 @@ fn avro_dates_and_times_are_readable_and_encoded_from_both_forms() {
         let data = [&PREFIX, &body[..]].concat();
         assert_eq!(decoder.decode_readable(&Framed::new(&data, None).unwrap()).unwrap(), json(text));
     }
+
     let union = json("[{'type':'long','logicalType':'timestamp-millis'},'string']");
     assert_eq!(encode(Avro, &union, &[], "'1970-01-01T00:00:00Z'").unwrap()[0], 2);
     assert_eq!(encode(Avro, &union, &[], "{'long':'1970-01-01T01:00:00+01:00'}").unwrap(), [0, 0]);

@@ -127,6 +127,7 @@ impl Authorizer {
         if self.config.is_super_user(requester.principal()) {
             return Decision::Allowed;
         }
+
         let mut is_allowed = false;
         let rules = self.patterns_of(requester, resource_type).flat_map(|patterns| patterns.matching(name));
         for rule in rules.filter(|rule| rule.is_for(requester)) {
@@ -136,6 +137,7 @@ impl Authorizer {
             is_allowed |= rule.names(Permission::Allow, operation)
                 || (rule.permission == Permission::Allow && rule.operation.implies(operation));
         }
+
         let has_no_acls =
             || self.by_type.get(&resource_type).is_none_or(|index| index.all.matching(name).next().is_none());
         if is_allowed || (self.config.allows_resources_without_acls && has_no_acls()) {
@@ -157,6 +159,7 @@ impl Authorizer {
         if self.authorize(requester, operation, resource_type, "\0") == Decision::Allowed {
             return true;
         }
+
         let patterns = || self.patterns_of(requester, resource_type);
         let applies = |rule: &Rule, permission| rule.is_for(requester) && rule.names(permission, operation);
         let is_covered = |pattern_type: PatternType, name: &str| {

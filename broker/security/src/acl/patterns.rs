@@ -42,6 +42,7 @@ impl<T: PartialEq> Patterns<T> {
         if !values.is_empty() {
             return;
         }
+
         map.remove(name);
         if pattern_type == PatternType::Prefixed {
             self.prefix_lengths.entry(name.len()).and_modify(|count| *count -= 1);

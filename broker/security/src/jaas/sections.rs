@@ -19,6 +19,7 @@ pub fn parse_sections(text: &str) -> Result<BTreeMap<String, Vec<JaasEntry>>, St
         let [Token::Text(name), Token::Open, body @ ..] = rest else {
             return Err(at(line, "expected a section, such as KafkaClient { … }; comments start with //"));
         };
+
         rest = body;
         let mut entries = Vec::new();
         rest = loop {

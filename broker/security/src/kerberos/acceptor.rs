@@ -112,6 +112,7 @@ impl Acceptor {
         if token.len() > MESSAGE_BYTES_MAX {
             return Err(format!("the Kerberos ticket is larger than {MESSAGE_BYTES_MAX} bytes").into());
         }
+
         let request = gss::unframe(gss::AP_REQUEST, token)
             .and_then(|message| Kind::ApRequest.decode::<ApRequest>(message))
             .filter(|request| (request.version, request.kind) == (VERSION, Kind::ApRequest as i32))
@@ -121,6 +122,7 @@ impl Acceptor {
         let client = ticket.client.in_realm(&ticket.realm);
         let session_key = ticket.key.key()?;
         self.check_type(session_key.kind())?;
+
         let authenticator = (request.authenticator.open(&session_key, Usage::Authenticator))
             .and_then(|plain| Kind::Authenticator.decode::<Authenticator>(&plain))
             .filter(|it| it.version == VERSION && it.client.in_realm(&it.realm) == client)
@@ -130,6 +132,7 @@ impl Acceptor {
         let AcceptorSettings { rules, conf, .. } = &self.settings;
         let time = messages::timestamp(authenticator.time).0 * 1000 + i64::from(authenticator.microseconds);
         self.check_times(&client, &ticket, TimestampMs(time / 1000), now)?;
+
         let user = rules.apply(&client, conf.default_realm.as_deref().unwrap_or_default())?;
         let oldest_valid = (now.0 - conf.clock_skew_ms()).saturating_mul(1000);
         if !self.replays.admit(&client, request.authenticator.cipher.as_bytes(), time, oldest_valid) {
@@ -137,6 +140,7 @@ impl Acceptor {
                 format!("the request of {client} is a replay; a client that connects again sends a new one");
             return Err(KerberosLoginError { reason, is_retriable: true });
         }
+
         let context = Context { key, sequence: authenticator.sequence.unwrap_or(0) as u32 };
         let negotiation = Box::new(Negotiation { context, user, has_offered: false });
         match flags & gss::MUTUAL_FLAG {
@@ -167,11 +171,13 @@ impl Acceptor {
                  sasl.kerberos.service.name and realm"
             ));
         }
+
         self.check_type(kind)?;
         let keytab = self.keytab.read().unwrap_or_else(PoisonError::into_inner);
         let is_known = keytab.has_key_for(&name);
         let holder = principal.as_ref().filter(|_| !is_known).unwrap_or(&name);
         let entries: Vec<&Entry> = keytab.entries_of(holder).filter(|entry| entry.kind == kind).collect();
+
         // As in Java, version 0 matches any, and the newest key is tried if none matches.
         let version = ticket.part.key_version.unwrap_or(0) as u32;
         let exact = entries.iter().find(|entry| version == 0 || [0, version].contains(&entry.version));
@@ -179,6 +185,7 @@ impl Acceptor {
         if let Some(plain) = key.and_then(|key| ticket.part.open(key, Usage::Ticket)) {
             return Ok(Kind::TicketPart.decode(&plain).ok_or(MALFORMED)?);
         }
+
         Err(match (exact, entries.first()) {
             _ if holder.components.len() == 1 && !keytab.has_key_for(holder) => {
                 format!(
@@ -220,6 +227,7 @@ impl Acceptor {
                 skew / 1000
             )));
         }
+
         let is_invalid = ticket.flags.raw_bytes().first().is_some_and(|flags| flags & INVALID_FLAG != 0);
         if is_invalid || messages::timestamp(ticket.start.unwrap_or(ticket.authenticated)).0 > now.0 + skew {
             let reason = format!(
@@ -227,6 +235,7 @@ impl Acceptor {
             );
             return Err(KerberosLoginError { reason, is_retriable: true });
         }
+
         match now.0 - messages::timestamp(ticket.end).0 {
             age if age > skew => {
                 Err(format!("the ticket of {client} expired {} s ago; get a new ticket", age / 1000).into())

@@ -79,6 +79,7 @@ impl Krb5Conf {
                 _ => return Err(in_line("expected [section] or name = value")),
             }
         }
+
         groups.first().map_or(Ok(()), |group| Err(format!("the {{ of {group:?} is not closed; add a }}")))
     }
 

@@ -221,6 +221,7 @@ fn fold(label: &[u8]) -> [u8; BLOCK] {
         copies.extend_from_slice(&value.to_be_bytes()[BLOCK - label.len()..]);
         value = (value >> 13 | value << (bits - 13)) & ((1 << bits) - 1);
     }
+
     let add = |sum: u128, block: &[u8; BLOCK]| {
         let (sum, carry) = sum.overflowing_add(u128::from_be_bytes(*block));
         sum + u128::from(carry)

@@ -77,6 +77,7 @@ impl Context {
         if header[..2] != [5, 4] || header[2] & 1 != sender as u8 {
             return None;
         }
+
         let [extra, rotation] =
             [4, 6].map(|index| usize::from(header[index]) << 8 | usize::from(header[index + 1]));
         let rotation = rotation.checked_rem(body.len())?;
@@ -85,10 +86,12 @@ impl Context {
         if header[2] & SEALED != 0 {
             body = self.key.decrypt(sender.usage(), &body)?.strip_suffix(&header)?.to_vec();
         }
+
         let (payload, trailer) = body.split_at(body.len().checked_sub(extra)?);
         header[4..6].fill(0);
         let is_authentic = header[2] & SEALED != 0
             || is_same(trailer, &self.key.checksum(sender.usage(), &[payload, &header]));
+
         // An authorization id may follow, which Kafka ignores too.
         let [layers, ..] = payload.first_chunk::<4>()?;
         is_authentic.then_some(layers & NO_SECURITY_LAYER[0] != 0)

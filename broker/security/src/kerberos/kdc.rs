@@ -95,6 +95,7 @@ impl KdcRequest {
             proof: Proof::SessionKey(granting.key.clone()),
             message: Vec::new(),
         };
+
         let checksum = granting.key.checksum(Usage::TgsChecksum, &[&messages::encode(&request.body())]);
         let checksum =
             Typed { kind: granting.key.kind().checksum_type(), value: messages::octets(&checksum) };
@@ -162,6 +163,7 @@ impl KdcRequest {
         else {
             return Err(self.explain(&error, now));
         };
+
         let hints = key_hints(&error).unwrap_or_default();
         let index = keys.iter().position(|(_, key)| hints.iter().any(|hint| hint.kind == key.kind().0));
         let key = &keys[*used.insert(index.unwrap_or(0))].1;
@@ -183,11 +185,13 @@ impl KdcRequest {
                 .ok_or_else(|| self.wrong_key(keys[0].0))?,
             Proof::SessionKey(key) => reply.part.open(key, Usage::TgsReply).ok_or_else(invalid)?,
         };
+
         // Some KDCs use the second tag for both.
         let part = Kind::AsReplyPart.decode(&plain).or_else(|| Kind::TgsReplyPart.decode(&plain));
         let part = part.filter(|part: &ReplyPart| part.nonce == self.nonce).ok_or_else(invalid)?;
         let client = reply.client.in_realm(&reply.realm);
         let service = part.service.in_realm(&part.realm);
+
         if !service.matches(&self.service) {
             return Err(KdcError::Refused(format!(
                 "the KDC refers to {service} for {}, and referrals are not followed; map the broker's host to its \
@@ -195,6 +199,7 @@ impl KdcRequest {
                 self.service
             )));
         }
+
         let key = part.key.key().map_err(KdcError::Refused)?;
         Ok(Ticket { client, service, expires_at: messages::timestamp(part.end), key, sealed: reply.ticket })
     }

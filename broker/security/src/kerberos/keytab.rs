@@ -43,6 +43,7 @@ impl Keytab {
             }
             .to_owned());
         };
+
         let mut file = Fields(rest);
         let mut entries = Vec::new();
         while !file.0.trim_ascii_start().is_empty() {
@@ -53,6 +54,7 @@ impl Keytab {
                      keytabs with ktutil"
                 )
             };
+
             let size = file.number(4).ok_or_else(corrupt)?.cast_signed();
             let record = Fields(file.take(size.unsigned_abs() as usize).ok_or_else(corrupt)?);
             match size {
@@ -65,6 +67,7 @@ impl Keytab {
                 _ => entries.push(Entry::read(record).ok_or_else(corrupt)?),
             }
         }
+
         // Of equal versions, the one that was added last is the newest.
         entries.reverse();
         entries.sort_by_key(|entry| Reverse(entry.version));
@@ -128,6 +131,7 @@ impl Entry {
         let principal = record.principal(2)?;
         // The name's type and the time of the export.
         record.take(8)?;
+
         let short_version = record.number(1)?;
         let kind = EncryptionType(record.number(2)?.cast_signed());
         let key = Key::new(kind, record.counted(2)?).ok();

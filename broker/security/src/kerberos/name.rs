@@ -36,6 +36,7 @@ impl PrincipalName {
                 _ => current.push(character),
             }
         }
+
         if components.iter().chain([&current]).any(|part| part.is_empty() || part.contains(char::is_control))
         {
             return Err(malformed());
@@ -43,6 +44,7 @@ impl PrincipalName {
         if has_realm {
             return Ok(Self { components, realm: current });
         }
+
         components.push(current);
         let realm =
             default_realm.ok_or_else(|| format!("the principal {text:?} has no realm; add @REALM"))?;

@@ -53,10 +53,12 @@ impl ReplayCache {
         let group = (hash(client.to_string().as_bytes()) % GROUPS) as u16;
         let entry = (time, hash(authenticator), group);
         let Entries { seen, forgotten } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+
         // A second of margin, for a thread that read the clock earlier than this one.
         while seen.first().is_some_and(|(time, ..)| *time < oldest_valid.saturating_sub(1_000_000)) {
             seen.pop_first();
         }
+
         let is_new = forgotten.get(&group).is_none_or(|limit| time > *limit) && seen.insert(entry);
         if seen.len() > ENTRIES_MAX
             && let Some((time, _, group)) = seen.pop_first()

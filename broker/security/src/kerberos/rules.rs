@@ -61,6 +61,7 @@ impl NameRules {
         if !matches!(parts.len(), 2 | 3) || !parts.iter().copied().all(is_simple) {
             return Err(format!("the principal {name} is neither name@REALM nor name/host@REALM"));
         }
+
         let first_match = self.0.iter().find_map(|rule| match rule {
             Rule::Default => Ok((name.realm == default_realm).then(|| parts[1].to_owned())).transpose(),
             Rule::Format(format) => format.apply(&parts).transpose(),
@@ -89,6 +90,7 @@ impl Format {
                  /U; a rule has no comma, and (regex) no inner parentheses"
             )
         };
+
         let (count, rest) =
             rule.strip_prefix("RULE:[").and_then(|rest| rest.split_once(':')).ok_or_else(malformed)?;
         let (format, mut rest) = rest.split_once(']').ok_or_else(malformed)?;
@@ -98,11 +100,13 @@ impl Format {
             filter = Some(compile(pattern, number)?.whole);
             rest = after;
         }
+
         if let ["s", from, to, after] = rest.splitn(4, '/').collect::<Vec<_>>()[..] {
             let count = if after.starts_with('g') { usize::MAX } else { 1 };
             substitution = Some((compile(from, number)?.anywhere, to.to_owned(), count));
             rest = after.strip_prefix('g').unwrap_or(after);
         }
+
         let change_case = match rest.strip_prefix('/').unwrap_or(rest) {
             "" => str::to_owned,
             "L" => str::to_lowercase,
@@ -118,6 +122,7 @@ impl Format {
         if parts.len() - 1 != self.component_count {
             return Ok(None);
         }
+
         let mut pieces = self.format.split('$');
         let mut name = pieces.next().unwrap_or_default().to_owned();
         for piece in pieces {
@@ -125,9 +130,11 @@ impl Format {
             name += index.parse().ok().and_then(|index: usize| parts.get(index)).ok_or(MissingGroup)?;
             name += text;
         }
+
         if self.filter.as_ref().is_some_and(|filter| !filter.is_match(&name)) {
             return Ok(None);
         }
+
         if let Some((pattern, replacement, count)) =
             self.substitution.as_ref().filter(|it| it.0.is_match(&name))
         {

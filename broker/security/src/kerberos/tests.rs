@@ -110,6 +110,7 @@ fn only_the_services_own_keys_open_a_ticket() {
     for issuer in [&own, &previous, &bootstrap, &alias, &misnumbered] {
         attempt(issuer).unwrap();
     }
+
     refused(attempt(&http), "is for HTTP/b0@A.COM");
     refused(attempt(&foreign), "is for kafka/b0@B.COM");
     // The service's name is outside the encrypted part.
@@ -121,6 +122,7 @@ fn only_the_services_own_keys_open_a_ticket() {
     );
     refused(attempt(&issuer("kafka/b1", 1)), "no key for kafka/b1@A.COM");
     refused(log_in(&acceptor, &ticket(&own, "app@B.COM"), NOW), "no rule");
+
     let strict = acceptor_with("permitted_enctypes = DEFAULT -aes256-cts", &[&own]);
     refused(log_in(&strict, &ticket(&own, "app"), NOW), "permitted_enctypes");
     let mut stolen = ticket(&own, "app");
@@ -157,6 +159,7 @@ fn weak_types_are_refused_by_name() {
     let acceptor = acceptor_with("", &[&issuer("kafka/b0", 1)]);
     let error = acceptor.set_keytab(Keytab::parse(&Issuer::keytab(&[&weak])).unwrap()).unwrap_err();
     assert!(error.contains("weak encryption type rc4-hmac"), "{error}");
+
     let (_, mut token) = Initiator::start(&ticket(&issuer("kafka/b0", 1), "app"), NOW, &mut random);
     let kind = token.windows(5).position(|bytes| bytes == [0xA0, 3, 2, 1, 18]).unwrap() + 4;
     token[kind] = 3;
@@ -253,6 +256,7 @@ fn krb5_conf_gives_realms_and_kdcs() {
     let parsed = conf(text).unwrap();
     assert_eq!(conf(&text.replace('\n', "\r\n")).unwrap(), parsed);
     assert_eq!(parsed.default_realm.as_deref(), Some("A.COM"));
+
     let addresses: Vec<_> = parsed.kdcs["A.COM"].iter().map(|entry| kdc_address(entry).unwrap()).collect();
     assert_eq!(addresses, ["k1:88", "[::1]:750"]);
     assert_eq!(
@@ -260,9 +264,11 @@ fn krb5_conf_gives_realms_and_kdcs() {
         [Some("B.COM"), Some("X"), None]
     );
     assert!(conf("[realms]\nA = {\n[x]").unwrap_err().contains("line 3"));
+
     for skew in ["330\t# a", "330 ; a", "5m30s", "0:05:30"] {
         assert_eq!(conf(&format!("[libdefaults]\nclockskew = {skew}")).unwrap().clock_skew_ms(), 330_000);
     }
+
     assert!(conf("includedir /a").unwrap_err().contains("Directory"));
     assert!(kdc_address("https://proxy/KdcProxy").is_err());
 }

@@ -46,6 +46,7 @@ impl Ticket {
         if *format == 4 {
             file.counted(2).ok_or_else(corrupt)?;
         }
+
         let owner = cached_principal(&mut file).ok_or_else(corrupt)?;
         let mut tickets = Vec::new();
         let mut unusable = None;
@@ -61,6 +62,7 @@ impl Ticket {
                 Err(what) => unusable = Some(format!("its ticket for {service} uses {what}")),
             }
         }
+
         unusable.filter(|_| tickets.is_empty()).map_or(Ok((owner, tickets)), Err)
     }
 
@@ -133,18 +135,22 @@ impl<'a> CacheEntry<'a> {
         let service = cached_principal(file)?;
         // Format 3 has the encryption type twice.
         file.take(if format == 3 { 2 } else { 0 })?;
+
         let key = Key::new(EncryptionType(file.number(2)?.cast_signed()), file.counted(4)?);
         // The times of the login and of the start.
         file.take(8)?;
+
         let expires_at = TimestampMs(i64::from(file.number(4)?) * 1000);
         // The limit of renewals, and flags.
         file.take(9)?;
+
         for _addresses_then_authorization_data in 0..2 {
             for _ in 0..file.number(4)? {
                 file.take(2)?;
                 file.counted(4)?;
             }
         }
+
         let sealed = file.counted(4)?;
         let _second_ticket = file.counted(4)?;
         Some(Self { client, service, key, expires_at, sealed })

@@ -87,6 +87,7 @@ impl<'a> Reader<'a> {
         let tag = self.number()?;
         let _alias = self.text()?;
         self.take(TIMESTAMP_BYTES)?;
+
         let (encrypted_key, count) = match tag {
             KEY_TAG => (Some(self.bytes()?), self.number()?),
             CERTIFICATE_TAG => (None, 1),

@@ -40,6 +40,7 @@ pub(super) fn unencrypted_certificates(store: &[u8]) -> der::Result<Unencrypted>
             certificates.push(SafeBag { bag_value, ..bag });
         }
     }
+
     Ok(Unencrypted { archive: archive(&certificates)?, is_whole })
 }
 

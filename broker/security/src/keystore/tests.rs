@@ -16,6 +16,7 @@ fn every_form_of_a_store_gives_the_same_pem() {
         [Certificate::from_der(&certificate).unwrap()],
     );
     store.add_entry("broker", KeyStoreEntry::PrivateKeyChain(chain));
+
     let pkcs12 = store.writer("secret").encryption_iterations(1).mac_iterations(1).write().unwrap();
     let utf16: Vec<u8> = format!("\u{feff}{expected}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let password = Secret::from("secret");
@@ -29,6 +30,7 @@ fn every_form_of_a_store_gives_the_same_pem() {
         assert_eq!(keystore_to_pem(&bytes, &["secret".into()]).as_ref(), Ok(&expected));
         assert_eq!(truststore_to_pem(&bytes, Some(&password)).as_ref(), Ok(&trusted));
     }
+
     assert_eq!(truststore_to_pem(&certificate, None), Ok(trusted));
     assert!(keystore_to_pem(&pkcs12, &[]).unwrap_err().contains("check its password"));
 }
@@ -57,6 +59,7 @@ fn the_usual_encryptions_of_a_key_are_read() {
         j1r6rl4tClc3H6p7IGj54q0=";
     const V1_MD5_DES: &str = "MFYwGgYJKoZIhvcNAQUDMA0ECHURgNx3FFI2AgECBDi92fGRfvSxx8VTt7G1DD1M9Cs4JQ6HYazuatuDlTZ8F1c5e0GIGWfp\
         5iC5j1TBJz37hMOikFpyzA==";
+
     let read = |key: &str, password: &str| {
         let text = pem("ENCRYPTED PRIVATE KEY", &STANDARD.decode(key).unwrap());
         keystore_to_pem(text.as_bytes(), &[password.into()])
@@ -67,6 +70,7 @@ fn the_usual_encryptions_of_a_key_are_read() {
             assert!(read(key, &wrong.to_string()).unwrap_err().contains("missing or wrong"));
         }
     }
+
     assert!(read(V1_MD5_DES, "secret").unwrap_err().contains("openssl pkcs8 -topk8"));
 }
 

@@ -29,6 +29,7 @@ pub(super) fn translate(java: &str) -> String {
             rest = after;
             continue;
         }
+
         let (token, after) = rest.split_at(token_length(rest));
         rest = after;
         match character {
@@ -85,6 +86,7 @@ fn open_group(token: &str, flags: &mut Flags) -> String {
     let Some(letters) = token.strip_prefix("(?").and_then(|rest| rest.strip_suffix([':', ')'])) else {
         return token.to_owned();
     };
+
     let (on, off) = letters.split_once('-').unwrap_or((letters, ""));
     for (letter, is_on) in on.chars().map(|it| (it, true)).chain(off.chars().map(|it| (it, false))) {
         match letter {
@@ -98,6 +100,7 @@ fn open_group(token: &str, flags: &mut Flags) -> String {
             _ => {}
         }
     }
+
     // Both letters mean something else to `regex`, where Unicode stays on.
     let [on, off] = [on, off].map(|letters| letters.replace(['u', 'U'], ""));
     format!("(?u{on}{}{off}{}", if off.is_empty() { "" } else { "-" }, &token[token.len() - 1..])

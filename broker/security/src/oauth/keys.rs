@@ -73,6 +73,7 @@ impl Key {
         if text(entry, "use").is_some_and(|usage| usage != "sig") {
             return None;
         }
+
         // Some providers use the standard Base64 alphabet, which Kafka reads too.
         let bytes = |name: &str| decode(&text(entry, name)?.replace('+', "-").replace('/', "_"));
         // Some providers write a leading zero, as a signed integer has.
@@ -84,6 +85,7 @@ impl Key {
             "OKP" => curve(bytes("x")?)?,
             _ => return None,
         };
+
         Some(Self {
             id: text(entry, "kid").map(str::to_owned),
             algorithm: text(entry, "alg").map(str::to_owned),

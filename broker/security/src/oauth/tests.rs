@@ -45,9 +45,11 @@ fn only_a_signed_current_token_for_this_audience_is_accepted() {
         Ok(ValidToken { subject: "app".to_owned(), expires_at: TimestampMs(1_100_000) })
     );
     assert!(validate(&token(&key, &header, &json!({"exp": 971}))).is_ok(), "within the clock skew");
+
     for (subject, user) in [("\t app\0", "app"), ("app\u{a0}", "app\u{a0}"), ("\u{2003}app", "\u{2003}app")] {
         assert_eq!(validate(&token(&key, &header, &json!({"sub": subject}))).unwrap().subject, user);
     }
+
     let unsigned =
         unsecured_token(json!({"sub": "app"}).as_object().unwrap().clone(), NOW, Duration::from_secs(60));
     for (token, expected) in [
@@ -71,6 +73,7 @@ fn only_a_signed_current_token_for_this_audience_is_accepted() {
     ] {
         assert!(validate(&token).unwrap_err().contains(expected), "{expected}");
     }
+
     assert!(
         validator().validate(&good, &KeySet::default(), NOW).is_err(),
         "without keys nothing is accepted"

@@ -32,6 +32,7 @@ fn the_most_specific_level_sets_the_rate_and_who_shares_it() {
         (user, default, (user, client)),
         (user, client, (user, client)),
     ];
+
     let mut table = QuotaTable::default();
     for ((for_user, of_client, sharing), rate) in least_specific_first.into_iter().zip(1..) {
         table.set(&entity(for_user, of_client), "producer_byte_rate", f64::from(rate));

@@ -66,10 +66,12 @@ impl Usage {
             self.buckets.retain(|_, bucket| bucket.consumed_at(now) > 0.0);
             self.next_sweep = now + SWEEP_INTERVAL;
         }
+
         let mut key = (quota.kind, self.hasher.hash_one((quota.user, quota.client)));
         if self.buckets.len() >= BUCKET_COUNT_MAX && !self.buckets.contains_key(&key) {
             key.1 = 0;
         }
+
         let bucket =
             self.buckets.entry(key).or_insert(Bucket { consumed: 0.0, rate: quota.rate, updated: now });
         *bucket =

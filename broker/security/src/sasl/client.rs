@@ -109,12 +109,14 @@ impl ClientExchange {
                 if nonce.strip_prefix(&own_nonce).is_none_or(str::is_empty) {
                     return Err("the broker's SCRAM nonce does not extend the client's".to_owned());
                 }
+
                 if !ITERATIONS.contains(&iterations) {
                     let (min, max) = ITERATIONS.into_inner();
                     return Err(format!(
                         "the broker asks for {iterations} SCRAM iterations, outside {min} to {max}"
                     ));
                 }
+
                 let without_proof = format!("c={},r={nonce}", messages::encode(GS2_HEADER));
                 let transcript = format!("{first_bare},{message},{without_proof}");
                 let salted = mechanism.salt_password(password.expose(), &salt, iterations);

@@ -39,6 +39,7 @@ pub(super) fn unescape_name(text: &str) -> Option<String> {
         });
         name.push_str(rest);
     }
+
     (!name.is_empty() && !name.contains('\0')).then_some(name)
 }
 

@@ -82,6 +82,7 @@ impl ServerContext<'_> {
                 "the user name and the password must have 1 to {FIELD_BYTES_MAX} bytes"
             )));
         }
+
         let against_scram = |mechanisms: &[ScramMechanism]| {
             let stored = mechanisms.iter().find_map(|it| Some((*it, (self.credential)(*it, user)?)));
             let decoy = || (mechanisms[0], self.decoy(mechanisms[0], user));
@@ -89,6 +90,7 @@ impl ServerContext<'_> {
             let (mechanism, credential) = stored.unwrap_or_else(decoy);
             (is_known, credential.verifies(mechanism, password), Some(mechanism))
         };
+
         let (is_known, is_valid, credential) = match (mechanism, self.config.plain_users.get(user)) {
             (Mechanism::Scram(mechanism), _) => against_scram(&[mechanism]),
             (Mechanism::Plain, Some(expected)) => (true, expected.matches(password), None),
@@ -97,6 +99,7 @@ impl ServerContext<'_> {
             }
             _ => (false, Secret::default().matches(password), None),
         };
+
         if is_known && is_valid {
             Ok(Login { credential, ..Login::for_user(user) })
         } else {
@@ -266,6 +269,7 @@ impl ServerExchange {
             .as_ref()
             .filter(|_| scheme.eq_ignore_ascii_case("bearer"))
             .ok_or_else(malformed)?;
+
         match validator.validate(token.trim_ascii(), context.keys, context.now) {
             Ok(token) => {
                 check_authorization_id(header.authorization_id.as_deref(), &token.subject)?;

@@ -38,6 +38,7 @@ fn step(exchange: &mut ServerExchange, token: impl AsRef<[u8]>) -> ServerStep {
         oauth: Some(oauth::Validator { is_unsecured: true, ..oauth::tests::validator() }),
         ..Default::default()
     };
+
     let credential = |mechanism, user: &str| {
         let known = ["user", "a,b=ü"].contains(&user);
         known.then(|| Credential::new(mechanism, &salted(mechanism), &STANDARD.decode(SALT).unwrap(), 4096))
@@ -136,6 +137,7 @@ fn a_delegation_token_logs_in_as_its_owner_until_it_expires() {
             ..Login::for_user("shop")
         };
         assert_eq!(log_in("valid", hmac("valid")), Ok(login));
+
         for (id, hmac, expected) in [
             ("expired", hmac("expired"), "expired has expired"),
             ("of-node", hmac("of-node"), "type is not User"),
@@ -145,6 +147,7 @@ fn a_delegation_token_logs_in_as_its_owner_until_it_expires() {
         ] {
             assert!(log_in(id, hmac).unwrap_err().message.contains(expected), "{id}");
         }
+
         let swapped = log_in(hmac("valid").expose(), "valid".into()).unwrap_err();
         assert_eq!(swapped.reason, "unknown or expired delegation token");
         assert!(scram(mechanism, "valid", hmac("valid").expose()).0.is_err(), "without tokenauth");
@@ -212,6 +215,7 @@ fn the_client_refuses_a_broker_that_weakens_scram() {
     ] {
         assert!(start().step(challenge.as_bytes()).unwrap_err().contains(expected), "{challenge}");
     }
+
     let mut client = start();
     client.step(format!("r={nonce}x,s={SALT},i=4096").as_bytes()).unwrap();
     assert!(client.step(b"v=AAAA").unwrap_err().contains("did not prove"));

@@ -368,6 +368,7 @@ pub(super) fn check(properties: &Properties) -> Result<Vec<Remark>, ConfigError>
     let mut entries: Vec<(&String, &Property)> = properties.iter().collect();
     entries.sort_by_key(|(_, entry)| entry.place);
     check_continuations(&entries)?;
+
     let invalid = entries.iter().filter_map(|(name, entry)| {
         let message = check_value(name, &entry.value).err()?;
         Some(ConfigError { place: Some(entry.place), message })
@@ -437,6 +438,7 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
             remarks.push(Remark::Warning(format!("{name} at {earlier} is overridden at {}", entry.place)));
         }
     }
+
     let is_given = |name: &str| entries.iter().any(|(given, _)| given.as_str() == name);
     for order in [
         ["log.retention.ms", "log.retention.minutes", "log.retention.hours"].as_slice(),
@@ -451,6 +453,7 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
             );
         }
     }
+
     let without_effect = entries.iter().filter(|(name, entry)| !is_honoured(name, &entry.value));
     let (harmless, ignored): (Vec<&str>, Vec<&str>) =
         without_effect.map(|(name, _)| name.as_str()).partition(|name| {
@@ -461,6 +464,7 @@ fn remarks(entries: &[(&String, &Property)]) -> Vec<Remark> {
         remarks
             .push(Remark::Warning(format!("keys without an effect in this version: {}", ignored.join(", "))));
     }
+
     if !harmless.is_empty() {
         remarks.push(Remark::Notice(format!(
             "ignoring keys that only tune Apache Kafka: {}",

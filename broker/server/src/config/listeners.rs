@@ -70,6 +70,7 @@ pub(super) fn read(
         };
         protocols.insert(name.clone(), *protocol);
     }
+
     let advertised = node_properties::endpoints(entries.properties, ADVERTISED)?;
     for endpoint in &advertised {
         if !bound.iter().any(|bound| bound.name == endpoint.name) {
@@ -77,6 +78,7 @@ pub(super) fn read(
             return Err(entries.error(ADVERTISED, message));
         }
     }
+
     let own = bound
         .iter()
         .map(|endpoint| {
@@ -97,6 +99,7 @@ pub(super) fn read(
             })
         })
         .collect::<Result<Vec<_>, ConfigError>>()?;
+
     if let Some(role) = only_role
         && let Some(other) = own.iter().find(|listener| listener.role != role)
     {
@@ -107,10 +110,12 @@ pub(super) fn read(
         let message = format!("{LISTENERS} has {}, which is for {other_role}, but {ROLES}={own}", other.name);
         return Err(entries.error(LISTENERS, message));
     }
+
     if only_role.is_none() && !own.iter().any(|listener| listener.role == ListenerRole::Controller) {
         let message = format!("none of {CONTROLLERS} is in {LISTENERS}");
         return Err(entries.error(CONTROLLERS, message));
     }
+
     let inter_broker = match only_role {
         // A controller-only node replicates no partitions.
         Some(ListenerRole::Controller) => String::new(),
@@ -127,6 +132,7 @@ fn check_ports(entries: &Entries<'_>, endpoints: &[Endpoint]) -> Result<(), Conf
     for endpoint in endpoints.iter().filter(|endpoint| endpoint.at.port != 0) {
         by_port.entry(endpoint.at.port).or_default().push(endpoint);
     }
+
     for (port, sharing) in by_port {
         let is_ipv4 = |endpoint: &Endpoint| endpoint.at.host.parse::<IpAddr>().ok().map(|ip| ip.is_ipv4());
         match sharing[..] {
@@ -169,6 +175,7 @@ fn security_protocols(
         };
         protocols.insert(name.trim().to_uppercase(), protocol);
     }
+
     if !entries.is_given(PROTOCOLS) {
         let mut names = listeners.iter().map(|listener| &listener.name).chain(controllers);
         let is_secure = |name: &String| {
@@ -225,16 +232,19 @@ fn inter_broker_name(entries: &Entries<'_>, listeners: &[ListenerConfig]) -> Res
         Some(name) => (INTER_BROKER, name.to_uppercase()),
         None => (protocol_key, entries.text(protocol_key).unwrap_or_default()),
     };
+
     let mut brokers = listeners.iter().filter(|listener| listener.role == ListenerRole::Broker);
     if brokers.clone().any(|listener| listener.name == name) {
         return Ok(name);
     }
+
     let Some(first) = brokers.next() else {
         return Err(entries.error(
             LISTENERS,
             format!("{LISTENERS} has no broker listener; add one that is not in {CONTROLLERS}"),
         ));
     };
+
     let message = match key {
         INTER_BROKER => format!("{INTER_BROKER}={name} is not one of the broker listeners in {LISTENERS}"),
         _ => format!("no listener is named {name}; set {INTER_BROKER}, for example to {}", first.name),

@@ -113,6 +113,7 @@ impl MemoryBudget {
         } else {
             usize::MAX
         };
+
         let kafkas = |key| {
             let default =
                 controller::config::broker_key(key).and_then(|key| key.default_text()?.parse().ok());
@@ -137,6 +138,7 @@ impl MemoryBudget {
                 self.limit_bytes
             )));
         }
+
         let is_counted = entries.is_given(CONNECTIONS) || self.share(1) < AMPLE_LIMIT_BYTES;
         let pools = [
             // A request that is larger than its half of the pool takes what it needs.
@@ -156,6 +158,7 @@ impl MemoryBudget {
             self.decompression_bytes() * self.large_batch_count(),
             self.scan_count() * LogMemory::SCAN_BYTES,
         ];
+
         let needed = pools.into_iter().fold(0, usize::saturating_add);
         let keys = [
             REQUEST_POOL,
@@ -166,6 +169,7 @@ impl MemoryBudget {
             REPLICA_RESPONSE,
             REMOTE_MEMORY,
         ];
+
         let is_cause = |key: &&str| match *key {
             "message.max.bytes" => entries.long(key) as usize + REQUEST_OVERHEAD_BYTES > self.share(8),
             _ => entries.is_given(key),

@@ -71,6 +71,7 @@ pub(super) fn static_voters(
         })?;
         voters.insert(id, address);
     }
+
     let is_controller = only_role != Some(ListenerRole::Broker);
     if voters.is_empty() {
         return if !bootstrap_controllers.is_empty() {
@@ -83,6 +84,7 @@ pub(super) fn static_voters(
             Err(entries.error("process.roles", message))
         };
     }
+
     if voters.contains_key(&node_id) != is_controller {
         let message = if is_controller {
             format!("{VOTERS} must include node {node_id}, because its process.roles includes controller")

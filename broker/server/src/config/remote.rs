@@ -30,6 +30,7 @@ pub(super) fn read(
     else {
         return check_without_bucket(entries, remarks).map(|()| None);
     };
+
     let number = |key, range: RangeInclusive<u64>| {
         let value = entries.own_text(key);
         let message =
@@ -40,6 +41,7 @@ pub(super) fn read(
             .filter(|number| range.contains(number))
             .ok_or_else(|| entries.error(key, message()))
     };
+
     let restore = match restore(entries)? {
         Some(restore) => {
             Some(RestoreConfig { broker_count: number(RESTORE_BROKERS, 0..=10_000)? as usize, ..restore })
@@ -49,6 +51,7 @@ pub(super) fn read(
             None
         }
     };
+
     let defaults = RemoteConfig::new(bucket);
     Ok(Some(RemoteConfig {
         owner: entries.own_text(REMOTE_OWNER).to_owned(),
@@ -116,6 +119,7 @@ fn check_without_bucket(entries: &Entries<'_>, remarks: &mut Vec<Remark>) -> Res
         );
         return Err(entries.error(KAFKAS_SWITCH, message));
     }
+
     // The user would rely on a backup that does not exist, or get an empty cluster.
     let needs = [
         (controller::BACKUP_KEY, entries.boolean(controller::BACKUP_KEY)),
@@ -124,6 +128,7 @@ fn check_without_bucket(entries: &Entries<'_>, remarks: &mut Vec<Remark>) -> Res
     if let Some((key, _)) = needs.into_iter().find(|(_, is_set)| *is_set) {
         return Err(entries.error(key, format!("{key} needs a bucket; set {}", bucket::URL)));
     }
+
     warn_about_ignored(entries, ("ottla.remote.", bucket::URL), remarks);
     warn_about_ignored(entries, ("ottla.restore.", RESTORE_POINT), remarks);
     Ok(())

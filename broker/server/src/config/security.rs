@@ -57,6 +57,7 @@ pub(super) fn read(
         let is_internal = internal.contains(name);
         let requires_certificate =
             tls.as_ref().is_some_and(|tls| tls.policy.client_auth == ClientAuth::Required);
+
         if is_internal && is_bound && !(*protocol == SecurityProtocol::Ssl && requires_certificate) {
             let message = format!(
                 "{} names {name}, whose peers would be super users without a certificate; it needs the security protocol SSL and ssl.client.auth=required",
@@ -64,11 +65,13 @@ pub(super) fn read(
             );
             return Err(entries.error(own::INTERNAL_LISTENERS, message));
         }
+
         sources.tls.extend(tls.map(|tls| (name.clone(), tls)));
         if is_bound && *protocol != SecurityProtocol::Plaintext {
             by_name.insert(name.clone(), listener(&keys, *protocol, is_internal, &mut sources, remarks)?);
         }
     }
+
     let mut login = |listener: &String, mechanism_key| match listeners.protocols.get(listener) {
         Some(protocol) if protocol.has_sasl() => sasl::node_login(
             &ListenerKeys::new(entries, listener),
@@ -78,6 +81,7 @@ pub(super) fn read(
         ),
         _ => Ok(None),
     };
+
     let config = SecurityConfig {
         authorizer: authorizer(entries)?,
         broker_login: login(&listeners.inter_broker, "sasl.mechanism.inter.broker.protocol")?,
@@ -141,6 +145,7 @@ fn tls(
             )));
         }
     }
+
     // As in Kafka, a SASL listener asks for certificates only if its own key says so.
     let client_auth = keys
         .text("ssl.client.auth")
@@ -150,6 +155,7 @@ fn tls(
         Some("requested") => ClientAuth::Requested,
         _ => ClientAuth::None,
     };
+
     let settings = TlsSettings::read(&|key| keys.given(key), client_auth)
         .map_err(|error| keys.error(error.key, error.reason))?;
     if is_bound && !settings.has_keystore() {
@@ -170,6 +176,7 @@ fn listener(
     if keys.text(key).is_some_and(|class| !class.ends_with(".DefaultKafkaPrincipalBuilder")) {
         return Err(keys.error(key, "Java classes cannot be loaded; use ssl.principal.mapping.rules"));
     }
+
     let key = "ssl.principal.mapping.rules";
     let mapping_rules =
         MappingRules::parse(&keys.text(key).unwrap_or_default()).map_err(|reason| keys.error(key, reason))?;
@@ -180,6 +187,7 @@ fn listener(
         let paths = split(&paths, ',').map(Into::into).collect();
         sources.refused_serials.push(RefusedSerials { paths, list: security.refused_serials.clone() });
     }
+
     let security = Arc::new(security);
     sources.jwks.extend(jwks.map(|jwks| (jwks, Arc::clone(&security))));
     Ok(security)
@@ -195,6 +203,7 @@ fn authorizer(entries: &Entries<'_>) -> Result<Option<AuthorizerConfig>, ConfigE
                 .error(key, format!("{key} must be {AUTHORIZER}, or empty; Java classes cannot be loaded")));
         }
     }
+
     let key = own::SUPER_USERS;
     // A Unicode space at the end is part of the name, as in Kafka.
     let names = entries.own_text(key).split(';').map(|text| trim_like_java(text.trim_start()));
@@ -208,6 +217,7 @@ fn authorizer(entries: &Entries<'_>) -> Result<Option<AuthorizerConfig>, ConfigE
             )
         })
     });
+
     Ok(Some(AuthorizerConfig {
         super_users: super_users.collect::<Result<_, _>>()?,
         allows_resources_without_acls: entries.own_boolean(own::ALLOW_WITHOUT_ACLS)?,

@@ -108,6 +108,7 @@ fn names_and_values() {
         "line 5: invalid value 'remove' for log.cleanup.policy: 'remove' is not one of: compact, delete",
     );
     assert_rejected("x=1", "line 5: unknown key 'x'; remove it");
+
     with("ssl.key.password=hush");
     // A topic default must be valid as a topic config.
     assert_rejected(
@@ -192,9 +193,11 @@ fn a_single_role_node_needs_controller_addresses() {
         error_of("controller.quorum.voters=4@a:9093"),
         "line 5: controller.quorum.voters must not include node 4, because its process.roles lacks controller"
     );
+
     let node = broker("controller.quorum.bootstrap.servers=a:9093,[::1]:9093").unwrap().node;
     assert_eq!((node.static_voters.len(), node.bootstrap_controllers.len()), (0, 2));
     assert_eq!(broker("controller.quorum.voters=1@a:9093").unwrap().node.static_voters.len(), 1);
+
     let controller = "process.roles=controller\nnode.id=4\nlisteners=C://h:9093\ncontroller.listener.names=C\n\
                       controller.quorum.bootstrap.servers=h:9093\ncontroller.quorum.auto.join.enable=true\n";
     assert!(read(controller).unwrap().node.cluster.joins_quorum);
@@ -229,6 +232,7 @@ fn unsupported_settings_are_rejected() {
         "log.dirs=/a\nmetadata.log.dir=/b",
         "line 6: a broker does not support a metadata.log.dir that is not one of log.dirs; add it to log.dirs",
     );
+
     let voters = "controller.quorum.voters";
     assert_rejected(
         &format!("{voters}=2@b:1,3@c:1"),
@@ -295,6 +299,7 @@ fn http_listener() {
     assert_eq!(listener(":9404"), at("", 9404));
     assert_eq!(listener("127.0.0.1:0"), at("127.0.0.1", 0));
     assert_eq!(listener("[::1]:80"), at("::1", 80));
+
     for invalid in ["9404", "a:", "a:99999", "a:b", "http://a:1", "[::1:1"] {
         assert_rejected(
             &format!("ottla.http.listener={invalid}"),

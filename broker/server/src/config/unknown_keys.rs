@@ -107,6 +107,7 @@ pub(super) fn error(keys: &[(&str, Place)]) -> Option<ConfigError> {
             message: format!("unknown key '{}'{advice}", printable(name)),
         });
     }
+
     let described = keys.iter().take(NAMED_MAX).map(|(name, place)| {
         let advice = match hint(name) {
             Hint::Origin(origin) => format!(", {origin}"),
@@ -144,15 +145,18 @@ fn hint(name: &str) -> Hint {
     if let Some((origin, _)) = ORIGINS.iter().find(|(_, patterns)| patterns.iter().any(matches)) {
         return Hint::Origin(origin);
     }
+
     if let Some(topic_key) = topic_key(name) {
         return topic_key
             .synonyms
             .first()
             .map_or(Hint::Origin("a topic config"), |(default, _)| Hint::TopicConfig(default));
     }
+
     if listener.is_some() && OWN_KEYS.iter().any(|own| own.name == key) {
         return Hint::Origin("a key of the whole node, which cannot have a listener's prefix");
     }
+
     let prefix = printable(&name[..name.len() - key.len()]);
     near_miss(key).map_or(Hint::Nothing, |known| Hint::NearMiss(format!("{prefix}{known}")))
 }
@@ -188,9 +192,11 @@ mod tests {
         ] {
             assert_eq!(hint(name), Hint::NearMiss(known.to_owned()));
         }
+
         for name in ["audit.topic.replication.factor", "log.retention.days", "num.threads", "rack.id", ""] {
             assert_eq!(hint(name), Hint::Nothing, "{name}");
         }
+
         assert!(matches!(hint("listener.name.a.super.users"), Hint::Origin(_)));
         assert_eq!(hint("fetch.min.bytes"), Hint::Origin("a client config"), "not fetch.max.bytes");
         assert_eq!(hint("listener.name.a.confluent.x"), Hint::Origin("for Confluent Platform"));

@@ -18,10 +18,12 @@ pub(super) fn write(text: &mut Text) {
         "Resident memory that is not file-backed, in bytes.",
         kib(&status, "RssAnon:"),
     );
+
     let open_files = std::fs::read_dir("/proc/self/fd").ok().map(|files| files.count() as u64);
     gauge("process_open_fds", "Open file descriptors.", open_files);
     let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile);
     gauge("process_max_fds", "The limit on open file descriptors.", limit.current);
+
     let io = read("io");
     gauge(
         "kafka_server_kafkaserver_linux_disk_read_bytes",
@@ -33,6 +35,7 @@ pub(super) fn write(text: &mut Text) {
         "Bytes that this process has written to disk.",
         field(&io, "write_bytes:"),
     );
+
     if let Some((cpu_seconds, start_seconds)) = times() {
         text.counter("process_cpu_seconds_total", "User and system CPU time in seconds.")
             .sample(&[], cpu_seconds);

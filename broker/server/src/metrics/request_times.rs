@@ -54,6 +54,7 @@ impl RecentTimes {
             snapshots.older = std::mem::take(&mut snapshots.newer);
             snapshots.newer_at = Some(now);
         }
+
         for (phase, name, help) in FAMILIES {
             let mut family = text.summary(
                 &format!("kafka_network_requestmetrics_{name}"),
@@ -100,6 +101,7 @@ mod tests {
             })
         };
         assert_eq!(scrape(0), ["0", "0"]);
+
         metrics.api(ApiKey::Produce).times.record(&[(Phase::Remote, Duration::from_millis(1))]);
         for seconds in [30, 60, 90] {
             assert_eq!(scrape(seconds), ["1.023", "1"], "after {seconds} s");

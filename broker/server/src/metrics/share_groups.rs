@@ -12,6 +12,7 @@ pub(super) fn series(text: &mut Text, groups: &[GroupOffsetsView], ends: &BTreeM
     for group in groups {
         family.sample(&[("group", &group.group_id)], group.member_count);
     }
+
     let mut family =
         text.gauge("ottla_share_group_lag", "Offsets of a partition that a share group has not finished.");
     for group in groups {

@@ -46,12 +46,14 @@ fn parse(text: &str) -> Page {
                 "{name} does not belong to the family {family}"
             );
             assert_eq!(kind == "counter", name.ends_with("_total"), "{name} is a {kind}");
+
             let is_name_char = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
             assert!(name.chars().all(is_name_char), "{name}");
             let value = value.parse().unwrap_or_else(|error| panic!("{line}: {error}"));
             assert!(page.samples.insert(series.to_owned(), value).is_none(), "{series} appears twice");
         }
     }
+
     assert!(text.ends_with('\n'));
     page
 }
@@ -294,6 +296,7 @@ fn offsets_and_lag() {
     page.check("kafka_topic_partition_oldest_offset{topic=\"orders\",partition=\"0\"}", 3.0);
     page.check("kafka_topic_partition_leader_is_preferred{topic=\"orders\",partition=\"1\"}", 0.0);
     assert_eq!(page.count("kafka_topic_partition_current_offset"), 2);
+
     let group = r#"consumergroup="bill\"ing\\\n""#;
     page.check(&format!("kafka_consumergroup_members{{{group}}}"), 2.0);
     let lag =
@@ -363,8 +366,10 @@ fn process_metrics() {
     ] {
         assert!(page.samples[name] > 0.0, "{name}");
     }
+
     assert!(page.samples["process_max_fds"] >= page.samples["process_open_fds"]);
     assert!(page.samples.contains_key("process_cpu_seconds_total"));
+
     // Some time in this century.
     assert!((946_684_800.0..4_102_444_800.0).contains(&page.samples["process_start_time_seconds"]));
 }

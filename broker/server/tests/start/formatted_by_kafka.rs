@@ -17,6 +17,7 @@ fn node(id: i32, cluster_id: &str, levels: &[(&str, i16)], lines: &str) -> Place
     let place = Place::unformatted();
     let properties = fs::read_to_string(place.properties()).unwrap();
     fs::write(place.properties(), format!("{properties}node.id={id}\n{lines}")).unwrap();
+
     let format = Format {
         cluster_id: cluster_id.to_owned(),
         node_id: NodeId(id),

@@ -112,6 +112,7 @@ async fn produce(client: &Client<Machine>, topic: &str, values: std::ops::Range<
         };
         deliveries.push(producer.send(record).await.unwrap());
     }
+
     for delivery in deliveries {
         delivery.wait().await.unwrap();
     }
@@ -136,6 +137,7 @@ async fn consume(client: &Client<Machine>, topic: &str, count: usize) -> Vec<usi
             next.into_iter().for_each(|next| consumer.store(&topic_partition, next));
         }
     }
+
     consumer.commit().await.unwrap();
     consumer.close().await.unwrap();
     values.sort_unstable();
@@ -179,6 +181,7 @@ impl Pipe {
         const VERSION: i16 = 9;
         let mut batch = BatchBuilder::new();
         batch.push(TimestampMs(1), None, Some(b"value"), &[]);
+
         let records = Some(wire::Records::Bytes(batch.build()));
         let partition_data = partitions
             .iter()
@@ -238,6 +241,7 @@ fn a_bad_request_does_not_drop_the_preceding_response() {
         let client = client_of(&env, &node);
         let created = client.create_topics(&[numbers_topic()], false).await;
         created.into_iter().for_each(|(_, created)| drop(created.unwrap()));
+
         let ports: BTreeMap<String, u16> = node.ports().into_iter().collect();
         let port = ports["PLAINTEXT"];
         let checks = tokio::task::spawn_blocking(move || {
@@ -254,6 +258,7 @@ fn a_bad_request_does_not_drop_the_preceding_response() {
             }
         });
         checks.await.unwrap();
+
         drop(client);
         assert!(node.stop().await, "a clean stop");
     });
@@ -270,6 +275,7 @@ fn pipelined_requests_make_progress_while_the_first_one_waits() {
             configs: [("flush.messages".to_owned(), "1".to_owned())].into(),
             ..numbers_topic()
         };
+
         let created = client.create_topics(&[topic], false).await;
         created.into_iter().for_each(|(_, created)| drop(created.unwrap()));
         let ports: BTreeMap<String, u16> = node.ports().into_iter().collect();

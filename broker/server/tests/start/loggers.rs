@@ -58,13 +58,16 @@ fn the_phases_of_a_request_add_up_to_its_total_time() {
     let place = Place::formatted();
     let broker = place.start(&[]);
     broker.create_topic("timed").unwrap();
+
     let sum_ms = |page: &str, phase: &str| {
         let series = format!("kafka_network_requestmetrics_{phase}timems_sum{{request=\"CreateTopics\"}} ");
         page.lines().find_map(|line| line.strip_prefix(&series)).unwrap().parse::<f64>().unwrap()
     };
+
     // A request is recorded just after its response is sent, and its total time last.
     let is_recorded = (0..10_000).any(|_| sum_ms(&broker.get("/metrics").1, "total") > 0.0);
     assert!(is_recorded);
+
     let page = broker.get("/metrics").1;
     let phases = ["requestqueue", "local", "remote", "responsequeue", "responsesend"]
         .map(|phase| sum_ms(&page, phase));

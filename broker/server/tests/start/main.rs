@@ -123,6 +123,7 @@ impl Broker {
         // Read the log continuously: the broker blocks once the pipe is full.
         let (sender, lines) = mpsc::channel();
         std::thread::spawn(move || stderr.lines().try_for_each(|line| sender.send(line)));
+
         let lines = lines.into_iter();
         let mut broker = Broker { process, lines, ports: BTreeMap::new(), http_port: 0, log: Vec::new() };
         let ready = broker.read_until("message", "ready");
@@ -131,6 +132,7 @@ impl Broker {
             let (name, port) = listener.split_once(':').unwrap();
             broker.ports.insert(name.to_owned(), port.parse().unwrap());
         }
+
         assert!(ready["start_ms"].is_u64(), "{ready}");
         broker
     }
@@ -316,6 +318,7 @@ fn the_configuration_is_invalid() {
         10,
         "DIR/server.properties: --override: unknown key 'num.partition'; did you mean 'num.partitions'?",
     );
+
     let properties = fs::read_to_string(place.properties()).unwrap();
     fs::write(place.properties(), format!("{properties}num.partitions=many\n")).unwrap();
     place.assert_start_fails(
@@ -382,6 +385,7 @@ fn a_feature_level_is_not_supported() {
         14,
         "the cluster has metadata.version at level 34; this version supports levels 17 to 33",
     );
+
     let changed: Vec<_> = contents(&place.data())
         .into_iter()
         .filter(|(path, bytes)| before.get(path).is_some_and(|before| before != bytes))
@@ -445,6 +449,7 @@ fn connections_leave_file_descriptors_for_logs() {
     command.args(["-c", "ulimit -n 400; exec \"$0\" \"$@\"", env!("CARGO_BIN_EXE_ottla-broker")]);
     command.arg(place.properties());
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
+
     let broker = Broker::wait_ready(command);
     let address = ("127.0.0.1", broker.ports["PLAINTEXT"]);
     let idle_connections = broker.with_client(Duration::from_secs(60), |client| async move {
@@ -456,6 +461,7 @@ fn connections_leave_file_descriptors_for_logs() {
             configs: BTreeMap::new(),
         };
         client.create_topics(&[topic], false).await.remove(0).1.unwrap();
+
         let producer = Producer::new(client, ProducerConfig::default());
         let send = async |partition| {
             let record = ProducerRecord {
@@ -467,13 +473,16 @@ fn connections_leave_file_descriptors_for_logs() {
             producer.send(record).await.unwrap().wait().await.unwrap();
         };
         send(0).await;
+
         let idle_connections: Vec<TcpStream> =
             (0..500).map(|_| TcpStream::connect(address).unwrap()).collect();
         idle_connections.iter().for_each(|stream| stream.set_nonblocking(true).unwrap());
+
         // Accepted connections wait for a request; the others are closed immediately.
         while !(100..200).contains(&idle_connections.iter().filter(|stream| is_open(stream)).count()) {
             std::thread::yield_now();
         }
+
         // Three files per partition, which exceeds the limit on open log files.
         for partition in 0..PARTITION_COUNT {
             send(partition).await;
@@ -531,9 +540,11 @@ fn the_node_survives_running_out_of_file_descriptors() {
     };
     with_client_at(port, Duration::from_secs(60), produce);
     kill_process(pid, Signal::TERM).unwrap();
+
     let (code, log, other) = broker.wait_for_exit();
     assert_eq!((code, &other[..]), (Some(0), &[][..]), "{log:#?}");
     assert!(log.iter().all(|event| event["level"] != "ERROR"), "{log:#?}");
+
     let count = log.iter().filter(|event| event["level"] == "WARN").count();
     assert!((1..10).contains(&count), "{log:#?}");
 }

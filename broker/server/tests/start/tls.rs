@@ -49,6 +49,7 @@ fn certificates_give_principals_until_their_serial_numbers_are_refused() {
             .map(|(name, serial)| identity(name, serial));
     fs::write(dir.join("node.pem"), &node.1).unwrap();
     fs::write(dir.join("clients.pem"), [&*admin.0, &impostor.0, &unmapped.0].concat()).unwrap();
+
     let lines = format!(
         "listeners=NODES://127.0.0.1:0,APPS://127.0.0.1:0,CONTROLLER://127.0.0.1:0\ninter.broker.listener.name=NODES\n\
          listener.security.protocol.map=NODES:SSL,APPS:SSL,CONTROLLER:SSL\nottla.internal.listeners=NODES,CONTROLLER\n\
@@ -59,6 +60,7 @@ fn certificates_give_principals_until_their_serial_numbers_are_refused() {
         dir.display()
     );
     fs::write(place.properties(), fs::read_to_string(place.properties()).unwrap() + &lines).unwrap();
+
     let mut broker = place.start(&[]);
     let nodes = broker.ports["NODES"];
     let apps = broker.ports["APPS"];

@@ -93,6 +93,7 @@ fn main() -> std::process::ExitCode {
     if let Some(mistake) = arguments.mistake {
         mistakes::choose(mistake);
     }
+
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let threads = arguments.threads.unwrap_or(cores).max(1);
     let started = Instant::now();
@@ -107,6 +108,7 @@ fn main() -> std::process::ExitCode {
         };
         is_time_up || arguments.until_failure && has_failed()
     };
+
     std::thread::scope(|scope| {
         for _ in 0..threads {
             scope.spawn(|| {
@@ -115,21 +117,25 @@ fn main() -> std::process::ExitCode {
                     if is_over(seed) {
                         return;
                     }
+
                     let began = Instant::now();
                     let world = World::new(seed);
                     if arguments.trace.is_some() {
                         world.keep_trace_lines();
                     }
+
                     let run = || {
                         run_in(&world, arguments.nodes, arguments.workload, arguments.tiered, arguments.plant)
                     };
                     let result = catch_unwind(AssertUnwindSafe(run));
                     world.end();
+
                     if let Some(path) = &arguments.trace
                         && let Err(error) = std::fs::write(path, world.take_trace_lines().join("\n"))
                     {
                         eprintln!("failed to write the trace to {}: {error}", path.display());
                     }
+
                     match result {
                         Ok(report) => {
                             println!("{} in {:.2} s", line(&report), began.elapsed().as_secs_f64());
@@ -145,6 +151,7 @@ fn main() -> std::process::ExitCode {
             });
         }
     });
+
     let reports = reports.into_inner().expect("no panic while held");
     let mut failed = failed.into_inner().expect("no panic while held");
     failed.sort_unstable();
@@ -189,6 +196,7 @@ fn summary(reports: &[RunReport], failed: &[u64], seconds: f64) -> serde_json::V
         report.faults.iter().for_each(|(kind, count)| *faults.entry(kind).or_default() += count);
         report.operations.iter().for_each(|(kind, count)| *operations.entry(kind).or_default() += count);
     }
+
     let simulated: f64 = reports.iter().map(|report| report.simulated.as_secs_f64()).sum();
     let least = |figure: fn(&RunReport) -> f64| reports.iter().map(figure).reduce(f64::min).unwrap_or(0.0);
     serde_json::json!({

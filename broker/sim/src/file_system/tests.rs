@@ -26,9 +26,11 @@ fn a_power_loss_leaves_synced_or_newer_bytes() {
         let mut files = FileSystem::new();
         let id = files.open(Path::new("/f"), OpenMode::Create).unwrap();
         files.sync_dir(Path::new("/")).unwrap();
+
         let mut current = vec![0; SIZE_MAX];
         let mut size = 0;
         let mut possible = Possible { bytes: vec![BTreeSet::from([0]); SIZE_MAX], sizes: (0, 0) };
+
         // A sync in progress, with the states that are possible once it completes.
         let mut sync: Option<(SyncPoint, Possible)> = None;
         for step in 0..rng.range(1..30) {
@@ -63,6 +65,7 @@ fn a_power_loss_leaves_synced_or_newer_bytes() {
                     }
                 }
             }
+
             let since = sync.as_mut().map(|(_, since)| since);
             for possible in [Some(&mut possible), since].into_iter().flatten() {
                 possible.sizes = (possible.sizes.0.min(size), possible.sizes.1.max(size));
@@ -70,13 +73,16 @@ fn a_power_loss_leaves_synced_or_newer_bytes() {
                     possible.bytes[position].insert(current[position]);
                 }
             }
+
             assert_eq!(files.read(id, 0, SIZE_MAX).unwrap(), &current[..size], "seed {seed}");
         }
+
         files.close(id);
         files.lose_power(&mut rng);
         let after = files.read_path(Path::new("/f")).unwrap().to_vec();
         let (least, most) = possible.sizes;
         assert!((least..=most).contains(&after.len()), "seed {seed}: {} of {least}..={most}", after.len());
+
         for (position, byte) in after.iter().enumerate() {
             // Where the file may have grown, what was never written is 0.
             let hole = *byte == 0 && position >= least;
@@ -111,6 +117,7 @@ fn a_power_loss_leaves_synced_or_newer_entries() {
         for dir in ["/a", "/b"] {
             files.create_dir_all(Path::new(dir)).unwrap();
         }
+
         files.sync_dir(Path::new("/")).unwrap();
         let mut states = vec![tree(&files, "")];
         for _ in 0..rng.range(1..40) {
@@ -132,6 +139,7 @@ fn a_power_loss_leaves_synced_or_newer_entries() {
             }
             states.push(tree(&files, ""));
         }
+
         files.lose_power(&mut rng);
         let after = tree(&files, "");
         // Each directory is as it was at some moment since the sync.
@@ -142,6 +150,7 @@ fn a_power_loss_leaves_synced_or_newer_entries() {
             let known = states.iter().any(|state| from_dir(state) == from_dir(&after));
             assert!(known, "seed {seed}: {after:?} is not an earlier state");
         }
+
         assert_eq!(files.used_bytes, 0, "empty files use no space");
     }
 }
@@ -162,6 +171,7 @@ fn used_space_is_accounted_for() {
         if rng.one_in(3) {
             files.remove_file(Path::new(&path)).unwrap();
         }
+
         files.close(id);
         let named: u64 = files
             .nodes
@@ -169,6 +179,7 @@ fn used_space_is_accounted_for() {
             .map(|node| if let Node::File(file) = node { file.allocated_bytes } else { 0 })
             .sum();
         assert_eq!(files.used_bytes, named);
+
         if rng.one_in(20) {
             files.lose_power(&mut rng);
         }
@@ -200,6 +211,7 @@ fn corruption_persists_until_overwritten() {
         !files.corruption(is_log, &mut rng) && !files.flip_random_bit(is_log, &mut rng),
         "there is no file"
     );
+
     for dir in ["/a", "/b"] {
         files.create_dir_all(Path::new(dir)).unwrap();
         let id = files.open(Path::new(&format!("{dir}/log")), OpenMode::Create).unwrap();
@@ -207,6 +219,7 @@ fn corruption_persists_until_overwritten() {
         let point = files.begin_sync(id).unwrap();
         files.end_sync(id, point).unwrap();
     }
+
     let changed = |files: &FileSystem, path: &str| {
         let id = files.resolve(Path::new(path)).unwrap();
         let file = files.file(id).unwrap();
@@ -217,6 +230,7 @@ fn corruption_persists_until_overwritten() {
     assert_eq!((changed(&files, "/a/log"), changed(&files, "/b/log")), (1, 0));
     assert!(!files.is_corrupt(is_log));
     assert!(files.corruption(is_log, &mut rng) && files.is_corrupt(is_log));
+
     let count = changed(&files, "/a/log");
     assert!((2..=SECTOR_BYTES + 1).contains(&count), "{count}");
     let id = files.open(Path::new("/a/log"), OpenMode::Create).unwrap();
@@ -234,9 +248,11 @@ fn lost_directories_do_not_come_back() {
     for dir in ["/", "/data"] {
         files.sync_dir(Path::new(dir)).unwrap();
     }
+
     files.lose_power(&mut Rng::new(1));
     files.lose_dirs(Path::new("/data"), |name| name != "kept");
     assert_eq!(tree(&files, ""), ["/data", "/data/kept"]);
+
     files.lose_power(&mut Rng::new(1));
     assert_eq!(tree(&files, ""), ["/data", "/data/kept"]);
 }

@@ -66,6 +66,7 @@ fn a_valid_history_passes() {
     history.check_next_offset(&partition(), Offset(0), Offset(2));
     history.check_next_offset(&partition(), Offset(3), Offset(1));
     drained(history, 2, &[2, 3]);
+
     let before = history.known_bounds(&partition());
     history.crashed();
     history.started_at(&partition(), before, Offset(2));

@@ -55,12 +55,14 @@ impl Heads {
             assert!(before.is_none() || keys::parse_name(name).is_none(), "bucket: {key} was overwritten");
             return;
         }
+
         let Some(head) = objects.get(&format!("{folder}{}", keys::HEAD)).map(decode) else { return };
         if let Some(missing) =
             named_keys(objects, folder, &head).iter().find(|key| !objects.contains_key(*key))
         {
             panic!("bucket: the head of {} names {missing}, which does not exist", head.topic);
         }
+
         if let Some(before) = before.filter(|_| name == keys::HEAD).map(decode) {
             let keeps_records = head.end() >= before.end() && head.log_start >= before.log_start;
             assert!(
@@ -73,6 +75,7 @@ impl Heads {
                 head.end()
             );
         }
+
         let index = folder.rsplit('/').nth(1).expect("a partition's folder");
         let end = self.ends.entry(format!("{}-{index}", head.topic)).or_default();
         *end = head.end().max(*end);
@@ -86,6 +89,7 @@ impl Heads {
                 known.entry(id).or_insert(batch.last_offset);
             }
         }
+
         let skipped = log.log_start_offset()..log.local_start_offset();
         let before = self.log_ends.insert((node, log.dir().to_owned()), (process, log.log_end_offset()));
         if before.is_some_and(|(earlier, end)| earlier == process && end < skipped.end) {

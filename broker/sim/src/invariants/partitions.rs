@@ -57,6 +57,7 @@ impl Partitions {
         if name.starts_with(TRANSIENT_TOPIC_PREFIX) {
             return;
         }
+
         let logs = match self.logs.get_mut(name) {
             Some(logs) => logs,
             None => self.logs.entry(name.to_owned()).or_insert(Logs::named(name)),
@@ -71,6 +72,7 @@ impl Partitions {
         let start = log.log_start_offset();
         let before =
             logs.replicas.insert(node, Replica { process, start, end, committed, flushed, has_just_rolled });
+
         if let Some((.., base)) = self.lost_segment.take_if(|(id, dir, _)| *id == node && dir == name) {
             let was_needed = log.has_files() && before.as_ref().is_some_and(|before| before.start <= base);
             assert!(
@@ -78,12 +80,14 @@ impl Partitions {
                 "lost: node {node} takes the lost segment {name}@{base} for deleted"
             );
         }
+
         if before.as_ref().is_some_and(|before| before.process == process) && end > log.log_start_offset() {
             assert!(
                 end >= known || self.allows_data_loss,
                 "lost: node {node} truncated {name} to {end}, below the committed offset {known}"
             );
         }
+
         // A log without files may have been reassigned away and back.
         let reopened = before.as_ref().filter(|before| before.process != process && log.has_files());
         if let Some((last, epoch)) = reopened.and_then(|before| before.flushed) {
@@ -94,6 +98,7 @@ impl Partitions {
                 "changed: {name}@{last} on node {node} had leader epoch {epoch}, and now has {now:?}"
             );
         }
+
         if log.high_watermark() > logs.committed || before.is_some_and(|before| end < before.end) {
             logs.committed = logs.committed.max(log.high_watermark());
             if !self.allows_data_loss {
@@ -106,6 +111,7 @@ impl Partitions {
         if *end <= self.metadata.0 {
             return;
         }
+
         let (_, before) = std::mem::replace(&mut self.metadata, committed.clone());
         let mut crashed = Vec::new();
         for (id, was) in &before.cluster.brokers {
@@ -114,6 +120,7 @@ impl Partitions {
                 crashed.extend(Some(*id).filter(|id| !self.stopped.contains(&(*id, was.epoch))));
             }
         }
+
         let is_active = |id| image.cluster.brokers.get(id).is_some_and(|broker| broker.is_active());
         for (topic, index, partition) in image.topics.partitions() {
             let have_all_crashed = leader_candidates(partition).next().is_none();
@@ -131,9 +138,11 @@ impl Partitions {
             };
             panic!("{violation}: {}-{index} at {end}, {partition:?}", topic.name);
         }
+
         if !self.allows_data_loss {
             self.logs.values().for_each(|logs| logs.check_leader_candidates(image, &self.undetected_losses));
         }
+
         self.lossy_brokers.retain(|id| {
             let mut own = image.topics.partitions().filter(|(.., partition)| partition.replicas.contains(id));
             self.undetected_losses.contains(id)

@@ -51,15 +51,18 @@ impl Voters {
             committed: quorum.committed(),
             voters_count: quorum.voters().len(),
         };
+
         let before = self.nodes.insert(node, now).unwrap_or_default();
         if now == before {
             return;
         }
+
         assert!(
             epoch >= before.epoch,
             "forgotten epoch: node {node} is in epoch {epoch}, but was in epoch {}",
             before.epoch
         );
+
         if let Some(candidate) = now.voted {
             let first = *self.votes.entry((node, epoch)).or_insert(candidate);
             assert!(
@@ -67,6 +70,7 @@ impl Voters {
                 "two votes: node {node} voted for {first} and {candidate} in epoch {epoch}"
             );
         }
+
         let voters: Vec<NodeId> = quorum.voters().iter().map(|voter| voter.key.id).collect();
         // An empty log defines no voter set.
         if now.log_end.offset > Offset(0) {
@@ -77,6 +81,7 @@ impl Voters {
                 now.log_end
             );
         }
+
         let Some(leadership) = quorum.leadership() else { return };
         let is_majority =
             |has: &dyn Fn(NodeId) -> bool| 2 * voters.iter().filter(|id| has(**id)).count() > voters.len();
@@ -86,6 +91,7 @@ impl Voters {
                 is_majority(&has_voted),
                 "too few votes: node {node} leads voters {voters:?} in epoch {epoch}"
             );
+
             let last =
                 self.committed.range(..epoch).next_back().map(|(&epoch, &offset)| LogEnd { epoch, offset });
             assert!(
@@ -94,6 +100,7 @@ impl Voters {
                 now.log_end
             );
         }
+
         if now.committed > before.committed.max(Some(leadership.epoch_start())) {
             let has_flushed = |voter| self.flushed.get(&(voter, epoch)).copied() >= now.committed;
             assert!(

@@ -81,15 +81,18 @@ impl Coordinator {
         let connection = self.client.broker(node, Lane::Group).await?;
         let response = connection.request_at(request, version, REQUEST_TIMEOUT).await;
         self.has_unanswered |= response.is_err();
+
         let response = response?;
         let code = error_code(&response);
         tracing::debug!(key = self.key.1, %node, api = R::API_KEY.name(), error = ?ErrorCode::from_code(code), "response");
+
         if !matches!(
             ErrorCode::from_code(code),
             ErrorCode::NotCoordinator | ErrorCode::CoordinatorNotAvailable
         ) {
             self.node = Some(node);
         }
+
         ClientError::check(|| self.key.1.clone(), code, None).map(|()| response)
     }
 

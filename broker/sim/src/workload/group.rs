@@ -33,6 +33,7 @@ pub(crate) async fn consume_in_group(context: WorkloadContext, group: String, to
                 context.pause(&mut rng, Duration::from_millis(200)).await;
             }
         }
+
         // Half of the members disappear without LeaveGroup.
         if rng.one_in(2) {
             let _ = member.leave().await;
@@ -63,6 +64,7 @@ pub(crate) async fn commit_and_peek(context: WorkloadContext, topic: SharedTopic
     let count = |context: &WorkloadContext| {
         context.committed_count(|partition| model::is_internal_topic(&partition.topic))
     };
+
     for offset in (1..).map(Offset).take_while(|_| context.is_running()) {
         let before = count(&context);
         let assert_committed = move |context: &WorkloadContext| {
@@ -76,11 +78,13 @@ pub(crate) async fn commit_and_peek(context: WorkloadContext, topic: SharedTopic
                 assert_committed(&other);
             }
         });
+
         let outcomes = committer.commit_offsets(GROUP, &[(partition.clone(), offset.into())].into()).await;
         if outcomes.into_iter().all(|(_, outcome)| outcome.is_ok()) {
             assert_committed(&context);
             context.succeeded("commit-and-peek");
         }
+
         context.pause(&mut rng, Duration::from_secs(2)).await;
     }
 }
@@ -97,12 +101,14 @@ impl Membership<'_> {
         let assignment = member.join().await?;
         let history = &self.context.history;
         history.assigned(self.group, assignment.generation, &assignment.member_id, &assignment.partitions);
+
         let mut positions = committed(self.context, self.client, self.group, &assignment.partitions).await?;
         let mut fetcher = Fetcher::new(self.client.clone(), fetcher_config(rng));
         for partition in &assignment.partitions {
             let start = *positions.entry(partition.clone()).or_default();
             fetcher.assign(partition.clone(), start);
         }
+
         self.context.succeeded("join-group");
         while self.context.is_running() && member.status() == GroupStatus::Stable && !rng.one_in(300) {
             for fetched in poll_while_stable(&mut fetcher, member).await.partitions {
@@ -116,6 +122,7 @@ impl Membership<'_> {
                 self.commit(member, assignment.generation, &positions).await;
             }
         }
+
         // Some members stall beyond their session timeout, and then commit anyway.
         if self.context.is_running() && rng.one_in(6) {
             self.context.env.sleep(SESSION_TIMEOUT + rng.duration(Duration::ZERO..SESSION_TIMEOUT)).await;
@@ -138,6 +145,7 @@ impl Membership<'_> {
         if offsets.is_empty() {
             return;
         }
+
         let newest = self.context.history.known_generation(self.group);
         for (partition, outcome) in member.commit(&offsets).await {
             if outcome.is_ok() {
@@ -178,6 +186,7 @@ pub(crate) async fn committed(
             context.history.commit_fetched(group, partition, known, fetched);
         }
     }
+
     context.succeeded("fetch-offsets");
     Ok(offsets)
 }

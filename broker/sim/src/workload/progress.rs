@@ -51,6 +51,7 @@ pub(crate) async fn check_progress(context: &WorkloadContext, cluster: &Cluster,
         }
         _ => return,
     }
+
     context.client().delete_topics(&[topic]).await;
     if let Err(reason) = cluster.in_sync(SYNC_LIMIT).await {
         panic!("not in sync after a check of progress: {reason}");
@@ -65,6 +66,7 @@ impl Check<'_> {
         for partition in self.create(&stalled, plan.brokers_count).await {
             self.write(&partition).await;
         }
+
         let controller = cluster.checker().voters.lock().leader();
         let node = plan.brokers().find(|id| Some(*id) == controller).unwrap_or(NodeId(1));
         let host =
@@ -72,18 +74,22 @@ impl Check<'_> {
         let log = cluster.replicas_on(node).into_iter().find(|name| name.starts_with(&stalled));
         host.stall_log(&log.expect("every broker has a replica"));
         self.configure(ConfigResource::topic(&stalled), &[("retention.ms", "86400000")]).await;
+
         let deleting = self.context.client();
         env.spawn("delete-stalled", async move { drop(deleting.delete_topics(&[stalled]).await) });
         env.sleep(REQUEST_TIMEOUT / 4).await;
+
         let began = env.now();
         let partitions = self.create(topic, plan.brokers_count).await;
         assert!(
             env.now() < began + REQUEST_TIMEOUT,
             "isolation: a new topic waited for a log of node {node}"
         );
+
         for partition in partitions {
             self.write(&partition).await;
         }
+
         while env.now() < began + THROTTLED {
             let fenced = plan.brokers().find(|id| cluster.checker().partitions.lock().is_fenced(*id));
             assert!(
@@ -100,6 +106,7 @@ impl Check<'_> {
         let env = &self.context.env;
         let rate = (FILLED_BYTES / THROTTLED_SECONDS).to_string();
         self.configure(ConfigResource::broker(None), &[("log.cleaner.backoff.ms", "300")]).await;
+
         let (partition, replicas) = self.fill(topic).await;
         self.configure(ConfigResource::broker(None), &[("log.cleaner.io.max.bytes.per.second", &rate)]).await;
         // One group of segments, which is swapped in at the end of the pass.
@@ -110,6 +117,7 @@ impl Check<'_> {
         ];
         self.configure(ConfigResource::topic(topic), &[("retention.bytes", &FILLED_BYTES.to_string())]).await;
         self.configure(ConfigResource::topic(topic), &configs).await;
+
         let began = env.now();
         let limit = THROTTLED * 8;
         while self.size_bytes(replicas[0], topic).await > i64::from(FILLED_BYTES / 2) {
@@ -120,6 +128,7 @@ impl Check<'_> {
             self.write(&partition).await;
             env.sleep(Duration::from_millis(500)).await;
         }
+
         assert!(env.now() > began + THROTTLED, "compaction: a pass over {partition} has exceeded its rate");
     }
 
@@ -141,9 +150,11 @@ impl Check<'_> {
             )
             .await;
         }
+
         let added = plan.brokers().find(|id| !replicas.contains(id)).expect("a broker without a replica");
         let expected = replicas.iter().chain([&added]).map(|id| id.0).collect();
         self.expect(reassign(&self.client, &partition, Some(expected)).await);
+
         let began = env.now();
         while self.size_bytes(added, topic).await < i64::from(FILLED_BYTES) {
             assert!(
@@ -152,6 +163,7 @@ impl Check<'_> {
             );
             env.sleep(POLL_INTERVAL).await;
         }
+
         assert!(
             env.now() > began + THROTTLED * 4 / 5,
             "throttle: the copy has exceeded the rate of {sides:?}"
@@ -173,6 +185,7 @@ impl Check<'_> {
         for (_, created) in self.client.create_topics(&[expected], false).await {
             self.expect(created);
         }
+
         // All nodes have reported it then.
         self.context.env.sleep(3 * POLL_INTERVAL).await;
         (0..partition_count).map(|index| TopicPartition::new(topic, PartitionIndex(index))).collect()

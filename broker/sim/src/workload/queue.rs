@@ -63,6 +63,7 @@ impl Queue {
             op: AlterConfigOp::Set,
             value: Some(value.to_owned()),
         });
+
         let altered = self
             .context
             .client()
@@ -81,12 +82,14 @@ impl Queue {
         let client = self.context.client();
         let mut coordinator = Coordinator::for_group(context, &client, GROUP);
         let subscribed_topic_names = Some(vec![self.topic.name.clone()]);
+
         let mut heartbeat = ShareGroupHeartbeatRequest {
             group_id: GROUP.to_owned(),
             member_id,
             subscribed_topic_names,
             ..Default::default()
         };
+
         while context.is_running() {
             let response = coordinator.call_once(&heartbeat, 1, |it| it.error_code).await.unwrap_or_default();
             heartbeat.member_epoch = response.member_epoch;
@@ -129,6 +132,7 @@ impl Queue {
             }],
             ..Default::default()
         };
+
         let data =
             connection.request(&request, REQUEST_TIMEOUT).await.ok()?.responses.pop()?.partitions.pop()?;
         let received = env.now();
@@ -141,6 +145,7 @@ impl Queue {
             "delivery limit: {partition} {:?}",
             data.acquired_records
         );
+
         offsets.first()?;
         let is_current = self.is_current(&partition, leader).await;
         for offset in &offsets {
@@ -148,6 +153,7 @@ impl Queue {
                 headers.iter().any(|it| (it.base_offset.0..it.next_offset().0).contains(offset)),
                 "undelivered: {partition}@{offset} is acquired, but not sent"
             );
+
             let mut records = self.records.lock();
             let record = records.entry((index, *offset)).or_default();
             assert!(
@@ -155,15 +161,18 @@ impl Queue {
                 "redelivered: {partition}@{offset} was accepted at {:?}",
                 record.accepted_at
             );
+
             record.deliveries.extend(is_current.then_some((sent, received, leader.1)));
             record.may_have_failed |=
                 data.acquired_records.iter().any(|it| it.delivery_count >= DELIVERY_COUNT_MAX / 2);
         }
+
         if context.is_running() && rng.one_in(40) {
             // Meanwhile other members finish later records, which leaves a hole in the stored state.
             context.pause(&mut rng, LOCK_DURATION).await;
             return None;
         }
+
         let releases = context.is_running() && rng.one_in(4);
         let kinds = Vec::from_iter(offsets.iter().map(|offset| {
             if releases && rng.one_in(5) {
@@ -174,12 +183,14 @@ impl Queue {
                 ACCEPT
             }
         }));
+
         for (offset, kind) in offsets.iter().zip(&kinds) {
             let mut records = self.records.lock();
             let record = records.entry((index, *offset)).or_default();
             record.may_be_accepted |= *kind == ACCEPT;
             record.may_have_failed |= *kind == REJECT;
         }
+
         let batch = |(offset, kind): (&i64, &i8)| AcknowledgementBatch {
             first_offset: *offset,
             last_offset: *offset,
@@ -189,12 +200,14 @@ impl Queue {
             offsets.iter().zip(&kinds).map(batch).collect();
         request.share_session_epoch = *rng.choose(&[1, -1]);
         request.max_records = 0;
+
         let held_until = env.now().min(sent + LOCK_DURATION / 2);
         // The session still exists, so it has kept its locks.
         let data =
             connection.request(&request, REQUEST_TIMEOUT).await.ok()?.responses.pop()?.partitions.pop()?;
         let confirmed_at = (data.acknowledge_error_code == 0).then(|| env.now());
         let is_current = self.is_current(&partition, leader).await;
+
         for (offset, kind) in offsets.into_iter().zip(kinds) {
             let mut records = self.records.lock();
             let record = records.entry((index, offset)).or_default();
@@ -208,6 +221,7 @@ impl Queue {
             );
             record.accepted_at = record.accepted_at.or(confirmed_at.filter(|_| kind == ACCEPT));
         }
+
         confirmed_at.map(|_| context.succeeded("share-fetch"))
     }
 
@@ -230,15 +244,18 @@ impl Queue {
                 {
                     break;
                 }
+
                 assert!(
                     env.now() < deadline,
                     "undelivered: {partition} ends at {end}, and the group stays at {described:?}"
                 );
+
                 match self.consume(&client, "last", partition.partition.0).await {
                     Some(()) => deadline = env.now() + DRAIN_LIMIT,
                     None => env.sleep(Duration::from_millis(100)).await,
                 }
             }
+
             let skipped = (0..end).find(|offset| {
                 !self
                     .records

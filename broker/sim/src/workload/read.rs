@@ -37,6 +37,7 @@ pub(crate) async fn tail_partitions(context: WorkloadContext, topics: Vec<Shared
             fetcher.assign(partition.clone(), start);
             positions.insert(partition.clone(), start);
         }
+
         while context.is_running() && !rng.one_in(300) {
             let fetched = fetcher.poll(Duration::from_millis(500)).await;
             for partition in &fetched.partitions {
@@ -60,6 +61,7 @@ pub(crate) async fn read_replicas(context: WorkloadContext, node: NodeId, topic:
     let connection = client.broker(node, Lane::Produce).await.ok()?;
     let from_start =
         |partition| FetchPartition { partition, partition_max_bytes: i32::MAX, ..Default::default() };
+
     let mut open: Vec<FetchPartition> = (0..topic.partitions_count).map(from_start).collect();
     while let Some(mut expected) = open.pop() {
         let topics =
@@ -69,11 +71,13 @@ pub(crate) async fn read_replicas(context: WorkloadContext, node: NodeId, topic:
         let Some(Records::Bytes(bytes)) = response.responses.pop()?.partitions.pop()?.records else {
             continue;
         };
+
         for batch in Batches::new(&bytes) {
             let next = batch.and_then(|batch| batch.verify_crc().map(|()| batch.header.next_offset()));
             expected.fetch_offset =
                 next.unwrap_or_else(|error| panic!("changed: node {node} served a corrupt batch: {error}")).0;
         }
+
         open.extend((!bytes.is_empty()).then_some(expected));
     }
     Some(())
@@ -163,6 +167,7 @@ pub(crate) async fn drain(context: &WorkloadContext, topics: &[SharedTopic]) {
                 None => context.env.sleep(Duration::from_millis(100)).await,
             }
         };
+
         let start = offsets.start;
         let mut positions = BTreeMap::from([(partition.clone(), start)]);
         let mut records = BTreeMap::new();
@@ -192,6 +197,7 @@ pub(super) async fn read_to_end(
     let mut fetcher =
         Fetcher::new(client.clone(), FetcherConfig { isolation, reset: None, ..FetcherConfig::default() });
     fetcher.assign(partition.clone(), offsets.start);
+
     let mut read_at = context.env.now();
     while fetcher.position(partition).is_some_and(|position| position < offsets.end) {
         let fetched = fetcher.poll(Duration::from_millis(500)).await;

@@ -52,6 +52,7 @@ pub(crate) async fn reassign_replicas(
     let mut rng = context.rng();
     let client = context.client_without_retries();
     let partitions: Vec<TopicPartition> = topics.iter().flat_map(SharedTopic::partitions).collect();
+
     // A request for these partitions may still be in flight, and may be applied after later ones.
     let mut unanswered = BTreeSet::new();
     while context.is_running() {
@@ -76,6 +77,7 @@ pub(crate) async fn reassign_replicas(
         if moved.is_ok() {
             context.succeeded("move-replicas");
         }
+
         context.pause(&mut rng, PAUSE_MAX).await;
     }
 }

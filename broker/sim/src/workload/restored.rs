@@ -65,6 +65,7 @@ async fn read(context: &WorkloadContext, partition: &TopicPartition) -> (Range<O
             None => context.env.sleep(POLL_INTERVAL).await,
         }
     };
+
     let read =
         read_to_end(context, &client, partition, offsets.clone(), IsolationLevel::ReadCommitted, |fetched| {
             for record in fetched.records().map(|it| it.unwrap_or_else(|error| panic!("changed: {error}"))) {
@@ -104,12 +105,14 @@ impl Original {
             outputs: Vec::new(),
         };
         transactions.iter().for_each(|it| it.describe(&mut original));
+
         for topic in shared.iter().cloned().chain(transactions.into_iter().flat_map(Transactions::topics)) {
             for partition in topic.partitions() {
                 let (offsets, records) = read(context, &partition).await;
                 original.logs.push((partition, offsets, records));
             }
         }
+
         original.commits = commits(context, original.group).await;
         original
     }
@@ -125,6 +128,7 @@ impl Original {
                 offsets.start,
                 kept.start
             );
+
             let mut compared =
                 expected.range(..offsets.end).chain(found.range(kept.start..)).map(|(offset, _)| offset);
             if let Some(offset) = compared.find(|offset| expected.get(offset) != found.get(offset)) {
@@ -134,8 +138,10 @@ impl Original {
                     found.get(offset)
                 );
             }
+
             values.extend(found.into_values().filter_map(|(_, value)| value));
         }
+
         for (writes, partition) in &self.tables {
             let (offsets, found) = promise.read(context, partition).await;
             let newest = BTreeMap::from_iter(found.into_values());
@@ -151,6 +157,7 @@ impl Original {
                 );
             }
         }
+
         let restored = commits(context, self.group).await;
         for partition in restored.keys().chain(promise.commits.keys()) {
             let [before, now, last] =
@@ -160,6 +167,7 @@ impl Original {
                 "restore: the group is at {now:?} in {partition}, and not from {before:?} to {last:?}"
             );
         }
+
         for (output, (partition, offset)) in
             self.outputs.iter().filter(|(_, (partition, offset))| Some(offset) < restored.get(partition))
         {

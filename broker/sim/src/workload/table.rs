@@ -54,11 +54,13 @@ impl Table {
                 }
                 continue;
             }
+
             number += 1;
             let keys: Vec<String> = self.known.lock().keys().cloned().collect();
             let key = if keys.len() < KEYS_MAX { format!("key-{number}") } else { rng.choose(&keys).clone() };
             let value = (!rng.one_in(8)).then_some(Value { writer: WRITER, number });
             let is_written = self.write(&context, &client, &key, value).await;
+
             let mut known = self.known.lock();
             if is_written {
                 known.insert(key, value)
@@ -82,11 +84,13 @@ impl Table {
         let mut batch = BatchBuilder::new().compression(Compression::None, None);
         let encoded = value.map(Value::encode);
         batch.push(context.env.wall_clock(), Some(key.as_bytes()), encoded.as_deref(), &[]);
+
         let known = context.history.known_bounds(&self.partition);
         let Ok(offset) = produce(client, &self.partition, None, batch.build(), -1).await else {
             self.writes.lock().remove(key);
             return false;
         };
+
         self.writes.lock().entry(key.to_owned()).or_default().push(KeyedWrite {
             offset,
             value,

@@ -30,6 +30,7 @@ pub(crate) fn start_streams_members(context: &WorkloadContext, topic: &SharedTop
         state_changelog_topics: vec![changelog],
         ..Default::default()
     };
+
     let topology = Topology { epoch: 0, subtopologies: vec![subtopology] };
     let owners = Owners::default();
     for process in 0..3 {
@@ -54,12 +55,14 @@ async fn run(context: WorkloadContext, process: u32, topology: Topology, owners:
             warmup_tasks: Some(Vec::new()),
             ..Default::default()
         };
+
         while context.is_running() && !rng.one_in(60) {
             let until = env.now() + CONSUMER_SESSION_TIMEOUT / 2;
             let Ok(response) = coordinator.call_once(&request, 0, |it| it.error_code).await else { break };
             if coordinator.check_is_current().is_err() {
                 break;
             }
+
             request.member_epoch = response.member_epoch;
             request.topology = None;
             for (owned, assigned) in [
@@ -73,6 +76,7 @@ async fn run(context: WorkloadContext, process: u32, topology: Topology, owners:
                 });
                 *owned = assigned.or(owned.take());
             }
+
             let tasks =
                 Vec::from_iter(request.active_tasks.iter().flatten().flat_map(|it| it.partitions.clone()));
             for (other, (held, _)) in owners
@@ -85,12 +89,15 @@ async fn run(context: WorkloadContext, process: u32, topology: Topology, owners:
                     "two owners: process {process} runs the tasks {tasks:?}, and {other} {held:?}"
                 );
             }
+
             if !tasks.is_empty() {
                 context.succeeded("streams-heartbeat");
             }
+
             owners.lock().insert(process, (tasks, until));
             env.sleep(rng.duration(Duration::ZERO..CONSUMER_SESSION_TIMEOUT / 5)).await;
         }
+
         owners.lock().remove(&process);
         request.member_epoch = -1;
         request.topology = None;
@@ -98,6 +105,7 @@ async fn run(context: WorkloadContext, process: u32, topology: Topology, owners:
             // Otherwise its session expires.
             let _ = coordinator.call_once(&request, 0, |it| it.error_code).await;
         }
+
         context.pause(&mut rng, Duration::from_millis(500)).await;
     }
 }

@@ -74,6 +74,7 @@ pub(crate) async fn change_topics(context: WorkloadContext, topics: Topics) {
         context.pause(&mut rng, Duration::from_millis(200)).await;
         let known = topics.known.lock().clone();
         let (present, deleted): (Vec<_>, Vec<_>) = known.into_iter().partition(|(_, topic)| topic.is_some());
+
         // A deleted name is reused soon, while some node may not know of the deletion yet.
         if present.is_empty()
             || present.len() < TOPICS_MAX && rng.one_in(if deleted.is_empty() { 4 } else { 2 })
@@ -88,6 +89,7 @@ pub(crate) async fn change_topics(context: WorkloadContext, topics: Topics) {
             topics.record_outcome(&context, name, created.map(Some));
             continue;
         }
+
         let (name, Some(topic)) = rng.choose(&present).clone() else { continue };
         if rng.one_in(4) {
             if topics.check(&context, &name).await {
@@ -95,11 +97,13 @@ pub(crate) async fn change_topics(context: WorkloadContext, topics: Topics) {
             }
             continue;
         }
+
         let changed = change(&context, &client, &name, topic, &mut rng).await;
         if changed.is_none() {
             // Its state is unknown, so it can no longer be checked.
             client.delete_topics(std::slice::from_ref(&name)).await;
         }
+
         topics.record_outcome(&context, name, changed);
     }
 }
@@ -190,6 +194,7 @@ async fn create(
         configs: config.iter().map(|value| (CONFIG.to_owned(), value.clone())).collect(),
         ..CreateTopic::default()
     };
+
     let created = client.create_topics(&[expected], false).await;
     let (_, created) = created.into_iter().next()?;
     let created = created.ok()?;
@@ -250,6 +255,7 @@ async fn describe(client: &Client<SimEnv>, name: &str, expected: Option<&Topic>)
         Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => return Some(None),
         Err(_) => return None,
     };
+
     let partitions_count = described.partitions.len() as i32;
     let mut found =
         Topic { id: described.id, partitions_count, config: None, end: Offset(0), committed: None };
@@ -260,6 +266,7 @@ async fn describe(client: &Client<SimEnv>, name: &str, expected: Option<&Topic>)
         let mut entries = entries.ok()?.into_iter();
         found.config =
             entries.find(|entry| entry.name == CONFIG && entry.source.is_own()).and_then(|e| e.value);
+
         let first = TopicPartition::new(name, PartitionIndex(0));
         let desired = BTreeMap::from([(first.clone(), OffsetSpec::Latest)]);
         let (_, end) =

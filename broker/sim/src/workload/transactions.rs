@@ -163,16 +163,19 @@ impl Transactions {
         let deadline = env.now() + OPEN_LIMIT;
         let offsets = SharedTopic::group_offsets();
         let topics = [&self.input, &self.output, &self.ledger, &offsets];
+
         for partition in topics.into_iter().flat_map(SharedTopic::partitions).collect::<Vec<_>>() {
             let mut end = None;
             loop {
                 if end.is_none() {
                     end = latest_offset(&client, &partition, IsolationLevel::ReadUncommitted).await;
                 }
+
                 let stable = latest_offset(&client, &partition, IsolationLevel::ReadCommitted).await;
                 if end.is_some() && stable >= end {
                     break;
                 }
+
                 assert!(
                     env.now() < deadline,
                     "hanging transaction: the last stable offset of {partition} stays at {stable:?}, below {end:?}"

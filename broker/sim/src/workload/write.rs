@@ -43,6 +43,7 @@ pub(crate) async fn write_plain(context: WorkloadContext, writer: u32, topic: Sh
                 Value { writer, number }
             })
             .collect();
+
         let codec = any_codec(&mut rng);
         let acks = if rng.one_in(2) { -1 } else { 1 };
         let batch = batch_of(&values, codec, context.env.wall_clock());
@@ -125,6 +126,7 @@ pub(super) async fn produce_with(
             }],
         }],
     };
+
     let version = connection.version_of::<ProduceRequest>(version_max)?;
     let response = connection.request_at(&request, version, REQUEST_TIMEOUT).await?;
     let result = response.responses.first().and_then(|topic| topic.partition_responses.first());
@@ -165,6 +167,7 @@ pub(crate) async fn write_idempotent(context: WorkloadContext, writer: u32, topi
                     deliveries.push((value, delivery));
                 }
             }
+
             let mut failed = false;
             for (value, delivery) in deliveries {
                 match delivery.wait().await {
@@ -180,10 +183,12 @@ pub(crate) async fn write_idempotent(context: WorkloadContext, writer: u32, topi
                     }
                 }
             }
+
             if failed {
                 context.pause(&mut rng, FAILURE_PAUSE_MAX).await;
                 break;
             }
+
             context.pause(&mut rng, WRITE_PAUSE_MAX).await;
         }
     }
@@ -226,6 +231,7 @@ pub(crate) async fn delete_old_records(context: WorkloadContext, topic: SharedTo
                 }
             }
         }
+
         context.pause(&mut rng, Duration::from_millis(500)).await;
     }
 }

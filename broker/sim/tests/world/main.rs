@@ -78,6 +78,7 @@ fn busy_run(seed: u64) -> World {
         })
     };
     start_server(&server);
+
     let client_env = client.boot();
     world.block_on(async {
         for round in 0..20u64 {
@@ -113,6 +114,7 @@ fn a_clock_that_drifts_agrees_with_its_timers() {
     let world = World::new(1);
     let host = world.host("fast");
     host.drift_clocks(50_000);
+
     let env = host.boot();
     world.block_on(async {
         let began = world.now();
@@ -148,6 +150,7 @@ fn a_seed_repeats_in_another_process() {
         }
         return;
     }
+
     let child = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", "a_seed_repeats_in_another_process", "--nocapture"])
         .env(CHILD, "1")
@@ -226,6 +229,7 @@ fn large_messages_pass_bounded_buffers_in_order() {
                 // Keep the writer open while the response is read.
                 std::future::pending::<()>().await;
             });
+
             let mut response = BytesMut::with_capacity(request.len());
             while response.len() < request.len() {
                 assert!(reader.read(&mut response).await.unwrap() > 0);
@@ -248,16 +252,20 @@ fn a_file_range_is_sent_and_a_truncated_one_is_an_error() {
         let (mut reader, _) = listener.accept().await.unwrap().split();
         let file = a.disk().open(Path::new("/f"), OpenMode::Create).unwrap();
         write(&a, &file, b"0123456789", 0).await;
+
         let file = Arc::new(file);
         let range = |position, size_bytes| Part::File { file: Arc::clone(&file), position, size_bytes };
         writer.write(vec![Part::Bytes(Bytes::from_static(b"<")), range(2, 3)]).await.unwrap();
+
         let mut buffer = BytesMut::with_capacity(64);
         while buffer.len() < 4 {
             reader.read(&mut buffer).await.unwrap();
         }
+
         assert_eq!(buffer, "<234");
         let error = writer.write(vec![range(8, 3)]).await.unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof);
+
         drop((writer, file));
         assert_eq!(reader.read(&mut buffer).await.unwrap(), 0);
     });
@@ -304,6 +312,7 @@ fn a_partition_delays_data_until_it_heals() {
     let server = world.host("server");
     let client = world.host("client");
     server.start(echo_server);
+
     let env = client.boot();
     world.block_on(async {
         let conn = connect(&env, "server").await;
@@ -331,6 +340,7 @@ fn a_killed_process_runs_no_further_and_loses_nothing_written() {
             let _ = &lock;
         }
     });
+
     world.block_on(async {
         world.sleep(Duration::from_secs(1)).await;
         host.kill();
@@ -363,11 +373,13 @@ fn a_power_loss_loses_only_unsynced_data() {
             let disk = env.disk();
             disk.create_dir_all(Path::new("/dir")).await.unwrap();
             disk.sync_dir(Path::new("/")).await.unwrap();
+
             let file = disk.open(Path::new("/dir/log"), OpenMode::Create).unwrap();
             write(&env, &file, &synced, 0).await;
             file.sync().await.unwrap();
             disk.sync_dir(Path::new("/dir")).await.unwrap();
             write(&env, &file, &later, 1000).await;
+
             let unlinked = disk.open(Path::new("/dir/new"), OpenMode::Create).unwrap();
             write(&env, &unlinked, &synced, 0).await;
             unlinked.sync().await.unwrap();
@@ -375,23 +387,27 @@ fn a_power_loss_loses_only_unsynced_data() {
             host.lose_power();
             assert!(env.disk().read(Path::new("/dir/log")).await.is_err(), "that process is gone");
         });
+
         let env = host.boot();
         world.block_on(async {
             let bytes = env.disk().read(Path::new("/dir/log")).await.unwrap();
             assert!(bytes.len() <= 6000);
             assert_eq!(bytes[..1000], synced);
             assert!(bytes[1000..].iter().all(|byte| [0, 2].contains(byte)));
+
             match bytes[1000..].iter().filter(|byte| **byte == 2).count() {
                 0 => lost_all += 1,
                 5000 => kept_all += 1,
                 _ => torn += 1,
             }
+
             match env.disk().read(Path::new("/dir/new")).await {
                 Ok(bytes) => assert_eq!(bytes, &synced[..]),
                 Err(_) => unlinked += 1,
             }
         });
     }
+
     assert!(lost_all > 20 && kept_all > 20 && torn > 20 && unlinked > 20 && unlinked < 280);
 }
 
@@ -410,6 +426,7 @@ fn an_atomic_write_is_never_torn() {
             timeout(&env, limit, env.disk().write_atomic(path, Bytes::from_static(b"newer"))).await.is_some()
         });
         host.lose_power();
+
         let env = host.boot();
         let bytes = world.block_on(env.disk().read(path)).unwrap();
         assert!(bytes == "newer" || !done && bytes == "old", "{bytes:?} after done={done}");
@@ -428,10 +445,12 @@ fn a_full_disk_rejects_writes_until_space_is_freed() {
         let file = env.disk().open(Path::new("/log"), OpenMode::Create).unwrap();
         file.reserve(1 << 30);
         write(&env, &file, &[1; 6000], 0).await;
+
         let error = file.write_at(&mut [IoSlice::new(&[2; 6000])], 6000).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
         assert_eq!(file.size_bytes().unwrap(), 8192, "the part that fits is written");
         assert_eq!(env.disk().usage(Path::new("/")).await.unwrap().usable_bytes, 0);
+
         let error = env.disk().write_atomic(Path::new("/x"), Bytes::from_static(b"x")).await.unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::StorageFull);
         file.set_size(6000).unwrap();
@@ -464,6 +483,7 @@ fn a_later_sync_does_not_repair_a_failed_one() {
             file.read_at(0, 1).await.unwrap_err();
         });
         host.lose_power();
+
         let env = host.boot();
         let bytes = world.block_on(env.disk().read(Path::new("/log"))).unwrap();
         assert!(bytes.iter().all(|byte| *byte != 1));
@@ -511,6 +531,7 @@ fn slow_and_hung_disks_take_their_time() {
             before > 50 && ticks.load(Ordering::Relaxed) <= before + 1,
             "an inline call stops the process"
         );
+
         host.resume_disk();
         env.disk().sync_dir(Path::new("/")).await.unwrap();
         world.sleep(Duration::from_secs(1)).await;

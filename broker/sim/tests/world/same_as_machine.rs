@@ -53,6 +53,7 @@ async fn use_disk<E: Env>(env: E, seed: u64, root: PathBuf) -> Vec<(String, Call
                 if is_dir {
                     continue;
                 }
+
                 (
                     "open",
                     outcome(opened, |file| {
@@ -119,6 +120,7 @@ fn disks() {
         for (real, simulated) in real.iter().zip(&simulated) {
             assert_eq!(real, simulated, "seed {seed}");
         }
+
         assert_eq!(real.len(), simulated.len());
     }
 }
@@ -129,9 +131,11 @@ async fn use_net<E: Env>(env: E, root: PathBuf) -> Vec<String> {
     let mut listener = env.net().listen("localhost", 0).await.unwrap();
     let port = listener.local_addr().unwrap().port();
     seen.push(format!("{:?}", env.net().listen("localhost", port).await.err().map(|error| error.kind())));
+
     let (mut reader, mut writer) = env.net().connect("localhost", port).await.unwrap().split();
     let (mut far_reader, mut far_writer) = listener.accept().await.unwrap().split();
     env.disk().create_dir_all(&root).await.unwrap();
+
     let file = env.disk().open(&root.join("file"), OpenMode::Create).unwrap();
     file.write_at(&mut [IoSlice::new(&[5; 100_000])], 0).unwrap();
     let file = Arc::new(file);
@@ -141,16 +145,19 @@ async fn use_net<E: Env>(env: E, root: PathBuf) -> Vec<String> {
         Part::File { file, position: 99_000, size_bytes: 1000 },
     ];
     writer.write(parts).await.unwrap();
+
     let mut buffer = BytesMut::with_capacity(50_000);
     while buffer.len() < 41_004 {
         assert!(far_reader.read(&mut buffer).await.unwrap() > 0);
     }
+
     seen.push(format!("{:?} {}", &buffer[..4], buffer[4..].iter().all(|byte| *byte == 5)));
     // The near side shuts down its writer, and can still read.
     drop(writer);
     seen.push(format!("end {:?}", far_reader.read(&mut buffer).await));
     far_writer.write(vec![Part::Bytes(Bytes::from_static(b"answer"))]).await.unwrap();
     drop((far_reader, far_writer));
+
     let mut buffer = BytesMut::with_capacity(16);
     while reader.read(&mut buffer).await.unwrap() > 0 {}
     seen.push(format!("{buffer:?}"));

@@ -35,6 +35,7 @@ fn the_worst_frame_of_each_message_is_decoded_within_the_bound() {
                     Kind::Response => Limits::RESPONSE,
                     _ => Limits::RECORD,
                 };
+
                 let (accepted, reserved) = decode(message, version, &bytes, limits);
                 assert!(
                     reserved <= limits.budget_bytes(bytes.len()),
@@ -42,6 +43,7 @@ fn the_worst_frame_of_each_message_is_decoded_within_the_bound() {
                     schema.name,
                     bytes.len()
                 );
+
                 match accepted {
                     Ok(()) => {
                         let ratio = reserved as f64 / bytes.len() as f64;
@@ -56,7 +58,9 @@ fn the_worst_frame_of_each_message_is_decoded_within_the_bound() {
             }
         }
     }
+
     assert!(frames > 1000, "only {frames} frames");
+
     // The limit leaves room for another field, but is not so high that it is meaningless.
     let (ratio, at) = &worst[&Limits::RESPONSE.factor];
     let factor = Limits::RESPONSE.factor as f64;
@@ -103,6 +107,7 @@ fn frame(schema: &Schema, version: i16, path: &[usize]) -> Vec<u8> {
         };
         Some(&fields[*index])
     });
+
     let element_bytes = schema.size_min(&array.unwrap().ty, version);
     let frame_bytes = if matches!(schema.kind, Kind::Request(_)) { REQUEST_BYTES } else { OTHER_BYTES };
     let count = (frame_bytes / element_bytes).min(ELEMENTS_MAX);
@@ -127,9 +132,11 @@ fn write_fields(
             write_field(e, schema, field, version, at(index));
         }
     }
+
     if !flexible {
         return;
     }
+
     let tagged = fields.iter().enumerate().find(|(index, field)| field.tag.is_some() && at(*index).is_some());
     let Some((index, field)) = tagged else { return e.no_tagged_fields() };
     e.unsigned_varint(1);

@@ -19,6 +19,7 @@ pub fn generate(root: &Path) -> Result<Files> {
     files.insert("wire/src/generated/api_key.rs".into(), lists::api_keys(&schemas));
     files.insert("wire/src/generated/record_families.rs".into(), lists::record_families(&schemas));
     files.insert("wire-views/src/generated.rs".into(), views::registry(&schemas));
+
     for schema in &schemas {
         let file_name = format!("{}.rs", names::snake(&schema.name));
         let twice =
@@ -79,10 +80,12 @@ fn format(root: &Path, files: Files) -> Result<Files> {
     let roots = files.keys().filter(|path| path.ends_with("generated.rs"));
     let mut rustfmt = Command::new("rustfmt");
     rustfmt.args(["--edition", "2024", "--config-path"]).arg(root.join("../../.rustfmt.toml"));
+
     // rustfmt follows the module lists to the other files.
     rustfmt.args(roots.map(|path| scratch.path().join(path)));
     let output = rustfmt.output().context("failed to start rustfmt (a component of the toolchain)")?;
     ensure!(output.status.success(), "rustfmt: {}", String::from_utf8_lossy(&output.stderr));
+
     let read = |path: PathBuf| -> Result<_> {
         let text = std::fs::read_to_string(scratch.path().join(&path))?;
         Ok((path, text))

@@ -15,6 +15,7 @@ pub fn modules(schemas: &[Schema]) -> String {
     for name in &names {
         let _ = writeln!(out, "pub mod {};", names::snake(name));
     }
+
     out.push_str("\npub use api_key::ApiKey;\npub use record_families::*;\n");
     for name in &names {
         let _ = writeln!(out, "pub use {}::{name};", names::snake(name));
@@ -32,6 +33,7 @@ pub fn api_keys(schemas: &[Schema]) -> String {
         })
         .collect();
     requests.sort_by_key(|(key, _)| *key);
+
     let mut out = format!("{BANNER}\ncrate::api_key::api_keys! {{\n");
     for (key, schema) in requests {
         let api = schema.name.trim_end_matches("Request");
@@ -39,6 +41,7 @@ pub fn api_keys(schemas: &[Schema]) -> String {
         let versions = schema.versions;
         let _ = writeln!(out, "    {key} {api} {}..={} {flexible};", versions.first, versions.last);
     }
+
     out.push_str("}\n");
     out
 }
@@ -52,6 +55,7 @@ pub fn record_families(schemas: &[Schema]) -> String {
             let _ = writeln!(out, "    {number} {variant} {};", schema.name);
         }
     }
+
     out.push_str("}\n");
     for (family, name, topic) in [
         (Family::Group, "Group", "__consumer_offsets"),

@@ -153,11 +153,13 @@ impl Schema {
                 ensure!(self.structs.iter().any(|s| s.name == *name), "{}: no struct {name}", at());
                 ensure!(!self.reaches(name, name), "{}: {name} contains itself", at());
             }
+
             if field.tag.is_some() {
                 let flexible = self.flexible.with_context(|| format!("{}: tag, never flexible", at()))?;
                 ensure!(field.versions.first >= flexible, "{}: tag before {flexible}", at());
                 ensure!(field.ty != Type::Records, "{}: tagged records", at());
             }
+
             if field.array {
                 for version in field.versions.iter() {
                     ensure!(self.size_min(&field.ty, version) > 0, "{}: elements of no bytes", at());
@@ -219,6 +221,7 @@ pub fn read_all(dir: &Path) -> Result<Vec<Schema>> {
             }
         }
     }
+
     paths.sort();
     let mut schemas = Vec::new();
     for path in paths {
@@ -237,6 +240,7 @@ pub fn parse(text: &str) -> Result<Vec<Schema>> {
         if line.trim().is_empty() {
             continue;
         }
+
         let at = || format!("line {}: {line}", index + 1);
         let depth = (line.len() - line.trim_start().len()) / 2;
         if depth == 0 {
@@ -245,9 +249,11 @@ pub fn parse(text: &str) -> Result<Vec<Schema>> {
             schemas.push(schema);
             continue;
         }
+
         let schema = schemas.last_mut().with_context(at)?;
         ensure!(depth <= scopes.len(), "{}: indented too far", at());
         scopes.truncate(depth);
+
         let (owner, parent_versions) = *scopes.last().with_context(at)?;
         let opened = if let Some(name) = line.trim().strip_prefix("struct ") {
             Some((name.to_owned(), parent_versions))
@@ -263,6 +269,7 @@ pub fn parse(text: &str) -> Result<Vec<Schema>> {
             }
             opened
         };
+
         if let Some((name, versions)) = opened {
             let known = schema.structs.iter().position(|s| s.name == name);
             let index = known.unwrap_or_else(|| {
@@ -272,6 +279,7 @@ pub fn parse(text: &str) -> Result<Vec<Schema>> {
             scopes.push((Some(index), versions));
         }
     }
+
     for schema in &schemas {
         schema.check()?;
     }
@@ -310,6 +318,7 @@ fn parse_message(line: &str) -> Result<Schema> {
         }
     };
     ensure!(next()? == "versions", "no versions");
+
     let versions = Versions::parse(next()?, Versions { first: 0, last: i16::MAX })?;
     let flexible = match words.next() {
         None => None,
@@ -340,6 +349,7 @@ fn parse_field(line: &str, parent_versions: Versions) -> Result<Field> {
         Some("") => Some(versions),
         Some(text) => Some(Versions::parse(text, versions)?),
     };
+
     let mut field = Field {
         name,
         ty: Type::parse(element.unwrap_or(plain)),
@@ -352,6 +362,7 @@ fn parse_field(line: &str, parent_versions: Versions) -> Result<Field> {
         ignorable: false,
         never_compact: false,
     };
+
     while let Some(word) = words.next() {
         match word {
             "tag" => field.tag = Some(words.next().context("no tag")?.parse()?),

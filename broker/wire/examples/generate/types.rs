@@ -26,6 +26,7 @@ fn write_struct(out: &mut String, schema: &Schema, name: &str, fields: &[Field],
     for field in fields {
         let _ = writeln!(out, "    pub {}: {},", names::field(&field.name), rust_type(field));
     }
+
     let _ = writeln!(out, "}}\n");
     if !plain {
         let _ = writeln!(out, "impl Default for {name} {{\n    fn default() -> Self {{\n        Self {{");
@@ -34,6 +35,7 @@ fn write_struct(out: &mut String, schema: &Schema, name: &str, fields: &[Field],
         }
         let _ = writeln!(out, "        }}\n    }}\n}}\n");
     }
+
     if top {
         let Versions { first, last } = schema.versions;
         let flexible = schema.flexible.map_or("None".to_owned(), |v| format!("Some({v})"));
@@ -48,11 +50,13 @@ fn write_struct(out: &mut String, schema: &Schema, name: &str, fields: &[Field],
     } else {
         let _ = writeln!(out, "impl {name} {{");
     }
+
     write_decode(out, schema, fields, top);
     write_encode(out, schema, name, fields, top);
     if top {
         write_throttle_time(out, fields);
     }
+
     let _ = writeln!(out, "}}\n");
     if let (true, Kind::Request(_)) = (top, &schema.kind) {
         let api = name.trim_end_matches("Request");
@@ -87,6 +91,7 @@ fn write_decode(out: &mut String, schema: &Schema, fields: &[Field], top: bool) 
     if top {
         let _ = writeln!(out, "known_version::<Self>(version)?;");
     }
+
     write_flexible(out, schema);
     let tagged: Vec<_> = fields.iter().filter(|f| f.tag.is_some()).collect();
     for field in fields {
@@ -102,6 +107,7 @@ fn write_decode(out: &mut String, schema: &Schema, fields: &[Field], top: bool) 
         };
         let _ = writeln!(out, "let {name} = {value};");
     }
+
     if let Some(flexible) = flexible_condition(schema) {
         let skip = if tagged.is_empty() {
             "d.skip_tagged_fields()?;".to_owned()
@@ -125,6 +131,7 @@ fn write_decode(out: &mut String, schema: &Schema, fields: &[Field], top: bool) 
             condition => writeln!(out, "if {condition} {{ {skip} }}"),
         };
     }
+
     let names: Vec<_> = fields
         .iter()
         .map(|field| match (names::field(&field.name), local(field)) {
@@ -159,6 +166,7 @@ fn decode_field(schema: &Schema, field: &Field) -> String {
         Type::Records => format!("|d| d.records({flexible})"),
         Type::Struct(name) => format!("|d| {name}::decode(d, version)"),
     };
+
     let one = match element.strip_prefix("|d| ") {
         Some(call) => format!("{call}?"),
         None => format!("d.{}()?", element.trim_start_matches("Decoder::")),
@@ -167,6 +175,7 @@ fn decode_field(schema: &Schema, field: &Field) -> String {
     let Some(nullable) = field.nullable else {
         return if field.ty == Type::Records { format!("Some({always})") } else { always };
     };
+
     let maybe = match (&field.ty, field.array) {
         (_, true) => format!("d.nullable_array({flexible}, {element})?"),
         (Type::String, _) => format!("d.nullable_string({flexible})?"),
@@ -193,6 +202,7 @@ fn write_encode(out: &mut String, schema: &Schema, owner: &str, fields: &[Field]
     if top {
         let _ = writeln!(out, "encodable_version::<Self>(version)?;");
     }
+
     write_flexible(out, schema);
     for field in fields {
         let path = format!("\"{owner}.{}\"", names::snake(&field.name));
@@ -200,6 +210,7 @@ fn write_encode(out: &mut String, schema: &Schema, owner: &str, fields: &[Field]
         let nondefault = differs(field);
         let check = version_check(field);
         let value = encode_field(schema, owner, field);
+
         match (field.tag.is_some(), check) {
             (false, None) => {
                 let _ = writeln!(out, "{value}");
@@ -217,10 +228,12 @@ fn write_encode(out: &mut String, schema: &Schema, owner: &str, fields: &[Field]
             (true, _) => {}
         }
     }
+
     let Some(flexible) = flexible_condition(schema) else {
         let _ = writeln!(out, "Ok(())\n}}\n");
         return;
     };
+
     let mut tagged: Vec<_> = fields.iter().filter(|f| f.tag.is_some()).collect();
     tagged.sort_by_key(|f| f.tag);
     let mut block = String::new();
@@ -237,6 +250,7 @@ fn write_encode(out: &mut String, schema: &Schema, owner: &str, fields: &[Field]
             let _ = writeln!(block, "let has_{name} = {condition};");
             counts.push(format!("u32::from(has_{name})"));
         }
+
         let _ = writeln!(block, "e.unsigned_varint({});", counts.join(" + "));
         for field in &tagged {
             let name = names::snake(&field.name);
@@ -245,6 +259,7 @@ fn write_encode(out: &mut String, schema: &Schema, owner: &str, fields: &[Field]
             let _ = writeln!(block, "if has_{name} {{ e.tagged_field({tag}, |e| {{ {value} Ok(()) }})?; }}");
         }
     }
+
     let _ = match flexible.as_str() {
         "true" => writeln!(out, "{block}"),
         condition => writeln!(out, "if {condition} {{ {block} }}"),
@@ -281,6 +296,7 @@ fn encode_field(schema: &Schema, owner: &str, field: &Field) -> String {
         Type::Records => format!("e.records({}{item}, {flexible})?;", if by_ref { "" } else { "&" }),
         Type::Struct(_) => format!("{item}.encode(e, version)?;"),
     };
+
     let whole = |item: &str, by_ref: bool| {
         if field.array {
             let borrow = if by_ref { "" } else { "&" };
@@ -290,10 +306,12 @@ fn encode_field(schema: &Schema, owner: &str, field: &Field) -> String {
             element(item, by_ref)
         }
     };
+
     let this = format!("self.{name}");
     if field.nullable.is_none() && field.ty != Type::Records {
         return whole(&this, false);
     }
+
     let null = match (&field.ty, field.array) {
         (_, true) => format!("e.null_array({flexible})"),
         (Type::String, _) => format!("e.null_string({flexible})"),
@@ -302,6 +320,7 @@ fn encode_field(schema: &Schema, owner: &str, field: &Field) -> String {
         _ if field.tag.is_some() => "e.unsigned_varint(0)".to_owned(),
         _ => "e.null_struct()".to_owned(),
     };
+
     let null = match field.nullable.map(|nullable| range_check(nullable, field.versions)) {
         Some(None) => format!("None => {null},"),
         Some(Some(check)) => {
@@ -311,6 +330,7 @@ fn encode_field(schema: &Schema, owner: &str, field: &Field) -> String {
         }
         None => format!("None => return Err(EncodeError::Null {{ field: {path}, version }}),"),
     };
+
     let is_struct = matches!(field.ty, Type::Struct(_)) && !field.array;
     let some = match (is_struct, field.tag) {
         (false, _) => whole("value", true),
@@ -332,6 +352,7 @@ pub fn differs(field: &Field) -> String {
             (_, false) => format!("{this} != {}", default_value(field)),
         };
     }
+
     match &field.ty {
         _ if field.array => format!("!{this}.is_empty()"),
         Type::Bool if field.default.as_deref() == Some("true") => format!("!{this}"),

@@ -55,6 +55,7 @@ fn write_struct(out: &mut String, name: &str, fields: &[Field]) {
                 Some(check) => format!("if {check} {{ {any} }} else {{ Some({any}) }}"),
             },
         };
+
         let value = match types::version_check(field) {
             None => value,
             Some(check) => format!("if {check} {{ {value} }} else {{ {} }}", types::default_value(field)),
@@ -72,6 +73,7 @@ pub fn registry(schemas: &[Schema]) -> String {
     for schema in &sorted {
         let _ = writeln!(out, "mod {};", names::snake(&schema.name));
     }
+
     out.push_str("\n/// Every message, in order of name.\npub static MESSAGES: &[MessageType] = &[\n");
     for schema in sorted {
         let kind = match &schema.kind {
@@ -84,6 +86,7 @@ pub fn registry(schemas: &[Schema]) -> String {
         };
         let _ = writeln!(out, "    MessageType::of::<wire::{}>({kind}),", schema.name);
     }
+
     out.push_str("];\n");
     out
 }

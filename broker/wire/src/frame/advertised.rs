@@ -157,6 +157,7 @@ mod tests {
                 assert!(versions.start() >= known.start() || *api_key == ApiKey::Produce, "{api_key}");
             }
         }
+
         assert_eq!(advertised(Listener::Broker, ApiKey::Produce), Some(0..=13));
         assert!(!is_accepted(Listener::Broker, ApiKey::Produce, 2));
         assert!(is_accepted(Listener::Broker, ApiKey::Produce, 3));

@@ -43,6 +43,7 @@ fn a_request_has_header_1_or_2_by_its_version() {
     let old = joined(&frame::encode_request(3, 7, Some("me"), &request).unwrap());
     assert_eq!(&old[..12], b"\0\x0c\0\x03\0\0\0\x07\0\x02me");
     assert_eq!(&old[12..15], b"\0\x01g");
+
     let new = joined(&frame::encode_request(4, 7, Some("me"), &request).unwrap());
     assert_eq!(&new[12..15], b"\0\x02g", "tagged fields, then a compact string");
     for (version, bytes) in [(3, old), (4, new)] {
@@ -115,6 +116,7 @@ fn fetched_records_are_slices_or_external_and_never_copied() {
         }],
         ..FetchResponse::default()
     };
+
     for version in FetchResponse::VERSIONS {
         let chunks = frame::encode_response::<FetchRequest>(version, 1, &response).unwrap();
         let [Chunk::Bytes(head), Chunk::Bytes(slice), Chunk::Bytes(_), external, rest @ ..] = &chunks[..]

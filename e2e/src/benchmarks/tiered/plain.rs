@@ -39,6 +39,7 @@ pub fn download(minio: &Minio, address: SocketAddr) -> Result<Download> {
         ranges.extend((0..size).step_by(RANGE_BYTES as usize).map(|start| (path.clone(), start)));
         bytes += size;
     }
+
     ensure!(bytes > 0, "the store has no records");
     let download = |first: usize| {
         let mut stream = connect(address)?;
@@ -48,6 +49,7 @@ pub fn download(minio: &Minio, address: SocketAddr) -> Result<Download> {
             .step_by(CONNECTIONS)
             .try_for_each(|(path, start)| get(&mut stream, path, *start).map(drop))
     };
+
     let started = Instant::now();
     std::thread::scope(|scope| {
         let threads: Vec<_> = (0..CONNECTIONS).map(|first| scope.spawn(move || download(first))).collect();
@@ -82,11 +84,13 @@ fn get(stream: &mut BufReader<TcpStream>, path: &str, start: u64) -> Result<u64>
     let last = start + RANGE_BYTES - 1;
     let request = format!("GET /{path} HTTP/1.1\r\nHost: {host}\r\nRange: bytes={start}-{last}\r\n\r\n");
     stream.get_mut().write_all(request.as_bytes())?;
+
     let head: Vec<String> =
         stream.lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
     let size =
         head.iter().find_map(|line| line.strip_prefix("Content-Range: ")?.rsplit_once('/')?.1.parse().ok());
     let size: u64 = size.with_context(|| format!("the response for {path} has no range: {head:?}"))?;
+
     let mut left = RANGE_BYTES.min(size - start) as usize;
     while left > 0 {
         let count = stream.fill_buf()?.len().min(left);

@@ -24,6 +24,7 @@ pub fn one_partition(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<
     let store = Store::start(context, kind)?;
     let mut broker = store.warm_broker(scale, &[])?;
     let end = fill_remote(&broker, 1, 8000 / scale.divisor)?;
+
     // Whichever is first would read the store's files from the disk.
     read(&broker, 1, end)?;
     let before = broker.cpu()?;
@@ -33,6 +34,7 @@ pub fn one_partition(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<
     let mut readings =
         vec![reading("remote read", "MB/s", direct.rate), reading("broker CPU per GB", "s", cpu)];
     readings.extend(store.cpu_since(store_before, direct.bytes)?);
+
     if let Some(minio) = &store.minio {
         let proxy = plain::Delay::start(minio.address(), Duration::from_millis(30))?;
         let plain = plain::rate(minio, minio.address())?;
@@ -42,6 +44,7 @@ pub fn one_partition(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<
             .configure(&store.settings(&[("ottla.remote.endpoint", &format!("http://{}", proxy.address))]))?;
         broker = volume.start(context, kind)?;
         wait_for_offsets(&broker, TOPIC, OffsetSpec::LatestTiered, end - 1)?;
+
         let delayed = read(&broker, 1, end)?.rate;
         readings.extend([
             reading("plain GETs", "MB/s", plain),
@@ -51,6 +54,7 @@ pub fn one_partition(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<
             reading(SHARE[1], "%", delayed / plain_delayed * 100.0),
         ]);
     }
+
     store.remove([broker])?;
     Ok(readings)
 }
@@ -77,6 +81,7 @@ fn fill_remote(broker: &Broker, count: i32, batches: u64) -> Result<u64> {
         count,
         &[TIERED, ("local.retention.ms", "3000"), ("segment.bytes", "134217728")],
     )?;
+
     let mut probe = broker.probe()?;
     let batches = batches.max(1);
     for partition in 0..count {
@@ -86,6 +91,7 @@ fn fill_remote(broker: &Broker, count: i32, batches: u64) -> Result<u64> {
         process::wait_for("the first batch", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
         (1..batches).try_for_each(|_| probe.produce(TOPIC, partition, &batch).map(drop))?;
     }
+
     wait_for_offsets(broker, TOPIC, OffsetSpec::EarliestLocal, count as u64 * batches * BATCH_RECORDS)?;
     Ok(batches * BATCH_RECORDS)
 }
@@ -117,6 +123,7 @@ fn read(broker: &Broker, count: i32, end: u64) -> Result<Read> {
                 "partition {partition} jumped to {}",
                 first.0
             );
+
             positions
                 .extend(Some((partition, batch::next_offset(last.1))).filter(|it| it.1 < end.cast_signed()));
             bytes += batches.iter().map(|it| it.1.len() as u64).sum::<u64>();
@@ -124,5 +131,6 @@ fn read(broker: &Broker, count: i32, end: u64) -> Result<Read> {
                 wait_max.max(std::mem::replace(&mut served[partition as usize], Instant::now()).elapsed());
         }
     }
+
     Ok(Read { bytes, rate: bytes as f64 / 1e6 / started.elapsed().as_secs_f64(), wait_max })
 }

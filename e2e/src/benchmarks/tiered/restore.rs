@@ -29,15 +29,18 @@ pub fn run(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>> 
         "s",
         from_volume(context, kind, count)?,
     )];
+
     if kind == Kind::Ottla {
         let store = Store::start(context, kind)?;
         let original = store.broker(&[BACKUP, SHORT_INTERVAL])?;
         fill(&original, count, &[TIERED])?;
+
         let filled = now_ms()?;
         wait_for("a recovery point", &original, |it| {
             it.backup.point.as_ref().is_some_and(|point| point.time.0 > filled)
         })?;
         original.kill()?.remove()?;
+
         let started = Instant::now();
         let restored =
             store.broker(&[BACKUP, ("ottla.restore.point", "latest"), ("ottla.restore.takeover", "true")])?;
@@ -59,10 +62,12 @@ fn from_volume(context: &Context, kind: Kind, count: i32) -> Result<f64> {
     fill(&original, count, &[])?;
     let volume: Volume = original.stop(&[])?.0;
     std::fs::rename(volume.log_dir(), volume.file("saved"))?;
+
     let started = Instant::now();
     process::run("cp", Command::new("cp").arg("-R").args([volume.file("saved"), volume.log_dir()]), LIMIT)?
         .success("cp")?;
     rustix::fs::syncfs(std::fs::File::open(volume.log_dir())?)?;
+
     let copy = volume.start(context, kind)?;
     serve(&copy, count)?;
     let elapsed = started.elapsed();
@@ -98,6 +103,7 @@ fn serve(broker: &Broker, count: i32) -> Result<()> {
             process::wait_for("a leader", LIMIT, || Ok(probe.produce(TOPIC, partition, &batch).ok()))?;
         ensure!(offset == BATCH_COUNT * BATCH_RECORDS, "partition {partition} continues at offset {offset}");
     }
+
     let mut unread: Vec<_> = (0..count).map(|partition| (partition, 0)).collect();
     process::wait_for("the first batch of each partition", LIMIT, || {
         for (partition, fetched) in probe.poll_many(TOPIC, &unread)? {

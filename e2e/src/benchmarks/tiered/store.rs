@@ -58,6 +58,7 @@ impl<'a> Store<'a> {
             let properties = minio.properties("bench");
             return Ok(Self { context, kind, minio: Some(minio), dir, properties });
         }
+
         let plugin = Kafka::fetch(
             "kafka-tiered-storage",
             &context.root().join("e2e/benchmarks/tiered-storage.pom.xml"),
@@ -97,6 +98,7 @@ impl<'a> Store<'a> {
             ("controller.quorum.bootstrap.servers", &first.controller()),
             ("listeners", &format!("PLAINTEXT://{}", volume.address())),
         ]))?;
+
         // A broker that joins needs no other file.
         let meta =
             format!("version=1\ncluster.id={CLUSTER_ID}\nnode.id=2\ndirectory.id=c2Vjb25kLWJyb2tlci1pZA\n");

@@ -83,15 +83,18 @@ impl Host {
         };
         std::fs::create_dir(&host.disk)?;
         File::create(&host.image)?.set_len(disk_bytes)?;
+
         let mut mkfs = Command::new("mkfs.ext4");
         run(mkfs.args(["-q", "-F"]).arg(&host.image))?;
         host.mount()?;
+
         let veth = format!("host{number}");
         let holder = host.holder.id();
         let lines = format!(
             "link add {veth} type veth peer name eth0 netns {holder}\nlink set {veth} master bridge up\n"
         );
         network.configure(&lines)?;
+
         let lines = format!("address add {}/24 dev eth0\nlink set lo up\nlink set eth0 up\n", host.address());
         ip(host.command("ip"), &lines)?;
         let rules = "add table ip faults\nadd chain ip faults input { type filter hook input priority 0; }\n";

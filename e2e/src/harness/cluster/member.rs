@@ -60,6 +60,7 @@ impl Member {
                 format!("controller.quorum.voters={}", all(|id| format!("{id}@10.0.0.{id}:9093")))
             }
         };
+
         let mut replication_listener = String::new();
         let mut tls_settings = String::new();
         if has_node_tls {
@@ -77,6 +78,7 @@ impl Member {
                 tls_settings += &format!("{key}={value}\n");
             }
         }
+
         let text = format!(
             "process.roles=broker,controller\nnode.id={id}\n{tls_settings}\
              listeners=PLAINTEXT://{address}:9092,CONTROLLER://{address}:9093{replication_listener}\n\
@@ -85,6 +87,7 @@ impl Member {
             member.host.disk().join("data").display(),
         );
         std::fs::write(member.properties(), text.replace("{id}", &id.to_string()))?;
+
         match voters {
             Voters::Dynamic => {
                 let first = all(|id| format!("{id}@10.0.0.{id}:9093:{}", directory_id(id)));
@@ -216,6 +219,7 @@ impl Member {
         if !dir.try_exists()? {
             return Ok(Vec::new());
         }
+
         let mut segments = Vec::new();
         for entry in std::fs::read_dir(&dir).with_context(|| dir.display().to_string())? {
             let path = entry?.path();
@@ -223,6 +227,7 @@ impl Member {
                 segments.push(path);
             }
         }
+
         segments.sort();
         let mut all = Vec::new();
         for segment in segments {

@@ -68,6 +68,7 @@ impl Cluster {
             let host = Host::new(context, &network, number, plan.disk_bytes)?;
             members.push(Member::new(context, host, COUNT, plan, release, &certificates)?);
         }
+
         let mut cluster = Cluster { members, network, certificates };
         cluster.members.iter_mut().try_for_each(|member| member.start(context))?;
         process::wait_for_slowly("all nodes to join", RECOVERY_LIMIT, || {
@@ -152,6 +153,7 @@ impl Cluster {
                 Ok(Some(()))
             })
         })?;
+
         // The node that handles the request may learn of the election slightly later.
         process::wait_for_slowly("all nodes to lead", RECOVERY_LIMIT, || {
             let leaders: BTreeSet<u8> = self.leaders(topic)?.into_iter().collect();
@@ -187,6 +189,7 @@ impl Cluster {
             if behind.is_empty() {
                 return Ok(());
             }
+
             if Instant::now() > deadline {
                 bail!(
                     "{} partitions are not in sync after {RECOVERY_LIMIT:?}, such as {}",
@@ -194,6 +197,7 @@ impl Cluster {
                     behind[0]
                 );
             }
+
             std::thread::sleep(Duration::from_millis(200));
         }
     }

@@ -41,6 +41,7 @@ impl Stall {
         for dir in dirs {
             strace.arg("-P").arg(dir.join("00000000000000000000.log"));
         }
+
         let stall = Stall(Process::spawn("strace", &mut strace, &log)?);
         let attached = || Ok(std::fs::read_to_string(&log)?.contains(" attached").then_some(()));
         process::wait_for("strace to attach", LIMIT, attached)
@@ -69,6 +70,7 @@ impl Cluster {
                 .into_iter()
                 .try_for_each(|(_, created)| Ok(created.map(drop)?))
         })?;
+
         let mut probe = self.probe_first()?;
         let record = batch::batch(0, &[b"first"]);
         (0..partition_count).try_for_each(|partition| {

@@ -139,6 +139,7 @@ impl Producer {
                 _ => {}
             }
         }
+
         // Assume that the record with the lowest latency was sent on schedule.
         let begin = schedule.iter().map(|(time, scheduled)| time - scheduled).min().unwrap_or(0);
         acknowledged.times =
@@ -269,6 +270,7 @@ pub fn check_log(acknowledged: &Acknowledged, partition: i32, log: &[u8]) -> Res
             found.insert(record.offset.0, value);
         }
     }
+
     let empty = BTreeMap::new();
     for (offset, value) in acknowledged.records.get(&partition).unwrap_or(&empty) {
         let stored = found.get(offset).map(i64::to_string);

@@ -98,6 +98,7 @@ impl Brokers {
             overrides.extend(settings.lines().filter_map(|line| line.split_once('=')));
             volume.configure(&overrides)?;
             volume.format(context, context.broker_kind())?.success("storage format")?;
+
             let broker = Box::new(volume.start(context, context.broker_kind())?);
             let address = |port: u16| format!("127.0.0.1:{port}");
             (Nodes::One { broker, _ports: vec![sasl, tls] }, address(ports[2]), address(ports[3]))

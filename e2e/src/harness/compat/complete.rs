@@ -100,6 +100,7 @@ pub(super) fn run(
     let dir = selection.results_dir(context, suite.name)?;
     // The first call copies a program, which two threads must not do at once.
     context.programs_named(&["ottla", "ottla-broker"])?;
+
     let runner = Runner { context, suite, complete, selection, dir, cases: Mutex::default() };
     std::thread::scope(|scope| {
         let runner = &runner;
@@ -130,9 +131,11 @@ impl<'a> Runner<'a> {
                 }
             }
         }
+
         if pending.is_empty() {
             return Ok(());
         }
+
         // The runs take turns, so that the slow tests at the head of each list start first.
         pending.sort_by_key(|(position, _)| *position);
         let pending = Mutex::new(pending.into_iter());
@@ -162,6 +165,7 @@ impl<'a> Runner<'a> {
         if !cases.iter().any(|case| case.is_failed() || covers(job.test, &case.name)) {
             cases.push(Case::failed(job.test, "is listed and did not run"));
         }
+
         mark_unstable(&mut cases, &job.earlier_cases(&self.dir).unwrap_or_default());
         std::fs::write(job.file(&self.dir, "json"), serde_json::to_vec_pretty(&cases)?)?;
         let verdict = if cases.iter().any(Case::is_failed) { "failed" } else { "done" };

@@ -41,6 +41,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     if expected.contains(&"TestGroupSimple") {
         expected.push(DETECTS_FEATURES);
     }
+
     let skipped: Vec<String> =
         list.exclusions.iter().map(|exclusion| format!("^{}$", exclusion.test.replace('/', "$/^"))).collect();
     let mut command = target.command(program);
@@ -52,9 +53,11 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
         .env("KGO_SEEDS", &target.bootstrap)
         .env("KGO_TEST_RF", "3")
         .env("KGO_TEST_RECORDS", RECORDS);
+
     let (output, success) = target.run("kgo.test", &mut command, LIMIT)?;
     let mut cases = parse(&output);
     cases.retain(|case| list.tests.iter().any(|test| covers(test, &case.name)));
+
     // After a panic or its own timeout, the program exits without a result for the running test.
     if !success && !cases.iter().any(Case::is_failed) {
         cases.push(Case::failed("kgo.test", process::tail(&output, 30)));
@@ -70,11 +73,13 @@ fn parse(output: &str) -> Vec<Case> {
         let Some(verdict) = line.trim_start().strip_prefix("--- ") else { continue };
         let Some((word, rest)) = verdict.split_once(": ") else { continue };
         let name = rest.split(" (").next().unwrap_or(rest);
+
         // A test's output follows its result, indented.
         let details = || {
             let after = lines[index + 1..].iter().take_while(|line| line.starts_with("    ")).take(10);
             after.copied().collect::<Vec<_>>().join("\n")
         };
+
         match word {
             "PASS" => cases.push(Case::passed(name)),
             "SKIP" => cases.push(Case::skipped(name, details())),

@@ -56,11 +56,13 @@ fn prepare(context: &Context) -> Result<PathBuf> {
                 .args(arguments);
             step(&mut pip)
         };
+
         let mut install = vec!["install"];
         install.extend(PACKAGES);
         pip(&install)?;
         pip(&["download", "--no-deps", "--no-binary", ":all:", &format!("kafka-python=={VERSION}")])?;
         step(Command::new("tar").current_dir(dir).args(["xzf", &format!("kafka_python-{VERSION}.tar.gz")]))?;
+
         // A regular package, or Python's own `test` would be found first.
         std::fs::write(source(dir).join("test/__init__.py"), "")?;
         std::fs::write(source(dir).join("test/service.py"), &stand_in)?;
@@ -106,6 +108,7 @@ fn run(context: &Context, target: &Target<'_>, list: &List) -> Result<Vec<Case>>
     for exclusion in &list.exclusions {
         pytest.args(["--deselect", &exclusion.test]);
     }
+
     let (output, success) = target.run("pytest", &mut pytest, LIMIT)?;
     let mut cases = parse(&output);
     if !success && !cases.iter().any(Case::is_failed) {
@@ -132,6 +135,7 @@ fn parse(output: &str) -> Vec<Case> {
             }
             _ => continue,
         };
+
         // A test whose teardown fails too is reported twice.
         if !cases.iter().any(|known| known.name == case.name) {
             cases.push(case);

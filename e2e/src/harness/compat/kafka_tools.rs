@@ -68,6 +68,7 @@ fn run_step(context: &Context, target: &Target<'_>, jvm: &mut Option<Jvm>, step:
     // Some tools read a file instead of standard input.
     let file = context.scratch("tools-input")?.join("input");
     std::fs::write(&file, &step.input)?;
+
     let file = file.display().to_string();
     let arguments = step.args.split_whitespace().map(|field| match field {
         "{input}" => file.as_str(),
@@ -78,6 +79,7 @@ fn run_step(context: &Context, target: &Target<'_>, jvm: &mut Option<Jvm>, step:
         None => Jvm::start(context, target.network)?,
     };
     let arguments: Vec<&str> = arguments.collect();
+
     // After an error the JVM is dropped, and the next step starts a new one.
     let (code, printed) = running.run(&step.tool, &target.bootstrap, &arguments, &step.input)?;
     *jvm = Some(running);
@@ -151,11 +153,13 @@ impl Jvm {
         };
         let fields: Vec<String> = fields.iter().map(escape).collect();
         writeln!(self.requests, "{}\t{}", LIMIT.as_millis(), fields.join("\t"))?;
+
         let mut line = String::new();
         self.responses.read_line(&mut line)?;
         let [code, length, stdout_length] = line.split_whitespace().collect::<Vec<_>>()[..] else {
             bail!("the JVM that runs Kafka's tools exited");
         };
+
         let mut read = |length: &str| -> Result<String> {
             let mut bytes = vec![0; length.parse()?];
             self.responses.read_exact(&mut bytes)?;

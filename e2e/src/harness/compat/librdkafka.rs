@@ -94,12 +94,14 @@ fn build_tests(dir: &Path, version: &str) -> Result<()> {
         ("libcurl4-openssl-dev", "/usr/bin/curl-config"),
         ("rapidjson-dev", "/usr/include/rapidjson/document.h"),
     ])?;
+
     // Some tests name their topics after `__FILE__`, and some need RapidJSON.
     let flags =
         format!("-w -DWITH_RAPIDJSON=1 -fmacro-prefix-map={}/tests/=", source(dir, version).display());
     let c = format!("-DCMAKE_C_FLAGS={flags}");
     let cxx = format!("-DCMAKE_CXX_FLAGS={flags}");
     build(dir, version, &[&TEST_OPTIONS[..], &[c.as_str(), cxx.as_str()]].concat(), "test-runner")?;
+
     // The tests call `make java`, which would need librdkafka's other build system. `kafka_home` compiles their classes.
     Ok(std::fs::remove_file(source(dir, version).join("tests/Makefile"))?)
 }
@@ -146,6 +148,7 @@ fn kafka_home(context: &Context, version: &str, tests: &Path) -> Result<PathBuf>
             std::fs::write(&script, format!("#!/bin/sh\n{run_class} {class} \"$@\"\n"))?;
             std::fs::set_permissions(&script, Permissions::from_mode(0o755))?;
         }
+
         let mut javac = Command::new("javac");
         javac
             .current_dir(tests.join("java"))
@@ -173,6 +176,7 @@ fn run(version: &str, context: &Context, target: &Target<'_>, list: &List) -> Re
             target.client_config()
         ),
     )?;
+
     let mut cases = Vec::new();
     for test in &list.tests {
         let mut runner = target.command(built.join("build/tests/test-runner"));
@@ -185,6 +189,7 @@ fn run(version: &str, context: &Context, target: &Target<'_>, list: &List) -> Re
         if is_complete {
             runner.env("KAFKA_PATH", kafka_home(context, version, &tests)?).env("BROKERS", &target.bootstrap);
         }
+
         let (output, success) =
             target.run(test, &mut runner, if is_complete { COMPLETE_LIMIT } else { LIMIT })?;
         cases.extend(parse(&output, success));
@@ -201,12 +206,14 @@ fn parse(output: &str, success: bool) -> Vec<Case> {
             if cases.iter().any(|case| case.name == name) {
                 continue;
             }
+
             // Tests with the same number, but for another scenario or without a broker, are filtered out.
             let is_filtered =
                 outcome == "SKIPPED" && (detail.is_empty() || detail.starts_with("Filtered due to"));
             if name == "<MAIN>" || is_filtered {
                 continue;
             }
+
             cases.push(match outcome {
                 "PASSED" => Case::passed(name),
                 "SKIPPED" => Case::skipped(name, detail),
@@ -220,6 +227,7 @@ fn parse(output: &str, success: bool) -> Vec<Case> {
             });
         }
     }
+
     if !success && !cases.iter().any(Case::is_failed) {
         cases.push(Case::failed("test-runner", process::tail(&plain, 15)));
     }
@@ -237,6 +245,7 @@ fn verdicts(output: &str) -> Vec<Case> {
         .split("= Test ")
         .skip(1)
         .filter_map(|banner| Some(Case::passed(banner.lines().next()?.split_once(" PASSED =")?.0)));
+
     let mut cases: Vec<Case> = Vec::new();
     for case in failed.chain(passed) {
         if case.name != "<MAIN>" && !cases.iter().any(|known| known.name == case.name) {
@@ -264,6 +273,7 @@ fn subtest(line: &str) -> Option<(&str, String, Option<&str>)> {
         Some((name, _)) => (name, None),
         None => message.split_once(": SKIP: ").map(|(name, why)| (name, Some(why)))?,
     };
+
     // function:line[: description]; the line number is dropped.
     let mut parts = name.splitn(3, ':').map(str::trim);
     let function = parts.next()?;
@@ -298,6 +308,7 @@ mod tests {
                       |\u{1b}[32m 0030_offset_commit  |   PASSED |  1.0s \u{1b}[0m|\n\
                       | 0022_local  |   SKIPPED |  0.0s | no broker\n\
                       | 0031_x  |   FAILED |  0.0s | broken\n";
+
         let cases = parse(output, false);
         let outcomes: Vec<(&str, bool)> =
             cases.iter().map(|case| (case.name.as_str(), case.outcome == TestOutcome::Passed)).collect();

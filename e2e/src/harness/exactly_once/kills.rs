@@ -171,6 +171,7 @@ impl Application {
             Brokers::GroupCoordinator => vec![self.group_coordinator(testbed)?],
             Brokers::All => (1..=COUNT).collect(),
         };
+
         let start_nodes = |testbed: &mut Testbed| {
             nodes.iter().try_for_each(|node| testbed.cluster.member(*node).start(context))
         };
@@ -178,6 +179,7 @@ impl Application {
         if fault.brokers == Brokers::All {
             start_nodes(testbed)?;
         }
+
         let instance = &mut self.instances[paused.instance];
         let mut is_hit = false;
         if fault.kills_instance {
@@ -191,6 +193,7 @@ impl Application {
             is_hit = is_still_open(&paused.transaction, &after);
             instance.signal(Signal::CONT)?;
         }
+
         self.wait_for_progress(testbed)?;
         if fault.kills_instance {
             is_hit = is_aborted(testbed, &paused.record)?;
@@ -198,6 +201,7 @@ impl Application {
         if fault.brokers != Brokers::All {
             start_nodes(testbed)?;
         }
+
         self.instances[paused.instance].ensure_started()?;
         testbed.cluster.wait_until_in_sync()?;
         Ok(is_hit)
@@ -234,6 +238,7 @@ impl Application {
             if transaction.state != "Ongoing" {
                 return Ok(None);
             }
+
             for (partition, producers) in partitions {
                 let producer = producers?.into_iter().find(|producer| {
                     (producer.id, producer.epoch) == (transaction.producer_id, transaction.producer_epoch)

@@ -43,19 +43,23 @@ pub fn check(call: Call<'_>, line_count: usize) -> Result<()> {
         let counts = expected.entry(word).or_default();
         counts.push((counts.len() + 1).to_string());
     }
+
     let word_count: usize = expected.values().map(Vec::len).sum();
     // Records that Streams has yet to process twice would not be in the output yet.
     eventually("Streams to commit all of its input", || has_no_lag(call))?;
+
     let updates = eventually("the last counts", || {
         let updates = read(call, OUTPUT)?;
         ensure!(updates.len() >= word_count, "{OUTPUT} has {} of {word_count} records", updates.len());
         Ok(updates)
     })?;
     ensure!(updates.len() == word_count, "{OUTPUT} has {} records for {word_count} words", updates.len());
+
     for (word, expected) in &expected {
         let found = updates.iter().filter(|update| update.key == *word).map(|update| update.value.clone());
         same(expected, &found.collect::<Vec<_>>()).with_context(|| format!("the counts of {word}"))?;
     }
+
     println!("  {word_count} words were counted");
     Ok(())
 }

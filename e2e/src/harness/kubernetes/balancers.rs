@@ -41,6 +41,7 @@ impl Balancers {
             .filter(|object| object["kind"] == "Service" && object["spec"]["type"] == "LoadBalancer")
             .collect();
         self.service_count = services.len();
+
         let mut used: Vec<Ipv4Addr> = services.iter().filter_map(|service| address(service)).collect();
         let mut expected = BTreeMap::new();
         for service in services {
@@ -58,6 +59,7 @@ impl Balancers {
                 Err(error) => eprintln!("service {}: {error:#}", service["metadata"]["name"]),
             }
         }
+
         let gone: Vec<Ipv4Addr> =
             self.routes.keys().filter(|address| !expected.contains_key(address)).copied().collect();
         let routes = gone.into_iter().map(|address| (address, None));

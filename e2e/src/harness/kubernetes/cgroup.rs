@@ -45,12 +45,14 @@ impl Cgroup {
                 if hierarchy.is_v2 {
                     enable_controllers(&dir)?;
                 }
+
                 let parent = dir.clone();
                 dir.push(part);
                 match fs::create_dir(&dir) {
                     Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
                     created => created.with_context(|| dir.display().to_string())?,
                 }
+
                 // A v1 cpuset accepts no process until both are set.
                 for file in ["cpuset.cpus", "cpuset.mems"] {
                     let inherited = fs::read_to_string(parent.join(file)).unwrap_or_default();

@@ -57,14 +57,17 @@ impl ControlPlane<'_> {
                 ("unsafe-no-fsync", "true"),
             ],
         )?;
+
         let mut services = format!("{}/17", slot.services());
         if self.instance.record.network.is_dual_stack {
             services += &format!(",{}/112", ipv6(slot.services()));
         }
+
         let host = host.to_string();
         let toleration = TOLERATION_SECONDS.to_string();
         let policy = self.instance.dir().join("audit-policy.yaml");
         std::fs::write(&policy, AUDIT_POLICY)?;
+
         let api_server = self.start_kube(
             "kube-apiserver",
             &[
@@ -147,6 +150,7 @@ impl ControlPlane<'_> {
                 ("leader-elect", "false"),
             ],
         )?;
+
         let corefile = self.instance.dir().join("Corefile");
         std::fs::write(
             &corefile,
@@ -156,6 +160,7 @@ impl ControlPlane<'_> {
                 self.pki("coredns.kubeconfig")
             ),
         )?;
+
         let corefile = corefile.display().to_string();
         let dns = self.start("coredns", self.instance.record.tools.coredns(), &[("conf", &corefile)])?;
         Ok(vec![scheduler, dns])

@@ -313,13 +313,16 @@ impl Registry {
         if dir.exists() {
             bail!("{name} is up already; `kubernetes down --name {name}` removes it");
         }
+
         let mut taken = Vec::new();
         for name in self.names()? {
             taken.push(Instance::open(&name)?.record.slot);
         }
+
         let is_free = |slot: &Slot| !taken.contains(slot) && network::is_free(*slot).unwrap_or(false);
         let slot = (0..Slot::COUNT).map(Slot).find(is_free).context("no range of addresses is free")?;
         fs::create_dir(&dir).with_context(|| dir.display().to_string())?;
+
         let owner = ProcessId::from_pid(std::process::id())?;
         let record = Record { slot, nodes, keep, is_bare, network, owner, supervisor: None, tools, pause };
         let instance = Instance { dir, record };
@@ -404,6 +407,7 @@ mod tests {
             pause,
         };
         assert_eq!(record.node_number("node-2").unwrap(), 2);
+
         for bad in ["node-3", "node-0", "node-02", "node-", "other"] {
             assert!(record.node_number(bad).is_err(), "{bad}");
         }

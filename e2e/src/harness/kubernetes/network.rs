@@ -61,6 +61,7 @@ pub fn connect(slot: Slot, number: u8, nodes: u8, holder: u32) -> Result<()> {
         slot.bridge()
     );
     ip(Command::new("ip"), &lines)?;
+
     let mut lines = format!(
         "address add {}/24 dev eth0\nlink set lo up\nlink set eth0 up\nroute add default via {}\n",
         slot.node(number),
@@ -190,6 +191,7 @@ mod tests {
                      ottla3 0000830A 00000000 0001 0 0 0 00FFFFFF 0 0 0\n\
                      tun0 0000000A 00000000 0001 0 0 0 000000FF 0 0 0\n\
                      eth1 00008C0A 00000000 0001 0 0 0 0000FFFF 0 0 0\n";
+
         let links = |network: [u8; 4]| -> Vec<String> {
             let lines = overlapping(table, network.into());
             lines.iter().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()

@@ -151,10 +151,12 @@ impl Node {
         let root = path("kubelet");
         let pki = path("kubelet/pki");
         let proxy = path("kube-proxy.yaml");
+
         let mut addresses = slot.node(self.number).to_string();
         if self.instance.record.network.is_dual_stack {
             addresses += &format!(",{}", ipv6(slot.node(self.number)));
         }
+
         self.spawn(
             "kubelet",
             &tools.kube("kubelet"),
@@ -362,6 +364,7 @@ impl Node {
             "resolvConf": resolv,
             "volumePluginDir": self.dir.join("plugins"),
         });
+
         // Checks kill containers more often than users see them crash.
         if self.instance.record.tools.version.can_limit_restart_backoff() {
             config["featureGates"] = json!({"KubeletCrashLoopBackOffMax": true});
@@ -376,6 +379,7 @@ impl Node {
         if self.instance.record.network.is_dual_stack {
             ranges += &format!(",{}/58", ipv6(pods));
         }
+
         json!({
             "apiVersion": "kubeproxy.config.k8s.io/v1alpha1",
             "kind": "KubeProxyConfiguration",

@@ -89,16 +89,19 @@ fn issue(dir: &Path, issuer: &Issuer<'_, KeyPair>, server: &str, subject: &Subje
     for name in subject.names {
         params.subject_alt_names.push(SanType::DnsName((*name).try_into()?));
     }
+
     let addresses = subject.addresses.iter().map(|address| SanType::IpAddress(IpAddr::V4(*address)));
     params.subject_alt_names.extend(addresses);
     params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
     params.extended_key_usages =
         vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+
     let key = KeyPair::generate()?;
     let certificate = dir.join(format!("{}.crt", subject.file));
     let key_file = dir.join(format!("{}.key", subject.file));
     fs::write(&certificate, params.signed_by(&key, issuer)?.pem())?;
     fs::write(&key_file, key.serialize_pem())?;
+
     let kubeconfig = json!({
         "apiVersion": "v1",
         "kind": "Config",

@@ -76,6 +76,7 @@ fn sources(rule: &Value, home: &str, ip: &str, objects: &[Value]) -> Vec<String>
                 .flat_map(addresses)
                 .collect(),
         };
+
         let exceptions = items(&peer["ipBlock"]["except"]).iter().filter_map(Value::as_str);
         let exceptions: String = exceptions.map(|range| format!(" {ip} saddr != {range}")).collect();
         for range in ranges.into_iter().filter(|range| family(range) == ip) {

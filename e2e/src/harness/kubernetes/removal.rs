@@ -28,6 +28,7 @@ pub fn remove(instance: &Instance) -> Result<()> {
     network::remove(instance.record.slot)?;
     cgroup.remove()?;
     unmount(instance.dir())?;
+
     let mut left = Vec::new();
     process::wait_for("the instance's resources to be released", LIMIT, || {
         left = traces.find()?;
@@ -72,6 +73,7 @@ impl Traces {
         found.extend(loops(self.instance.dir())?.iter().map(|device| format!("loop {}", device.display())));
         found.extend(network::links(slot)?.iter().map(|link| format!("link {link}")));
         found.extend(network::routes(slot)?.iter().map(|route| format!("route {route}")));
+
         let cgroups = Cgroup::named(slot.cgroup()).dirs()?;
         found.extend(cgroups.iter().map(|dir| format!("cgroup {}", dir.display())));
         let is_known = |namespace: &PathBuf| self.namespaces.contains(namespace);

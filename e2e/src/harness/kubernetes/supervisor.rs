@@ -69,6 +69,7 @@ pub fn send(instance: &Instance, request: &Request) -> Result<()> {
         UnixStream::connect_addr(&address(instance)?).context("cannot connect to the supervisor")?;
     stream.set_read_timeout(Some(REQUEST_LIMIT))?;
     writeln!(stream, "{}", serde_json::to_string(request)?)?;
+
     let mut line = String::new();
     BufReader::new(stream).read_line(&mut line)?;
     let response: Response =
@@ -96,12 +97,14 @@ pub fn run(name: &str) -> Result<()> {
     for signal in [signal_hook::consts::SIGTERM, signal_hook::consts::SIGINT] {
         signal_hook::flag::register(signal, Arc::clone(&terminated))?;
     }
+
     // `up` records our pid after it has started us. Removing the instance requires that pid.
     let instance = process::wait_for("the record of this process", RECORD_LIMIT, || {
         let instance = Instance::open(name)?;
         let is_ours = instance.record.supervisor == Some(ProcessId::from_pid(std::process::id())?);
         Ok(is_ours.then_some(instance))
     })?;
+
     let mut supervisor = Supervisor::new(instance.clone(), terminated);
     let supervised = supervisor.boot().and_then(|()| supervisor.serve());
     supervisor.print_logs_on_failure(&supervised);
@@ -183,9 +186,11 @@ impl Supervisor {
             check_running(&mut self.processes)?;
             let ended: Vec<String> = self.nodes.iter_mut().flat_map(Node::take_exits).collect();
             ensure!(ended.is_empty(), "{}", ended.join(", "));
+
             if !self.nodes.is_empty() && TcpStream::connect(dns).is_err() {
                 return Ok(None);
             }
+
             let Ok(objects) = list(&self.instance, "serviceaccounts,nodes") else { return Ok(None) };
             let accounts = objects.iter().filter(|object| {
                 object["kind"] == "ServiceAccount" && object["metadata"]["namespace"] == "default"

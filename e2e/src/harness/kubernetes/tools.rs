@@ -98,6 +98,7 @@ fn built(context: &Context, name: &str) -> Result<PathBuf> {
     let flags = linker_flags(files.get("go.mod").context("no go.mod")?);
     let mut inputs: Vec<&str> = files.iter().flat_map(|(file, text)| [file.as_str(), text]).collect();
     inputs.push(&flags);
+
     let dir = cache::product(&format!("kubernetes-{name}"), &inputs, |dir| {
         require::go()?;
         for (file, text) in &files {

@@ -136,22 +136,26 @@ fn grow(instance: &Instance, nodes: &[Node], claim: &Value, volume: &Value) -> R
     if text(claim, "/status/phase") != "Bound" {
         return Ok(());
     }
+
     if size(text(volume, "/spec/capacity/storage"))? < expected {
         let node = running(nodes, node_of(volume))?;
         let image = node.disks().join(name);
         let image_text = image.display().to_string();
         File::options().write(true).open(&image)?.set_len(expected)?;
+
         let found = node
             .run("losetup", &["--list", "--noheadings", "--output", "NAME", "--associated", &image_text])?;
         let device = found.stdout.trim();
         if device.is_empty() {
             bail!("{image_text} is not mounted");
         }
+
         node.run("losetup", &["--set-capacity", device])?;
         node.run("xfs_growfs", &[&node.volumes().join(name).display().to_string()])?;
         let patch = json!({"spec": {"capacity": {"storage": quantity(expected)}}});
         kubectl(instance, &["patch", "persistentvolume", name, "--type=merge", "-p", &patch.to_string()])?;
     }
+
     if size(text(claim, "/status/capacity/storage"))? < expected {
         let patch = json!({"status": {
             "capacity": {"storage": quantity(expected)},
@@ -177,6 +181,7 @@ fn delete(instance: &Instance, nodes: &[Node], volume: &Value) -> Result<()> {
     if node.is_running() && image.exists() {
         node.run("umount", &[&target.display().to_string()])?;
     }
+
     for removed in [fs::remove_file(&image), fs::remove_dir(&target)] {
         if let Err(error) = removed
             && error.kind() != std::io::ErrorKind::NotFound
@@ -184,6 +189,7 @@ fn delete(instance: &Instance, nodes: &[Node], volume: &Value) -> Result<()> {
             return Err(error.into());
         }
     }
+
     kubectl(instance, &["delete", "persistentvolume", name, "--wait=false"])
 }
 

@@ -79,6 +79,7 @@ impl Clients {
             self.begin(bootstrap, "first", topic, 6)?;
             self.end("first", commits)?;
         }
+
         eventually("the transaction markers", || self.has_no_open_transaction(bootstrap, topic))
     }
 

@@ -46,6 +46,7 @@ impl Worker {
         let http = Port::reserve()?;
         let file = dir.join("link.yaml");
         std::fs::write(&file, serde_yaml::to_string(config)?)?;
+
         let mut command = Command::new(context.mirror()?);
         command.arg("--config").arg(&file).args(["--http", &format!("127.0.0.1:{}", http.number())]);
         let process = Process::spawn("ottla-mirror", &mut command, &dir.join("log"))?;

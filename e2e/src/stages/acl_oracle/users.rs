@@ -42,6 +42,7 @@ pub(super) fn generate(is_whole: bool) -> Vec<User> {
                 PATTERNS.into_iter().flat_map(|pattern| EFFECTS.map(|effect| (pattern, effect))).collect();
             // Kafka accepts no other name for the cluster.
             variants.retain(|(pattern, _)| resource_type != Acl::CLUSTER || *pattern != "wildcard");
+
             if !is_whole {
                 if !meaningful_on.contains(&type_name) {
                     continue;
@@ -49,6 +50,7 @@ pub(super) fn generate(is_whole: bool) -> Vec<User> {
                 variants = vec![variants[sampled % variants.len()]];
                 sampled += 1;
             }
+
             for (pattern, effect) in variants {
                 let name = format!("{effect}-{operation_name}-{pattern}-{type_name}");
                 let mut acls = everything(&name);

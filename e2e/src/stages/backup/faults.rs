@@ -19,10 +19,12 @@ pub(super) fn kills(lab: &mut Lab<'_>) -> Result<()> {
     lab.clients.call::<i64>("produce", &old, json!({"topic": "orders", "count": 1000, "bytes": 60_000}))?;
     lab.clients.produce_transactions(&old, "orders")?;
     lab.clients.commit(&old, "billing", "orders", 7)?;
+
     let expected = lab.clients.read(&old, "orders")?;
     lab.next_point(&original)?;
     original.stop(Signal::KILL)?;
     lab.write_manifest(5, "")?;
+
     for (index, (options, line)) in
         [(" --restore --take-over", "restore: phase"), ("", "restore: phase Records")].into_iter().enumerate()
     {
@@ -37,6 +39,7 @@ pub(super) fn kills(lab: &mut Lab<'_>) -> Result<()> {
             );
             Ok(text.contains(line).then_some(()))
         })?;
+
         // Otherwise the brokers would stop cleanly when it dies.
         up.signal(Signal::STOP)?;
         let mut count = 0;
@@ -46,12 +49,15 @@ pub(super) fn kills(lab: &mut Lab<'_>) -> Result<()> {
                 count += 1;
             }
         }
+
         up.kill()?;
         ensure!(count == 5, "{count} brokers were killed");
     }
+
     let (restored, new) = lab.up("-f main.yaml --data-dir new")?;
     same(&expected, &lab.clients.read(&new, "orders")?)?;
     ensure!(lab.clients.committed(&new, "billing", "orders")? == Some(7), "the group's offset differs");
+
     restored.wait_until_in_sync(lab.context)?;
     lab.next_point(&restored).map(drop)
 }
@@ -61,6 +67,7 @@ pub(super) fn live(lab: &mut Lab<'_>) -> Result<()> {
     let (original, old) = lab.original(1)?;
     lab.clients.create_compacted(&old, "compacted")?;
     lab.next_point(&original)?;
+
     // The same keys again and again, until the log has been uploaded anew twice.
     let lines: String = (0..20).map(|key| format!("{key}:{}\n", "v".repeat(20_000))).collect();
     let mut last_size = None;
@@ -73,15 +80,18 @@ pub(super) fn live(lab: &mut Lab<'_>) -> Result<()> {
         Ok((shrink_count == 2).then_some(()))
     })?;
     lab.next_point(&original)?;
+
     let newest = |records: Vec<Record>| {
         let by_key = records.into_iter().map(|it| (it.content.split(' ').next().map(str::to_owned), it));
         Vec::from_iter(BTreeMap::from_iter(by_key))
     };
     let expected = newest(lab.clients.read(&old, "compacted")?);
     lab.ottla("remote export compacted --url BUCKET --to out")?;
+
     let (restored, new) = lab.up("--restore BUCKET --data-dir new")?;
     same(&expected, &newest(lab.clients.read(&new, "compacted")?)).context("the restore")?;
     restored.stop(Signal::TERM)?;
+
     let replica = lab.dir.join("new/node-0/data/compacted-0");
     fs::remove_dir_all(&replica)?;
     fs::rename(lab.dir.join("out/compacted-0"), replica)?;
@@ -163,6 +173,7 @@ pub(super) fn variables(lab: &mut Lab<'_>) -> Result<()> {
     let bytes = fs::read(lab.objects.join(&key))?;
     let ports = Volume::new(lab.context, &[])?;
     fs::write(lab.objects.join(&key), flipped(&bytes))?;
+
     let new = ports.address().to_string();
     let controller = ports.controller_address();
     let mut start = lab.command(&format!(
@@ -173,6 +184,7 @@ pub(super) fn variables(lab: &mut Lab<'_>) -> Result<()> {
         ports.http_address()
     ))?;
     start.env("KAFKA_OTTLA_REMOTE_URL", format!("file://{}", lab.objects.display()));
+
     let _broker = Process::spawn("ottla start", &mut start, &lab.dir.join("log"))?;
     eventually("the report of the object", || lab.exits(&format!("backups status -b {new}"), 3, &key))?;
     lab.exits(&format!("status -b {new}"), 3, "Unavailable (Restoring)")?;

@@ -77,6 +77,7 @@ impl<'a> Lab<'a> {
             ),
         };
         storage["backup"] = true.into();
+
         let spec = json!({
             "pools": [{"name": "nodes", "roles": ["broker", "controller"], "storage": {"size": "1Gi"}}],
             "listeners": [{"name": "internal", "port": 9092, "type": "internal"}],

@@ -68,6 +68,7 @@ pub(super) fn retention(lab: &mut Lab<'_>) -> Result<()> {
     lab.next_point(&original)?;
     original.stop(Signal::TERM)?;
     lab.spec["config"] = config;
+
     for expected in ["987654321", "3600000000"] {
         lab.write_manifest(1, "")?;
         let (restored, new) = lab.up("-f main.yaml --data-dir new --restore")?;
@@ -85,12 +86,14 @@ pub(super) fn takeover(lab: &mut Lab<'_>) -> Result<()> {
     lab.write_manifest(1, "")?;
     lab.up("-f main.yaml --data-dir new --restore")?.0.stop(Signal::TERM)?;
     lab.next_point(&original)?;
+
     let (successor, new) = lab.up("-f main.yaml --data-dir new --restore --take-over")?;
     same(&lab.clients.read(&old, "orders")?, &lab.clients.read(&new, "orders")?)?;
     lab.clients.produce(&new, "orders", 10)?;
     lab.next_point(&successor)?;
     lab.clients.produce(&old, "orders", 50)?;
     eventually("the original's report", || lab.exits(&format!("backups status -b {old}"), 3, OTHER_OWNER))?;
+
     let (_third, third) = lab.up("--restore BUCKET --take-over")?;
     same(&lab.clients.read(&new, "orders")?, &lab.clients.read(&third, "orders")?)?;
     // A restored cluster that loses the bucket is no drill.
@@ -102,11 +105,13 @@ pub(super) fn deleted_topic(lab: &mut Lab<'_>) -> Result<()> {
     let (original, old) = lab.original(1)?;
     lab.clients.create(&old, "gone", 3, json!({}))?;
     lab.clients.produce(&old, "gone", 100)?;
+
     let expected = lab.clients.read(&old, "gone")?;
     lab.next_point(&original)?;
     lab.ottla(&format!("topics delete gone --yes -b {old}"))?;
     lab.next_point(&original)?;
     ensure!(lab.ottla("backups describe --url BUCKET -o name")? == "recoverypointtopic/orders\n");
+
     let points = lab.ottla("backups list --url BUCKET --topic gone -o name")?;
     let point = points
         .lines()
@@ -117,6 +122,7 @@ pub(super) fn deleted_topic(lab: &mut Lab<'_>) -> Result<()> {
     for wrong in ["--topic gone", "--topic orders --exclude-topic orders", "--point 2001-01-01T00:00:00Z"] {
         lab.exits(&format!("up --free-ports --restore BUCKET {wrong}"), 1, "RecoveryPointNotFound")?;
     }
+
     lab.up(&format!("--restore BUCKET --topic gone --point {point}"))?.0.stop(Signal::TERM)?;
     lab.exits("up --free-ports --restore --topic orders", 1, "cannot be changed")?;
     let (restored, new) = lab.up("--data-dir .ottla/restored")?;
@@ -124,6 +130,7 @@ pub(super) fn deleted_topic(lab: &mut Lab<'_>) -> Result<()> {
         restored.text("/restoredFrom")? == point
             && lab.ottla(&format!("topics list -o name -b {new}"))? == "topic/gone\n"
     );
+
     same(&expected, &lab.clients.read(&new, "gone")?)
 }
 
@@ -138,6 +145,7 @@ pub(super) fn accounts(lab: &mut Lab<'_>) -> Result<()> {
                 .flat_map(|it| ["---\n", it]),
         );
     }
+
     lab.spec["listeners"] = json!([
         {"name": "scram", "port": 9093, "type": "internal", "authentication": {"type": "scram-sha-512"}},
         {"name": "mutual", "port": 9094, "type": "internal", "tls": true, "authentication": {"type": "tls"}},
@@ -145,10 +153,12 @@ pub(super) fn accounts(lab: &mut Lab<'_>) -> Result<()> {
     lab.spec["authorization"] = json!({"type": "simple"});
     lab.spec["schemaRegistry"] = json!({"enabled": true});
     lab.spec["remoteStorage"]["url"] = "file:inside".into();
+
     // The schemas get a second version, which a new registry would number 1.
     lab.write_manifest(1, &more.replace("\"long\"", "\"int\""))?;
     lab.up("-f main.yaml --data-dir old")?.0.stop(Signal::TERM)?;
     lab.write_manifest(1, &more)?;
+
     let (original, _) = lab.up("-f main.yaml --data-dir old")?;
     for words in [
         "users set ann",
@@ -157,12 +167,14 @@ pub(super) fn accounts(lab: &mut Lab<'_>) -> Result<()> {
     ] {
         lab.ottla(&format!("{words} {}", admin(&original)?))?;
     }
+
     let state = |up: &Up| -> Result<Vec<String>> {
         let lists =
             ["users", "acls", "quotas"].iter().map(|kind| lab.ottla(&format!("{kind} list {}", admin(up)?)));
         lists.chain([up.text("/schemas")]).collect()
     };
     lab.next_point(&original)?;
+
     let expected = state(&original)?;
     ensure!(original.text("/schemas/1/version")? == "2");
     original.stop(Signal::KILL)?;
@@ -170,6 +182,7 @@ pub(super) fn accounts(lab: &mut Lab<'_>) -> Result<()> {
     lab.exits("up --free-ports -f main.yaml --data-dir new --restore", 1, "DATA-DIR/buckets/inside")?;
     lab.up("--restore old/buckets/inside")?.0.stop(Signal::TERM)?;
     lab.up("-f main.yaml --data-dir new --restore old/buckets/inside --take-over")?.0.stop(Signal::TERM)?;
+
     let (restored, _) = lab.up("-f main.yaml --data-dir new")?;
     same(&expected, &state(&restored)?)?;
     let login = "security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=\

@@ -62,6 +62,7 @@ impl Workload {
             let offset = clients.committed(&bootstrap, GROUP, TOPIC)?;
             Ok(Snapshot { records, offset, seconds: now()? })
         };
+
         let first = process::wait_for("a committed offset", LIMIT, || {
             Ok(Some(round()?).filter(|it| it.offset > Some(0)))
         });

@@ -49,6 +49,7 @@ impl Scenario {
             committed: 0,
         };
         scenario.push("create a topic", format!("create {name} {PARTITIONS}"), [PARTITIONS]);
+
         let mut first_timestamps = Vec::new();
         for is_idempotent in [false, true] {
             for codec in Compression::ALL {
@@ -58,9 +59,11 @@ impl Scenario {
             }
             scenario.consume();
         }
+
         scenario.push("the earliest offset", format!("offset {name} 0 -2"), [0]);
         scenario.push("the latest offset", format!("offset {name} 0 -1"), [scenario.partitions[0].len()]);
         scenario.look_up(0, 0);
+
         for first_ms in first_timestamps {
             // A record's exact time, a time that only the largest timestamp reaches, and one after the batch.
             scenario.look_up(0, first_ms + 10);
@@ -87,6 +90,7 @@ impl Scenario {
                 records.push(Record { codec, is_idempotent, timestamp_ms, text });
             }
         }
+
         self.push(format!("produce, {producer}"), command, offsets);
     }
 
@@ -101,6 +105,7 @@ impl Scenario {
             .flat_map(|records| records.iter().enumerate().skip(from))
             .map(|(offset, record)| format!("{}@{offset}", record.text))
             .collect();
+
         let command = format!("consume {name} {name} {}", records.len());
         self.push(format!("consume from offset {from} in a group"), command, records);
         for partition in 0..PARTITIONS {
@@ -139,6 +144,7 @@ impl Step {
         for (field, expected) in fields.iter().zip(&self.expected) {
             ensure!(field == expected, "got {field}, expected {expected}");
         }
+
         ensure!(
             fields.len() == self.expected.len(),
             "got {} values, expected {}",

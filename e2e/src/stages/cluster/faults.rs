@@ -121,6 +121,7 @@ pub const QUORUM_CHANGES: &[(&str, Fault)] = &[
                 cluster.with_client(|client| async move { Ok(client.describe_quorum().await?.observers) })?;
             Ok(observers.iter().find(|observer| observer.id.0 == i32::from(active)).map(drop))
         })?;
+
         // Apache Kafka does not report the listeners of observers.
         let listener = format!("CONTROLLER://{}:9093", cluster.member(active).host.address());
         cluster.ottla(context, &["quorum", "add-controller", &id, "--listener", &listener])?;
@@ -236,6 +237,7 @@ impl Cluster {
                 };
                 producer.send(record).await?;
             }
+
             producer.flush().await;
             let all = (0..3).map(|index| (TopicPartition::new("trimmed", PartitionIndex(index)), None));
             client
@@ -263,6 +265,7 @@ impl Cluster {
             ]);
             let altered = client.incremental_alter_configs(&changes, false).await;
             altered.into_iter().try_for_each(|(_, altered)| altered)?;
+
             let more = NewPartitions { topic: "changed".to_owned(), count: 5, assignments: None };
             client
                 .create_partitions(&[more], false)
@@ -289,6 +292,7 @@ impl Cluster {
                 metadata.insert(name.clone(), format!("{} {replicas:?}", topic.id));
                 resources.push(ConfigResource::topic(name));
             }
+
             for (resource, entries) in client.describe_configs(&resources, None, false).await {
                 let changed = entries?.into_iter().filter(|entry| {
                     entry.source.is_own() || entry.source == ConfigSource::DynamicDefaultBroker
@@ -342,6 +346,7 @@ impl Cluster {
         command.arg("-XX:TieredStopAtLevel=1");
         command.args(["org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list", &self.bootstrap()]);
         command.args(["--topics-include", TOPIC, "--time", "-2", "--report-interval-ms", "1000"]);
+
         let log = context.scratch("replica-verification")?.join("log");
         // The tool runs until it is killed.
         let mut tool = Process::spawn("ReplicaVerificationTool", &mut command, &log)?;
@@ -353,6 +358,7 @@ impl Cluster {
             Ok((reports >= REPORT_COUNT).then_some(()))
         });
         tool.kill()?;
+
         let output = std::fs::read_to_string(&log)?;
         reported.with_context(|| format!("the tool printed:\n{}", process::tail(&output, 20)))?;
         let is_difference = |line: &&str| line.contains("doesn't match") || line.contains("unmatched");

@@ -44,6 +44,7 @@ pub fn database_password(shop: &Shop) -> Result<()> {
         shop.postgres.sql(&format!("ALTER ROLE debezium PASSWORD '{password}'"))?;
         shop.postgres
             .sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'debezium'")?;
+
         let refused = eventually("the old password to be refused", || {
             let log = shop.lab.kubectl(&["logs", "--selector", WORKERS, "--tail=500"])?;
             log.find("password authentication failed").context("no worker has logged it")

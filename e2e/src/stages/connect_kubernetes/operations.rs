@@ -21,6 +21,7 @@ pub fn restarts(shop: &Shop) -> Result<()> {
             Ok(())
         })?;
     }
+
     let events = shop.lab.kubectl(&["events", "--types=Warning"])?;
     ensure!(events.contains("ignored the request to restart task 7"), "{events}");
     Ok(())
@@ -38,6 +39,7 @@ pub fn log_levels(shop: &Shop) -> Result<()> {
             Ok(())
         })?;
     }
+
     ensure!(shop.running(WORKERS)? == workers, "a worker has restarted");
     Ok(())
 }

@@ -42,6 +42,7 @@ impl Postgres {
         let port = Port::reserve()?;
         process::remove_on_signal(dir.path());
         std::os::unix::fs::chown(&dir, Some(NOBODY), None)?;
+
         let command = |program: &str| {
             let mut command = Command::new(bin.join(program));
             command.uid(NOBODY).gid(NOBODY).current_dir(&dir).env("LC_ALL", "C").args(["-D", "data"]);
@@ -53,9 +54,11 @@ impl Postgres {
             dir.path().join("data/pg_hba.conf"),
             "local all all trust\nhost shop debezium all scram-sha-256\n",
         )?;
+
         let mut server = command("postgres");
         server.args(["--wal_level=logical", "--fsync=off", "--unix_socket_permissions=0700"]);
         server.args(["-h", &host.to_string(), "-p", &port.number().to_string(), "-k"]).arg(dir.path());
+
         let server = Process::spawn("postgres", &mut server, &dir.path().join("log"))?;
         let postgres = Postgres { server, port, bin, dir };
         eventually("PostgreSQL to start", || {
@@ -118,6 +121,7 @@ impl WebServer {
             &host.to_string(),
             &port.number().to_string(),
         ]);
+
         let server = Process::spawn("http.server", &mut python, log)?;
         let address = (host, port.number()).into();
         eventually("the web server to listen", || Ok(TcpStream::connect(address)?))?;

@@ -105,6 +105,7 @@ impl<'a> Shop<'a> {
                 Ok(message.filter(|message| parts.iter().all(|part| message.contains(part))).map(drop))
             });
         found.with_context(|| object["status"].to_string())?;
+
         let health = match kind {
             "Ready" => "Healthy",
             "Stalled" => "Degraded",
@@ -165,6 +166,7 @@ impl<'a> Shop<'a> {
                     row.is_object().then(|| format!("{}|{}", row["id"], text(row, "/item"))),
                 );
             }
+
             let topic: BTreeSet<_> = rows.into_values().flatten().collect();
             let table: BTreeSet<_> =
                 self.postgres.sql("SELECT id, item FROM orders")?.lines().map(str::to_owned).collect();
@@ -175,6 +177,7 @@ impl<'a> Shop<'a> {
                 topic.len(),
                 table.len()
             );
+
             println!("           the topic equals the table's {} rows", table.len());
             Ok(())
         })
@@ -237,12 +240,14 @@ impl<'a> Shop<'a> {
         let passwords = self.passwords.borrow();
         let published = self.published.borrow();
         ensure!(passwords.len() == 4, "{} passwords were recorded, not 4", passwords.len());
+
         let find = |part: &str| published.iter().find(|line| line.contains(part));
         for expected in
             ["database.password", "sasl.jaas.config", "PodRestarts", "password authentication failed"]
         {
             find(expected).with_context(|| format!("no line with '{expected}' was recorded"))?;
         }
+
         let leaks: Vec<_> = passwords.iter().filter_map(|password| find(password)).collect();
         ensure!(leaks.is_empty(), "{leaks:?}");
         Ok(())

@@ -42,6 +42,7 @@ fn serve_plugin(lab: &Lab<'_>) -> Result<Value> {
     let bytes = fs::read(&jar)?;
     let digest = process::run("sha256sum", Command::new("sha256sum").arg(&jar), LIMIT)?.stdout;
     fs::remove_file(jar)?;
+
     let listener = TcpListener::bind("127.0.0.1:0")?;
     let url = format!("http://{}/files.jar", listener.local_addr()?);
     std::thread::spawn(move || {
@@ -61,6 +62,7 @@ fn base(lab: &Lab<'_>) -> Result<String> {
         "listeners": [{"name": "scram", "port": 9093, "type": "internal", "tls": true, "authentication": login}],
         "authorization": {"type": "simple"},
     });
+
     let acls = [("group", "connect"), ("topic", "connect."), ("topic", "lines")]
         .map(|(kind, name)| json!({"resource": {"type": kind, "name": name, "patternType": "prefix"}, "operations": ["All"]}));
     let user = json!({"cluster": "shop", "authentication": login, "authorization": {"type": "simple", "acls": acls}});

@@ -27,6 +27,7 @@ impl Engine {
         let scripts = Scripts::install(context)?;
         // Takes the place of the user's Docker configuration.
         std::fs::write(dir.join("config.json"), "{}")?;
+
         let mut bash = Command::new("bash");
         bash.arg(context.root().join("e2e/containers/engine.sh")).arg(&dir);
         let mut service = Process::spawn("podman", &mut bash, &dir.join("service.log"))?;
@@ -49,6 +50,7 @@ impl Engine {
         nsenter.args(["--net", "--mount"]).arg(program);
         nsenter.env("DOCKER_HOST", format!("unix://{}/api.sock", self.dir.display()));
         nsenter.env("DOCKER_CONFIG", &self.dir);
+
         // These would select another engine or storage, which `clear` would then empty.
         for (name, _) in std::env::vars_os() {
             if name.to_string_lossy().starts_with("CONTAINER")

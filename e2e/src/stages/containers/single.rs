@@ -31,6 +31,7 @@ pub fn restarts(engine: &Engine, image: &str) -> Result<()> {
     let pid = engine.podman(&["container", "inspect", "--format={{.State.Pid}}", NAME])?;
     let command = stdout("cat", engine.command("cat").arg(format!("/proc/{pid}/cmdline")))?;
     ensure!(command.contains("ottla-broker\0"), "process 1 is {command:?}");
+
     client.round_trip(1)?;
     stop(engine, "TERM", "0")?;
     start(engine, &[VOLUME, image])?;
@@ -70,6 +71,7 @@ pub fn own_command(engine: &Engine) -> Result<()> {
         r#"--entrypoint=["ottla-broker","file"]"#,
         MINIMAL,
     ])?;
+
     let format = "--format={{.Path}} {{.Args}} {{.Config.User}} {{.Config.WorkingDir}} {{.Mounts}}";
     let found = engine.podman(&["container", "inspect", format, NAME])?;
     ensure!(found == "ottla-broker [file] 10001:10001 / []", "the container has {found}");
@@ -103,6 +105,7 @@ pub fn scripts(engine: &Engine) -> Result<()> {
         let output = engine.podman(&["exec", NAME, shell, "-c", line])?;
         ensure!(output.contains(expected), "`{line}` did not print '{expected}': {output}");
     }
+
     engine.podman(&["exec", "--detach", NAME, "/opt/kafka/bin/kafka-server-stop.sh"])?;
     let code = stdout(
         "waiting for kafka-server-stop",
@@ -126,16 +129,19 @@ pub fn up(context: &Context, engine: &Engine) -> Result<()> {
         "--allow-anonymous",
         "--output=json",
     ];
+
     let start = || {
         engine.podman(&[&RUN[..], &options, &command].concat())?;
         engine.wait_for_output(NAME, "localhost:9092")
     };
     start()?;
     Client::plaintext(engine).round_trip(1)?;
+
     let get =
         |url| stdout(url, engine.command("curl").args(["--fail-with-body", "-sS", "--noproxy", "*", url]));
     let topics = get("http://localhost:8092/api/topics")?;
     ensure!(topics.contains("orders"), "the console does not list the manifest's topic: {topics}");
+
     let subjects = get("http://localhost:8081/subjects")?;
     ensure!(subjects == "[]", "the registry lists {subjects}");
     stop(engine, "TERM", "0")?;
@@ -154,6 +160,7 @@ pub fn ci_service(context: &Context, engine: &Engine) -> Result<()> {
     stdout(&line, engine.command("sh").args(["-c", &line]))?;
     engine.wait_for_nodes()?;
     engine.check_health()?;
+
     // The producer creates the topic.
     Client::plaintext(engine).produce("first")?;
     Client::plaintext(engine).expect(&["first"])

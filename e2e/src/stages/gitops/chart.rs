@@ -32,6 +32,7 @@ pub fn fleet(lab: &Lab) -> Result<()> {
         let pool = &list["items"][1]["spec"]["pools"][0];
         ensure!(pool["replicas"] == replicas && pool["roles"] == json!(["broker", "controller"]), "{list}");
     }
+
     for example in ["argocd/applications.yaml", "flux/ottla.yaml"] {
         for object in documents(&fs::read_to_string(examples.join(example))?)? {
             let paths = [
@@ -43,6 +44,7 @@ pub fn fleet(lab: &Lab) -> Result<()> {
             for path in paths.map(|pointer| text(&object, pointer).replace("{{environment}}", "staging")) {
                 ensure!(root.join(&path).is_dir(), "{example} names {path}, which does not exist");
             }
+
             let values = object.pointer("/spec/values").or(object.pointer("/spec/source/helm/valuesObject"));
             if let Some(values) = values {
                 // Only the packaged chart knows the tag that the install guide pushes.
@@ -55,9 +57,11 @@ pub fn fleet(lab: &Lab) -> Result<()> {
             }
         }
     }
+
     lab.kubectl(&["create", "configmap", "argocd-cm"])?;
     let patch = examples.join("argocd/health-checks.yaml").display().to_string();
     lab.kubectl(&["patch", "configmap", "argocd-cm", "--patch-file", &patch])?;
+
     let data = lab.get("configmap/argocd-cm")?["data"].take();
     ensure!(data == documents(&fs::read_to_string(&patch)?)?[0]["data"], "argocd-cm has {data}");
     Ok(())
@@ -117,6 +121,7 @@ pub fn roles(lab: &Lab) -> Result<()> {
             })?;
             ensure!(can(&["create", kind]) == writes, "the role {role} is wrong about creating {kind}");
         }
+
         ensure!(!can(&["patch", "kafkausers", "--subresource=status"]), "the role {role} can write a status");
     }
     Ok(())

@@ -138,9 +138,11 @@ pub fn failover(lab: &Lab) -> Result<()> {
     change(lab, "okml/copy", json!({"state": "FailedOver"}))?;
     wait_reason(lab, "okml/copy", "FailedOver")?;
     flux(lab, "apply", &(git + &topic("other", "other")))?;
+
     let link = wait_reason(lab, "okml/copy", "TopicsSwitched")?;
     let is_named = text(&link, "/status/conditions/0/message").contains(": orders;");
     ensure!(is_named && link["status"]["lagRecords"].is_null(), "{link}");
+
     change(lab, "okml/copy", json!({"topics": {"exclude": ["orders"]}}))?;
     wait_reason(lab, "okml/copy", "Ready").map(drop)
 }

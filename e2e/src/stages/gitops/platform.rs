@@ -23,11 +23,13 @@ pub fn slow_leases(lab: &Lab) -> Result<()> {
         "namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": lab.namespace}},
         "rules": [{"apiGroups": ["*"], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": ["leases"]}],
     });
+
     let configuration = json!({
         "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingWebhookConfiguration",
         "metadata": {"name": "slow"}, "webhooks": [webhook],
     });
     lab.apply(&configuration.to_string())?;
+
     let install = |lease: &str| {
         let values = format!("watchNamespaces={{{}}},crds.enabled=false,{lease}", lab.namespace);
         lab.helm(&["install", "slow", &lab.chart(), "--wait", "--set", &values])
@@ -37,6 +39,7 @@ pub fn slow_leases(lab: &Lab) -> Result<()> {
         refused.as_ref().is_err_and(|error| format!("{error:#}").contains("must be less than")),
         "{refused:?}"
     );
+
     install("lease.durationSeconds=40,lease.renewDeadlineSeconds=30")?;
     let mut renewals = BTreeSet::new();
     process::wait_for_slowly("three renewals", LIMIT, || {
@@ -45,6 +48,7 @@ pub fn slow_leases(lab: &Lab) -> Result<()> {
         renewals.insert(text(&lease, "/spec/renewTime").to_owned());
         Ok((renewals.len() > 3).then_some(()))
     })?;
+
     let log = lab.kubectl(&["logs", "deployment/slow-ottla"])?;
     ensure!(log.contains("became the leader") && !log.contains("leader election lease; retrying"), "{log}");
     lab.kubectl(&["delete", "validatingwebhookconfiguration/slow"]).map(drop)

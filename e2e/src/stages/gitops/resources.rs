@@ -127,6 +127,7 @@ pub fn partitions(lab: &Lab) -> Result<()> {
         ensure!(found["status"]["partitions"] == count && found["spec"]["partitions"].is_null(), "{found}");
         Ok(())
     };
+
     // The CRD of earlier releases stored its default in the resource.
     let old = manifest("KafkaTopic", "old", json!({"cluster": "main", "partitions": 1}));
     lab.apply(&(cluster("main") + &topic("fresh") + &old))?;
@@ -139,6 +140,7 @@ pub fn partitions(lab: &Lab) -> Result<()> {
     lab.kubectl(&["replace", "-f", &file(lab, &topic("old"))?])?;
     expect("old", 1)?;
     lab.kubectl(&["delete", "okt/old", "--timeout=120s"])?;
+
     let topics = lab.ottla("main", &["topics", "list", "-o", "name"], "")?.stdout;
     ensure!(topics.lines().eq(["topic/fresh", "topic/legacy"]), "the topics are {topics}");
     Ok(())

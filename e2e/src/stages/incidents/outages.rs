@@ -112,10 +112,12 @@ pub fn lost_quorum(lab: &Lab) -> Result<()> {
         expect(lab, CLUSTER, "Available=False QuorumLost", &lost)?;
         expect(lab, CLUSTER, "Ready=False", &[])?;
         expect(lab, "kafkatopic/orders", "Ready=False", &[])?;
+
         let table = lab.kubectl(&["get", CLUSTER])?;
         let (header, row) = table.split_once('\n').context("no row")?;
         let cell = header.find("AVAILABLE").and_then(|column| row.get(column..));
         ensure!(cell.is_some_and(|cell| cell.starts_with("False")), "kubectl get shows:\n{table}");
+
         ensure_contains(&follow(lab, PAGE, "Find what is down", "")?, &["Unavailable", "quorum"])?;
         // Kubernetes' own reaction must not hide the cause.
         lost.iter().try_for_each(|node| lab.kubernetes.node(node).wait_ready(false, LIMIT))?;

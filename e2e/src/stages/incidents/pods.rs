@@ -64,10 +64,12 @@ pub fn oom_killed(lab: &Lab) -> Result<()> {
     // The agent's container has no limit, so the client itself is not killed.
     const LARGE_REQUEST: &str = "head -c 90000000 /dev/zero | kubectl -n $ns exec -i c-nodes-0 -c agent -- ottla produce t \
         --bootstrap-server localhost:9092 --max-record-bytes 100000000 --request-timeout 10s";
+
     let config = json!({"socket.request.max.bytes": 100 << 20, "queued.max.request.bytes": 200 << 20});
     let pool = json!({"resources": {"limits": {"memory": "64Mi"}}});
     create(lab, pool, json!({"config": config}), &[("t", json!({"partitions": 1}))])?;
     produce(lab, 10, "t")?;
+
     let mut program = File::open(format!("/proc/{}/exe", lab.process(&lab.get(POD)?, "broker")?))?;
     let mut error = None;
     process::wait_for_slowly("the broker to be killed twice", LIMIT, || {
@@ -77,6 +79,7 @@ pub fn oom_killed(lab: &Lab) -> Result<()> {
     .with_context(|| format!("the client's error: {error:?}{}", lab.describe()))?;
     expect(lab, CLUSTER, "Stalled=True OOMKilled", &[FIRST_POD, "64Mi", "resources.limits.memory"])?;
     lab.wait_ready(POD)?;
+
     let found = follow(lab, OUT_OF_MEMORY, "Find the cause", "pod=c-nodes-0")?;
     ensure_contains(&found, &["OOMKilled", "memory budget", "WARN", "queued.max.request.bytes"])?;
     follow(lab, OUT_OF_MEMORY, "Raise the limit", "memory=1Gi")?;
@@ -108,9 +111,11 @@ pub fn compacted(lab: &Lab) -> Result<()> {
     const WRITE: &str =
         "{ echo first:old; seq 6000000 | sed 's/.*/k&:v/'; echo first:new; seq 200000 | sed 's/.*/l&:v/'; } |
         kubectl -n $ns exec -i c-nodes-0 -c agent -- ottla produce t -k : --bootstrap-server localhost:9092";
+
     let topic = json!({"partitions": 1, "config": {"segment.bytes": 1 << 20}});
     create(lab, json!({"resources": {"limits": {"memory": "128Mi"}}}), json!({}), &[("t", topic)])?;
     shell(lab, WRITE)?;
+
     let compact = r#"{"spec": {"config": {"cleanup.policy": "compact"}}}"#;
     lab.kubectl(&["patch", "kafkatopic/t", "--type=merge", "-p", compact])?;
     process::wait_for_slowly("the compaction", LIMIT * 5, || {

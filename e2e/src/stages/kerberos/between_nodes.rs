@@ -36,9 +36,11 @@ pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
             // GSSAPI is the default of every key that names a mechanism.
             ("sasl.kerberos.service.name", "kafka"),
         ])?;
+
         let login_option = format!("-Djava.security.auth.login.config={}", jaas_file.display());
         volume.add_java_option(&login_option);
         volume.add_java_option(&lab.kdc.java_option());
+
         let mut format = Command::new(context.cli()?);
         format.args(["storage", "format", format_option, "-t", CLUSTER_ID, "-c"]).arg(volume.properties());
         format.env("KAFKA_OPTS", format!("{login_option} {}", lab.kdc.java_option()));

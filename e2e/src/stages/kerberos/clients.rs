@@ -50,6 +50,7 @@ pub(super) fn librdkafka(lab: &Lab<'_>, value: &str) -> Result<()> {
         trimmed("kcat", process::run_with_input("kcat", &mut kcat, process::input(value)?, LIMIT)?)
     };
     kcat(&["-P"])?;
+
     let read = kcat(&["-C", "-o", "-1", "-c", "1"])?;
     ensure!(read == value, "kcat read `{read}`");
     Ok(())

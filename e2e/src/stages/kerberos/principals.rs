@@ -46,6 +46,7 @@ pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
     for kdc in [&lab.kdc, &lab.other_kdc] {
         kdc.admin(&["addprinc", "-pw", "trust", &format!("krbtgt/{REALM}@{OTHER_REALM}")])?;
     }
+
     for (name, by_default, by_rules) in NAMES {
         let kdc = if name.ends_with(REALM) { &lab.kdc } else { &lab.other_kdc };
         kdc.add_principal(name, &[])?;

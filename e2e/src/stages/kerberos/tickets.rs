@@ -37,6 +37,7 @@ pub(super) fn clocks(lab: &mut Lab<'_>) -> Result<()> {
         lab.kdc.restart_with_clock(kdc_offset, &lab.lenient_config)?;
         lab.expect(name, lab.ticket().and_then(|ticket| lab.present(ticket)), expected);
     }
+
     lab.kdc.admin(&["modprinc", "-maxlife", "1d", SERVICE])?;
     lab.kdc.restart_with_clock("+0", &lab.lenient_config)?;
     for (offset, expected) in [("-7m", REFUSED), ("-3m", ADMITTED), ("+3m", ADMITTED), ("+7m", REFUSED)] {

@@ -67,17 +67,20 @@ pub(super) fn run(lab: &mut Lab<'_>) -> Result<()> {
         Ok(Printed { code: output.status.code().unwrap_or(-1), text: output.text(), stdout: output.stdout })
     })?;
     let steps = STEPS.iter().filter(|(user, ..)| *user != "acls");
+
     for ((user, arguments, expected), (kafka, ottla)) in steps.zip(of_kafka.iter().zip(&of_ottla)) {
         let has_expected = || {
             ensure!(kafka.text.contains(expected), "expected `{expected}` in {}", kafka.text);
             Ok(())
         };
         lab.check(format_args!("Kafka's tool as {user}: {arguments}"), has_expected());
+
         if *arguments == DESCRIBE_ALL {
             let count = ottla.stdout.lines().nth(1).map(str::to_owned).context("it printed no count");
             lab.expect("Ottla's script lists the user's tokens", count, "Total number of tokens : 1");
             continue;
         }
+
         let [kafka, ottla] = [kafka, ottla].map(|it| format!("exit code {}: {}", it.code, it.stdout));
         lab.expect(format_args!("Ottla's script as {user}: {arguments}"), Ok(ottla), &kafka);
     }
@@ -102,6 +105,7 @@ fn play(lab: &Lab<'_>, mut tool: impl FnMut(&[&str]) -> Result<Printed>) -> Resu
             "token" => lab.token_login("SCRAM-SHA-256", &token)?,
             user => lab.password_login(user)?,
         };
+
         let connection =
             ["--bootstrap-server", &address, "--command-config", file.to_str().context("a path")?];
         let mut printed = tool(&connection.into_iter().chain(arguments.split(' ')).collect::<Vec<_>>())?;
@@ -109,6 +113,7 @@ fn play(lab: &Lab<'_>, mut tool: impl FnMut(&[&str]) -> Result<Printed>) -> Resu
             token = Token { id: created[1].to_owned(), hmac: created[2].to_owned() };
             lab.remember_hmac(&token.hmac)?;
         }
+
         printed.stdout = date
             .replace_all(&printed.stdout, "{date}")
             .replace(&token.id, "{id}")

@@ -25,6 +25,7 @@ fn in_cycles<'a>(root: &str, files: &'a [(PathBuf, String)]) -> Vec<&'a str> {
     for module in &modules {
         owners.extend(names_after(root, &format!("use {module}::")).into_iter().map(|name| (name, *module)));
     }
+
     let mut uses = BTreeSet::new();
     for (path, text) in files {
         let code: String =
@@ -34,6 +35,7 @@ fn in_cycles<'a>(root: &str, files: &'a [(PathBuf, String)]) -> Vec<&'a str> {
         let pairs = names.into_iter().filter_map(|name| top(path).zip(owners.get(name).copied()));
         uses.extend(pairs.filter(|(user, used)| user != used));
     }
+
     for through in &modules {
         for pair in modules.iter().flat_map(|user| modules.iter().map(|used| (*user, *used))) {
             if uses.contains(&(pair.0, *through)) && uses.contains(&(*through, pair.1)) {
@@ -41,6 +43,7 @@ fn in_cycles<'a>(root: &str, files: &'a [(PathBuf, String)]) -> Vec<&'a str> {
             }
         }
     }
+
     modules.into_iter().filter(|module| uses.contains(&(*module, *module))).collect()
 }
 

@@ -13,6 +13,7 @@ pub fn check(context: &Context) -> Result<()> {
         let ignored = files_matching(&context.root().join(folder), &|text| has_line(text, "#[ignore"))?;
         ensure!(ignored.is_empty(), "{ignored:?} ignore a test; run it in a stage, or remove it");
     }
+
     for package in context.metadata()?["packages"].as_array().context("no packages")? {
         let targets = package["targets"].as_array().context("no targets")?;
         for target in targets.iter().filter(|target| target["test"] == false) {

@@ -30,6 +30,7 @@ impl Site {
             dir.join("resolv.conf"),
             format!("nameserver {}\nsearch cluster.local\noptions ndots:5\n", slot.host()),
         )?;
+
         // The second route keeps connections to a load balancer's former address on this machine.
         let bridge = slot.bridge();
         let node = slot.node(1);
@@ -38,6 +39,7 @@ impl Site {
             slot.services(),
             slot.balancer(0)
         );
+
         process::run_with_input(
             "ip",
             Command::new("ip").args(["-batch", "-"]),
@@ -66,6 +68,7 @@ impl Site {
             .args(java.get_args())
             .args([bootstrap, topic])
             .arg(dir.join("ca.crt"));
+
         let (process, requests, responses) =
             Process::spawn_piped("the Java client", &mut command, &dir.join("log"))?;
         Ok(Client { requests, responses: BufReader::new(responses), process })

@@ -10,6 +10,7 @@ pub fn run(lab: &Lab) -> Result<()> {
     let example = std::fs::read_to_string(lab.context.root().join("examples/external-listeners.yaml"))?;
     let commands: Vec<&str> = example.lines().filter_map(|line| line.strip_prefix("#   ")).collect();
     ensure!(commands.len() > 1, "the example's header has no commands");
+
     Site::new(lab)?;
     Shell::new(lab, &lab.context.scratch("example")?)?.run(&format!(
         "kubectl config set-context --current --namespace={}\n{}\n\

@@ -18,9 +18,11 @@ pub fn run(lab: &Lab) -> Result<()> {
             cluster.site.add_name(&format!("{host}.{zone}.test"), proxy)?;
         }
     }
+
     wait_reason(lab, "GatewayApiMissing")?;
     traefik::install_crds(lab)?;
     wait_reason(lab, "WaitingForGateway")?;
+
     let traefik = traefik::start(lab)?;
     through_traefik(lab, &cluster).with_context(|| {
         let routes = lab.kubectl(&["get", "gateway,tlsroute,tcproute", "-o", "jsonpath={.items[*].status}"]);

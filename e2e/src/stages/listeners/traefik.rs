@@ -51,6 +51,7 @@ pub fn start(lab: &Lab) -> Result<Process> {
          apiVersion: networking.k8s.io/v1\nkind: IngressClass\nmetadata: {name: nginx}\n\
          spec: {controller: k8s.io/ingress-nginx}\n",
     )?;
+
     let host = lab.kubernetes.instance.record.slot.host();
     let dir = lab.context.scratch("traefik")?;
     let mut traefik = Command::new(program()?);
@@ -67,5 +68,6 @@ pub fn start(lab: &Lab) -> Result<Process> {
     for port in TCP_PORTS.into_iter().chain([TLS_PORT, INGRESS_PORT]) {
         traefik.arg(format!("--entryPoints.port{port}.address={host}:{port}"));
     }
+
     Process::spawn("Traefik", &mut traefik, &dir.join("log"))
 }

@@ -74,6 +74,7 @@ impl<'a> Load<'a> {
             let mut stream = stream?;
             stream.set_read_timeout(Some(DEADLINE))?;
             stream.set_write_timeout(Some(DEADLINE))?;
+
             for _ in 0..self.round_count {
                 stream.write_all(&frames[index % PARTITION_COUNT])?;
                 let mut size = [0; 4];
@@ -114,6 +115,7 @@ impl<'a> Load<'a> {
             // This supersedes one record of the last batch, which the cleaner must then rewrite.
             probe.produce(TOPIC, partition, &keyed(0..1, "new"))?;
         }
+
         let partitions: Vec<i32> = (0..CODECS.len() as i32).collect();
         self.compact_all(TOPIC, &partitions, count)?;
         for partition in partitions {
@@ -136,8 +138,10 @@ impl<'a> Load<'a> {
         let batch = one_record(request_bytes_max - 1000);
         let count = self.context.by_depth(2, 12, 12);
         in_parallel(count, |_| self.probe()?.produce(TOPIC, 0, &batch).map(drop))?;
+
         let refused = self.probe()?.produce(TOPIC, 0, &one_record(request_bytes_max));
         ensure!(refused.is_err(), "a request above socket.request.max.bytes was accepted");
+
         // This would decode to millions of topic names.
         let name_count = request_bytes_max / 2 - 100;
         let names = [&(name_count as i32).to_be_bytes()[..], &vec![0; 2 * name_count]].concat();
@@ -145,6 +149,7 @@ impl<'a> Load<'a> {
             self.probe()?.request(3, 1, &names).is_err(),
             "a Metadata request of the largest size was accepted"
         );
+
         let end = probe.list_offset(TOPIC, 0, -1)?;
         ensure!(end == count as i64, "the partition ends at offset {end}");
         Ok(())
@@ -159,11 +164,13 @@ impl<'a> Load<'a> {
             6_000_000,
             20_000_000,
         );
+
         for (end, value) in [(count, "v"), (count / 10, "new")] {
             for first in (0..end).step_by(KEYS_PER_BATCH) {
                 probe.produce(TOPIC, 0, &keyed(first..end.min(first + KEYS_PER_BATCH), value))?;
             }
         }
+
         self.compact_all(TOPIC, &[0], count)?;
         let old = (count / 10..count).map(|key| (format!("k{key}"), 1));
         let expected =
@@ -180,11 +187,13 @@ impl<'a> Load<'a> {
         let mut end = BatchBuilder::new();
         // A record that is more than `segment.ms` newer than the segment's first one starts a new segment.
         end.push(TimestampMs(now().0 + 1_800_000), Some(b"end"), Some(b""), &[]);
+
         let end = end.build();
         ottla(self.context, self.volume, &["configs", "set", "topic", topic, "segment.ms=900000"])?;
         for partition in partitions {
             probe.produce(topic, *partition, &end)?;
         }
+
         ottla(self.context, self.volume, &["configs", "set", "topic", topic, "cleanup.policy=compact"])?;
         for partition in partitions {
             process::wait_for_slowly(&format!("the compaction of {topic}-{partition}"), DEADLINE, || {
@@ -211,6 +220,7 @@ impl<'a> Load<'a> {
                     "the fetch at offset {offset} failed with error code {}",
                     fetched.error
                 );
+
                 let batches = batch::split(&fetched.records);
                 // The broker sets the base offset and the leader epoch.
                 let is_same = matches!(batches[..], [(base, batch)] if base == offset && batch[16..] == self.plain[16..]);

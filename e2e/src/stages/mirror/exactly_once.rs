@@ -21,10 +21,12 @@ pub fn run(
     let copy = format!("a.{topic}");
     clients.create(source, topic, 1, json!({}))?;
     clients.produce_transactions(source, topic)?;
+
     let mut config = worker::mirror_maker2(topic, source, target, topic);
     config["mirrorMaker2"]["exactlyOnce"] = true.into();
     // The limit spreads one round's records over many transactions.
     config["maxBytesPerSecond"] = "256Ki".into();
+
     let mut worker = Worker::start(context, &config)?;
     for round in 0..=kills {
         let end = |clients: &mut Clients| clients.ends(target, &copy).map_or(0, |ends| ends[0]);
@@ -35,17 +37,21 @@ pub fn run(
             ensure!(end(clients) > before, "it still ends at {before}");
             Ok(())
         }))?;
+
         if round < kills {
             worker.process.kill()?;
         } else {
             worker.stop()?;
         }
+
         worker = Worker::start(context, &config)?;
     }
+
     clients.produce(source, topic, 5)?;
     let records = clients.read(source, topic)?;
     let resumed = records.len() - 3;
     clients.commit(source, topic, topic, records[resumed].offset)?;
+
     let mut check = || {
         let expected: Vec<_> = records.iter().map(Record::without_offset).collect();
         let copied = eventually("exactly one committed copy of each record", || {
@@ -53,6 +59,7 @@ pub fn run(
             same(&expected, &copied.iter().map(Record::without_offset).collect::<Vec<_>>())?;
             clients.has_no_open_transaction(target, &copy).map(|()| copied)
         })?;
+
         let offset = copied[resumed].offset;
         ensure!(offset > i64::try_from(resumed)?, "the copy has no transaction markers");
         eventually("the translated offset", || {

@@ -15,6 +15,7 @@ pub fn run(context: &Context, clients: &mut Clients, source: &str, target: &str)
     clients.create(source, TOPIC, 1, json!({}))?;
     // With gaps, so that the offsets differ between the two sides.
     clients.produce_transactions(source, TOPIC)?;
+
     let records = clients.read(source, TOPIC)?;
     // Each group with its offset on the source and on the target.
     let groups = [
@@ -24,6 +25,7 @@ pub fn run(context: &Context, clients: &mut Clients, source: &str, target: &str)
     for (group, offset, _) in groups {
         clients.commit(source, group, TOPIC, offset)?;
     }
+
     let mut config = worker::mirror_maker2("formats", source, target, TOPIC);
     config["mirrorMaker2"]["offsetSyncs"] = "Target".into();
     let worker = Worker::start(context, &config)?;
@@ -40,10 +42,12 @@ pub fn run(context: &Context, clients: &mut Clients, source: &str, target: &str)
                 );
                 Ok(())
             })?;
+
             let checkpoint = json!([group, format!("{COPY}-0"), upstream, downstream, "from the source"]);
             let checkpoints = decode(clients, target, "a.checkpoints.internal", "checkpoint")?;
             ensure!(checkpoints.contains(&checkpoint), "{checkpoint} is not in {checkpoints:?}");
         }
+
         check_syncs(clients, source, target, TOPIC)?;
         eventually("the upstream cluster", || {
             let upstream: Vec<String> = clients.call("upstream", target, json!({}))?;
@@ -65,6 +69,7 @@ pub fn check_syncs(clients: &mut Clients, source: &str, target: &str, topic: &st
         ensure!(!syncs.is_empty(), "there is none of {topic}-0");
         Ok(syncs)
     })?;
+
     let sides = [clients.read(source, topic)?, clients.read(target, &format!("a.{topic}"))?];
     for sync in syncs {
         let [original, copy] = [0, 1].map(|side| {

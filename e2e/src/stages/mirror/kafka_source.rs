@@ -117,6 +117,7 @@ fn promotes(migration: &mut Migration<'_>, worker: &Worker) -> Result<()> {
         migration.clients.has_no_open_transaction(migration.source, TRANSACTIONS)
     })?;
     is_identical(migration, worker)?;
+
     let Migration { clients, source, target, .. } = migration;
     for topic in [CODECS, COMPACTED, APPEND_TIME, TRANSACTIONS] {
         let end = clients.ends(source, topic)?[0];

@@ -60,6 +60,7 @@ fn kill_in_turn(
     // The limit makes the copy of one round's records last for seconds.
     let mut config = config.clone();
     config["maxBytesPerSecond"] = "1Mi".into();
+
     let mut older = Worker::start(context, &config)?;
     for _ in 0..context.by_depth(2, 6, 60) {
         let newer = Worker::start(context, &config)?;
@@ -73,6 +74,7 @@ fn kill_in_turn(
         older.process.kill()?;
         older = newer;
     }
+
     clients.produce(source, TOPIC, 8)?;
     Ok(older)
 }

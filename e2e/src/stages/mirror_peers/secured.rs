@@ -31,15 +31,18 @@ fn start(context: &Context, kind: Kind, cluster_id: &str, mechanism: &str) -> Re
     std::fs::write(&store, authority.issue("broker")?)?;
     std::fs::write(&ca, &authority.certificate)?;
     std::fs::write(&password, PASSWORD)?;
+
     let mut listeners = Listeners::reserve(&[("SECURE", "SASL_SSL")])?;
     listeners.set("SECURE", "ssl.keystore.type", "PEM");
     listeners.set("SECURE", "ssl.keystore.location", store.display());
     listeners.enable_passwords("SECURE", &[USER]);
     listeners.configure(&volume, &[])?;
+
     let scram = format!("SCRAM-SHA-512=[name={USER},password={PASSWORD}]");
     volume
         .format_as(context, Kind::Ottla, cluster_id, &["--add-scram", &scram])?
         .success("storage format")?;
+
     let side = json!({
         "bootstrapServers": listeners.address("SECURE").to_string(),
         "tls": {"caFile": ca},

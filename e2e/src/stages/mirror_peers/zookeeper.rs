@@ -37,6 +37,7 @@ impl OldCluster {
                 .arg(file);
             Process::spawn(name, &mut java, &dir.join(format!("{name}.log")))
         };
+
         let wait = |process: Process, is_ready: &dyn Fn() -> bool| {
             eventually("Kafka 2.8 to start", || {
                 ensure!(is_ready(), "{}", process::tail(&std::fs::read_to_string(process.log())?, 20));
@@ -44,6 +45,7 @@ impl OldCluster {
             })
             .map(|()| process)
         };
+
         let properties = format!(
             "dataDir={}/zookeeper\nclientPortAddress=127.0.0.1\nclientPort={}\nadmin.enableServer=false\n",
             dir.display(),
@@ -91,9 +93,11 @@ pub fn run(context: &Context, clients: &mut Clients) -> Result<()> {
         config["topics"]["overrides"] =
             json!([{"name": "orders", "state": "Promoted", "writersStopped": true}]);
         worker.configure(&config)?;
+
         let end = clients.ends(source, "orders")?[0];
         let offset = eventually("the promotion", || clients.produce(target, "orders", 1))?;
         ensure!(offset == end, "the first write got offset {offset}; the source ends at {end}");
+
         let committed = clients.committed(target, "billing", "orders")?;
         ensure!(committed == Some(1), "the group is at {committed:?}");
         Ok(())

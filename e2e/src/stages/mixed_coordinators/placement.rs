@@ -66,6 +66,7 @@ fn elect_first(testbed: &Testbed, transactions: &[u8], groups: &[u8]) -> Result<
     for (index, leader) in (0..).zip(&leaders) {
         targets.insert(TopicPartition::new(OUTPUT, PartitionIndex(index)), replicas(&[*leader]));
     }
+
     eventually("the preferred leaders", || {
         let targets = targets.clone();
         testbed.cluster.with_client(|client| async move {
@@ -81,6 +82,7 @@ fn elect_first(testbed: &Testbed, transactions: &[u8], groups: &[u8]) -> Result<
             }
             Ok(())
         })?;
+
         let found = testbed.cluster.leaders(OUTPUT)?;
         ensure!(found == leaders, "the leaders of {OUTPUT} are {found:?}");
         Ok(())

@@ -24,6 +24,7 @@ pub fn share_group(queue: &mut Queue) -> Result<()> {
     queue.drains("one", "z1", &[1])?;
     queue.lead(STATE_TOPIC, OTTLA)?;
     queue.lead(CONSUMER_OFFSETS, OTTLA)?;
+
     let members: Vec<String> = queue.call("members", json!({}))?;
     ensure!(members.len() == 1, "the members with partitions are {members:?}");
     let moves = [
@@ -36,6 +37,7 @@ pub fn share_group(queue: &mut Queue) -> Result<()> {
         (&topic, OTTLA),
         (CONSUMER_OFFSETS, OTTLA),
     ];
+
     for (offset, (role, node)) in (1..).step_by(4).zip(moves) {
         let mut hand_over = || {
             queue.release_one_of_four("one", offset)?;
@@ -56,6 +58,7 @@ pub fn streams_group(context: &Context, testbed: &mut Testbed, clients: &mut Que
     testbed.cluster.create_topic(INPUT, PARTITION_COUNT)?;
     testbed.cluster.create_topic(OUTPUT, PARTITION_COUNT)?;
     testbed.call::<()>("feed-topic", json!({"topic": INPUT}))?;
+
     let start = || -> Result<Instance> {
         word_count::start(context, testbed, "streams", &context.scratch("streams")?)
     };
@@ -67,6 +70,7 @@ pub fn streams_group(context: &Context, testbed: &mut Testbed, clients: &mut Que
         ensure!(after == before, "the tasks were {before:?}, and node {node} has {after:?}");
         instances.push(start()?);
     }
+
     balanced_tasks(clients, instances.len())?;
     let line_count = testbed.call("stop-feed", json!({}))?;
     word_count::check(&mut |command, request| testbed.call(command, request), line_count)

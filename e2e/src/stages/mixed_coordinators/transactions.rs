@@ -99,6 +99,7 @@ impl Transactions {
             })?;
             ensure!(is_still_open(before, &after), "the transaction was {before:?}, and is {after:?}");
         }
+
         same(&[None; 3], &offsets(testbed, true)?)
             .context("the stable offsets, of which there must be none")?;
         same(&self.offsets, &offsets(testbed, false)?).context("the offsets during the transactions")?;
@@ -116,11 +117,13 @@ impl Transactions {
             if ending == "commit" {
                 self.offsets[index] = Some(i64::try_from(self.round)?);
             }
+
             let after = eventually("the markers to be written", || {
                 let after = testbed.describe_transaction(id)?;
                 ensure!(!after.state.starts_with("Prepare"), "{after:?}");
                 Ok(after)
             })?;
+
             // This also shows that the producers use the protocol of the level.
             let has_new_epoch = after.producer_epoch != before.producer_epoch;
             ensure!(
@@ -128,6 +131,7 @@ impl Transactions {
                 "the {ending} changed {before:?} to {after:?}"
             );
         }
+
         eventually("the offsets to be stable", || same(&self.offsets, &offsets(testbed, true)?))?;
         self.check_records(testbed, IsolationLevel::ReadCommitted)?;
         self.check_records(testbed, IsolationLevel::ReadUncommitted)

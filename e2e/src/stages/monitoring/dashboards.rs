@@ -48,6 +48,7 @@ pub fn without_data(prometheus: &Prometheus, dashboards: &[Value]) -> Result<Vec
                 None => problems.push(format!("{title}: {query} has no value")),
             }
         }
+
         // The stages `tiered-kubernetes` and `backup` check the metrics that need a bucket.
         let needs_bucket = |title: &str| title.starts_with("Tiered storage:") || title.starts_with("Backup:");
         for panel in items(&dashboard["panels"]).iter().filter(|it| !needs_bucket(text(it, "/title"))) {

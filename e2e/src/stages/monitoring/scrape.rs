@@ -27,6 +27,7 @@ pub fn start(lab: &Lab) -> Result<Prometheus> {
             let targets: Vec<Value> =
                 pods.iter().flat_map(|pod| targets(pod, &endpoint["port"], &name)).collect();
             ensure!(!targets.is_empty(), "PodMonitor {name} selects no port {}", endpoint["port"]);
+
             let relabelings = endpoint["relabelings"].to_string();
             let relabelings =
                 relabelings.replace("sourceLabels", "source_labels").replace("targetLabel", "target_label");
@@ -38,10 +39,12 @@ pub fn start(lab: &Lab) -> Result<Prometheus> {
             }));
         }
     }
+
     let dir = lab.context.scratch("scrape")?;
     fs::write(dir.join("rules.json"), lab.get("prometheusrule/ottla")?["spec"].to_string())?;
     let config = json!({"global": {"evaluation_interval": "2s"}, "rule_files": ["rules.json"], "scrape_configs": jobs});
     fs::write(dir.join("config.json"), config.to_string())?;
+
     let prometheus = Prometheus::start(lab.context, &dir.join("config.json"))?;
     prometheus
         .wait(&format!("count(up) == {TARGET_COUNT} and sum(up) == {TARGET_COUNT}"))
@@ -79,6 +82,7 @@ fn targets(pod: &Value, port_name: &Value, job: &str) -> Vec<Value> {
                 let name = name.replace(|c: char| !c.is_ascii_alphanumeric(), "_");
                 labels[format!("__meta_kubernetes_pod_label_{name}")] = value.clone();
             }
+
             let address = format!("{}:{}", text(pod, "/status/podIP"), port["containerPort"]);
             targets.push(json!({"targets": [address], "labels": labels}));
         }

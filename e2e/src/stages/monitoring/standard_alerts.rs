@@ -28,6 +28,7 @@ pub fn are_quiet(lab: &Lab) -> Result<()> {
                 }
             }
         }
+
         ensure!(kinds.len() == KINDS.split(',').count(), "there are only {kinds:?}");
         Ok(causes)
     })

@@ -40,11 +40,13 @@ pub fn run(context: &Context, dir: &Path, checks: &mut Checks) -> Result<()> {
         let name = format!("it continues after {} is killed", pipeline.parts[index].name);
         has_passed = has_passed && checks.check(name, pipeline.kill(index));
     }
+
     has_passed = has_passed
         && checks.check(
             "it continues after a broker is killed",
             pipeline.up.kill(0).and_then(|()| pipeline.progresses()),
         );
+
     if has_passed {
         let events = pipeline.stop_events(dir)?;
         println!("  the generator wrote {} events", events.len());
@@ -56,6 +58,7 @@ pub fn run(context: &Context, dir: &Path, checks: &mut Checks) -> Result<()> {
                 pipeline.replay().and_then(|()| pipeline.check_documents(&events, 2)),
             );
     }
+
     has_passed = has_passed
         && checks.check("odd events stop nothing, and a broken index loses none", pipeline.odd_events());
     for part in pipeline.parts.iter().filter(|_| !has_passed) {
@@ -86,6 +89,7 @@ impl<'a> Pipeline<'a> {
         let manifest = dir.join("secured.yaml");
         let data = context.scratch("data")?;
         std::fs::write(&manifest, [read("cluster")?, read("topics")?, read("users")?].join("---\n"))?;
+
         let up = Up::start(context, &manifest, &data)?;
         let since = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() - BACKLOG_MS;
         let source = format!("http://127.0.0.1:{source_port}/?since={since}");
@@ -103,6 +107,7 @@ impl<'a> Pipeline<'a> {
             command.env("STATE_DIR", context.scratch("streams")?);
             parts.push(Part::start(context, name, command)?);
         }
+
         let node = ["opensearch/LocalNode.java", "data/killed", &search_port.to_string()];
         parts.push(Part::start(context, "OpenSearch", java(dir, "opensearch/target/dependency/*", &node))?);
         Ok(Self { context, up, parts, source, search })
@@ -134,6 +139,7 @@ impl<'a> Pipeline<'a> {
             );
             Ok(())
         })?;
+
         let before = self.table("wiki.edits-by-bot")?;
         eventually("higher counts", || {
             ensure!(self.table("wiki.edits-by-bot")? != before, "they are still {before:?}");
@@ -158,6 +164,7 @@ impl<'a> Pipeline<'a> {
             let last = earlier.last_chunk().filter(|[first, _, _, last]| first == last);
             Ok(last.context("it still moves")?[0].clone())
         })?;
+
         let other = Part::start(self.context, "generator", program(dir, "Generator"))?;
         let query = self.source.rsplit('/').next().unwrap_or_default();
         let stream =
@@ -201,6 +208,7 @@ impl<'a> Pipeline<'a> {
                 _ => dead.push(text.clone()),
             }
         }
+
         dead.sort();
         self.search("_settings", &["-X", "PUT", "--json", r#"{"max_result_window": 1000000}"#])?;
         eventually("the documents", || {
@@ -213,6 +221,7 @@ impl<'a> Pipeline<'a> {
                 hits.iter().all(|hit| hit["_version"].as_u64() >= Some(writes)),
                 "not all were written again"
             );
+
             let mut letters: Vec<String> = self.table("wiki.dead-letters")?.into_values().collect();
             letters.sort();
             ensure!(
@@ -235,6 +244,7 @@ impl<'a> Pipeline<'a> {
             self.search("_settings", &["-X", "PUT", "--json", &json!({"default_pipeline": name}).to_string()])
         };
         set_pipeline("missing")?;
+
         let mut ottla = Command::new(self.context.cli()?);
         ottla.args(["produce", "wiki.changes", "--command-config", &self.up.text("/adminProperties")?]);
         let lines = process::input(&format!("{}\n{}\n", events[0], events[1]))?;

@@ -163,6 +163,7 @@ fn give_pvc_to_stateful_set(lab: &Lab, claim: &str) -> Result<Value> {
     // The field has to belong to the operator's server-side apply, so the whole spec is applied in its name.
     let mut set = lab.object("statefulset", "old-nodes")?;
     set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] = json!("Delete");
+
     let metadata = &set["metadata"];
     let manifest = json!({
         "apiVersion": "apps/v1",
@@ -170,6 +171,7 @@ fn give_pvc_to_stateful_set(lab: &Lab, claim: &str) -> Result<Value> {
         "metadata": {"name": "old-nodes", "labels": metadata["labels"], "ownerReferences": metadata["ownerReferences"]},
         "spec": set["spec"],
     });
+
     let file = tempfile::NamedTempFile::new()?;
     std::fs::write(&file, manifest.to_string())?;
     lab.kubectl(&[
@@ -295,6 +297,7 @@ fn evict_two_voters(lab: &Lab, pods: &[&str]) -> Result<()> {
         lab.run_pod(pod)?;
         lab.patch("pod", pod, &ready, &["--subresource=status"])?;
     }
+
     lab.wait(PDB, "mixed", |pdb| pdb["status"]["currentHealthy"] == pods.len())?;
     let evict = |pod: &str| {
         let file = tempfile::NamedTempFile::new()?;
@@ -304,6 +307,7 @@ fn evict_two_voters(lab: &Lab, pods: &[&str]) -> Result<()> {
         lab.kubectl(&["create", "--raw", &path, "-f", &file.path().to_string_lossy()])
     };
     evict("mixed-quorum-100")?;
+
     let refusal = evict("mixed-both-0").err().context("two of three voters were evicted")?;
     ensure!(format!("{refusal:#}").contains("disruption budget"), "{refusal:#}");
     Ok(())

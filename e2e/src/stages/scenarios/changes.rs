@@ -93,6 +93,7 @@ pub fn renewed(lab: &Lab) -> Result<()> {
         lab.wait_ready(&cluster)
     })?;
     println!("         new certificates after {:.1} s", started.elapsed().as_secs_f64());
+
     let ca = file("authorities.pem")?;
     let certificate = file("node.pem")?;
     for name in before.keys() {
@@ -104,6 +105,7 @@ pub fn renewed(lab: &Lab) -> Result<()> {
         })?;
         ensure!(is_accepted(address, &certificate, &ca)?, "{name} refuses the new certificate");
     }
+
     let now = pods(lab)?;
     ensure!(now.iter().all(|(name, pod)| before[name].uid == pod.uid), "pods were restarted");
     Ok(())
@@ -139,6 +141,7 @@ pub fn repooled(lab: &Lab) -> Result<()> {
             Ok(guest.and_then(|node| node["replicas"].as_u64()).filter(|count| *count >= 3))
         })?;
         lab.wait_ready(&cluster)?;
+
         let added_after = started.elapsed();
         super::replicated::replace(lab, "data1", &format!("{CLUSTER}-guests-200"))?;
         let started = Instant::now();
@@ -177,6 +180,7 @@ pub fn fenced(lab: &Lab) -> Result<()> {
         change(lab, json!({"fencedBroker": null}))?;
         wait_reason(lab, "Ready")
     })?;
+
     let restarted = restarted(lab, &before)?;
     ensure!(restarted == [name], "restarted pods: {restarted:?}");
     Ok(())
@@ -196,12 +200,14 @@ pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
         let lines: Vec<String> = (first..count.get()).map(line).collect();
         if lines.is_empty() { Ok(()) } else { lab.produce(CLUSTER, "busy", &lines) }
     };
+
     let in_sync_count = || -> Result<usize> {
         let described = lab.ottla(CLUSTER, &["topics", "describe", "busy", "-o", "json"], "")?.stdout;
         let partition = serde_json::from_str::<Value>(&described)?["items"][0]["partitions"][0].take();
         let [replicas, in_sync] = ["replicas", "isr"].map(|field| partition[field].as_array().map(Vec::len));
         in_sync.filter(|_| in_sync == replicas).with_context(|| format!("not all are in sync: {partition}"))
     };
+
     let has_config = |kind: &str, name: &str, key: &str| -> Result<bool> {
         Ok(lab.ottla(CLUSTER, &["configs", "describe", kind, name], "")?.stdout.contains(key))
     };
@@ -226,6 +232,7 @@ pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
             Ok((estimate.is_some() && status["plan"].is_null()).then_some(()))
         })?;
         lab.wait_ready("kafkatopic/busy")?;
+
         let took = started.elapsed().as_secs();
         println!(
             "         the reassignment took {took} s; the highest estimate in the status was {} s",
@@ -233,6 +240,7 @@ pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
         );
         ensure!(was_throttled, "the operator set no replication throttle for the reassignment");
         ensure!(in_sync_count()? == 3, "there is no third replica");
+
         topic(2)?;
         process::wait_for_slowly("the third replica to be removed", LIMIT, || {
             write(1)?;
@@ -240,12 +248,14 @@ pub fn throttled_catch_up(lab: &Lab) -> Result<()> {
         })?;
         lab.wait_ready("kafkatopic/busy")
     })?;
+
     let read = lab.consume(CLUSTER, "busy")?;
     ensure!(
         read.iter().cloned().eq((0..count.get()).map(line)),
         "read back {} of {count:?} records",
         read.len()
     );
+
     change(lab, json!({"rebalance": {"bytesPerSecond": null}}))?;
     lab.kubectl(&["delete", "kafkatopic/busy"]).map(drop)
 }

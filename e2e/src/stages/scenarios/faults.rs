@@ -116,6 +116,7 @@ pub fn roll_interrupted(lab: &Lab) -> Result<()> {
             seen.extend(now.into_values().map(|pod| pod.uid));
             Ok(is_over.then_some(()))
         })?;
+
         let restarts = seen.len() - before.len();
         let restarted = replicated::restarted(lab, &before)?;
         ensure!(
@@ -157,6 +158,7 @@ fn while_killed(
                 format!("round {rounds}, after {kills} kills{}", lab.describe())
             })?;
         }
+
         println!("         {rounds} rounds");
         killer.join().map_err(|_| anyhow::anyhow!("the killer panicked"))?
     })
@@ -173,6 +175,7 @@ fn kill_operator(lab: &Lab, seed: u32, life_max_ms: u64, counts: Counts, left: &
         random ^= random << 13;
         random ^= random >> 17;
         random ^= random << 5;
+
         // This sleep randomises the moment of the kill; it waits for nothing.
         std::thread::sleep(Duration::from_millis(u64::from(random) % life_max_ms));
         // A process that has already exited does not count as a kill.

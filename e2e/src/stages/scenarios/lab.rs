@@ -187,6 +187,7 @@ impl<'a> Lab<'a> {
                 );
             }
         }
+
         ensure!(versions.len() >= 8, "there is only {versions:?}");
         Ok(versions)
     }

@@ -39,12 +39,15 @@ fn topic_yields(lab: &Lab) -> Result<()> {
     process::wait_for_slowly("the copy's retention", LIMIT, || {
         has_retention().map(|has: bool| has.then_some(()))
     })?;
+
     let spec = json!({"cluster": TARGET, "topicName": "shop.orders", "adopt": true, "deletionPolicy": "Retain", "config": {"retention.ms": 1000}});
     apply(lab, "KafkaTopic", "copy", spec)?;
     lab.wait_ready("kafkatopic/copy")?;
+
     let topic = lab.get("kafkatopic/copy")?;
     ensure!(ready(&topic)["reason"] == "ManagedByLink", "the status is {}", topic["status"]);
     ensure!(has_retention()?, "the KafkaTopic has changed the copy's retention");
+
     lab.kubectl(&["delete", "kafkatopic/copy"]).map(drop)
 }
 
@@ -55,6 +58,7 @@ pub fn grant_revoked(lab: &Lab) -> Result<()> {
     let before = brokers()?;
     ottla(lab, SOURCE, "topics create salaries")?;
     follow(lab, "links-across-namespaces.md")?;
+
     let topics = ottla(lab, TARGET, "topics list -o name")?;
     ensure!(topics.contains("audit.logins") && !topics.contains("salaries"), "the target has {topics}");
     let get = |object| lab.kubernetes.get(&["-n", "backup", object]);
@@ -65,6 +69,7 @@ pub fn grant_revoked(lab: &Lab) -> Result<()> {
         get("secret/audit-mirror")?.is_some_and(|secret| secret["data"].is_null()),
         "the workers keep credentials"
     );
+
     wait_revoked(lab, SOURCE, &link)?;
     lab.kubernetes.kubectl(&["delete", "-n", "backup", "okml/audit"])?.success("delete the link")?;
     wait_revoked(lab, TARGET, &link)?;
@@ -83,6 +88,7 @@ pub fn secrets_opt_in(lab: &Lab) -> Result<()> {
     let user = json!({"cluster": SOURCE, "authentication": {"type": "scram-sha-512"}, "authorization": {"type": "simple", "acls": acls}});
     apply(lab, "KafkaUser", "reader", user)?;
     lab.wait_ready("kafkauser/reader")?;
+
     let store = |password: &str| {
         let data = json!({"ca.crt": entry(lab, "reader", "ca.crt")?, "password": password});
         lab.apply(
@@ -90,6 +96,7 @@ pub fn secrets_opt_in(lab: &Lab) -> Result<()> {
                 .to_string(),
         )
     };
+
     let link = |ca: &str, address: &str| {
         let source = json!({
             "bootstrapServers": address,
@@ -98,11 +105,13 @@ pub fn secrets_opt_in(lab: &Lab) -> Result<()> {
         });
         apply(lab, "KafkaMirrorLink", "outside", spec("outside", source))
     };
+
     let address = entry(lab, "reader", "bootstrap.servers")?;
     store("wrong")?;
     link("login", &address)?;
     wait_reason(lab, "outside", "SecretNotLabelled")?;
     ensure!(lab.find("deployment/outside-mirror")?.is_none(), "workers run with an unlabelled Secret");
+
     lab.kubectl(&["label", "secret/login", "secret/main-cluster-ca", "ottla.dev/mirror-credentials=true"])?;
     wait_reason(lab, "outside", "SourceAuthenticationFailed")?;
     store(&entry(lab, "reader", "password")?)?;
@@ -113,6 +122,7 @@ pub fn secrets_opt_in(lab: &Lab) -> Result<()> {
     wait_reason(lab, "outside", "SecretNotLabelled")?;
     ensure!(lab.find("deployment/outside-mirror")?.is_none(), "the workers outlast the label");
     ensure!(lab.get("secret/outside-mirror")?["data"].is_null(), "the password outlasts the label");
+
     link("main-cluster-ca", &address)?;
     wait_reason(lab, "outside", "SecretForbidden")?;
     lab.kubectl(&["delete", "okml/outside"]).map(drop)
@@ -126,12 +136,14 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
     link["workers"] = json!({"replicas": 2});
     apply(lab, "KafkaMirrorLink", "load", link)?;
     wait_reason(lab, "load", "Ready")?;
+
     let acknowledged = AtomicUsize::new(0);
     let wait_written = |count| {
         process::wait_for("records on the source", LIMIT, || {
             Ok((acknowledged.load(Ordering::Relaxed) >= count).then_some(()))
         })
     };
+
     let first = std::thread::scope(|scope| {
         // The writer stops when the source is fenced, or else at the timeout.
         let writer = scope.spawn(|| {
@@ -146,6 +158,7 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
             })
         });
         wait_written(4 * BATCH)?;
+
         let first = ottla(
             lab,
             SOURCE,
@@ -153,6 +166,7 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
         )?;
         set_state(lab, "load", "Promoted")?;
         wait_reason(lab, "load", "Promoted")?;
+
         let refusal = writer.join().map_err(|_| anyhow::anyhow!("the writer panicked"))??;
         ensure!(
             format!("{refusal:#}").contains("kafka.load"),
@@ -160,12 +174,14 @@ pub fn promoted_under_load(lab: &Lab) -> Result<()> {
         );
         Ok(first)
     })?;
+
     let rest =
         ottla(lab, TARGET, &format!("consume {TOPIC} --group load.readers --from-beginning --exit-at-end"))?;
     let read = sorted(&(first + &rest));
     let written = records(lab, SOURCE, TOPIC)?;
     ensure!(written.len() >= acknowledged.into_inner(), "the source has only {} records", written.len());
     ensure!(read == written, "the group read {} records of {}", read.len(), written.len());
+
     produce(lab, TARGET, TOPIC, "after\n")?.success("produce to the promoted topic")?;
     ensure!(lab.find("deployment/load-mirror")?.is_none(), "a promoted link has workers");
     wait_revoked(lab, SOURCE, &lab.get("okml/load")?)

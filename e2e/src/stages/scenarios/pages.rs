@@ -48,6 +48,7 @@ pub fn all(lab: &Lab) -> Result<Vec<Page>> {
             pages.push(Page { name, script, example: Example::from_page(&text) });
         }
     }
+
     pages.sort_by(|one, other| one.name.cmp(&other.name));
     Ok(pages)
 }

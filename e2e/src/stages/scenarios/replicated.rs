@@ -78,6 +78,7 @@ pub fn node_lost(lab: &Lab) -> Result<()> {
     });
     let nodes: BTreeSet<String> = nodes.collect::<Result<_>>()?;
     ensure!(nodes.len() == BROKERS, "its brokers are on {nodes:?}");
+
     let lost = lab.kubernetes.node(nodes.first().context("no nodes")?);
     with_writer(lab, |writer| {
         lost.stop()?;
@@ -113,6 +114,7 @@ pub fn rolled(lab: &Lab) -> Result<()> {
         println!("         {PODS} pods restarted in {:.1} s", started.elapsed().as_secs_f64());
         lab.wait_ready(&cluster)
     })?;
+
     let events = lab.kubectl(&["get", "events", "-o", "jsonpath={.items[*].message}"])?;
     for pod in before.keys() {
         let has_events = [format!("restart: {pod}: "), format!("pod {pod} restarts: ")]
@@ -120,6 +122,7 @@ pub fn rolled(lab: &Lab) -> Result<()> {
             .all(|words| events.contains(words));
         ensure!(has_events, "the events do not announce and report the restart of {pod}: {events}");
     }
+
     // The deadline is well below the 300 s after which the controller would elect them without the operator.
     let started = Instant::now();
     process::wait_for_slowly("the preferred leaders to lead again", LIMIT, || {
@@ -158,6 +161,7 @@ pub fn scaled(lab: &Lab) -> Result<()> {
             .filter_map(|node| node["replicas"].as_u64().filter(|_| node["roles"] == json!(["broker"])))
             .collect())
     };
+
     while_writing(lab, || {
         let started = Instant::now();
         set_replicas(lab, "brokers", BROKERS + 2)?;
@@ -167,6 +171,7 @@ pub fn scaled(lab: &Lab) -> Result<()> {
             Ok(is_even.then_some(()))
         })?;
         lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
+
         let added_after = started.elapsed();
         cordoned(lab)?;
         let started = Instant::now();
@@ -184,6 +189,7 @@ pub fn scaled(lab: &Lab) -> Result<()> {
         Ok(())
     })?;
     ensure!(replicas()?.len() == BROKERS, "removed brokers are still registered");
+
     let now = pods(lab)?;
     let is_same = now.len() == before.len() && now.iter().all(|(name, pod)| before[name].uid == pod.uid);
     ensure!(is_same, "other pods were restarted");
@@ -217,6 +223,7 @@ fn cordoned(lab: &Lab) -> Result<()> {
             Ok((is_shown == is_cordoned).then_some(()))
         })?;
     }
+
     change(lab, json!({"rebalance": {"mode": "OnScale"}}))
 }
 
@@ -229,6 +236,7 @@ pub fn reformed(lab: &Lab) -> Result<()> {
         let replicas = described["items"].as_array().context("no replicas")?.iter();
         Ok(replicas.filter(|replica| replica["role"] != "observer").count())
     };
+
     while_writing(lab, || {
         for count in [1, 3, 5, 3] {
             let started = Instant::now();
@@ -246,6 +254,7 @@ pub fn reformed(lab: &Lab) -> Result<()> {
         let claims = claims.into_iter().collect::<Result<Vec<_>>>()?;
         Ok(claims.iter().all(Option::is_none).then_some(()))
     })?;
+
     let now = pods(lab)?;
     let brokers = before.iter().filter(|(name, _)| name.contains("-brokers-"));
     ensure!(brokers.clone().count() == BROKERS, "there were {:?}", before.keys());
@@ -297,6 +306,7 @@ pub fn pages_work(lab: &Lab) -> Result<()> {
         println!("         {name}: {:.1} s", started.elapsed().as_secs_f64());
         count += 1;
     }
+
     ensure!(count >= 16, "only {count} pages have commands");
     Ok(())
 }
@@ -341,9 +351,11 @@ pub fn deleted_together(lab: &Lab) -> Result<()> {
         lab.kubectl(&["delete", &first])?;
         lab.kubectl(&["delete", &second, "--wait=false"])?;
         std::thread::sleep(WAITED);
+
         let running = lab.process(&pod, "broker");
         all_nodes("uncordon")?;
         running.context("the second broker did not wait for the first")?;
+
         // Both need the operator to annotate their racks.
         lab.scale_operator(1)?;
         process::wait_for_slowly("the second broker to come back", LIMIT, || {

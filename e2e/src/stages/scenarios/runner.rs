@@ -118,6 +118,7 @@ fn run_all(lab: &Lab, checks: &mut Checks, scenarios: &[Scenario]) -> Result<()>
             bail!("OTTLA_SCENARIO: this stage has no isolated scenario with the namespace '{unknown}'");
         }
     }
+
     let mut left = scenarios.iter().filter(|scenario| match (&only, scenario.namespace) {
         (Some(only), Some(namespace)) => only.split(',').any(|name| name == namespace),
         _ => lab.context.full() || !scenario.is_extra,
@@ -130,6 +131,7 @@ fn run_all(lab: &Lab, checks: &mut Checks, scenarios: &[Scenario]) -> Result<()>
             break;
         }
     }
+
     for scenario in left {
         checks.that(scenario.name, false, "did not run, because an earlier scenario failed");
     }

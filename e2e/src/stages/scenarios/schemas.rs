@@ -18,17 +18,21 @@ fn changes(lab: &Lab) -> Result<()> {
     let references = json!([{"name": "Money", "subject": "git-money"}]);
     apply(lab, "git-order", json!({"schema": record("Order", "Money"), "references": references}))?;
     expect(lab, "git-order", "ReferenceNotFound", "Progressing", None)?;
+
     let money =
         |kind| apply(lab, "git-money", json!({"schema": record("Money", kind), "deletionPolicy": "Delete"}));
     money("int")?;
+
     let first = expect(lab, "git-money", "Ready", "Healthy", Some(1))?;
     expect(lab, "git-order", "Ready", "Healthy", Some(1))?;
     money("string")?;
+
     let refused = expect(lab, "git-money", "IncompatibleSchema", "Degraded", Some(1))?;
     ensure!(text(&refused, "/conditions/0/message").contains("TYPE_MISMATCH"), "no reason: {refused}");
     money("long")?;
     expect(lab, "git-money", "Ready", "Healthy", Some(2))?;
     money("int")?;
+
     let reverted = expect(lab, "git-money", "OlderVersion", "Healthy", Some(1))?;
     ensure!(reverted["id"] == first["id"] && reverted["latestVersion"] == 2, "after a revert: {reverted}");
     let renamed = apply(lab, "git-money", json!({"subject": "git-other", "schema": "\"int\""}));
@@ -44,6 +48,7 @@ fn grants(lab: &Lab) -> Result<()> {
     lab.kubectl(&["create", "namespace", &team.namespace])?;
     apply(&team, "git-team", json!({"clusterNamespace": lab.namespace, "schema": "\"int\""}))?;
     expect(&team, "git-team", "NotGranted", "Degraded", None)?;
+
     let grant = |namespaces: Value| {
         let patch = json!({"spec": {"topicNamespaces": namespaces}}).to_string();
         lab.kubectl(&["patch", "kafkacluster/main", "--type=merge", "--patch", &patch])
@@ -61,6 +66,7 @@ fn deletions(lab: &Lab) -> Result<()> {
     expect(lab, "renamed", "SubjectTaken", "Degraded", None)?;
     delete("git-money")?;
     expect(lab, "renamed", "Ready", "Healthy", Some(2))?;
+
     for (policy, version) in [("Retain", 1), ("Delete", 1), ("Retain", 2)] {
         apply(
             lab,

@@ -80,15 +80,18 @@ pub fn users_connect(lab: &Lab) -> Result<()> {
     {
         lab.wait_ready(resource)?;
     }
+
     for listener in lab.get(RESOURCE)?["status"]["listeners"].as_array().context("no listeners")? {
         let is_complete = listener["missingNames"].is_null() && listener["certificates"][0].is_string();
         ensure!(is_complete, "the status of a listener is {listener}");
     }
+
     let mut jvm = Jvm::start(lab.context, None)?;
     let shop = Credentials::for_user(lab, "shop")?;
     let audit = Credentials::for_user(lab, "audit")?;
     let printed = shop.produce(&mut jvm, "payments", "first\nsecond\nthird\n")?;
     ensure!(!printed.contains("Exception"), "writing to an allowed topic: {printed}{}", lab.describe());
+
     let printed = shop.produce(&mut jvm, "salaries", "forbidden\n")?;
     ensure!(printed.contains("TopicAuthorizationException"), "writing to another topic: {printed}");
     let read = "--topic payments --group audit --from-beginning --max-messages 3 --timeout-ms 60000";
@@ -118,6 +121,7 @@ pub fn authorities_are_separate(lab: &Lab) -> Result<()> {
     let user = entry(lab, "audit", "user.key")? + &entry(lab, "audit", "user.crt")?;
     let listener = entry(lab, "secure-listeners", "mutual.pem")?;
     let listener_ca = listener_cas(lab)?.concat();
+
     for (port, cas, accepted) in
         [(9090, &nodes_ca, &node), (9091, &nodes_ca, &node), (9095, &listener_ca, &user)]
     {
@@ -155,6 +159,7 @@ pub fn listener_ca_replaced(lab: &Lab) -> Result<()> {
         let given = entry(lab, "shop", "ca.crt")?;
         Ok((cas.len() == 2 && cas.iter().all(|ca| given.contains(ca))).then_some(()))
     })?;
+
     let credentials = Credentials::for_user(lab, "shop")?;
     writes(lab, &credentials)?;
     wait_presented(lab, &old)?;
@@ -216,6 +221,7 @@ pub fn certificates_from_elsewhere(lab: &Lab) -> Result<()> {
     lab.apply(CERTIFICATE_CRD)?;
     lab.wait("crd/certificates.cert-manager.io", "condition=Established")?;
     set_source(json!({"issuerRef": {"name": "company"}}))?;
+
     let certificate = "certificates.cert-manager.io/secure-external-tls";
     let requested = process::wait_for_slowly("the Certificate", LIMIT, || lab.find(certificate))?;
     let addresses: Vec<String> = serde_json::from_value(requested["spec"]["ipAddresses"].clone())?;
@@ -230,6 +236,7 @@ pub fn certificates_from_elsewhere(lab: &Lab) -> Result<()> {
     presents_after(&|| issue(text(&requested, "/spec/secretName")))?;
     presents_after(&|| issue("own").and_then(|()| set_source(json!({"secretName": "own"}))))?;
     ensure!(lab.find(certificate)?.is_none(), "the unused Certificate is still there");
+
     presents_after(&|| issue("own"))?;
     process::wait_for_slowly("the user's Secret to follow", LIMIT, || {
         Ok(entry(lab, "shop", "ca.crt")?.contains(&entry(lab, "own", "ca.crt")?).then_some(()))
@@ -344,6 +351,7 @@ fn wait_presented(lab: &Lab, old: &str) -> Result<()> {
         Ok(Some(entry(lab, "secure-listeners", "external.pem")?).filter(|new| new != old))
     })?;
     let certificate = compact(&new[new.find("-----BEGIN CERTIFICATE").context("no certificate")?..]);
+
     for pod in pods(lab)? {
         let address = format!("{}:9094", text(&pod, "/status/podIP"));
         process::wait_for_slowly(&format!("{address} to present the new certificate"), LIMIT, || {

@@ -105,6 +105,7 @@ pub fn reverted(lab: &Lab) -> Result<()> {
         change(lab, json!({"image": null}))?;
         wait_image(lab, &image::reference())
     })?;
+
     let restarted = restarted(lab, &before)?;
     ensure!(restarted.iter().all(|pod| pod.contains("controllers")), "restarted pods: {restarted:?}");
     Ok(())

@@ -17,12 +17,15 @@ pub fn pages_work(lab: &Lab) -> Result<()> {
         "printf 'by hand' > billing.password
          kubectl exec -i {CLUSTER}-nodes-0 -- ottla users set Billing_App < billing.password"
     ))?;
+
     let pages: Vec<Page> =
         pages::all(lab)?.into_iter().filter(|page| page.example == Example::Secure).collect();
     ensure!(pages.len() >= 5, "only {} pages have commands", pages.len());
+
     for Page { name, script, .. } in pages {
         shell.run(&script).context(name)?;
     }
+
     ensure!(entry(lab, "billing", "password")? == "by hand", "the adopted user has another password");
     lab.kubectl(&[
         "delete",
@@ -41,6 +44,7 @@ pub fn certificate_revoked(lab: &Lab) -> Result<()> {
     let cas = entry(lab, "audit", "ca.crt")?;
     lab.kubectl(&["annotate", "kafkauser/audit", "ottla.dev/renew-credentials=leaked"])?;
     process::wait_for_slowly("a new certificate", LIMIT, || Ok((keystore()? != old).then_some(())))?;
+
     let new = keystore()?;
     for node in 0..3 {
         let pod = lab.get(&format!("pod/{CLUSTER}-nodes-{node}"))?;

@@ -66,6 +66,7 @@ pub fn expanded(lab: &Lab) -> Result<()> {
     let change = json!([{"op": "replace", "path": "/spec/pools/0/storage/size", "value": SIZE}]).to_string();
     lab.kubectl(&["patch", &format!("kafkacluster/{CLUSTER}"), "--type=json", "-p", &change])?;
     lab.wait(&format!("pvc/{CLAIM}"), &format!("jsonpath={{.status.capacity.storage}}={SIZE}"))?;
+
     let after = size_bytes(lab)?;
     ensure!(after > before, "the file system had {before} bytes and now has {after}");
     lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;

@@ -59,9 +59,11 @@ pub fn with_writer(lab: &Lab, act: impl FnOnce(&Writer) -> Result<()>) -> Result
         let written = writer.join().map_err(|_| anyhow::anyhow!("the writer panicked"))?;
         acted.and(written).with_context(|| lab.describe())
     })?;
+
     let read = lab.consume(CLUSTER, TOPIC)?;
     let is_same = read.len() == written && read.iter().enumerate().all(|(n, line)| *line == line_of(n));
     ensure!(is_same, "wrote {written} records, but read back {}", read.len());
+
     println!("         {} records were written meanwhile", written - existing);
     timing::record("slowest produce acknowledgement during a change or fault", gap, GAP_TARGET);
     Ok(())
@@ -107,6 +109,7 @@ async fn write(
         ..ClientConfig::default()
     };
     config.connection.connect_timeout = REQUEST_TIMEOUT;
+
     let client = Client::new(env.clone(), config)?;
     let topic = client.topic(TOPIC).await?;
     let producer = Producer::new(client, ProducerConfig::default());
@@ -121,9 +124,11 @@ async fn write(
             deliveries.push(producer.send(record).await?);
             next += 1;
         }
+
         for delivery in deliveries {
             delivery.wait().await?;
         }
+
         slowest = slowest.max(started.elapsed());
         shared.rounds.fetch_add(1, Ordering::Relaxed);
         if shared.is_over.load(Ordering::Relaxed) {

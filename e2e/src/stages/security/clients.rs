@@ -43,12 +43,14 @@ pub(super) fn run(context: &Context, secured: &Secured, name: &str, checks: &mut
                 driver.expect(&format!("consume {topic} {topic} 1"), &format!("{record}@{offset}"))
             })
             .map_err(|error| anyhow::anyhow!("{}", format!("{error:#}").replace(&record, "RECORD")));
+
         if !checks
             .check(format_args!("{name}: produces and consumes on {listener} with {login:?}"), round_trip)
         {
             // The later offsets would be wrong too.
             return Ok(());
         }
+
         if !matches!(login, Login::Anonymous) {
             let denied = driver.expect_error(PRIVATE_TOPIC, "authoriz");
             checks.check(format_args!("{name}: ACLs apply on {listener} with {login:?}"), denied);

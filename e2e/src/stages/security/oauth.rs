@@ -99,12 +99,14 @@ impl Key {
         let mut claims: serde_json::Map<String, Value> =
             [valid, changes].iter().filter_map(Value::as_object).flat_map(Clone::clone).collect();
         claims.retain(|_, value| !value.is_null());
+
         let algorithm = match self {
             Key::Rsa(_) => "RS256",
             Key::Ecdsa(_) => "ES256",
             Key::Shared(_) => "HS256",
             Key::Unsigned => "none",
         };
+
         let header = json!({"alg": algorithm, "typ": "JWT", "kid": id});
         let signed = format!("{}.{}", encode(header.to_string()), encode(Value::from(claims).to_string()));
         let signature = match self {

@@ -124,6 +124,7 @@ impl Secured {
         if protocol.ends_with("SSL") {
             text += &store("truststore", trusted);
         }
+
         text += &match login {
             Login::Anonymous => String::new(),
             Login::Certificate => store("keystore", "user.pem"),
@@ -144,6 +145,7 @@ impl Secured {
                 path("token")
             ),
         };
+
         let file = tempfile::Builder::new().suffix(".properties").tempfile_in(&self.dir)?.keep()?.1;
         std::fs::write(&file, text)?;
         Ok(file)
@@ -158,23 +160,28 @@ fn listeners(dir: &Path, provider: &Provider) -> Result<Listeners> {
         listeners.set(name, "ssl.keystore.location", path(store));
         listeners.set(name, "ssl.keystore.password", PASSWORD);
     }
+
     for name in ["MTLS", "REAUTH"] {
         listeners.set(name, "ssl.keystore.type", "PEM");
         listeners.set(name, "ssl.keystore.location", path("broker.pem"));
     }
+
     listeners.set("MTLS", "ssl.truststore.type", "PEM");
     listeners.set("MTLS", "ssl.truststore.location", path("ca.pem"));
     listeners.set("MTLS", "ssl.client.auth", "required");
+
     let rules = "RULE:^CN=(.*),OU=staff$/staff-$1/,RULE:^CN=([^,]+),OU=apps$/$1/L,DEFAULT";
     listeners.set("MTLS", "ssl.principal.mapping.rules", rules);
     // Apache Kafka allows one re-authentication a second.
     // The Java client re-authenticates at up to 95 % of this time; the rest must outlast a busy machine's delays.
     listeners.set("REAUTH", "connections.max.reauth.ms", 8000);
+
     for name in ["SASL_PLAINTEXT", "SASL_SSL", "REAUTH"] {
         listeners.enable_passwords(name, &[USER]);
         listeners.set(name, "sasl.enabled.mechanisms", MECHANISMS.join(","));
         let module = format!("{MODULES}.oauthbearer.OAuthBearerLoginModule required;");
         listeners.set(name, "oauthbearer.sasl.jaas.config", module);
+
         let validator = format!("{MODULES}.oauthbearer.OAuthBearerValidatorCallbackHandler");
         listeners.set(name, "oauthbearer.sasl.server.callback.handler.class", validator);
         let oauth = [

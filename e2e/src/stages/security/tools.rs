@@ -34,6 +34,7 @@ pub(super) fn run(context: &Context, secured: &Secured, jvm: &mut Jvm, checks: &
                 step.check(code, &printed)
             }
         };
+
         let only_reads =
             arguments.iter().any(|word| ["list", "describe"].contains(&word.trim_start_matches('-')));
         let mut result = Err(anyhow!("it was not run"));
@@ -66,6 +67,7 @@ fn placeholders(secured: &Secured) -> Result<Vec<(String, String)>> {
         ("tls", "SSL", Login::Anonymous),
     ];
     logins.extend(MECHANISMS.map(|mechanism| (mechanism, "SASL_SSL", Login::with(mechanism))));
+
     let mut placeholders = Vec::new();
     for (name, listener, login) in logins {
         placeholders

@@ -138,6 +138,7 @@ pub(super) fn failover(context: &Context, queue: &mut Queue) -> Result<()> {
         });
         resource("KafkaCluster", "standby", &spec(1)) + &resource("KafkaMirrorLink", "link", &link)
     };
+
     let dir = context.scratch("share")?;
     let both = up(context, &dir, &(resource("KafkaCluster", "main", &spec(1)) + &standby("Mirroring")))?;
     queue.bootstrap = both.text("/clusters/0/bootstrap")?;
@@ -145,6 +146,7 @@ pub(super) fn failover(context: &Context, queue: &mut Queue) -> Result<()> {
     queue.bootstrap = both.text("/clusters/1/bootstrap")?;
     queue.is_at(1, 4)?;
     both.stop(Signal::TERM)?;
+
     let alone = up(context, &dir, &standby("FailedOver"))?;
     queue.bootstrap = alone.text("/bootstrap")?;
     queue.produce("f")?;

@@ -18,6 +18,7 @@ pub(super) fn run(context: &Context, queue: &mut Queue) -> Result<()> {
             .success(&words)?
             .stdout)
     };
+
     let shows = |words: &str, expected: &str| -> Result<()> {
         let text = tool("consumer.group.ShareGroupCommand", words)?.replace(&name, "NAME");
         let is_shown = text.split_whitespace().collect::<Vec<_>>().join(" ").contains(expected);
@@ -26,6 +27,7 @@ pub(super) fn run(context: &Context, queue: &mut Queue) -> Result<()> {
     };
     queue.create(&json!({}))?;
     queue.produce("abc")?;
+
     let events = tool(
         "VerifiableShareConsumer",
         "--topic NAME --group-id NAME --max-messages 3 --acknowledgement-mode sync",
@@ -39,6 +41,7 @@ pub(super) fn run(context: &Context, queue: &mut Queue) -> Result<()> {
         acknowledged.sum::<u64>() == 3,
         "VerifiableShareConsumer did not acknowledge three records:\n{events}"
     );
+
     queue.produce("d")?;
     shows("--list --state", "NAME Empty")?;
     shows("--reset-offsets --group NAME --topic NAME --to-earliest --execute", "NAME NAME 0 0")?;

@@ -29,6 +29,7 @@ pub(super) fn open_by_kafka(context: &Context) -> Result<()> {
     let end = kafka.probe()?.list_offset(TOPIC, 0, -1)?;
     ensure!(end == LAST + 1, "Apache Kafka's log ends at offset {end}, not at {}", LAST + 1);
     ensure!(kafka.probe()?.fetch_all(TOPIC, 0, 0)? == written, "Apache Kafka serves other batches");
+
     let offsets: Vec<String> = BATCHES.concat().iter().map(|offset| format!("Offset:{offset}")).collect();
     let arguments = format!(
         "--bootstrap-server {} --topic {TOPIC} --partition 0 --offset earliest --max-messages {} --timeout-ms 30000 \
@@ -36,6 +37,7 @@ pub(super) fn open_by_kafka(context: &Context) -> Result<()> {
         kafka.bootstrap(),
         offsets.len()
     );
+
     let arguments: Vec<&str> = arguments.split(' ').collect();
     let consumed = context.kafka()?.tool("org.apache.kafka.tools.consumer.ConsoleConsumer", &arguments)?;
     let consumed = consumed.success("ConsoleConsumer")?.stdout;
@@ -52,6 +54,7 @@ fn write(broker: &Broker) -> Result<()> {
         }
         records.extend(batch.build());
     }
+
     records.extend(BatchHeader::empty_at(Offset(LAST), LeaderEpoch::NONE).without_records());
     let records = Some(wire::Records::Bytes(records.into()));
     let partitions = vec![MirrorAppendPartition { expected_end_offset: 0, records, ..Default::default() }];
@@ -65,6 +68,7 @@ fn write(broker: &Broker) -> Result<()> {
         configs: configs.map(|(key, value)| (key.to_owned(), value.to_owned())).into(),
         ..CreateTopic::default()
     };
+
     let config = ClientConfig { bootstrap: vec![broker.bootstrap()], ..ClientConfig::default() };
     env::machine::run(1, |machine| async move {
         let client = Client::new(machine, config)?;

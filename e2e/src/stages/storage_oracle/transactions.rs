@@ -38,11 +38,13 @@ impl OpenTransactions {
             let find = FindCoordinatorRequest { key: topic.to_owned(), key_type, ..Default::default() };
             succeed(broker, &find, 3, |response| response.error_code)?;
         }
+
         let mut to_commit = Producer::init(broker, topic, "commit")?;
         to_commit.produce(broker, 0)?;
         to_commit.end(broker, false)?;
         to_commit.produce(broker, 0)?;
         to_commit.commit_offset(broker)?;
+
         let to_abort = Producer::init(broker, topic, "abort")?;
         to_abort.produce(broker, 0)?;
         wait_for_stability(broker, topic, (2, 4, vec![0]))?;
@@ -90,6 +92,7 @@ impl Producer {
             .transactional(true);
         let now = SystemTime::UNIX_EPOCH.elapsed()?.as_millis();
         batch.push(TimestampMs(now.try_into()?), None, Some(b"value"), &[]);
+
         let records = Some(wire::Records::Bytes(batch.build()));
         let request = ProduceRequest {
             transactional_id: Some(self.transactional_id.clone()),
@@ -144,6 +147,7 @@ fn wait_for_stability(broker: &Broker, topic: &str, expected: Stability) -> Resu
         topics: vec![FetchTopic { topic: topic.to_owned(), partitions, ..Default::default() }],
         ..Default::default()
     };
+
     let mut found = Stability::default();
     let reached = process::wait_for("a read_committed fetch", LIMIT, || {
         let response =
@@ -164,6 +168,7 @@ fn stable_offset(broker: &Broker, topic: &str) -> Result<Option<i64>> {
         require_stable: true,
         ..Default::default()
     };
+
     let response = succeed(broker, &request, 7, |response| response.error_code)?;
     let partition = &response.topics[0].partitions[0];
     match ErrorCode::from_code(partition.error_code) {

@@ -30,6 +30,7 @@ pub(super) fn credentials(lab: &mut Lab<'_>) -> Result<()> {
         Store::Azurite(azurite) => (None, std::fs::read_to_string(&azurite.credentials)?),
         Store::Directory(_) => bail!("a directory has no credentials"),
     };
+
     let secret = lab.context.scratch("secret")?;
     let mount = |lines: &str| {
         lines
@@ -40,14 +41,17 @@ pub(super) fn credentials(lab: &mut Lab<'_>) -> Result<()> {
     mount(&format!(
         "AWS_ACCESS_KEY_ID={ACCESS_KEY}\nAWS_SECRET_ACCESS_KEY={WRONG}\nAZURE_STORAGE_ACCOUNT_KEY={WRONG}"
     ))?;
+
     let broker =
         lab.start_with_topic(&[("ottla.remote.credentials.location", &secret.display().to_string())])?;
     let status = lab.wait_for_state(&broker, "InvalidBucketCredentials")?;
     ensure!(!format!("{status}{}", broker.log()?).contains(WRONG), "the secret is shown");
+
     if let Some(lines) = read_only {
         mount(&lines)?;
         lab.wait_for_state(&broker, "BucketAccessDenied")?;
     }
+
     mount(&right)?;
     lab.wait_for_state(&broker, "Ready")?;
     lab.offload(&broker).map(drop)

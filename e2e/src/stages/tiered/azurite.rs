@@ -35,6 +35,7 @@ impl Azurite {
                 .arg(dir);
             process::run("npm", &mut npm, LIMIT)?.success("npm").map(drop)
         })?;
+
         let dir = context.scratch("azurite")?;
         let port = Port::reserve()?;
         let key = BASE64_STANDARD.encode(KEY);
@@ -43,6 +44,7 @@ impl Azurite {
             .env("AZURITE_ACCOUNTS", format!("{ACCOUNT}:{key}"));
         node.args(["--disableTelemetry", "--silent", "--inMemoryPersistence", "--skipApiVersionCheck"]);
         node.args(["--blobHost", "127.0.0.1", "--blobPort", &port.number().to_string()]).current_dir(&dir);
+
         let azurite = Azurite {
             process: Process::spawn("azurite", &mut node, &dir.join("log"))?,
             credentials: dir.join("credentials"),

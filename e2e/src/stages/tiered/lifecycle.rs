@@ -12,6 +12,7 @@ pub(super) fn new_replica(lab: &mut Lab<'_>) -> Result<()> {
     lab.wait_for_end(&first, "uploadedEndOffset")?;
     lab.ottla(&first, "configs set topic orders ottla.remote.upload.interval.ms=600000")?;
     lab.produce(&first, 10, 100)?;
+
     let expected = lab.clients.read(&first.bootstrap(), TOPIC)?;
     let volume = Volume::new(lab.context, &[])?;
     let listener = format!("PLAINTEXT://{}", volume.address());
@@ -27,10 +28,12 @@ pub(super) fn new_replica(lab: &mut Lab<'_>) -> Result<()> {
     )?;
     lab.run(&volume, &format!("storage format -c server.properties -t {CLUSTER_ID}"))?
         .success("storage format")?;
+
     let second = volume.start(lab.context, Kind::Ottla)?;
     eventually("the reassignment", || lab.ottla(&first, "reassign execute --topic orders --onto 2 --wait"))?;
     let copied = metric(&first, "kafka_server_brokertopicmetrics_replicationbytesout_total")?;
     ensure!(copied < 100_000, "the new replica copied {copied} bytes");
+
     same(&expected, &lab.clients.read(&second.bootstrap(), TOPIC)?)
 }
 
@@ -102,6 +105,7 @@ pub(super) fn deletion(lab: &mut Lab<'_>) -> Result<()> {
     lab.ottla(&broker, "configs set topic orders retention.ms=1000")?;
     lab.wait_for_end(&broker, "logStartOffset")?;
     wait_until_empty(lab, &broker)?;
+
     // Deleted topics are looked for once a minute, so only the soak waits for that.
     if lab.context.by_depth(false, false, true) {
         lab.ottla(&broker, "topics delete orders --yes")?;

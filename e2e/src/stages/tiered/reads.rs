@@ -64,10 +64,12 @@ pub(super) fn outage(lab: &mut Lab<'_>) -> Result<()> {
     let broker = lab.start_with_topic(&[])?;
     lab.offload(&broker)?;
     lab.store.set_available(false)?;
+
     let waiting = during_outage(lab, broker);
     lab.store.set_available(true)?;
     let (broker, mut consumer) = waiting?;
     ensure!(consumer.wait(LIMIT)?.success(), "the consumer failed");
+
     let lines = std::fs::read_to_string(consumer.log())?;
     let offsets: Vec<_> = lines
         .lines()
@@ -91,6 +93,7 @@ fn during_outage(lab: &mut Lab<'_>, broker: Broker) -> Result<(Broker, Process)>
         );
         Ok(())
     })?;
+
     let local = lab.ottla(&broker, "consume orders --offset 100 --exit-at-end -o jsonl")?;
     ensure!(local.stdout.lines().count() == 50, "the local records are incomplete");
     ensure!(

@@ -23,6 +23,7 @@ pub(super) fn export(lab: &mut Lab<'_>) -> Result<()> {
     lab.clients.produce_transactions(address, TOPIC)?;
     lab.clients.begin(address, "first", TOPIC, 3)?;
     lab.clients.begin(address, "second", TOPIC, 3)?;
+
     let end = lab.clients.begin(address, "open", TOPIC, 3)?;
     lab.clients.end("first", true)?;
     lab.clients.end("second", false)?;
@@ -32,12 +33,14 @@ pub(super) fn export(lab: &mut Lab<'_>) -> Result<()> {
         ensure!(found["startOffset"] == 120 && found["endOffset"] == end, "{found}");
         Ok(())
     })?;
+
     let expected = lab.clients.read(address, TOPIC)?;
     let source = broker.kill()?;
     for kind in [Kind::Ottla, Kind::Kafka] {
         let target = start_broker(lab.context, Kind::Ottla, CLUSTER_ID)?;
         target.create_topic(TOPIC, 1, &[])?;
         lab.produce(&target, 1, 100)?;
+
         let volume = target.stop(&[])?.0;
         let metadata = fs::read_to_string(volume.partition(TOPIC, 0).join("partition.metadata"))?;
         let id = metadata.split_whitespace().last().context("no topic id")?;
@@ -47,6 +50,7 @@ pub(super) fn export(lab: &mut Lab<'_>) -> Result<()> {
         let exported = first_item(&lab.run(&source, &words)?.success("export")?)?;
         ensure!(exported["addedMarkers"] == 2 && exported["segments"].as_u64() > Some(2), "{exported}");
         ensure!(lab.run(&source, &words)?.stderr.contains("exists"), "an export was overwritten");
+
         fs::remove_dir_all(volume.partition(TOPIC, 0))?;
         fs::rename(source.file("out/orders-0"), volume.partition(TOPIC, 0))?;
         let target = volume.start(lab.context, kind)?;
@@ -64,6 +68,7 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
     // Enough objects for a page.
     lab.produce(&broker, 530, 400_000)?;
     lab.offload(&broker)?;
+
     let id = eventually("the deletion of replaced objects", || {
         let found = lab.verify(&broker)?;
         ensure!(found["orphans"] == 0, "{found}");
@@ -75,6 +80,7 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
     let mut names: Vec<_> =
         fs::read_dir(&folder)?.flatten().map(|it| it.file_name().display().to_string()).collect();
     names.sort();
+
     let data: Vec<_> = names.iter().filter(|name| name.ends_with(".data")).map(String::as_str).collect();
     let flip = |name: &str, from_end: usize| {
         let mut bytes = fs::read(folder.join(name))?;
@@ -82,6 +88,7 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
         bytes[index] ^= 1;
         fs::write(folder.join(name), bytes)
     };
+
     let expect = |corrupt: &[&str], orphans: Option<u64>| {
         let output = lab.run(&volume, "remote verify -c server.properties -o json")?;
         let found = first_item(&output)?;
@@ -90,16 +97,19 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
         same(corrupt, &problems.filter_map(|it| it["key"].as_str()?.rsplit('/').next()).collect::<Vec<_>>())
     };
     fs::rename(folder.join(data[1]), folder.join("orphan"))?;
+
     // A batch, the footer before the snapshot of two producers, and that snapshot.
     data[2..].iter().zip([5000, 110, 1]).try_for_each(|(name, from_end)| flip(name, from_end))?;
     fs::write(folder.join(data[5]), "")?;
     expect(&data[1..6], Some(1))?;
+
     let refused = lab.run(&volume, "remote export orders -c server.properties --to out")?;
     ensure!(
         refused.stderr.contains(data[1]) && fs::read_dir(volume.file("out"))?.count() == 0,
         "{}",
         refused.text()
     );
+
     let first_offset = |index: usize| data[index][..20].parse::<i64>();
     for (option, field, offset) in
         [("to", "endOffset", first_offset(1)?), ("from", "startOffset", first_offset(data.len() - 1)?)]
@@ -110,10 +120,12 @@ pub(super) fn corruption(lab: &mut Lab<'_>) -> Result<()> {
         let exported = first_item(&lab.run(&volume, &words)?.success("export")?)?;
         ensure!(exported[field] == offset && exported["sizeBytes"] != 0, "{exported}");
     }
+
     for name in [names.iter().find(|name| name.ends_with(".page")).context("there is no page")?, "head"] {
         flip(name, 9)?;
         expect(&[name], None)?;
     }
+
     let refused = lab.run(&volume, "remote export orders -c server.properties --to out")?;
     ensure!(refused.stderr.contains("head is corrupt"), "{}", refused.text());
     Ok(())

@@ -55,6 +55,7 @@ pub(super) fn rotated(lab: &mut Lab<'_>) -> Result<()> {
             "rotating",
             &format!("ottla.dev/renew-credentials=given-{round}"),
         ])?;
+
         let after = lab.renewed("rotating", &before)?;
         ensure!(after["password"] == password, "the Secret has another password than the given one");
         lab.can_write(&after, "shop.orders")?;

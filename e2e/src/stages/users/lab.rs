@@ -80,6 +80,7 @@ impl<'a> Lab<'a> {
         let dir = context.scratch("users")?;
         let scram = Port::reserve()?;
         let mutual = Port::reserve()?;
+
         // The broker starts before the operator has issued anything.
         let Certificates { keystore, truststore } = Certificates::issue()?;
         let mut settings = vec![
@@ -96,6 +97,7 @@ impl<'a> Lab<'a> {
                 dir.join("serials").display().to_string(),
             ),
         ];
+
         for (store, file, text) in [
             ("scram.ssl.keystore", SCRAM_KEYSTORE, &keystore),
             ("mutual.ssl.keystore", MUTUAL_KEYSTORE, &keystore),
@@ -105,6 +107,7 @@ impl<'a> Lab<'a> {
             settings.push((format!("listener.name.{store}.type"), "PEM".to_owned()));
             settings.push((format!("listener.name.{store}.location"), dir.join(file).display().to_string()));
         }
+
         let listeners = vec![("SCRAM", "SASL_SSL", scram.number()), ("MUTUAL", "SSL", mutual.number())];
         let fixture = Fixture::with(context, &Setup { listeners, settings, is_cluster_wide: true })?;
         let lab = Lab { context, fixture, dir, scram, mutual, seen: BTreeSet::new() };
@@ -123,6 +126,7 @@ impl<'a> Lab<'a> {
             json!({"name": format!("{CLUSTER}-identity"), "namespace": NAMESPACE, "labels": labels});
         let identity = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"clusterId": CLUSTER_ID}});
         self.apply(&identity.to_string())?;
+
         let listener = |name: &str, port: &Port, authentication: &str| {
             format!(
                 "  - {{name: {name}, port: {}, type: internal, tls: true, authentication: {{type: {authentication}}}, \
@@ -130,6 +134,7 @@ impl<'a> Lab<'a> {
                 port.number()
             )
         };
+
         let more = listener("scram", &self.scram, "scram-sha-512")
             + &listener("mutual", &self.mutual, "tls")
             + "  authorization: {type: simple, superUsers: [admin]}";

@@ -17,6 +17,7 @@ fn create_in_kafka(lab: &Lab<'_>, name: &'static str) -> Result<()> {
             iterations: 4096,
         };
         client.alter_scram_credentials(&[(name.to_owned(), password)].into()).await.remove(0).1?;
+
         let acl = Acl {
             resource_type: ResourceType::Topic,
             resource_name: "billing".to_owned(),
@@ -43,11 +44,13 @@ pub(super) fn secrets(lab: &mut Lab<'_>) -> Result<()> {
         lab.delete(name)?;
         ensure!(lab.read_secret(name)? == before, "the Secret {name} was changed");
     }
+
     let source = format!("password: {{valueFrom: {{secretKeyRef: {{name: {ca}, key: ca.key}}}}}}");
     lab.apply(&user("copy", &format!("authentication: {{type: scram-sha-512, {source}}}")))?;
     lab.wait("copy", "PasswordForbidden")?;
     lab.apply(&user("admin", SCRAM))?;
     lab.wait("admin", "ReservedName")?;
+
     for name in ["copy", "admin"] {
         ensure!(lab.find("secret", name)?.is_none(), "{name} has a Secret");
         lab.has(name, [0, 0, 0])?;
@@ -63,11 +66,13 @@ pub(super) fn adopted(lab: &mut Lab<'_>) -> Result<()> {
     lab.wait("legacy", "UserExists")?;
     lab.delete("legacy")?;
     lab.has("Legacy_App", [1, 1, 1])?;
+
     let secret = lab.create("legacy", &format!("{spec}, adopt: true"))?;
     lab.wait_event("legacy", "Adopted")?;
     lab.has("Legacy_App", [1, 2, 1])?;
     lab.can_write(&secret, "shop.orders")?;
     lab.delete("legacy")?;
+
     // The resource declared no quotas.
     lab.has("Legacy_App", [0, 0, 1])
 }
@@ -78,11 +83,13 @@ pub(super) fn duplicates(lab: &mut Lab<'_>) -> Result<()> {
     lab.apply(&(user("first", &spec) + &user("second", &spec)))?;
     lab.fixture.start_operator()?;
     lab.wait("first", "Ready")?;
+
     let message = lab.wait("second", "UserTaken")?;
     ensure!(message.contains("'first'") && lab.find("secret", "second")?.is_none(), "{message}");
     let first = lab.secret("first")?;
     lab.delete("first")?;
     lab.wait("second", "Ready")?;
+
     let second = lab.secret("second")?;
     lab.can_write(&second, "shop.orders")?;
     lab.cannot_write(&first, "shop.orders", "authenticat")

@@ -26,6 +26,7 @@ pub(super) fn killed(lab: &mut Lab<'_>) -> Result<()> {
         if let Some([scram, tls]) = round.checked_sub(4).map(names) {
             lab.kubectl(&["delete", "kafkauser", &scram, &tls, "--wait=false"])?;
         }
+
         lab.fixture.start_operator()?;
         let address = lab.fixture.operator_http()?;
         process::wait_for("the first reconciliation of the cluster", LIMIT, || {
@@ -33,11 +34,13 @@ pub(super) fn killed(lab: &mut Lab<'_>) -> Result<()> {
                 |page: String| page.contains("ottla_operator_reconciles_total{kind=\"KafkaCluster\"");
             Ok(http::get(address, "/metrics").is_ok_and(is_known).then_some(()))
         })?;
+
         let started = Instant::now();
         process::wait_for("a moment", LIMIT, || {
             Ok((started.elapsed() >= Duration::from_millis(round * 20)).then_some(()))
         })?;
     }
+
     for round in 0..KILLS {
         let [scram, tls] = names(round);
         if round + 4 < KILLS {

@@ -39,6 +39,7 @@ async fn check(alive: bool, get: impl AsyncFn(&str) -> Result<u16, http::Error>)
         // Unlike `/health`, this never waits for the brokers.
         return get("/").await.map(drop);
     }
+
     let status = match get("/health").await? {
         // Kafka 3.9 added `/health`. A starting worker has neither path.
         404 => get("/connectors").await?,

@@ -37,6 +37,7 @@ impl Type<'_> {
                 || group.contains("ottla")
                 || group.len() < 2 * own_group.len() && strsim::damerau_levenshtein(&group, own_group) <= 2
         };
+
         group == own_group
             || matches!(
                 self.kind,
@@ -72,6 +73,7 @@ impl Objects {
         if (object_type.api_version, object_type.kind) == SECRET {
             self.secrets.push(place.clone());
         }
+
         let api_version = object_type.api_version.to_owned();
         let kind = object_type.kind.to_owned();
         let entry = self.skipped.entry((api_version.clone(), kind.clone()));
@@ -99,6 +101,7 @@ pub(super) fn visit(
     let object_type = type_of(&place, &node, implied).map_err(|error| vec![error])?;
     // Otherwise the last of two objects without a separator would hide the first.
     resource::check_keys(&place, &node, "")?;
+
     let items = node.get("items");
     // kubectl treats any object with `items` as a list.
     let is_list = if object_type.is_ours() {
@@ -106,6 +109,7 @@ pub(super) fn visit(
     } else {
         items.is_some() || object_type.kind == "List"
     };
+
     if is_list {
         if items.is_some_and(|items| !matches!(items.content, Content::Sequence(_))) {
             return Err(vec![place.error_at("items", "expected a list: start each object with '- '")]);

@@ -40,6 +40,7 @@ static ENVELOPE: LazyLock<Value> = LazyLock::new(|| {
     for field in SERVER_METADATA {
         metadata[field] = any.clone();
     }
+
     json!({"type": "object", "required": ["spec"], "properties": {
         "apiVersion": string,
         "kind": string,
@@ -57,6 +58,7 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
             format!("'{}' is not a version of Ottla's resources: use {API_VERSION}", object_type.api_version);
         return at("apiVersion", message);
     }
+
     let resource = match object_type.kind {
         "KafkaCluster" => AnyResource::KafkaCluster(typed(place, object_type, &kafka_cluster::SCHEMA)?),
         "KafkaTopic" => AnyResource::KafkaTopic(typed(place, object_type, &kafka_topic::SCHEMA)?),
@@ -96,16 +98,19 @@ fn typed<S: DeserializeOwned>(
     if let Some(spec) = place.node.get("spec") {
         check_spec(place, spec, "spec")?;
     }
+
     let mut object = place.node.to_json();
     // Without any metadata, it is the name that is missing.
     if object["metadata"].is_null() {
         object["metadata"] = json!({});
     }
+
     let mut violations = schema_violations(&ENVELOPE, "", &object);
     violations.extend(schema_violations(schema, "spec", &object["spec"]));
     if !violations.is_empty() {
         return Err(place.errors(violations));
     }
+
     let invalid = |path: &str, error: serde_json::Error| vec![place.error_at(path, error.to_string())];
     let metadata = serde_json::from_value(object["metadata"].take());
     let mut resource = Resource {
@@ -123,6 +128,7 @@ pub(super) fn check_spec(place: &Place, node: &Node, path: &str) -> Result<(), V
     if node.as_str().is_some_and(|text| text.contains(char::REPLACEMENT_CHARACTER)) {
         return Err(vec![place.error_at(path, "the value is not valid UTF-8: save the file as UTF-8")]);
     }
+
     check_keys(place, node, path)?;
     // No field has a path this long, so the schema refuses it; longer ones would cost time for each value.
     if path.len() > 1000 {
@@ -131,6 +137,7 @@ pub(super) fn check_spec(place: &Place, node: &Node, path: &str) -> Result<(), V
     for entry in node.entries() {
         check_spec(place, &entry.value, &field_path(path, &entry.key))?;
     }
+
     let mut items = node.items().iter().enumerate();
     items.try_for_each(|(index, item)| check_spec(place, item, &format!("{path}[{index}]")))
 }

@@ -50,17 +50,21 @@ fn errors_name_file_line_and_field() {
     let [error] = &edited("partitions: 3\n", "partitons: 3\n")[..] else { panic!() };
     assert!(error.starts_with("f.yaml:17: spec.partitons: "), "{error}");
     assert!(error.contains("partitions"), "{error}");
+
     let [error] = &edited("partitions: 3\n", "partitions: many\n")[..] else { panic!() };
     assert!(error.starts_with("f.yaml:17: spec.partitions: "), "{error}");
     assert!(error.ends_with("expected an integer"), "{error}");
+
     let [error] = &edited("port: 9092", "port: 99999")[..] else { panic!() };
     assert!(
         error.starts_with("f.yaml:9: spec.listeners[0].port: must be 1 to 65535, but is 99999"),
         "{error}"
     );
+
     let [error] = &edited("size: 1Gi", "size: big")[..] else { panic!() };
     assert!(error.starts_with("f.yaml:7: spec.pools[0].storage"), "{error}");
     assert!(error.contains("10Gi"), "{error}");
+
     let [error] = &edited("  cluster: demo\n", "  cluster: [demo\n")[..] else { panic!() };
     assert!(error.starts_with("f.yaml:1"), "{error}");
 }
@@ -157,17 +161,20 @@ fn local_validation_rejects_what_the_api_server_rejects() {
             Ok(_) => panic!("{name} is accepted"),
             Err(errors) => errors,
         };
+
         // As in `spec.config[node.id]`, which is `spec.config.node.id` here.
         let field = match field.split_once(".config[") {
             Some((parent, key)) => format!("{parent}.config.{}", key.trim_end_matches(']')),
             None => field.to_owned(),
         };
+
         // The fields inside an invalid value are not checked, so the error may be at the enclosing field.
         let parent = field.rsplit_once('.').map(|(parent, _)| parent);
         let is_at_field =
             |error: &&FileError| error.field.as_deref() == parent || error.to_string().contains(&field);
         let reported = errors.iter().find(is_at_field);
         assert!(reported.is_some(), "{name} is refused, but not at {field}: {errors:?}");
+
         // Where the API server gives general advice on quotes, the message here shows the value itself in quotes.
         if message.ends_with("in quotes") {
             assert!(reported.is_some_and(|e| e.message.contains("in quotes, as \"")), "{name}: {errors:?}");

@@ -16,24 +16,28 @@ impl ManifestFile {
         let mut nodes =
             yaml::documents(&self.bytes, LIMITS).map_err(|yaml| error(yaml.line, yaml.message))?;
         nodes.retain(|node| !node.is_null());
+
         let count = nodes.len();
         let (Some(node), 1) = (nodes.pop(), count) else {
             let message =
                 format!("found {count} YAML documents; write one, with name, source, target and mode");
             return Err(error(1, message));
         };
+
         let place = Place { file: self.name.as_str().into(), node };
         if place.node.get("apiVersion").is_some() {
             let message = "this is a Kubernetes manifest: give it to 'kubectl apply' or 'ottla up'; a worker's file \
                            has name, source, target and mode at the top";
             return Err(vec![place.error_at("apiVersion", message)]);
         }
+
         check_spec(&place, &place.node, "")?;
         let value = place.node.to_json();
         let violations = schema_violations(&SCHEMA, "", &value);
         if !violations.is_empty() {
             return Err(place.errors(violations));
         }
+
         let config: WorkerConfig =
             serde_json::from_value(value).map_err(|error| vec![place.error_at("", error.to_string())])?;
         let violations = config.violations();

@@ -96,10 +96,12 @@ pub(super) fn check_config(spec: &KafkaClusterSpec, violations: &mut Vec<Violati
             format!("this key is set by Ottla: {advice}"),
         ));
     }
+
     if let Some(key) = spec.config.keys().find(|key| key.starts_with("listener.name.")) {
         let message = unsupported!("per-listener settings (listener.name.…) are", "remove them");
         violations.push(Violation::new("spec.config", format!("{key}: {message}")));
     }
+
     let overrides = |key: &String| {
         SECURITY_PREFIXES.iter().any(|prefix| key.starts_with(prefix)) && !TUNING_KEYS.contains(&key.as_str())
     };

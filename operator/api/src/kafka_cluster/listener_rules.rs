@@ -317,6 +317,7 @@ pub(super) fn check_listeners(cluster: &KafkaCluster, violations: &mut Vec<Viola
             check(PEER, &format!("{path}.networkPolicyPeers[{index}]"), peer, violations);
         }
     }
+
     // These would only repeat a mistake in the fields.
     if violations.len() == before {
         brokers::check(cluster, violations);

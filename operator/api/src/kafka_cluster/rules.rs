@@ -245,10 +245,12 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     if let Some(rack) = &spec.rack {
         check(RACK, "spec.rack", rack, violations);
     }
+
     check(REBALANCE, "spec.rebalance", &spec.rebalance, violations);
     for (index, window) in spec.changes.windows.iter().enumerate() {
         check(WINDOW, &format!("spec.changes.windows[{index}]"), window, violations);
     }
+
     config_rules::check_config(spec, violations);
     for (index, pool) in spec.pools.iter().enumerate() {
         let path = format!("spec.pools[{index}]");
@@ -265,6 +267,7 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
             check_resources(&path, resources, violations);
         }
     }
+
     for (path, metadata) in [
         ("spec.inheritedMetadata", &spec.inherited_metadata),
         ("spec.services", &spec.services),
@@ -272,10 +275,12 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     ] {
         violations.extend(metadata.iter().flat_map(|metadata| metadata.violations(path)));
     }
+
     let metrics_peers = spec.network_policy.iter().flat_map(|policy| policy.metrics_peers.iter().flatten());
     for (index, peer) in metrics_peers.enumerate() {
         check(listener_rules::PEER, &format!("spec.networkPolicy.metricsPeers[{index}]"), peer, violations);
     }
+
     listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
     kerberos::check_spec(spec, violations);

@@ -233,6 +233,7 @@ pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation
             }
         }
     }
+
     if let Some(authorization) = &spec.authorization {
         check(AUTHORIZATION, "spec.authorization", authorization, violations);
     }

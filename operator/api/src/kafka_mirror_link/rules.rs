@@ -294,6 +294,7 @@ pub(crate) fn violations(link: &KafkaMirrorLink) -> Vec<Violation> {
     let mut violations = schema_violations(&SCHEMA, "spec", spec);
     check(LINK, "", link, &mut violations);
     check(SPEC, "spec", spec, &mut violations);
+
     for side in Side::BOTH {
         let path = format!("spec.{side}");
         let side = spec.side(side);
@@ -305,9 +306,11 @@ pub(crate) fn violations(link: &KafkaMirrorLink) -> Vec<Violation> {
             check(kafka_user::SECRET_KEY_REF, &format!("{path}.{field}"), source, &mut violations);
         }
     }
+
     if let Some(settings) = &spec.settings.mirror_maker2 {
         check(MIRROR_MAKER2, "spec.mirrorMaker2", settings, &mut violations);
     }
+
     check(WORKERS, "spec.workers", &spec.workers, &mut violations);
     if let Some(template) = &spec.workers.template {
         violations.extend(template.metadata_violations("spec.workers.template"));

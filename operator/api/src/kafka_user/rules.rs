@@ -233,6 +233,7 @@ pub(crate) fn violations(user: &KafkaUser) -> Vec<Violation> {
     if let Some(metadata) = spec.secret_metadata() {
         check(SECRET_METADATA, "spec.template.secret.metadata", metadata, &mut violations);
     }
+
     for (index, rule) in spec.authorization.iter().flat_map(|authorization| &authorization.acls).enumerate() {
         let path = format!("spec.authorization.acls[{index}]");
         check(ACL, &path, rule, &mut violations);

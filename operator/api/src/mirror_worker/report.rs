@@ -265,6 +265,7 @@ impl Report {
         let (generation, workers) = newest.map_or((0, 0), |report| (report.generation, report.workers));
         reports.retain(|report| report.workers == 0 || report.generation == generation);
         reports.sort_by_key(|report| (report.workers == 0, report.rank));
+
         let members = || reports.iter().filter(|report| report.workers > 0);
         let current: BTreeSet<u32> =
             members().filter(|report| report.is_current).map(|report| report.rank).collect();
@@ -276,6 +277,7 @@ impl Report {
             groups_synced_at_ms: members().map(|report| report.groups_synced_at_ms).min().flatten(),
             ..Report::default()
         };
+
         let mut left_out = 0;
         for report in reports.into_iter().rev() {
             merged.link = report.link;
@@ -288,11 +290,13 @@ impl Report {
                 let known = merged.earlier_lags.entry(name).or_insert(lag);
                 *known = if lag.measured_at_ms > known.measured_at_ms { lag } else { *known };
             }
+
             merged.buffered_bytes = merged.buffered_bytes.saturating_add(report.buffered_bytes);
             left_out =
                 report.problem_count.saturating_sub(report.problems.len() as u64).saturating_add(left_out);
             merged.problems.extend(report.problems);
             merged.warnings.extend(report.warnings);
+
             for (name, part) in report.topics {
                 let topic = merged.topics.entry(name).or_default();
                 topic.target = part.target;
@@ -304,6 +308,7 @@ impl Report {
                 topic.measured_at_ms = topic.measured_at_ms.into_iter().chain(part.measured_at_ms).min();
             }
         }
+
         merged.keep_most_important();
         merged.problem_count = merged.problem_count.saturating_add(left_out);
         merged

@@ -44,14 +44,17 @@ impl Check {
         if let Some(message) = wrong_type(schema, value) {
             return self.reject(path, message);
         }
+
         if schema["x-kubernetes-validations"][0]["message"] == NOT_A_QUANTITY
             && let Err(error) = Quantity::deserialize(value)
         {
             return self.reject(path, error.to_string());
         }
+
         if schema["x-kubernetes-preserve-unknown-fields"] == true && !value.is_string() {
             return;
         }
+
         match value {
             Value::Number(number) => {
                 self.bounds(schema, path, "", number.as_i64().unwrap_or(i64::MAX), "minimum", "maximum");
@@ -96,10 +99,12 @@ impl Check {
             "minProperties",
             "maxProperties",
         );
+
         let required = schema["required"].as_array().into_iter().flatten().filter_map(Value::as_str);
         for name in required.filter(|name| fields.get(*name).is_none_or(Value::is_null)) {
             self.reject(&field_path(path, name), "this required field is missing");
         }
+
         let additional = &schema["additionalProperties"];
         for (name, value) in fields {
             if self.violations.len() >= VIOLATIONS_MAX {
@@ -141,10 +146,12 @@ fn wrong_type(schema: &Value, value: &Value) -> Option<String> {
         };
         return (!value.is_i64() && !value.is_string()).then(advice);
     }
+
     // A config value.
     if schema["x-kubernetes-preserve-unknown-fields"] == true && schema["maxProperties"] == 0 {
         return ConfigValue::from_json(value).err().map(str::to_owned);
     }
+
     let (fits, expected) = match schema["type"].as_str()? {
         "integer" => (is_integer, "an integer"),
         "number" => (value.is_number(), "a number"),
@@ -153,12 +160,14 @@ fn wrong_type(schema: &Value, value: &Value) -> Option<String> {
         "array" => (value.is_array(), "a list"),
         _ => (value.is_object(), "an object"),
     };
+
     let is_quoted = |text: &str| match expected {
         "an integer" => text.parse::<i64>().is_ok(),
         "a number" => text.parse::<f64>().is_ok(),
         "true or false" => text.parse::<bool>().is_ok(),
         _ => false,
     };
+
     let advice = match value {
         Value::String(text) if is_quoted(text) => ": remove the quotes",
         Value::Bool(false)
@@ -227,6 +236,7 @@ mod tests {
             },
             "set": {"type": "array", "x-kubernetes-list-type": "set", "items": {"type": "string"}},
         }});
+
         let errors = |mut value: Value| {
             value.as_object_mut().unwrap().entry("port").or_insert(1.into());
             schema_violations(&schema, "spec", &value).iter().map(ToString::to_string).collect::<Vec<_>>()
@@ -265,6 +275,7 @@ mod tests {
                 "spec.rest.b: must be at least 0, but is -1"
             ]
         );
+
         let duplicate = "duplicate entry: remove or rename it";
         assert_eq!(
             errors(json!({"list": [{"name": "a"}, {"name": "a"}], "set": ["x", "y", "x"]})),

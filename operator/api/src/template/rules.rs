@@ -50,6 +50,7 @@ impl ExtraMetadata {
                 error.or((!is_value).then_some(INVALID_VALUE))?,
             ))
         });
+
         // Kubernetes ignores the case of an annotation's prefix.
         let annotations = self.annotations.keys().filter_map(|key| {
             Some(Violation::new(format!("{path}.annotations.{key}"), key_error(&key.to_ascii_lowercase())?))

@@ -185,6 +185,7 @@ impl Composer {
             let has_tab = |text: &str| text.trim_start_matches(' ').starts_with('\t');
             line += stream.lines().skip(line - 1).position(has_tab).unwrap_or(0);
         }
+
         // The parser often notices a mistake on the line after it.
         let is_near =
             |is_cause: fn(&str) -> bool| stream.lines().take(line).skip(line.saturating_sub(2)).any(is_cause);

@@ -35,16 +35,19 @@ fn scalars_have_the_types_that_kubectl_gives_them() {
         (json!(0.5), &["0.5", ".5", "5e-1", "+.5"]),
         (json!("8"), &["'8'", "\"8\"", "!!str 8", "!custom 8", "!!binary OA==", "|-\n  8"]),
     ];
+
     for (expected, texts) in cases {
         for text in texts {
             assert_eq!(read(format!("- {text}\n")), [json!([expected])], "{text}");
         }
     }
+
     for text in
         ["tRue", "1:30", "2026-01-02", "1.2.3", "1e", "0x", "1Gi", "_1", "1,000", "-inf", "nan", "1e999"]
     {
         assert_eq!(read(format!("- {text}\n")), [json!([text])]);
     }
+
     assert_eq!(read("{on: 1, 0x10: 2, 'no': 3}"), [json!({"true": 1, "16": 2, "no": 3})]);
     assert_refused("a: 1\nb: .inf\n", 2, "write a finite number");
     assert_refused("a: !!int many\n", 1, "!!int");
@@ -81,6 +84,7 @@ fn encodings_and_line_endings_change_neither_values_nor_lines() {
     let text = "# größe\na: |\n  😀\n---\n\nb: 2\n";
     let expected = documents(text.as_bytes(), LIMITS).unwrap();
     assert_eq!((expected[0].to_json(), expected[1].line), (json!({"a": "😀\n"}), 6));
+
     for ending in ["\n", "\r\n", "\r"] {
         let text = text.replace('\n', ending);
         let marked = format!("\u{feff}{text}");
@@ -89,6 +93,7 @@ fn encodings_and_line_endings_change_neither_values_nor_lines() {
             assert_eq!(documents(&bytes, LIMITS).unwrap(), expected, "{bytes:?}");
         }
     }
+
     assert_eq!(read(b"# gr\xf6\xdfe in Latin-1\na: 1\n"), [json!({"a": 1})]);
     assert_refused(b"a: 1\n\0b: 2\n", 2, "save it as UTF-8");
 }
@@ -101,6 +106,7 @@ fn aliases_and_merge_keys_are_expanded() {
     assert_eq!(last("{<<: *p, b: 3}"), json!({"a": 1, "b": 3}));
     assert_eq!(last("{!!merge <<: *p, b: null}"), json!({"a": 1}));
     assert_eq!(last("{<<: [*p, *q]}"), json!({"a": 1, "b": 1, "c": 2}));
+
     // kubectl departs from the YAML specification here.
     assert_eq!(last("{b: 3, <<: *p}"), json!({"a": 1, "b": 1}));
     assert_eq!(last("{'<<': 1}"), json!({"<<": 1}));
@@ -127,15 +133,18 @@ fn limits_count_what_aliases_expand_to() {
     let doubling = (1..60).map(|n| format!("a{n}: &a{n} [*a{}, *a{}]\n", n - 1, n - 1)).collect::<String>();
     assert_refused(format!("a0: &a0 x\n{doubling}"), 21, "limit of 3000000 keys and values");
     assert_refused(format!("a0: &a0 {}\n{doubling}", "x".repeat(1000)), 16, "limit of 32 MiB");
+
     let merging = (1..60).map(|n| format!("a{n}: &a{n} {{<<: [*a{}, *a{}]}}\n", n - 1, n - 1));
     let few = Limits { values: 1000, ..LIMITS };
     let error = error_within(few, format!("a0: &a0 {{x: 1}}\n{}", merging.collect::<String>()));
     assert!(error.contains("limit of 1000 keys and values"), "{error}");
+
     let copying = format!("{}{{{}}}{}", "{<<: ".repeat(50), "a: 1,".repeat(50), "}".repeat(50));
     assert!(error_within(few, copying).contains("limit of 1000 keys and values"));
     for repeated in ["a: 1\n---\n", "{\"a\": 1}\n"] {
         assert!(error_within(few, repeated.repeat(334)).contains("limit of 1000 keys and values"));
     }
+
     assert_refused(vec![b'#'; LIMITS.bytes + 1], 1, "larger than the limit of 32 MiB");
 }
 

@@ -17,6 +17,7 @@ pub(super) fn decode(bytes: &[u8]) -> Result<String, YamlError> {
     };
     let mut text = String::with_capacity(decoded.len() + 1);
     let lines = decoded.lines().flat_map(|line| line.split('\r'));
+
     for (number, line) in (1..).zip(lines) {
         // The parser would take it for the end of the file.
         if line.contains('\0') {

@@ -41,6 +41,7 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> CommandResult 
     });
     let desired = desired.transpose()?;
     let (session, live) = query.target.find(&name).await?;
+
     if reset || desired.is_some() {
         if live.state() != "STOPPED" {
             let state = live.state();
@@ -52,6 +53,7 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> CommandResult 
                 "",
             ));
         }
+
         if reset
             && crate::confirm::is_declined(&format!(
                 "Delete all offsets of connector '{name}', so that it starts over?"
@@ -59,6 +61,7 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> CommandResult 
         {
             return Err(CommandError::new("no offset was changed", ""));
         }
+
         let changed = session.call(|| session.client.set_offsets(&name, desired.clone())).await;
         let message = changed.map_err(|mut failure| {
             if live.info.kind.as_deref() == Some("sink") && failure.message.contains("(HTTP 500)") {
@@ -68,6 +71,7 @@ pub async fn run(Offsets { name, set, reset, query }: Offsets) -> CommandResult 
         })?;
         note(&printable(&message));
     }
+
     let offsets = session.call(|| session.client.offsets(&name)).await?;
     let rows = items(&offsets["offsets"]).iter().map(|entry| {
         let cells = ["partition", "offset"].map(|key| printable(&entry[key].to_string()));
@@ -107,12 +111,14 @@ fn parse(bytes: &[u8]) -> Result<Value, String> {
     let document: Value = serde_json::from_slice(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes))
         .map_err(|error| format!("it is not JSON in UTF-8: {error}"))?;
     let entries = items(document.get("items").unwrap_or(&document["offsets"]));
+
     // Kafka Connect would take a missing offset for null, and reset the partition.
     let is_complete = |entry: &Value| {
         ["partition", "offset"]
             .iter()
             .all(|key| entry.get(key).is_some_and(|it| it.is_object() || it.is_null()))
     };
+
     match entries.iter().position(|entry| !is_complete(entry)) {
         Some(index) => {
             Err(format!("entry {} needs \"partition\" and \"offset\", each an object or null", index + 1))

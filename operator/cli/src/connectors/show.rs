@@ -39,6 +39,7 @@ fn row(session: &Session, live: &Live) -> Row {
         &live.is_managed().to_string(),
         class.as_deref().unwrap_or("-"),
     ];
+
     let json = json!({
         "name": name, "connect": session.name, "type": live.info.kind, "class": class, "managed": live.is_managed(),
         "state": live.state(), "taskCount": tasks.len(), "runningTasks": running, "failedTasks": failed,
@@ -88,6 +89,7 @@ pub async fn describe(name: &str, has_traces: bool, query: &Query) -> CommandRes
         let error = trace.map(|trace| if has_traces { trace } else { summary(&trace) });
         json!({"id": it.id, "state": it.state, "worker": it.worker_id, "error": error})
     };
+
     let connector = live.status.as_ref().map(|status| described(&status.connector)).unwrap_or_default();
     let tasks: Vec<_> = live.tasks().iter().map(described).collect();
     let config: Config =
@@ -101,6 +103,7 @@ pub async fn describe(name: &str, has_traces: bool, query: &Query) -> CommandRes
     ] {
         row.json[key] = value.clone();
     }
+
     output::print(&view(vec![row]), query.output)?;
     if matches!(query.output.output, Format::Table | Format::Wide) {
         let mut lines = vec![String::new()];
@@ -115,10 +118,12 @@ pub async fn describe(name: &str, has_traces: bool, query: &Query) -> CommandRes
             ));
             lines.extend(part["error"].as_str().unwrap_or_default().lines().map(|line| format!("  {line}")));
         }
+
         lines.push(String::new());
         lines.extend(config.iter().map(|(key, value)| format!("{key}={value}")));
         output::write(&lines.iter().map(|line| printable(line) + "\n").collect::<String>())?;
     }
+
     Ok(if live.has("FAILED") { failure::DIFFERENT } else { 0 })
 }
 

@@ -87,6 +87,7 @@ impl Target {
             Some(url) => self.at_url(url)?,
             None => self.on_kubernetes(&self.connect_of(name).await?).await?,
         };
+
         // A worker responds to some unknown names with 400, or with the list.
         let exists = session.call(|| session.client.names()).await?.iter().any(|known| known == name);
         let live = if exists { session.call(|| session.client.get(name)).await? } else { None };
@@ -99,10 +100,12 @@ impl Target {
                 self.command(&["list"]),
             )
         })?;
+
         let config = live.config();
         let class = config.get("connector.class").map_or("", String::as_str);
         let password_keys = session.call(|| session.client.password_keys(class)).await?;
         session.redactor.add_config(&config, &password_keys);
+
         if ["http://127.0.0.1:", "http://localhost:"].iter().any(|local| session.name.starts_with(local)) {
             config
                 .values()
@@ -117,6 +120,7 @@ impl Target {
             let message = "--connect, --namespace and --context are for Kubernetes: remove them, or --connect-url and OTTLA_CONNECT_URL";
             return Err(CommandError::usage(message, ""));
         }
+
         let properties = self.connect_config.as_ref().map(|path| {
             let bytes = super::offsets::read_limited(path)?;
             model::properties::parse(&bytes)
@@ -138,6 +142,7 @@ impl Target {
                 ),
                 ..failure
             })?;
+
         let mut connects = items(&listed["items"]).to_vec();
         connects.retain(|it| self.connect.as_ref().is_none_or(|name| it["metadata"]["name"] == *name));
         if connects.is_empty() {
@@ -182,10 +187,12 @@ impl Target {
                     .iter()
                     .any(|it| it["type"] == "Ready" && it["status"] == "True")
         });
+
         let ready: Vec<&Value> = ready.collect();
         let (Some(pod), Some(rest)) = (ready.first(), connect["status"]["restSecret"].as_str()) else {
             return Err(CommandError::new(format!("KafkaConnect '{name}' has no ready worker"), next));
         };
+
         let secret = Secret::from_json(&self.kubectl.get(&["secret", rest]).await?);
         let redactor = self.redactor(connect, pod).await;
         let forwards = PortForwards::new(self.kubectl.clone());

@@ -85,6 +85,7 @@ impl Clusters {
             }
             _ => None,
         };
+
         let properties =
             if self.names_brokers() { Some(self.properties(env, &cluster).await?) } else { None };
         Ok(Settings {
@@ -116,6 +117,7 @@ impl Clusters {
             }
             bootstrap = client.config().bootstrap.join(",");
         }
+
         for (key, value) in
             [("bootstrap.servers", Some(&bootstrap)), ("schema.registry.url", self.schema_registry.as_ref())]
         {
@@ -158,6 +160,7 @@ impl ThroughKubectl {
             ObjectKind::Connector => ("kafkaconnectors.ottla.dev", "topicNamespaces"),
             ObjectKind::Link => ("kafkamirrorlinks.ottla.dev", "mirrorNamespaces"),
         };
+
         let spec = &self.cluster().await?["spec"];
         let has_tenants = matches!(kind, ObjectKind::Connect | ObjectKind::Connector)
             && !items(&spec["userNamespaces"]).is_empty();

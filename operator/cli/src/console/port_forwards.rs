@@ -58,9 +58,11 @@ impl PortForwards {
         let (Some(stdout), Some(mut stderr)) = (process.stdout.take(), process.stderr.take()) else {
             unreachable!("both outputs are piped")
         };
+
         let mut stdout = BufReader::new(stdout);
         let mut line = String::new();
         stdout.read_line(&mut line).await?;
+
         let local = line
             .strip_prefix("Forwarding from 127.0.0.1:")
             .and_then(|rest| rest.split(' ').next()?.parse().ok());
@@ -69,6 +71,7 @@ impl PortForwards {
             stderr.read_to_string(&mut line).await?;
             return Err(std::io::Error::other(line.trim()));
         };
+
         // It prints a line for each connection, and would block on a full pipe.
         tokio::spawn(async move { tokio::io::copy(&mut stdout, &mut tokio::io::sink()).await });
         tokio::spawn(async move { tokio::io::copy(&mut stderr, &mut tokio::io::sink()).await });

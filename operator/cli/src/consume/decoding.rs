@@ -60,6 +60,7 @@ impl Decoding {
             let framed = self.registry.framed(bytes, header, &partition.topic, is_key).await;
             let Some(framed) = framed.filter(|framed| !self.unusable.contains(&framed.id)) else { continue };
             let place = || format!("the {part} at {partition}:{} with schema {}", record.offset, framed.id);
+
             match self.json(&framed, &format!("{}-{part}", partition.topic)).await {
                 Ok(Ok(text)) => {
                     if self.accepts(&framed, &partition.topic, is_key, place).await {
@@ -144,11 +145,13 @@ impl Decoded {
         if self.0 == [None, None] {
             return None;
         }
+
         let Value::Object(plain) = record_json(partition, record) else { return None };
         let mut fields = BTreeMap::new();
         for (name, value) in &plain {
             fields.insert(name.clone(), to_raw_value(value).ok()?);
         }
+
         for (part, id) in ["key", "value"].into_iter().zip(self.0) {
             let id = match id {
                 Some(SchemaId::Id(id)) => json!(id),
@@ -158,6 +161,7 @@ impl Decoded {
             fields.insert(part.to_owned(), RawValue::from_string(plain[part].as_str()?.to_owned()).ok()?);
             fields.insert(format!("{part}SchemaId"), to_raw_value(&id).ok()?);
         }
+
         if is_pretty { serde_json::to_string_pretty(&fields) } else { serde_json::to_string(&fields) }.ok()
     }
 }

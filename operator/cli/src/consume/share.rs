@@ -37,6 +37,7 @@ impl ConsumeLoop<'_> {
             env::timeout(client.env(), CLOSE_LIMIT, consumer.close()).await;
             return outcome;
         }
+
         tokio::select! {
             biased;
             closed = consumer.close() => closed?,
@@ -61,17 +62,20 @@ impl ConsumeLoop<'_> {
             if consumer.is_assigned() {
                 last_record = last_record.min(env.now());
             }
+
             if self.has_timed_out(env.now(), last_record) {
                 let cause = consumer.retried_error().map(|error| format!("; last error: {error}"));
                 note(&format!("no record within --timeout{}", cause.unwrap_or_default()));
                 return Ok(failure::TIMEOUT);
             }
+
             let polled = tokio::select! {
                 biased;
                 () = signals.next() => break,
                 polled = self.poll_shared(client, group, consumer) => polled?,
                 failure = watchdog::idle(client, self.args, last_record, &subject) => return Err(failure),
             };
+
             let Some(mut acquired) = polled else { break };
             let printed = self.print_shared(&mut acquired, signals).await;
             if let Err(error) = consumer.acknowledge(&acquired).await {
@@ -81,6 +85,7 @@ impl ConsumeLoop<'_> {
                     return Err(error.into());
                 }
             }
+
             printed?;
             if !acquired.is_empty() {
                 last_record = env.now();
@@ -136,6 +141,7 @@ impl ConsumeLoop<'_> {
                 if let Err(failure) = self.format(one.partition(), &mut record, signals, &mut text).await {
                     break Err(failure);
                 }
+
                 next = Offset(record.offset.0.saturating_add(1));
                 self.remaining = self.remaining.map(|remaining| remaining - 1);
                 if text.len() >= OUTPUT_BUFFER_BYTES {

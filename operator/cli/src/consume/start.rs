@@ -76,12 +76,14 @@ impl Resets {
             let committed = committed.and_then(Result::ok).unwrap_or_default();
             self.expected.extend(committed.into_iter().map(|(partition, commit)| (partition, commit.offset)));
         }
+
         for one in fetched {
             if let Some(expected) = self.expected.insert(one.partition.clone(), one.next_offset) {
                 let range = LogRange { start: one.log_start_offset, end: one.high_watermark };
                 warn_if_reset(&one.partition, expected, one.first_offset, range);
             }
         }
+
         // A partition whose position has changed without records may have been emptied.
         let mut moved = BTreeMap::new();
         for (partition, position) in positions {
@@ -90,9 +92,11 @@ impl Resets {
                 expected.filter(|expected| *expected != position).map(|at| (partition, (at, position))),
             );
         }
+
         if moved.is_empty() {
             return;
         }
+
         let partitions: Vec<TopicPartition> = moved.keys().cloned().collect();
         let ranges = env::timeout(client.env(), LOOKUP_LIMIT, log_range::ranges(client, &partitions)).await;
         for (partition, range) in ranges.and_then(Result::ok).unwrap_or_default() {

@@ -72,10 +72,12 @@ pub async fn consume(
         if last_progress.elapsed() > IDLE_TIMEOUT {
             return Err(failed(format!("only {consumed} of {count} records arrived")));
         }
+
         let fetched = consumer.poll(IDLE_TIMEOUT).await?;
         if let Some((partition, error)) = fetched.errors.first() {
             return Err(failed(format!("{partition}: {error}")));
         }
+
         for partition in fetched.partitions {
             for record in partition.records() {
                 let number = record?.value.as_deref().and_then(number).filter(|number| *number < count);

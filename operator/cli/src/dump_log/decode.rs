@@ -32,6 +32,7 @@ impl Decoder {
         if path.file_name().is_some_and(|name| name == "bootstrap.checkpoint") {
             return Decoder::Metadata;
         }
+
         // Canonicalize, because a relative path may not include the directory name.
         let full = path.canonicalize().unwrap_or_else(|_| path.to_owned());
         let dir = full.parent().and_then(Path::file_name).map(|name| name.to_string_lossy().into_owned());
@@ -74,12 +75,14 @@ fn plain(record: &Record) -> Value {
     let mut fields = Map::new();
     put_bytes(&mut fields, "key", record.key.as_deref());
     put_bytes(&mut fields, "value", record.value.as_deref());
+
     let headers = record.headers.iter().map(|header| {
         let mut fields = Map::new();
         fields.insert("key".to_owned(), json!(String::from_utf8_lossy(&header.key)));
         put_bytes(&mut fields, "value", header.value.as_deref());
         Value::Object(fields)
     });
+
     let headers: Vec<Value> = headers.collect();
     if !headers.is_empty() {
         fields.insert("headers".to_owned(), Value::Array(headers));
@@ -97,6 +100,7 @@ fn metadata(value: Bytes) -> Result<Value, DecodeError> {
             number: i64::from(frame_version),
         });
     }
+
     let record_type = decoder.unsigned_varint()?;
     let version = i16::try_from(decoder.unsigned_varint()?).unwrap_or(i16::MAX);
     let Some(message) = MESSAGES.iter().find(|message| message.kind == Kind::Metadata(record_type)) else {
@@ -105,6 +109,7 @@ fn metadata(value: Bytes) -> Result<Value, DecodeError> {
             number: i64::from(record_type),
         });
     };
+
     let decoded: BoxedMessage = (message.decode)(&mut decoder, version)?;
     decoder.finish()?;
     Ok(

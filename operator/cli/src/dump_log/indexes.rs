@@ -28,11 +28,13 @@ impl Dump<'_> {
         let Some((base, bytes, batches)) = self.index(env, stem, OFFSET_ENTRY_BYTES).await? else {
             return Ok(());
         };
+
         let mut previous: Option<Offset> = None;
         for entry in bytes.as_chunks::<OFFSET_ENTRY_BYTES>().0 {
             if is_preallocated(entry) {
                 break;
             }
+
             let offset = base.plus(i64::from(be_i32(&entry[..4])));
             let position = be_i32(&entry[4..]);
             let json = json!({"offset": offset.0, "position": position});
@@ -42,6 +44,7 @@ impl Dump<'_> {
             if previous.is_some_and(|previous| previous >= offset) {
                 self.problem(&format!("offset {offset} does not come after the entry before it"))?;
             }
+
             let is_found = batches.get(&offset).is_some_and(|batch| batch.position == position.max(0) as u64);
             if !is_found {
                 self.problem(&format!("no batch with last offset {offset} starts at position {position}"))?;
@@ -56,11 +59,13 @@ impl Dump<'_> {
         let Some((base, bytes, batches)) = self.index(env, stem, TIME_ENTRY_BYTES).await? else {
             return Ok(());
         };
+
         let mut previous: Option<TimestampMs> = None;
         for entry in bytes.as_chunks::<TIME_ENTRY_BYTES>().0 {
             if is_preallocated(entry) {
                 break;
             }
+
             let high = i64::from(be_i32(&entry[..4])) << 32;
             let timestamp = TimestampMs(high | i64::from(be_i32(&entry[4..8]) as u32));
             let offset = base.plus(i64::from(be_i32(&entry[8..])));
@@ -72,6 +77,7 @@ impl Dump<'_> {
             if previous.is_some_and(|previous| previous > timestamp) {
                 self.problem(&format!("timestamp {timestamp} is before that of the entry before it"))?;
             }
+
             // A segment without timestamps has a single entry with no timestamp.
             let is_found = timestamp == TimestampMs::NONE
                 || batches.get(&offset).is_some_and(|batch| batch.max_timestamp == timestamp);
@@ -96,15 +102,18 @@ impl Dump<'_> {
             self.problem("the file name is not a base offset")?;
             return Ok(None);
         };
+
         if !bytes.len().is_multiple_of(entry_bytes) {
             self.problem(&format!(
                 "the file size of {} bytes is not a multiple of the entry size",
                 bytes.len()
             ))?;
         }
+
         let log: PathBuf = self.file.with_file_name(format!("{stem}.log"));
         let mut batches = BTreeMap::new();
         let mut reader = BatchReader::open(env, &log)?;
+
         // Corruption in the segment is reported when the segment itself is dumped.
         while let Some((position, Ok(batch))) = reader.next(&log).await? {
             if let Ok(header) = BatchHeader::parse(&batch) {

@@ -55,6 +55,7 @@ impl BatchReader {
                     return Ok(Some((position, Err(error))));
                 }
             };
+
             if desired as u64 > remaining_bytes {
                 let position = self.position;
                 let available_bytes = remaining_bytes as usize;
@@ -64,6 +65,7 @@ impl BatchReader {
                     Err(BatchError::Truncated { needed_bytes: desired, available_bytes }),
                 )));
             }
+
             let missing = desired.saturating_sub(self.buffer.len()).max(READ_BYTES);
             let cursor = self.position + self.buffer.len() as u64;
             let read = self.file.read_at(cursor, missing).await.map_err(|error| unreadable(path, &error))?;
@@ -96,12 +98,14 @@ impl Dump<'_> {
                 self.problem(&format!("at position {position}: {error}"))?;
                 continue;
             }
+
             if header.base_offset < next_offset {
                 let base = header.base_offset;
                 self.problem(&format!(
                     "at position {position}: expected an offset of at least {next_offset}, found {base}"
                 ))?;
             }
+
             next_offset = header.next_offset();
             self.records(&bytes, decoder)?;
         }
@@ -114,6 +118,7 @@ impl Dump<'_> {
             Err(error) => error.to_string(),
         };
         let is_append_time = header.attributes.timestamp_type() == TimestampType::LogAppendTime;
+
         let mut text = format!(
             "  offsets {}..{} position {position} size {} records {} epoch {} timestamp {} codec {compression}",
             header.base_offset,
@@ -123,6 +128,7 @@ impl Dump<'_> {
             header.leader_epoch,
             format_time(header.max_timestamp),
         );
+
         if header.has_producer_id() {
             text += &format!(
                 " producer {} epoch {} sequences {}..{}",
@@ -132,6 +138,7 @@ impl Dump<'_> {
                 header.last_sequence()
             );
         }
+
         for (flag, name) in [
             (is_append_time, "append-time"),
             (header.attributes.is_transactional(), "transactional"),
@@ -142,6 +149,7 @@ impl Dump<'_> {
                 text += &format!(" {name}");
             }
         }
+
         let json = json!({
             "baseOffset": header.base_offset.0,
             "lastOffset": header.last_offset().0,
@@ -172,6 +180,7 @@ impl Dump<'_> {
             Err(error) => return self.problem(&error.to_string()),
         };
         let is_control = records.header().attributes.is_control();
+
         for record in records {
             let record = match record {
                 Ok(record) => record,

@@ -90,6 +90,7 @@ impl Arguments {
             (true, false, _) | (true, true, Some("delete")) => (Verb::Delete, deleted),
             (true, true, _) => (Verb::Describe, Vec::new()),
         };
+
         let name = |index: usize| names.get(index).cloned().unwrap_or(Some("NAME".to_owned()));
         let mechanism =
             keys.iter().filter_map(|key| key.split('=').next()).find(|key| key.starts_with("SCRAM-"));
@@ -125,6 +126,7 @@ impl Arguments {
                 return words.into_iter().chain(rest.into_iter().skip(named)).chain(left_out).collect();
             }
         }
+
         words.into_iter().chain(rest).chain(left_out).collect()
     }
 }

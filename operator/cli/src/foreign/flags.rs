@@ -115,6 +115,7 @@ pub(super) fn convert(mut words: VecDeque<String>, line: &mut Line) -> bool {
             line.names.push(word);
             continue;
         }
+
         let (flag, attached) = split_flag(&word);
         let following = words.front().filter(|next| attached.is_none() && !is_flag(next)).cloned();
         let value = attached.or(following.as_deref()).unwrap_or_default();
@@ -124,11 +125,13 @@ pub(super) fn convert(mut words: VecDeque<String>, line: &mut Line) -> bool {
             RULES.iter().filter(|(commands, flags, _)| is_for_command(commands) && is_among(flags, flag));
         let applied = rules.find_map(|(.., to)| apply(*to, value, line)).or_else(|| dry_run(flag, line));
         is_converted |= applied.is_some() && !line.ends_with(flag, value);
+
         let has_value = applied.unwrap_or_else(|| copy(&word, following.as_deref(), line));
         if has_value && following.is_some() {
             words.pop_front();
         }
     }
+
     add_defaults(line);
     is_converted
 }

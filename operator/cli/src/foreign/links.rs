@@ -53,11 +53,13 @@ pub(super) fn for_action(words: &VecDeque<String>) -> Option<CommandError> {
             words.get(1).is_some_and(|second| second == part)
         }
     };
+
     // Offering the command without the topic would delete the whole group.
     if is_among(GROUPS, first) && (has("delete") || has("--delete")) && (has("--topic") || has("-t")) {
         let message = "deleting a group takes no topic; another command deletes its offsets in one";
         return Some(CommandError::usage(message, "ottla groups delete-offsets GROUP --topic TOPIC"));
     }
+
     let (.., action, script, arguments) = ACTIONS.iter().find(|(names, selectors, ..)| {
         is_among(names, first) && selectors.split(',').any(|selector| selector.split_whitespace().all(has))
     })?;
@@ -77,6 +79,7 @@ pub(super) fn for_pattern(line: &Line, is_foreign: bool) -> Option<CommandError>
         name.contains(|character| r"*+?|[](){}^$\".contains(character))
             || name.split(':').next().is_some_and(|topic| topic.contains(','))
     };
+
     let flag = line
         .unsupported
         .iter()

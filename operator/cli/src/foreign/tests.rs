@@ -140,6 +140,7 @@ fn each_row_of_the_docs_shows_its_command_and_flags() {
     let page = include_str!("../../../../docs/migrate/commands.md");
     let rows: Vec<&str> = page.lines().skip_while(|row| !row.starts_with("| List brokers")).collect();
     assert!(rows.len() > 25);
+
     for row in rows.into_iter().take_while(|row| row.starts_with('|')) {
         let cells: Vec<&str> = row.split('|').collect();
         for typed in [cells[2], cells[4]].into_iter().filter_map(|cell| cell.split('`').nth(1)) {

@@ -99,6 +99,7 @@ pub(super) fn start_offset(line: &mut Line, range: &str) -> bool {
         _ if !line.is_rpk && !range.contains(['@', '+']) => return false,
         _ => is_known = false,
     }
+
     line.has_start = true;
     let range = crate::shell::quote(range);
     if !is_known {
@@ -143,6 +144,7 @@ pub(super) fn record_format(line: &mut Line, format: &str) -> bool {
     let Some(before_value) = format.strip_suffix(r"%v\n").or(format.strip_suffix("%v\n")) else {
         return false;
     };
+
     let is_text =
         |text: &&str| !text.is_empty() && !text.contains(['%', '{', '}', '\n']) && !text.contains(r"\n");
     match before_value.strip_prefix("%k").filter(is_text) {

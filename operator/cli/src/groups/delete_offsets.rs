@@ -30,6 +30,7 @@ pub async fn run(env: Machine, args: DeleteOffsets) -> CommandResult {
     let mut partitions = named_partitions(&client, &topics).await?;
     partitions.sort();
     partitions.dedup();
+
     if super::offset_kind(&client, id).await? != Some(OffsetKind::Share) {
         let outcomes = client.delete_offsets(id, &partitions).await;
         return report_outcomes(
@@ -38,10 +39,12 @@ pub async fn run(env: Machine, args: DeleteOffsets) -> CommandResult {
             |_, _| None,
         );
     }
+
     if let Some(name) = topics.iter().find(|name| name.contains(':')) {
         let message = format!("'{name}' names partitions, but share group {id} can delete only whole topics");
         return Err(CommandError::usage(message, "ottla groups reset-offsets --help"));
     }
+
     let outcomes = client.delete_share_offsets(id, &topics).await;
     report_outcomes(outcomes, |topic| format!("offsets of group {id} in {topic} deleted"), |_, _| None)
 }

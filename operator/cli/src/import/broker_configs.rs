@@ -50,6 +50,7 @@ pub(super) fn for_cluster(cluster: &KafkaCluster) -> Vec<Violation> {
     for (key, value) in texts(&cluster.spec.config) {
         refused.extend(invalid_value(&key, &value).map(|message| (key, message)));
     }
+
     let mut violations = Vec::new();
     for pool in &cluster.spec.pools {
         let mut spec = NodeSpec::for_pool(cluster, pool);
@@ -69,6 +70,7 @@ pub(super) fn for_cluster(cluster: &KafkaCluster) -> Vec<Violation> {
             refused.insert(key, message);
         }
     }
+
     violations.extend(refused.into_iter().map(|(key, message)| at_key(&key, message)));
     violations
 }
@@ -93,6 +95,7 @@ fn start(spec: &NodeSpec) -> Result<(), (Option<String>, String)> {
         rack: None,
         http: None,
     };
+
     let text = render::server_properties(spec, &facts).map_err(|error| (None, error.to_string()))?;
     let properties = model::properties::parse(text.as_bytes()).map_err(|error| (None, error.to_string()))?;
     Settings::from_properties(&properties).map(drop).map_err(|error| {
@@ -110,10 +113,12 @@ pub(super) fn for_topic(topic: &KafkaTopicSpec, cluster: Option<&KafkaCluster>) 
         violations.extend(invalid.iter().map(|invalid| at_key(name, invalid.to_string())));
         invalid.is_none()
     });
+
     let mut file = cluster.map(|cluster| texts(&cluster.spec.config)).unwrap_or_default();
     file.retain(|name, value| invalid_value(name, value).is_none());
     // The note on `remote.storage.enable` asks for a bucket.
     file.insert(controller::REMOTE_URL_KEY.to_owned(), "s3://bucket".to_owned());
+
     let node = NodeConfigs { node: NodeId(0), file: &file, image: &Default::default() };
     let error = validate_topic_configs(&configs, &node).err();
     violations.extend(error.map(|message| Violation { path: "spec.config".to_owned(), message }));

@@ -47,6 +47,7 @@ impl Checks for Ottla {
             let same = named().find(|cluster| cluster.namespace() == namespace);
             same.or_else(|| named().find(|cluster| cluster.may_be_in(namespace)))
         };
+
         let mut topics = Owners::new();
         let mut refusals = Vec::new();
         for (index, resource) in resources.iter().enumerate() {
@@ -131,6 +132,7 @@ fn for_cluster(cluster: &KafkaCluster) -> Vec<Violation> {
         replication_factors: BTreeMap::new(),
         now: jiff::Timestamp::now().to_string(),
     };
+
     // The other problems are about the objects of a namespace, or repeat those of the broker.
     let problems = plan::cluster::plan(&Facts::new(inputs, plan::Objects::new())).problems;
     let invalid = problems.iter().filter(|problem| problem.reason == Reason::InvalidSpec);
@@ -147,6 +149,7 @@ fn for_topic(topic: &KafkaTopic, cluster: Option<&Cluster<'_>>, owners: &mut Own
         let resize = topic.spec.replicas.map(|to| Change::Resize { from: None, to });
         violations.extend(resize.and_then(|resize| resize.refusal(grants.broker_count)));
     }
+
     // Kafka does not tell '.' from '_' in the name of a new topic.
     let name = topic.topic_name().replace('.', "_");
     let key = (topic.cluster_namespace().to_owned(), topic.spec.cluster.clone(), name);
@@ -164,6 +167,7 @@ fn for_user(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> Vec<Violation> {
     if let Some(denial) = user.denial(grants) {
         return stalls([denial]).collect();
     }
+
     let account = Account { acls: facts.has_authorization.then(Default::default), ..Account::default() };
     let facts = plan::users::Facts {
         uid: "",
@@ -176,6 +180,7 @@ fn for_user(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> Vec<Violation> {
         refused: &Default::default(),
         now: jiff::Timestamp::now(),
     };
+
     // A plan that waits for a password or a CA does not get to the ACLs.
     let mut without_credentials = user.clone();
     without_credentials.spec.authentication = None;
@@ -193,6 +198,7 @@ fn for_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Ve
         let secret = secrets.entry(reference.name.clone()).or_insert_with(|| labelled.clone());
         secret.data.insert(reference.key.clone(), b"value".to_vec());
     }
+
     let [source, target] = Side::BOTH.map(|side| link.external_connection(side, &secrets, &rules));
     let mut verdicts = Vec::from_iter(link.template_problem());
     match (source, target) {
@@ -204,6 +210,7 @@ fn for_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Ve
         }
         (source, target) => verdicts.extend(source.err().into_iter().chain(target.err())),
     }
+
     let filters = mirror::check_filters(&link.spec.settings).into_iter();
     stalls(verdicts).chain(filters.map(|it| Violation { path: format!("spec.{}", it.path), ..it })).collect()
 }

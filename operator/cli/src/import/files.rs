@@ -81,10 +81,12 @@ impl Input {
                 !path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
             });
             paths.sort();
+
             let (directories, files): (Vec<_>, Vec<_>) = paths.into_iter().partition(|path| path.is_dir());
             for path in files.iter().filter(|path| has_manifest_extension(path)) {
                 self.add_file(root, path)?;
             }
+
             let (read, skipped): (Vec<_>, Vec<_>) =
                 directories.into_iter().partition(|path| is_recursive && !path.is_symlink());
             pending.extend(read.into_iter().rev());
@@ -107,6 +109,7 @@ impl Input {
         if !fs::metadata(path).map_err(|error| unreadable(path, &error))?.is_file() || !self.is_new(path) {
             return Ok(());
         }
+
         let file = read(path)?;
         self.bytes += file.bytes.len();
         if self.seen.len() > FILES_MAX || self.bytes > BYTES_MAX {
@@ -117,6 +120,7 @@ impl Input {
             );
             return Err(CommandError::new(message, "ottla import strimzi -f SUBDIRECTORY"));
         }
+
         if path.file_stem().is_some_and(|stem| stem == "kustomization") {
             if changes_resources(&file) {
                 let directory = path.parent().unwrap_or(root).display();

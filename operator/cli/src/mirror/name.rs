@@ -26,6 +26,7 @@ pub fn resolve(given: &str, ids: &BTreeSet<String>) -> Result<String, CommandErr
     if ids.contains(given) {
         return Ok(given.to_owned());
     }
+
     // A name can contain dots, but a namespace cannot.
     let named: Vec<&String> =
         ids.iter().filter(|id| id.split_once('.').is_some_and(|(_, name)| name == given)).collect();

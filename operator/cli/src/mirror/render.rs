@@ -15,6 +15,7 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
     if let (Some(source), Some(target)) = (&report.source_cluster_id, &report.target_cluster_id) {
         lines.push(format!("Clusters:    {source} -> {target}"));
     }
+
     lines.push(match link.report_age_seconds() {
         Some(age) if link.has_workers() => {
             format!("Workers:     {}, last report {age:.0} s ago", report.workers)
@@ -28,9 +29,11 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
     });
     lines.push(format!("Promotion:   {}", promotion(link)));
     lines.extend(report.problems.iter().map(|problem| format!("Problem:     {}", describe(problem))));
+
     let left_out = report.problem_count.saturating_sub(report.problems.len() as u64);
     lines.extend((left_out > 0).then(|| format!("Problem:     {left_out} more; see the workers' logs")));
     lines.extend(report.warnings.iter().map(|warning| format!("Warning:     {}", describe(warning))));
+
     if let Some(recopy) = &report.recopy {
         let topics: Vec<String> =
             recopy.topics.iter().map(|(name, count)| format!("{name}: {count}")).collect();
@@ -40,12 +43,14 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
         } else {
             "removing the following"
         };
+
         lines.push(format!(
             "Recopy:      {action} loses up to {} that the source lacks ({})",
             records(recopy.records_lost),
             topics.join(", ")
         ));
         lines.extend(recopy.ranges.iter().map(|range| format!("Removes:     {range}")));
+
         let deleted = recopy.topics.keys().filter(|name| !recopy.ranges.is_empty() && is_deleted(name));
         lines.extend(deleted.map(|name| format!("Removes:     topic {name}, with its configs")));
         lines.push(format!(
@@ -54,6 +59,7 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
             recopy.approval
         ));
     }
+
     let names = link.topic_names();
     let is_wide = args.output == Format::Wide;
     let mut ages = names
@@ -65,6 +71,7 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
     let mut columns = COLUMNS.to_vec();
     columns.extend(is_wide.then_some("TARGET-TOPIC"));
     columns.extend(shows_age.then_some("MEASURED"));
+
     let rows: Vec<Row> = names.into_iter().map(|name| row(link, name, is_wide)).collect();
     // Messages can quote group ids, which any client chooses.
     let lines: String = lines.iter().map(|line| line.replace(char::is_control, " ") + "\n").collect();
@@ -113,6 +120,7 @@ fn row(link: &Link, name: &str, is_wide: bool) -> Row {
     };
     let state =
         topic.map(|topic| topic.state).or(link.stored.get(name).copied().map(idle)).unwrap_or_default();
+
     // An earlier lag does not belong to the report's other figures.
     let measured = topic.filter(|_| lag.is_some() && lag != link.report.earlier_lags.get(name).copied());
     let mut cells = vec![
@@ -124,6 +132,7 @@ fn row(link: &Link, name: &str, is_wide: bool) -> Row {
         lag.map(|lag| format!("{:.1}", lag.seconds)),
         measured.map(progress_bar),
     ];
+
     let target = topic.map(|topic| topic.target.as_str()).or(link.stored.contains_key(name).then_some(name));
     cells.extend(is_wide.then(|| target.map(str::to_owned)));
     cells.push(lag.map(|lag| format!("{:.0} s ago", link.seconds_since(lag.measured_at_ms))));

@@ -52,6 +52,7 @@ fn reverse(file: &ManifestFile, desired: Option<&str>, name: Option<&str>) -> Re
         file.parse()?;
         Ok(file.objects()?.iter().map(api::Place::to_json).filter(|object| object["kind"] == KIND).collect())
     };
+
     let name_of =
         |link: &Value| link.get("metadata").unwrap_or(link)["name"].as_str().unwrap_or_default().to_owned();
     let links = parse(file).map_err(lines)?;
@@ -64,6 +65,7 @@ fn reverse(file: &ManifestFile, desired: Option<&str>, name: Option<&str>) -> Re
             format!("name one of the links in {}: {}", file.name, output::join(links.iter().map(name_of)))
         });
     };
+
     let old_name = name_of(link);
     let mut back = link.get("spec").unwrap_or(link).clone();
     let name = name.map_or_else(|| format!("{old_name}-back"), str::to_owned);
@@ -72,9 +74,11 @@ fn reverse(file: &ManifestFile, desired: Option<&str>, name: Option<&str>) -> Re
             "link {old_name} has mode MirrorMaker2, which has no way back; see docs/operations/active-active.md"
         ));
     }
+
     if name == old_name {
         return Err(format!("the link back needs another name than {old_name}; change --name"));
     }
+
     turn_around(&mut back);
     if is_manifest {
         back =
@@ -85,6 +89,7 @@ fn reverse(file: &ManifestFile, desired: Option<&str>, name: Option<&str>) -> Re
     } else {
         back["name"] = name.into();
     }
+
     let text = yaml(&back, "");
     parse(&ManifestFile { name: "the link back".to_owned(), bytes: text.clone().into_bytes() })
         .map_err(lines)?;
@@ -100,15 +105,18 @@ fn turn_around(spec: &mut Value) {
     for field in ["state", "writersStopped", "approval", "revision"] {
         remove(spec, "", field);
     }
+
     remove(spec, "/source", "fence");
     remove(spec, "/topics", "startFrom");
     (spec["source"], spec["target"]) = (spec["target"].take(), spec["source"].take());
+
     if let Some(Value::Array(overrides)) = spec.pointer_mut("/topics/overrides") {
         overrides.retain(|entry| !entry["onGap"].is_null());
         overrides
             .iter_mut()
             .for_each(|entry| *entry = json!({"name": entry["name"], "onGap": entry["onGap"]}));
     }
+
     if let Some(Value::Object(set)) = remove(spec, "/configs", "set") {
         let excluded = spec["configs"]["exclude"].as_array().cloned().unwrap_or_default();
         let keys = set.keys().map(|key| key.replace('.', "\\.").into());
@@ -150,6 +158,7 @@ spec:
   state: FailedOver
   topics: {include: [orders], startFrom: Latest, overrides: [{name: orders, state: Promoted}]}
   configs: {set: {retention.ms: '1000'}}";
+
         let back = reversed(manifest, None).unwrap();
         assert_eq!(back["metadata"], json!({"name": "dr-back", "namespace": "kafka"}));
         let expected = json!({

@@ -65,9 +65,11 @@ pub async fn run(env: Machine, args: Save) -> CommandResult {
         let message = format!("link '{}' asks for no approval, so there is nothing to save", args.link);
         return Err(CommandError::new(message, format!("ottla mirror status {}", quote(&args.link))));
     };
+
     for name in recopy.topics.keys() {
         save_topic(&client, &recopy, name, &args.dir).await?;
     }
+
     note(&format!("the approval '{}' removes these records", recopy.approval));
     if let Some(warning) = schemas_warning(&recopy) {
         note(&warning);
@@ -205,6 +207,7 @@ async fn write(
                 );
                 return Err(CommandError::new(message, ""));
             }
+
             for record in fetched.records() {
                 let record = record?;
                 if offsets.contains(&record.offset) {
@@ -216,6 +219,7 @@ async fn write(
             position = fetched.next_offset;
         }
     }
+
     out.flush().and_then(|()| file.sync_all()).map_err(|error| unwritable(path, &error))?;
     Ok(count)
 }
@@ -251,6 +255,7 @@ mod tests {
                 last_offset: 13,
                 cause: None,
             };
+
             let recopy = Recopy {
                 ranges: Vec::from_iter(truncation.map(range)),
                 common_ends: common_end.map(|end| ("t".to_owned(), vec![end])).into_iter().collect(),

@@ -60,6 +60,7 @@ pub async fn fail_over(env: Machine, args: FailOver) -> CommandResult {
     // A failover must work without the state topics.
     let with_state = ::mirror::links(&client).await.ok();
     known.extend(with_state.iter().flatten().cloned());
+
     let id = &name::resolve(&args.link, &known)?;
     let stored = ::mirror::switched_topics(&client, id).await?;
     if stored.is_empty() {
@@ -69,11 +70,13 @@ pub async fn fail_over(env: Machine, args: FailOver) -> CommandResult {
         );
         return Err(CommandError::new(message, format!("ottla mirror status {id}")));
     }
+
     let unknown: Vec<&String> = args.topic.iter().filter(|topic| !stored.contains_key(*topic)).collect();
     if !unknown.is_empty() {
         let message = format!("link '{id}' has no topic {}; nothing was changed", output::join(unknown));
         return Err(CommandError::new(message, format!("ottla mirror status {id}")));
     }
+
     let selects = |name: &str| args.topic.is_empty() || args.topic.iter().any(|topic| topic == name);
     // The lag is only information: a failover must work without it.
     let is_missing = with_state.is_some_and(|ids| !ids.contains(id));
@@ -92,12 +95,14 @@ pub async fn fail_over(env: Machine, args: FailOver) -> CommandResult {
     for name in &pending {
         note(&last_known_lag(&link, name));
     }
+
     let at_risk = link.report.warnings.iter().filter(|warning| warning.reason == Reason::TombstonesAtRisk);
     for warning in
         at_risk.filter(|warning| warning.topic.as_ref().is_some_and(|topic| pending.contains(&topic)))
     {
         note(&format!("warning: {}", warning.message));
     }
+
     if pending.is_empty() {
         note("the topics are already writable");
     } else if !args.yes {
@@ -111,6 +116,7 @@ pub async fn fail_over(env: Machine, args: FailOver) -> CommandResult {
             format!("ottla mirror fail-over {id}{topics} --yes"),
         ));
     }
+
     if args.yes {
         // Also without pending topics, to finish a failover that was interrupted.
         ::mirror::fail_over(&client, id, selects).await?;
@@ -173,15 +179,18 @@ pub async fn release(env: Machine, args: Release) -> CommandResult {
             }
         }
     }
+
     if held.is_empty() {
         return Ok(0);
     }
+
     if !args.yes {
         return Err(CommandError::usage(
             "nothing was changed: once a released topic is written to, it differs from its copy on the other cluster",
             format!("ottla mirror release {} --yes", held.join(" ")),
         ));
     }
+
     report_outcomes(
         ::mirror::release(&client, &held).await,
         |name| format!("topic {name} released"),

@@ -58,6 +58,7 @@ TOPIC    STATE       PARTITIONS   LAG   LAG-SECONDS   PROGRESS
 orders   Mirroring   3            250   1.5           [###############.....]  75%
 "
     );
+
     let json = admin::link::json(&link);
     assert_eq!((&json["lagRecords"], &json["promotion"]["state"]), (&250.into(), &"Safe".into()));
     assert!(link.is_healthy());
@@ -78,11 +79,13 @@ fn a_promotion_is_unsafe_for_a_named_reason() {
     assert_eq!(reasons(|report| measured(report, 0)), "no lag was measured for 1 read-only topic (orders)");
     assert!(reasons(|report| measured(report, NOW_MS - 31_000)).contains("in the last 30 s"));
     assert_eq!(reasons(|report| measured(report, NOW_MS - 29_000)), "Safe");
+
     let tombstones = reasons(|report| {
         let reason = Reason::TombstonesAtRisk;
         report.warnings.push(Problem { reason, topic: None, partition: None, message: String::new() });
     });
     assert!(tombstones.starts_with("keys that were deleted"), "{tombstones}");
+
     let slow = reasons(|report| report.topics.values_mut().for_each(|topic| topic.lag_seconds = 90.0));
     assert!(slow.starts_with("the copy is 90 s behind"), "{slow}");
 }
@@ -95,6 +98,7 @@ fn problems_and_the_approval_are_shown() {
         report.recopy =
             Some(Recopy { approval: "3f9a".to_owned(), topics, records_lost: 7, ..Recopy::default() });
     });
+
     let text = text(&link);
     for part in
         ["RecordsLost orders-1: offsets 5 to 9\n", " 2 more;", "loses up to 7 records", "Approval:    3f9a "]
@@ -154,6 +158,7 @@ fn the_lag_of_an_earlier_worker_is_shown_with_its_own_age() {
         switch::last_known_lag(&link, "orders"),
         "orders: the last known lag is 500 records and 4.0 s, as measured 90 s ago"
     );
+
     let text = text(&link);
     assert!(
         text.ends_with("orders   Promoting   -            500   4.0           -          90 s ago\n"),

@@ -47,21 +47,25 @@ impl<R: BufRead> Lines<R> {
             }
             return Ok(false);
         }
+
         for piece in buffer.split_inclusive(|byte| matches!(byte, b'\n' | b'\r')) {
             let followed_cr = std::mem::replace(&mut self.follows_cr, piece.ends_with(b"\r"));
             if followed_cr && piece == b"\n" {
                 continue;
             }
+
             let is_complete = self.follows_cr || piece.ends_with(b"\n");
             let content = &piece[..piece.len() - usize::from(is_complete)];
             if self.partial.len() + content.len() > self.line_bytes_max {
                 return Err(LineError::TooLong);
             }
+
             self.partial.extend_from_slice(content);
             if is_complete {
                 lines.push(std::mem::take(&mut self.partial));
             }
         }
+
         let consumed = buffer.len();
         self.input.consume(consumed);
         Ok(true)

@@ -25,6 +25,7 @@ impl Sent {
         let Some(delivery) = self.deliveries.front().cloned() else { return Ok(()) };
         let outcome = delivery.wait().await;
         self.deliveries.pop_front();
+
         match outcome {
             Ok(delivered) => {
                 self.written_count += 1;

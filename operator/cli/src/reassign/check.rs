@@ -26,6 +26,7 @@ pub fn problems(
             unknown.entry(*id).or_default().insert(tp);
         }
     }
+
     problems.extend(unknown.into_iter().map(|(id, partitions)| {
         let message = format!(
             "unknown broker {id} in the replicas of {} (the brokers are {})",
@@ -34,6 +35,7 @@ pub fn problems(
         );
         CommandError::new(message, "ottla nodes list")
     }));
+
     for (id, paths) in target.log_dirs.iter().filter(|(id, _)| brokers.contains(id)) {
         let next = format!("ottla nodes describe {id}");
         match placement.dirs.get(id) {
@@ -56,10 +58,12 @@ fn unknown_partitions(target: &Target, current: &Assignment) -> Vec<CommandError
     for tp in current.keys() {
         *counts.entry(&tp.topic).or_default() += 1;
     }
+
     let mut unknown: BTreeMap<&str, Vec<&TopicPartition>> = BTreeMap::new();
     for tp in target.replicas.keys().filter(|tp| !current.contains_key(tp)) {
         unknown.entry(&tp.topic).or_default().push(tp);
     }
+
     let problem = |(topic, partitions): (&str, Vec<&TopicPartition>)| match counts.get(topic) {
         None => CommandError::new(format!("there is no topic '{topic}'"), "ottla topics list"),
         Some(count) => CommandError::new(
@@ -115,6 +119,7 @@ mod tests {
             is_cordoned: false,
             replicas: Vec::new(),
         };
+
         let replicas =
             vec![LogDirReplica { partition: tp(0), size_bytes: 0, offset_lag: 0, is_future: false }];
         let dirs = vec![
@@ -122,12 +127,14 @@ mod tests {
             LogDir { is_cordoned: true, replicas, ..dir("/cordoned") },
             LogDir { error: Some(ClientError::ShutDown), ..dir("/failed") },
         ];
+
         let placement = Placement::new([(NodeId(1), Ok(dirs))].into());
         let current = (0..4).map(|index| (tp(index), vec![NodeId(1)])).collect();
         let Content::Plan(target) = parse(&format!(r#"{{"partitions":[{entries}]}}"#)).unwrap().content
         else {
             panic!("not a plan");
         };
+
         let problems = problems(&target, &current, &[1, 2].map(NodeId).into(), &placement);
         problems.into_iter().map(|problem| problem.message).collect()
     }

@@ -47,37 +47,44 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> CommandResu
             return precheck::fail_on(problems, UNCHANGED).map(|()| 0);
         }
     };
+
     let registered = before.brokers.keys().copied().collect();
     problems.extend(check::problems(&target, &before.current, &registered, &before.placement));
     let reassigned = changes(&before.current, target.replicas.clone());
     let relocated = before.placement.pending(&target.log_dirs);
     let is_relocated = |tp: &TopicPartition| relocated.values().any(|paths| paths.contains_key(tp));
     let is_changed = |tp: &TopicPartition| reassigned.contains_key(tp) || is_relocated(tp);
+
     // An earlier call may already have started some of these reassignments.
     let elected = BTreeSet::from_iter(target.replicas.keys().filter(|_| args.wait.elect).cloned());
     let mut affected = target;
     affected.replicas.retain(|tp, _| is_changed(tp) || before.moving.contains_key(tp));
+
     let sources = before.sources();
     let copies = affected.replicas.iter();
     let copies =
         copies.filter_map(|(tp, replicas)| Some((tp, (sources.get(tp)?.as_slice(), replicas.as_slice()))));
     let copies: BTreeMap<_, _> = copies.collect();
+
     if let Some(rate) = args.throttle.filter(|_| !copies.is_empty()) {
         problems.extend(gate::validate_throttles(client, &copies, rate).await.into_iter().map(|error| {
             let failure = CommandError::from(error);
             CommandError { message: format!("--throttle cannot be set: {}", failure.message), ..failure }
         }));
     }
+
     precheck::fail_on(problems, UNCHANGED)?;
     if affected.replicas.is_empty() {
         note("nothing to reassign");
         return elect(client, &elected).await;
     }
+
     if let Some(path) = &args.save_current {
         let mut replicas = before.current.clone();
         replicas.retain(|tp, _| is_changed(tp));
         file::write(path, &Target { replicas, log_dirs: before.placement.origins(&relocated) })?;
     }
+
     before.warn_of_fenced_brokers(&reassigned);
     let started = async {
         if let Some(rate) = args.throttle {
@@ -89,6 +96,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> CommandResu
         }
         start(client, &reassigned, &relocated).await
     };
+
     started.await.map_err(|failure| {
         let message = format!(
             "{}; the plan may have started in part: run this command again, or cancel it",
@@ -97,6 +105,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> CommandResu
         CommandError { message, next: "ottla reassign status".to_owned(), ..failure }
     })?;
     note(&format!("moving {}", counted(affected.replicas.len(), "partition")));
+
     if !args.wait.wait {
         note(&match args.plan.as_ref().filter(|_| !relocated.is_empty()) {
             Some(path) => format!("to see the progress: ottla reassign verify {}", shell::path(path)),
@@ -104,6 +113,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Execute) -> CommandResu
         });
         return Ok(0);
     }
+
     wait(client, &affected, args.wait.timeout).await?;
     remove_throttles(client, &affected.replicas).await?;
     elect(client, &elected).await
@@ -134,6 +144,7 @@ async fn target(
         generated.note_loads();
         return Ok((Target { replicas: generated.assignment(), ..Target::default() }, Vec::new()));
     };
+
     let (content, problems) = file::read(path)?;
     if args.save_current.as_ref().is_some_and(|saved| is_same_file(saved, path)) {
         let message = format!("--save-current would overwrite the plan {}", path.display());
@@ -142,6 +153,7 @@ async fn target(
             format!("ottla reassign execute {} --save-current back.json", shell::path(path)),
         ));
     }
+
     Ok((file::plan(path, content)?, problems))
 }
 
@@ -241,6 +253,7 @@ async fn poll_until_complete(
             moving_count = count(State::Moving);
             different_count = count(State::Different);
         }
+
         *remaining_count = Some(moving_count + different_count);
         let now = env.now();
         if moving_count + different_count == 0 {
@@ -249,6 +262,7 @@ async fn poll_until_complete(
         if now >= deadline {
             return Ok(false);
         }
+
         if moving_count == 0 {
             // The broker that responded may not have learned of the start or the end yet.
             if now.saturating_since(*idle_since.get_or_insert(now)) >= PROPAGATION_TIMEOUT {
@@ -261,14 +275,17 @@ async fn poll_until_complete(
                     ..CommandError::new(message, "ottla topics describe")
                 });
             }
+
             env.sleep(PROPAGATION_POLL_INTERVAL).await;
             continue;
         }
+
         idle_since = None;
         if moving_count < reported.0 || now.saturating_since(reported.1) >= REPORT_INTERVAL {
             note(&summary(&progress::measure(client, desired).await?));
             reported = (moving_count, now);
         }
+
         env.sleep_until((now + POLL_INTERVAL).min(deadline)).await;
     }
 }

@@ -124,11 +124,13 @@ fn documents(text: &str) -> Result<Vec<Document>, String> {
                 format!("not JSON: {reason} at line {}, column {}", line + error.line() - 1, error.column())
             })?;
             documents.push(Document { json, line, heading: heading.take() });
+
             let (consumed, after) = start.split_at(values.byte_offset());
             line += consumed.matches('\n').count();
             rest = after;
             continue;
         }
+
         let (other, after) = start.split_once('\n').unwrap_or((start, ""));
         // A misplaced bracket must not silently drop the entries after it.
         if other.contains("\"topic\"") {
@@ -136,11 +138,13 @@ fn documents(text: &str) -> Result<Vec<Document>, String> {
                 "line {line} has an entry outside the JSON object {{\"partitions\":[...]}}; check the brackets"
             ));
         }
+
         heading =
             [CURRENT_HEADING, PROPOSED_HEADING].into_iter().find(|known| other.contains(known)).or(heading);
         rest = after;
         line = line + 1;
     }
+
     if heading == Some(PROPOSED_HEADING) {
         return Err(format!("no plan follows the heading '{PROPOSED_HEADING}'"));
     }
@@ -169,6 +173,7 @@ fn target(entries: &[Value], problems: &mut Vec<String>) -> Target {
             problems.push(format!("entry {} does not have the form {form}: {}", index + 1, excerpt(entry)));
             continue;
         };
+
         if replicas.len() > REPLICAS_MAX {
             problems.push(format!("{tp} has more than the limit of {REPLICAS_MAX} replicas"));
             continue;
@@ -176,9 +181,11 @@ fn target(entries: &[Value], problems: &mut Vec<String>) -> Target {
         if replicas.is_empty() {
             problems.push(format!("{tp} has no replicas"));
         }
+
         let mut seen = BTreeSet::new();
         let repeated: BTreeSet<&NodeId> = replicas.iter().filter(|id| !seen.insert(**id)).collect();
         problems.extend(repeated.into_iter().map(|id| format!("{tp} lists broker {id} more than once")));
+
         match log_dirs(entry, replicas.len()) {
             Ok(paths) => {
                 for (id, path) in replicas.iter().zip(paths).filter(|(_, path)| *path != ANY_LOG_DIR) {
@@ -187,6 +194,7 @@ fn target(entries: &[Value], problems: &mut Vec<String>) -> Target {
             }
             Err(reason) => problems.push(format!("{tp} {reason}")),
         }
+
         if target.replicas.insert(tp.clone(), replicas).is_some() {
             problems.push(format!("{tp} is listed more than once"));
         }

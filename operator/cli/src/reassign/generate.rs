@@ -131,10 +131,12 @@ async fn select_brokers(
     let unknown = |id| {
         CommandError::new(format!("there is no broker {id}; the brokers are {}", known()), "ottla nodes list")
     };
+
     let mut problems: Vec<CommandError> = args.onto.iter().filter(is_unknown).map(unknown).collect();
     for id in args.without.iter().filter(is_unknown) {
         note(&format!("warning: --without {id} names no registered broker; the brokers are {}", known()));
     }
+
     let is_selected = |id: NodeId| {
         if args.onto.is_empty() { !args.without.contains(&id.0) } else { args.onto.contains(&id.0) }
     };
@@ -149,6 +151,7 @@ async fn select_brokers(
         }
         nodes.insert(broker.id, broker.rack.clone());
     }
+
     problems.extend(unknown_topics(client, topics).await.map(CommandError::from));
     precheck::fail_on(problems, UNCHANGED)?;
     Ok(nodes)
@@ -166,9 +169,11 @@ async fn measure(client: &Client<Machine>, duration: Duration) -> Result<Option<
         }
         sample => meter.record(env.now(), sample?),
     }
+
     note(&format!("measuring the traffic for {duration:?}"));
     env.sleep(duration).await;
     meter.record(env.now(), client.describe_traffic(&brokers).await?);
+
     let restarted = || {
         CommandError::new(
             "a broker restarted while the traffic was measured; run this command again",
@@ -208,6 +213,7 @@ pub(super) async fn run(client: &Client<Machine>, args: &Plan) -> CommandResult 
             }),
         }
     };
+
     let rows: Vec<Row> = moves.targets.iter().map(row).collect();
     let columns = &["TOPIC", "PARTITION", "REPLICAS", "NEW", "TO-COPY", "REASON"];
     let view = View { kind: "Move", columns, wide_columns: &[], rows };
@@ -215,11 +221,13 @@ pub(super) async fn run(client: &Client<Machine>, args: &Plan) -> CommandResult 
     if let Some(path) = &args.save {
         file::write(path, &Target { replicas: moves.targets.clone(), ..Target::default() })?;
     }
+
     generated.note_loads();
     if moves.targets.is_empty() {
         note("nothing to reassign");
         return Ok(0);
     }
+
     note(&format!(
         "{} to change, {} with {} to copy; nothing was changed yet",
         counted(moves.targets.len(), "partition"),

@@ -55,16 +55,19 @@ pub async fn measure(client: &Client<Machine>, plan: &Target) -> Result<Vec<Prog
         let isr = partition(tp).map(|partition| partition.isr.as_slice()).unwrap_or_default();
         moving.adding.iter().copied().filter(|id| !isr.contains(id)).collect()
     };
+
     let mut nodes = BTreeSet::new();
     for (tp, moving) in moving.iter().filter(|(tp, _)| desired.contains_key(tp)) {
         nodes.extend(missing(tp, moving));
         nodes.extend(partition(tp).map(|partition| partition.leader));
     }
+
     let sizes = sizes(client, nodes).await?;
     let placement = Placement::describe(client, &plan.log_dirs).await?;
     if let Some(error) = placement.dirs.values().find_map(|dirs| dirs.as_ref().err()) {
         return Err(error.clone().into());
     }
+
     let log_dirs_state = |tp: &TopicPartition| {
         let states =
             plan.log_dirs.iter().filter_map(|(id, paths)| Some(placement.state(*id, tp, paths.get(tp)?)));
@@ -74,6 +77,7 @@ pub async fn measure(client: &Client<Machine>, plan: &Target) -> Result<Vec<Prog
             .find(|state| states.contains(state))
             .unwrap_or(State::Done)
     };
+
     let one = |(tp, target): (&TopicPartition, &Vec<NodeId>)| {
         let replicas = partition(tp).map(|partition| partition.replicas.clone()).unwrap_or_default();
         let (state, missing) = match moving.get(tp) {
@@ -81,6 +85,7 @@ pub async fn measure(client: &Client<Machine>, plan: &Target) -> Result<Vec<Prog
             None if replicas == *target => (log_dirs_state(tp), Vec::new()),
             None => (State::Different, Vec::new()),
         };
+
         let bytes_left = || {
             let known = sizes.known.get(tp)?;
             let leader_bytes = known.get(&partition(tp)?.leader)?;

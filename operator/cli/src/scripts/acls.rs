@@ -102,6 +102,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     if options.list {
         return list(&client, &options).await;
     }
+
     for (resource, entries) in &changes {
         if options.add {
             add(&client, resource, entries).await?
@@ -120,9 +121,11 @@ impl Options {
                 "--consumer takes only --topic and --group; add other ACLs in another command",
             ));
         }
+
         if self.add && !is_literal && self.resource_pattern_type != PatternType::Prefixed {
             return Err(Error::usage("--add needs --resource-pattern-type literal or prefixed"));
         }
+
         let has_principal = !self.allow_principal.is_empty() || !self.deny_principal.is_empty();
         for (is_given, flag, reason) in [
             (self.cluster && !is_literal, "--cluster", "the cluster has only the pattern type literal"),
@@ -164,6 +167,7 @@ impl Options {
             (ResourceType::DelegationToken, &self.delegation_token),
             (ResourceType::User, &self.user_principal),
         ];
+
         let named = named.into_iter().flat_map(|(kind, names)| {
             names.iter().map(move |name| (kind, name.trim().to_owned(), pattern_type))
         });
@@ -181,6 +185,7 @@ impl Options {
         if !self.producer && !self.consumer {
             return if self.operation.is_empty() { vec![All] } else { self.operation.clone() };
         }
+
         let roles: [(bool, ResourceType, &[Operation]); 5] = [
             (self.producer, ResourceType::Topic, &[Write, Describe, Create]),
             (self.producer, ResourceType::TransactionalId, &[Write, Describe]),
@@ -188,6 +193,7 @@ impl Options {
             (self.consumer, ResourceType::Topic, &[Read, Describe]),
             (self.consumer, ResourceType::Group, &[Read]),
         ];
+
         roles
             .iter()
             .filter(|(is_given, known, _)| *is_given && *known == kind)
@@ -221,6 +227,7 @@ impl Options {
                     );
                 }
             }
+
             if let Some((_, _, operation, _)) = entries
                 .iter()
                 .find(|entry| entry.2 != Operation::All && !kind.operations().contains(&entry.2))
@@ -230,15 +237,18 @@ impl Options {
                     joined(kind.operations(), ", ")
                 )));
             }
+
             if !operations.is_empty() {
                 changes.insert(resource, entries);
             }
         }
+
         if changes.is_empty() {
             return Err(Error::usage(
                 "name a resource with --topic, --group, --cluster or --transactional-id",
             ));
         }
+
         if self.add && changes.values().any(BTreeSet::is_empty) {
             return Err(Error::usage("--add needs --allow-principal or --deny-principal"));
         }
@@ -284,6 +294,7 @@ async fn add(client: &Client<Machine>, resource: &Resource, entries: &BTreeSet<E
     if missing.is_empty() {
         return Ok(());
     }
+
     let acls: Vec<Acl> = missing.iter().map(|one| acl(resource, one)).collect();
     print_line(&format!("Adding ACLs for resource `{}`: \n {}\n", pattern(resource), lines(missing)));
     client.create_acls(&acls).await.into_iter().try_for_each(|(_, outcome)| Ok(outcome?))
@@ -324,6 +335,7 @@ async fn list(client: &Client<Machine>, options: &Options) -> Result<(), Error> 
     if filters.is_empty() {
         filters.push(AclFilter::default());
     }
+
     let mut found: BTreeMap<Resource, BTreeSet<Entry>> = BTreeMap::new();
     for filter in &filters {
         for acl in client.describe_acls(filter).await? {
@@ -331,6 +343,7 @@ async fn list(client: &Client<Machine>, options: &Options) -> Result<(), Error> 
             entries.insert((acl.principal, acl.host, acl.operation, acl.permission));
         }
     }
+
     let print = |principal: Option<&String>| {
         for (resource, entries) in &found {
             let entries =

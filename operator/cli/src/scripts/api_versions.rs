@@ -73,6 +73,7 @@ fn line(api: ApiKey, supported: Option<RangeInclusive<i16>>) -> Option<String> {
     let Some((min, max)) = supported.map(RangeInclusive::into_inner) else {
         return (is_known && !OF_CONTROLLERS.contains(&api)).then(|| format!("{name}({key}): UNSUPPORTED"));
     };
+
     let range = if min == max { min.to_string() } else { format!("{min} to {max}") };
     let usable = match api.versions().into_inner() {
         _ if !is_known => return Some(format!("UNKNOWN({key}): {range}")),

@@ -22,6 +22,7 @@ pub fn parse<O: Parser>(name: &'static str, args: Vec<OsString>) -> Result<O, Er
         note(command.render_help().to_string().trim_end());
         return Err(Error::Exit(1));
     }
+
     let args = if has_subcommands { args } else { normalize(&command, args)? };
     let matches = command.try_get_matches_from([name.into()].into_iter().chain(args));
     matches.and_then(|matches| O::from_arg_matches(&matches)).map_err(|error| {
@@ -67,12 +68,14 @@ fn normalize(command: &Command, args: Vec<OsString>) -> Result<Vec<OsString>, Er
             }
             continue;
         };
+
         let name = flag.split('=').next().unwrap_or(flag);
         if ZOOKEEPER_FLAGS.contains(&name) {
             return Err(Error::usage(format!(
                 "--{name} is not supported, because there is no ZooKeeper; use --bootstrap-server HOST:9092"
             )));
         }
+
         let is_named = |known: &&clap::Arg| {
             known.get_long() == Some(name) || known.get_all_aliases().is_some_and(|all| all.contains(&name))
         };
@@ -84,12 +87,14 @@ fn normalize(command: &Command, args: Vec<OsString>) -> Result<Vec<OsString>, Er
             });
             continue;
         };
+
         let mut long = OsString::from(if text.starts_with("--") { "" } else { "-" });
         long.push(&arg);
         let values = known.get_num_args().unwrap_or_default();
         if matches!(known.get_action(), ArgAction::SetTrue) && !switches.insert(known.get_id().clone()) {
             continue;
         }
+
         let is_value = |next: &OsString| values.min_values() > 0 || !next.to_string_lossy().starts_with('-');
         if let Some(value) = args.next_if(|next| values.takes_values() && name == flag && is_value(next)) {
             long.push("=");

@@ -128,6 +128,7 @@ fn print_endpoints(cluster: DescribedCluster, are_controllers: bool) {
         print_line(&format!("{id:10} {host:host_width$} {port:10} {rack:rack_width$} {state}{kind:15}"));
     };
     print_row(["ID", "HOST", "PORT", "RACK", "STATE", "ENDPOINT_TYPE"]);
+
     for (node, is_fenced) in nodes {
         print_row([
             &node.id.to_string(),

@@ -63,12 +63,14 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     if options.all && options.alter {
         warn_of_no_effect("--all", "it applies only to --describe");
     }
+
     let changes = options.alter.then(|| options.changes()).transpose()?;
     // Other changes go to the active controller, whichever node they are for.
     let is_own = kind == EntityType::BrokerLoggers || (kind == EntityType::Brokers && options.describe);
     let node = name.filter(|_| is_own).and_then(|id| id.parse().ok()).map(model::NodeId);
     let client =
         options.bootstrap.client_or_controller(env, options.bootstrap_controller.as_deref(), node).await?;
+
     match (kind.resource_type(), &changes) {
         (Some(resource_type), None) => {
             return resources::describe(&client, kind, resource_type, name, options.all).await;
@@ -79,6 +81,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         }
         (None, Some(changes)) => clients::alter(&client, &entities, changes).await?,
     }
+
     print_line(&match name.unwrap_or_default() {
         "" => format!("Completed updating default config for {} in the cluster.", kind.plural()),
         name => format!("Completed updating config for {} {name}.", kind.singular()),
@@ -99,6 +102,7 @@ impl Options {
             }
             _ => BTreeMap::new(),
         };
+
         let is_plain = |key: &String| {
             key.chars().all(|character| character.is_ascii_alphanumeric() || "$._-".contains(character))
         };
@@ -106,6 +110,7 @@ impl Options {
             // The key is not shown: after a misplaced bracket it may be part of a password.
             return Err(Error::usage("a config key may have only letters, digits, '.', '_', '-' and '$'"));
         }
+
         Ok(Changes { added, deleted: self.delete_config.iter().map(|key| key.trim().to_owned()).collect() })
     }
 }

@@ -64,6 +64,7 @@ impl Bootstrap {
                 "{controllers} knows no controller {id}; for a broker, use --bootstrap-server"
             )));
         };
+
         pinned(&address(&controller.host, controller.port))
     }
 }
@@ -90,6 +91,7 @@ impl Settings {
             settings.properties =
                 read.map_err(|error| Error::usage(format!("{}: {error}", path.display())))?;
         }
+
         for pair in pairs {
             let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
             properties::insert(&mut settings.properties, key, value, Place::CommandLine);
@@ -174,10 +176,12 @@ impl Settings {
                 _ => error.message,
             })
         })?;
+
         let is_login = |key: &str| {
             ["ssl.", "sasl.", "security.protocol", "client.id"].iter().any(|start| key.starts_with(start))
         };
         self.unused.retain(|key| !is_login(key));
+
         let request_timeout =
             self.millis("request.timeout.ms")?.unwrap_or(ClientConfig::default().request_timeout);
         let deadline = self.millis("default.api.timeout.ms")?.unwrap_or(DEADLINE.max(request_timeout));

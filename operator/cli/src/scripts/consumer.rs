@@ -43,6 +43,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         last_record: env.now(),
         last_warning: None,
     };
+
     let result = loop {
         if reader.is_done() {
             break Ok(());
@@ -59,6 +60,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
             }
         }
     };
+
     let closed = tokio::select! {
         biased;
         closed = env::timeout(&env, CLOSE_LIMIT, reader.subscription.close()) => closed,
@@ -68,6 +70,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         let cause = closed.and_then(Result::err).map(|error| format!(": {error}")).unwrap_or_default();
         note(&format!("warning: the last offsets may not be committed{cause}"));
     }
+
     // Kafka's script exits 0 after an error of the cluster.
     let result = result.or_else(|error| match error {
         Error::Client(error) => {
@@ -124,6 +127,7 @@ impl Reader {
         let commits = self.subscription.commits;
         let consumer = self.subscription.consumer().await?;
         let fetched = consumer.poll(POLL_LIMIT).await?;
+
         // As in Kafka, a group commits its position also in partitions from which it read nothing.
         let mut next = positions(consumer);
         let before = self.count;
@@ -133,14 +137,17 @@ impl Reader {
                 next.entry(partition.partition.clone()).insert_entry(partition.first_offset).into_mut();
             result = result.and_then(|()| self.print(partition, offset));
         }
+
         if self.count > before {
             self.last_record = env.now();
         }
+
         for (partition, offset) in
             next.iter().filter(|(partition, offset)| commits && self.stored.get(partition) != Some(offset))
         {
             self.subscription.store(partition, *offset);
         }
+
         self.stored = next;
         result.and(fetched.errors.into_iter().next().map_or(Ok(()), |(_, error)| Err(error.into())))
     }
@@ -157,6 +164,7 @@ impl Reader {
                 if self.is_done() {
                     return Ok(None);
                 }
+
                 let timestamp_type = records.batch_header().map(|header| header.attributes.timestamp_type());
                 match self.formatter.format(&fetched.partition, &record, timestamp_type.unwrap_or_default()) {
                     Ok(bytes) => text.extend(bytes),
@@ -171,6 +179,7 @@ impl Reader {
                         note(&format!("warning: skipping {problem}"));
                     }
                 }
+
                 self.count += 1;
                 Ok(Some(record.offset.plus(1)))
             });
@@ -183,6 +192,7 @@ impl Reader {
                 }
             }
         }
+
         output::write_bytes(&text)
             .map_err(|failure| if failure.exit == 0 { Error::Exit(0) } else { failure.into() })?;
         *next = end;

@@ -62,6 +62,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     if !options.create && !renewers.is_empty() {
         warn_of_no_effect("--renewer-principal", "it belongs to --create");
     }
+
     if let Some(ms) = options.max_life_time_period {
         if owners.len() > 1 {
             warn_of_no_effect("a second --owner-principal", "a token has one owner");

@@ -33,6 +33,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     let before = before
         .map_err(|reason| Error::failed(format!("{}: {reason}; no record was deleted", path.display())))?;
     print_line("Executing records delete operation");
+
     let outcomes = client.delete_records(&before).await;
     print_line("Records delete operation completed:");
     for (partition, outcome) in outcomes {
@@ -53,6 +54,7 @@ fn parse(text: &str) -> Result<BTreeMap<TopicPartition, Option<Offset>>, String>
             entry["offset"].as_i64()?,
         ))
     };
+
     let mut before = BTreeMap::new();
     let entries = json["partitions"].as_array().ok_or("the JSON object has no list \"partitions\"")?;
     for (index, json) in entries.iter().enumerate() {

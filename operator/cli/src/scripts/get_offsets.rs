@@ -101,6 +101,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     if let OffsetSpec::At(time @ TimestampMs(1..)) = options.time {
         note(&format!("--time {} is {}", time.0, format_time(time)));
     }
+
     let metadata = client.all_topics().await?;
     let mut desired = BTreeMap::new();
     let mut has_match = false;
@@ -126,9 +127,11 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
             }
         }
     }
+
     if !has_match {
         return Err(Error::failed("no partition matches; kafka-topics --list shows the topics"));
     }
+
     let mut lines = BTreeMap::new();
     for (partition, outcome) in client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await {
         match outcome.map(|listed| listed.offset) {
@@ -142,6 +145,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
             Err(error) => note(&format!("warning: skipping partition {partition}: {error}")),
         }
     }
+
     print(&lines.into_values().collect::<String>());
     Ok(())
 }

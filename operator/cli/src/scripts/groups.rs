@@ -90,6 +90,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         });
         return Ok(());
     }
+
     let client = options.bootstrap.client_with(env, |config| {
         config.deadline = millis(options.timeout);
         config.request_timeout = config.request_timeout.min(config.deadline);
@@ -97,6 +98,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     if options.list {
         return list(&client, &options).await;
     }
+
     let groups = if options.all_groups {
         consumer_groups(&client).await?.into_iter().map(|group| group.id).collect()
     } else {
@@ -136,6 +138,7 @@ impl Options {
                 return Err(Error::usage(message));
             }
         }
+
         if !self.reset_offsets {
             self.reset
                 .given_flags()
@@ -160,10 +163,12 @@ async fn list(client: &Client<Machine>, options: &Options) -> Result<(), Error> 
         print(&groups.iter().map(|group| format!("{}\n", group.id)).collect::<String>());
         return Ok(());
     }
+
     let is_among = |names: &[&str], name: &str| {
         names.is_empty() || names.iter().any(|known| known.eq_ignore_ascii_case(name))
     };
     groups.retain(|group| is_among(&states, &group.state) && is_among(&types, &group.kind));
+
     let width = width_of(groups.iter().map(|group| group.id.as_str()), NAME_WIDTH) + 10;
     let line = |id: &str, kind: &str, state: &str| {
         let cell = |flag: &Option<String>, text: &str| {
@@ -171,6 +176,7 @@ async fn list(client: &Client<Machine>, options: &Options) -> Result<(), Error> 
         };
         format!("{id:width$}{}{}\n", cell(&options.kind, kind), cell(&options.state, state))
     };
+
     let named = |names: &[&'static str], name: &str| {
         names.iter().copied().find(|known| known.eq_ignore_ascii_case(name)).unwrap_or("Unknown")
     };

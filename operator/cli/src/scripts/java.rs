@@ -64,6 +64,7 @@ impl From<&ClientError> for Exception {
             _ if error.is_timeout() => return Self::new("Timeout", error.to_string()),
             _ => return Self::new("Api", error.to_string()),
         };
+
         let known = EXCEPTIONS.iter().find(|(code, ..)| *code == broker.code);
         let class = known.map_or_else(|| format!("{:?}", broker.code), |(_, class, _)| (*class).to_owned());
         let message = broker.message.clone().filter(|message| !message.is_empty());

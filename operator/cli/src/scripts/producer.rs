@@ -47,6 +47,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         failed_count: 0,
         last_error: None,
     };
+
     let result = tokio::select! {
         biased;
         () = signals.next() => Err(Error::Exit(INTERRUPTED)),
@@ -57,6 +58,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         () = signals.next_distinct(&env) => note("interrupted; the last records may not be written"),
         () = sender.finish() => {}
     }
+
     if sender.failed_count > 0 {
         note(&format!(
             "error: {} of {} not written",
@@ -64,6 +66,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
             counted(sender.sent_count, "record")
         ));
     }
+
     // Kafka's script reports records that were not written by its exit code only with --sync.
     if sender.options.sync && sender.failed_count > 0 { Err(Error::Exit(1)) } else { result }
 }
@@ -89,6 +92,7 @@ impl Sender {
             if shows_prompt {
                 print(">");
             }
+
             let lines = loop {
                 tokio::select! {
                     biased;
@@ -96,6 +100,7 @@ impl Sender {
                     lines = reads.recv() => break lines,
                 }
             };
+
             let Some(lines) = lines else { return Ok(()) };
             let lines = lines.map_err(|error| match error {
                 LineError::TooLong => Error::failed(format!(
@@ -104,6 +109,7 @@ impl Sender {
                 )),
                 LineError::Io(error) => Error::failed(format!("cannot read standard input: {error}")),
             })?;
+
             for line in lines {
                 number += 1;
                 let record = format
@@ -126,6 +132,7 @@ impl Sender {
             }
             self.producer.send(record).await
         };
+
         let sent = sent.await;
         self.sent_count += 1;
         match sent {
@@ -139,11 +146,13 @@ impl Sender {
                 }
             }
         }
+
         if self.options.sync {
             self.finish().await;
         } else if self.pending.len() >= DELIVERIES_MAX {
             self.complete_one().await;
         }
+
         !(self.options.sync && self.failed_count > 0)
     }
 

@@ -86,6 +86,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
                 )
             })?;
             let (id, directory_id, listeners) = read_controller(&env, path).await?;
+
             if !dry_run {
                 let client = connect.await?;
                 let quorum = client.describe_quorum().await?;
@@ -96,6 +97,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
                 }
                 client.add_voter(id, directory_id, &listeners).await?;
             }
+
             let verb = if dry_run { "DRY RUN of adding" } else { "Added" };
             let endpoints = joined(listeners.iter().map(endpoint), ", ");
             print_line(&format!(
@@ -175,6 +177,7 @@ fn controller_listeners(properties: &Properties) -> Result<Vec<ControllerListene
         let message = "the node is not a controller; check process.roles and controller.listener.names";
         return Err(ConfigError::at(properties, "process.roles", message));
     }
+
     let mut endpoints = node_properties::endpoints(properties, "advertised.listeners")?;
     endpoints.extend(node_properties::endpoints(properties, "listeners")?);
     let listener = |name: String| match endpoints.iter().find(|endpoint| endpoint.name == name) {

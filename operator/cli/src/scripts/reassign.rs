@@ -86,11 +86,13 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
             "--cancel with --bootstrap-controller is not supported; use --bootstrap-server",
         ));
     }
+
     let client =
         options.bootstrap.client_or_controller(env, options.bootstrap_controller.as_deref(), None).await?;
     if let Some(path) = &options.topics_to_move_json_file {
         return generate(&client, &options, path).await;
     }
+
     let Some(path) = &options.reassignment_json_file else { return list(&client).await };
     let target = file::plan(path, file::read_valid(path)?)?;
     if options.execute {
@@ -120,6 +122,7 @@ async fn list(client: &Client<Machine>) -> Result<(), Error> {
     } else {
         "Current partition reassignments:"
     });
+
     for (partition, moving) in running {
         let part = |label: &str, ids: &[NodeId]| {
             if ids.is_empty() { String::new() } else { format!(" {label}: {}.", joined(ids, ",")) }
@@ -203,6 +206,7 @@ async fn generate(client: &Client<Machine>, options: &Options, path: &Path) -> R
             return Err(Error::failed(format!("Broker list contains duplicate entries: [{id}]")));
         }
     }
+
     let topics = file::topics(path)?;
     let current = existing_assignment(client, topics.iter().collect()).await?;
     let metadata = client.refresh().await?;
@@ -217,11 +221,13 @@ async fn generate(client: &Client<Machine>, options: &Options, path: &Path) -> R
             }
         }
     }
+
     if brokers.values().any(Option::is_some) && brokers.values().any(Option::is_none) {
         return Err(Error::failed(
             "only some of the brokers have a rack; add --disable-rack-aware to ignore racks",
         ));
     }
+
     let sizes = leader_sizes(client, current.keys()).await?;
     let placed = current.iter().map(|(partition, replicas)| {
         let bytes = sizes.get(partition).and_then(|size| u64::try_from(*size).ok()).unwrap_or_default();
@@ -230,6 +236,7 @@ async fn generate(client: &Client<Machine>, options: &Options, path: &Path) -> R
             PlacedPartition { replicas: replicas.clone(), replication_factor: replicas.len(), bytes },
         )
     });
+
     let by_topic = plan::balance::Options { strategy: api::RebalanceStrategy::Load, ..Default::default() };
     let moves = balance(&placed.collect(), &brokers, &by_topic).map_err(
         |TooFewBrokers { partition, replication_factor, brokers }| {
@@ -238,6 +245,7 @@ async fn generate(client: &Client<Machine>, options: &Options, path: &Path) -> R
             ))
         },
     )?;
+
     let mut proposed = Target { replicas: current.clone(), ..Target::default() };
     proposed.replicas.extend(moves.targets);
     print_line(&format!("Current partition replica assignment\n{}\n", current_json(client, &current).await?));

@@ -60,6 +60,7 @@ pub fn run(args: Vec<OsString>) -> Result<u8, Error> {
             _ => break arg,
         }
     };
+
     let found = script(&class).and_then(|script| SCRIPTS.into_iter().find(|(name, _)| *name == script));
     let (name, main) =
         found.ok_or_else(|| refuse(&format!("cannot run {class}, because there is no JVM")))?;
@@ -68,6 +69,7 @@ pub fn run(args: Vec<OsString>) -> Result<u8, Error> {
             "-daemon works only with kafka.Kafka; run {class} with & instead"
         )));
     }
+
     Ok(main(name, daemon.into_iter().chain(args).collect()))
 }
 

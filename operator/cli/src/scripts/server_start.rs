@@ -30,16 +30,19 @@ pub fn run(name: &str, options: Options) -> Result<(), Error> {
     let broker = Program::find(BROKER, &programs::built_in(), &|text| note(&text));
     let mut command = broker.map_err(|error| Error::failed(error.to_string()))?.command();
     let broker = PathBuf::from(command.get_program());
+
     // By the first part the broker knows to exit 1 for every error, and by the second `ottla` knows to be the broker.
     command.arg0(format!("{name}/{BROKER}"));
     for pair in &options.overrides {
         command.arg(format!("--override={pair}{}", if pair.contains('=') { "" } else { "=" }));
     }
+
     command.arg("--").arg(&options.properties);
     let cannot_run = |error| Error::failed(format!("cannot run {}: {error}", broker.display()));
     if !options.daemon {
         return Err(cannot_run(command.exec()));
     }
+
     let directory = PathBuf::from(
         std::env::var_os("LOG_DIR").filter(|dir| !dir.is_empty()).unwrap_or(OsString::from("logs")),
     );
@@ -51,6 +54,7 @@ pub fn run(name: &str, options: Options) -> Result<(), Error> {
             path.display()
         ))
     })?;
+
     // In a process group of its own, it gets no signals from the terminal.
     let child = command
         .stdin(Stdio::null())
@@ -59,6 +63,7 @@ pub fn run(name: &str, options: Options) -> Result<(), Error> {
         .process_group(0)
         .spawn()
         .map_err(cannot_run)?;
+
     note(&format!(
         "started ottla-broker with process id {}; its output is in {}",
         child.id(),

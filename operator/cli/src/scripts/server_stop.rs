@@ -50,6 +50,7 @@ pub fn run(options: Options) -> Result<(), Error> {
             "When both node-id and process-role are provided, the value for node-id will take precedence",
         );
     }
+
     let processes = std::fs::read_dir("/proc").map_err(|error| {
         Error::failed(format!("cannot list the processes in /proc: {error}; stop {BROKER} with kill"))
     })?;
@@ -58,6 +59,7 @@ pub fn run(options: Options) -> Result<(), Error> {
         print_line("No kafka server to stop");
         return Err(Error::Exit(1));
     }
+
     let mut has_match = false;
     let mut failures = Vec::new();
     for node in nodes {
@@ -72,6 +74,7 @@ pub fn run(options: Options) -> Result<(), Error> {
             None => failures.push(format!("cannot read the configuration file of process {pid}")),
         }
     }
+
     if !failures.is_empty() {
         return Err(Error::failed(format!("{}; to stop it, run kill as its user", failures.join("; "))));
     }

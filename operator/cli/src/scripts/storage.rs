@@ -68,6 +68,7 @@ async fn format(env: &Machine, args: FormatArgs) -> Result<(), Error> {
         print_line("All of the log directories are already formatted.");
         return Ok(());
     }
+
     let version = format.feature_levels[METADATA_VERSION];
     let others =
         format.feature_levels.iter().filter(|(name, level)| *name != METADATA_VERSION && **level > 0);
@@ -80,6 +81,7 @@ async fn format(env: &Machine, args: FormatArgs) -> Result<(), Error> {
         "Bootstrap metadata: BootstrapMetadata(records=[{}], metadataVersionLevel={version}, source=format command)",
         joined(records, ", ")
     ));
+
     for directory in formatted {
         let kind = match &format.controllers {
             _ if directory != format.metadata_log_dir => "data",
@@ -115,6 +117,7 @@ async fn info(env: &Machine, config: &Path) -> Result<(), Error> {
             ));
             continue;
         }
+
         found.push(path.to_string());
         match (MetaProperties::read(env, directory).await, &first) {
             (Err(error), _) => problems.push(format!("Error loading {path}/meta.properties: {error}")),
@@ -129,6 +132,7 @@ async fn info(env: &Machine, config: &Path) -> Result<(), Error> {
             _ => {}
         }
     }
+
     print_list("log directory", "log directories", &found);
     if let Some(MetaProperties { cluster_id, node_id, directory_id }) = first {
         let directory_id = directory_id.map(|id| format!(" directory.id={id},")).unwrap_or_default();
@@ -136,6 +140,7 @@ async fn info(env: &Machine, config: &Path) -> Result<(), Error> {
             "Found metadata: {{cluster.id={cluster_id},{directory_id} node.id={node_id}, version=1}}\n"
         ));
     }
+
     print_list("problem", "problems", &problems);
     if problems.is_empty() { Ok(()) } else { Err(Error::Exit(1)) }
 }
@@ -160,6 +165,7 @@ fn version_mapping(release: Option<String>) -> Result<(), Error> {
         "{METADATA_VERSION}={version} ({})",
         release.as_deref().unwrap_or(release_name(version))
     ));
+
     for name in
         [KRAFT_VERSION, "transaction.version", "group.version", ELR, "share.version", "streams.version"]
     {

@@ -85,15 +85,18 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
     if options.describe {
         return describe::run(&client, &options).await;
     }
+
     let topics = options.matching_topics(&client).await?;
     if options.list {
         print_line(&topics.join("\n"));
         return Ok(());
     }
+
     options.require_match(&topics)?;
     if options.alter {
         return add_partitions(&client, &options, &topics).await;
     }
+
     // Like Kafka's script, it never asks.
     is_deletion_declined(&client, topics.iter().map(String::as_str), None).await;
     client.delete_topics(&topics).await.into_iter().try_for_each(|(_, outcome)| Ok(outcome?))
@@ -106,19 +109,23 @@ impl Options {
                 "--config cannot be used with --alter; use kafka-configs --alter --topic NAME --add-config KEY=VALUE",
             ));
         }
+
         if self.alter && self.partitions.is_none() {
             return Err(Error::usage(
                 "--alter needs --partitions; to change configs, use kafka-configs --alter",
             ));
         }
+
         if self.create && self.replica_assignment.is_some() && self.partitions.is_some() {
             return Err(Error::usage(
                 "--replica-assignment cannot be used with --partitions; omit one of them",
             ));
         }
+
         if self.describe && self.if_exists && self.topic.is_none() && self.topic_id.is_none() {
             return Err(Error::usage("--describe --if-exists needs --topic or --topic-id"));
         }
+
         for (is_given, flag, reason) in [
             (
                 self.topic_id.is_some() && !self.describe,
@@ -167,6 +174,7 @@ impl Options {
                     .map(NodeId)
                     .map_err(|_| Error::failed(format!("For input string: \"{}\"", id.trim())))
             };
+
             let replicas: Vec<NodeId> = replicas.split(':').map(broker).collect::<Result<_, _>>()?;
             let mut seen = BTreeSet::new();
             let repeated: BTreeSet<&NodeId> = replicas.iter().filter(|id| !seen.insert(*id)).collect();
@@ -176,6 +184,7 @@ impl Options {
                     "Partition replica lists may not contain duplicate entries: {repeated}"
                 )));
             }
+
             if assignments.first().is_some_and(|first| first.len() != replicas.len()) {
                 let replicas = joined(replicas, ", ");
                 return Err(Error::failed(format!(
@@ -209,6 +218,7 @@ async fn create(client: &Client<Machine>, options: &Options) -> Result<(), Error
              To avoid issues it is best to use either, but not both.",
         );
     }
+
     let replication_factor = options.replication_factor.map(|count| {
         let count = i16::try_from(count).ok().filter(|count| *count >= 1);
         count.ok_or_else(|| Error::failed("The replication factor must be between 1 and 32767 inclusive"))
@@ -217,6 +227,7 @@ async fn create(client: &Client<Machine>, options: &Options) -> Result<(), Error
     if options.partitions.is_some_and(|count| count < 1) {
         return Err(Error::failed("The partitions must be greater than 0"));
     }
+
     let topic =
         CreateTopic { name, partition_count: options.partitions, replication_factor, assignments, configs };
     for (name, outcome) in client.create_topics(std::slice::from_ref(&topic), false).await {

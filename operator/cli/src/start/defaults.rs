@@ -47,6 +47,7 @@ pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), 
     configuration.properties.retain(|key, entry| {
         !(entry.value.is_empty() && [LISTENERS, ADVERTISED, "log.dirs"].contains(&key.as_str()))
     });
+
     if configuration.get("log.dir").is_none() {
         let formatted = LOG_DIRS.iter().find(|(dir, _)| root.join(dir).join("meta.properties").exists());
         let mounts = std::fs::read_to_string(root.join("proc/self/mounts")).unwrap_or_default();
@@ -61,11 +62,13 @@ pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), 
             configuration.set_default("log.dirs", &root.join(dir).to_string_lossy());
         }
     }
+
     if configuration.get(LISTENERS).is_none() {
         for Endpoint { name, at } in configuration.endpoints(ADVERTISED)? {
             configuration.append(LISTENERS, &format!("{name}://0.0.0.0:{}", at.port));
         }
     }
+
     let of_quorum = ["process.roles", "controller.quorum.voters", "controller.quorum.bootstrap.servers"];
     let is_alone = of_quorum.iter().all(|key| configuration.get(key).is_none());
     if is_alone || configuration.is_bitnami {
@@ -75,12 +78,14 @@ pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), 
     if is_alone {
         single_node(configuration)?;
     }
+
     let of_variable = |name: &'static str| {
         move |error: ConfigError| ConfigError { message: format!("{name}: {}", error.message), ..error }
     };
     let roles =
         node_properties::roles(&configuration.properties).map_err(of_variable("KAFKA_PROCESS_ROLES"))?;
     node_properties::node_id(&configuration.properties).map_err(of_variable("KAFKA_NODE_ID"))?;
+
     // Kafka lets a listener go unadvertised, and the broker does not.
     let advertised = configuration.endpoints(ADVERTISED)?;
     let controllers = node_properties::controller_listener_names(&configuration.properties);
@@ -104,6 +109,7 @@ fn single_node(configuration: &mut Configuration) -> Result<(), ConfigError> {
         configuration.set(LISTENERS, "PLAINTEXT://:9092");
         configuration.set(ADVERTISED, "PLAINTEXT://localhost:9092");
     }
+
     let listeners = configuration.endpoints(LISTENERS)?;
     let name = node_properties::controller_listener_names(&configuration.properties)
         .into_iter()

@@ -39,6 +39,7 @@ fn names_and_values_follow_kafkas_image() {
         ("etc/kafka/secrets/key", "\u{feff}se\\cret\r\n"),
         ("bitnami/kafka/data/meta.properties", ""),
     ];
+
     let configuration = with_files(variables, &files).unwrap();
     for (key, value) in [
         ("listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config", "a b\nnode.id=9é"),
@@ -48,6 +49,7 @@ fn names_and_values_follow_kafkas_image() {
     ] {
         assert_eq!(configuration.get(key), Some(value));
     }
+
     assert!(configuration.get("log.dirs").unwrap().ends_with("/bitnami/kafka/data"));
     assert_eq!((configuration.cluster_id.as_deref(), configuration.warnings.len()), (Some("x"), 0));
 }
@@ -57,11 +59,13 @@ fn only_what_is_safe_to_ignore_is_ignored() {
     let links = "KAFKA_PORT=tcp://10.0.0.1:9092|KAFKA_SERVICE_PORT_TLS=9093|KAFKA_SSL_PORT_9093_TCP_ADDR=10.0.0.1|\
                  KAFKA_JMX_SERVICE_HOST=10.0.0.1|KAFKA_OPTS=-Djava.security.auth.login.config=/a";
     assert_eq!(valid(links).warnings, [""; 0]);
+
     let ignored = "KAFKA_HEAP_OPTS=-Xmx1g|KAFKA_JMX_PORT=1|KAFKA_CREATE_TOPICS=a:1:1|\
                    KAFKA_SECURITY_PROTOCOL=SSL|KAFKA_ZOOKEEPER_CONNECT=unused";
     let [java, unknown] = &valid(&format!("{NODE}|{ignored}")).warnings[..] else {
         panic!("not two warnings")
     };
+
     assert!(java.ends_with("KAFKA_HEAP_OPTS, KAFKA_JMX_PORT") && unknown.contains("KAFKA_CREATE_TOPICS"));
     for (variable, expected) in [
         ("KAFKA_CLIENT_PASSWORDS", "security"),

@@ -75,12 +75,14 @@ pub(super) fn read(variables: &BTreeMap<String, String>, root: &Path) -> Result<
         log_level: given(LOG_LEVEL).and_then(log_level),
         ..Default::default()
     };
+
     // The further lines of a private key would be keys, so only their places are shown.
     let from_file = |(key, entry): (&String, &properties::Property)| {
         (key.clone(), format!("{} of {}", entry.place, mounted.display()))
     };
     let mut sources: BTreeMap<String, String> = configuration.properties.iter().map(from_file).collect();
     let mut for_java = Vec::new();
+
     // Bitnami's image reads only its own spelling, so that comes last.
     let (bitnami, others): (Vec<_>, Vec<_>) =
         variables.iter().partition(|(name, _)| name.starts_with(BITNAMI_PREFIX));
@@ -105,11 +107,13 @@ pub(super) fn read(variables: &BTreeMap<String, String>, root: &Path) -> Result<
             sources.insert(key, name.escape_debug().to_string());
         }
     }
+
     if !for_java.is_empty() {
         configuration
             .warnings
             .push(format!("Ottla has no JVM, JMX or Log4j, and ignores {}", for_java.join(", ")));
     }
+
     remove_unknown(&mut configuration, &sources)?;
     // Kafka's image lets the files override the keys only then.
     let overrides = given("KAFKA_ADVERTISED_LISTENERS").is_some_and(|listeners| listeners.contains("SSL://"));
@@ -176,6 +180,7 @@ fn remove_unknown(
             sources["zookeeper.connect"]
         ));
     }
+
     let mut ignored = Vec::new();
     let mut refused = Vec::new();
     for (key, source) in sources.iter().filter(|(key, _)| !is_known(key)) {
@@ -187,6 +192,7 @@ fn remove_unknown(
             .push(source.as_str());
         configuration.properties.remove(key);
     }
+
     if !refused.is_empty() {
         return Err(format!(
             "unknown security settings cannot be ignored safely: {}; remove them, or use Apache Kafka's keys, such as \
@@ -195,6 +201,7 @@ fn remove_unknown(
             refused.join(", ")
         ));
     }
+
     if !ignored.is_empty() {
         configuration.warnings.push(format!(
             "ignoring settings that a broker of Apache Kafka 4.4 does not have: {}",
@@ -215,6 +222,7 @@ fn secret(variable: &str, path: &Path) -> Result<String, String> {
     if variable.ends_with("_FILENAME") {
         return Ok(path.display().to_string());
     }
+
     let mut bytes = Vec::new();
     let length = file.take(PASSWORD_BYTES_MAX + 1).read_to_end(&mut bytes).map_err(failed)?;
     let text = String::from_utf8(bytes)

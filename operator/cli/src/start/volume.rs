@@ -34,6 +34,7 @@ pub(super) async fn prepare(
         check_empty(dir, !is_new && *dir == dirs[0])
             .map_err(|reason| CommandError::new(format!("cannot format {}: {reason}", dir.display()), ""))?;
     }
+
     let quorum = if is_new {
         quorum(configuration).map_err(|message| CommandError::new(message, ""))?
     } else {
@@ -45,24 +46,28 @@ pub(super) async fn prepare(
         format!("--config={}", file.display()),
         quorum,
     ];
+
     let cluster_id = configuration
         .cluster_id
         .as_deref()
         .filter(|_| is_new || configuration.requires_cluster_id)
         .or(is_new.then_some(CLUSTER_ID_DEFAULT));
     arguments.extend(cluster_id.map(|id| format!("--cluster-id={id}")));
+
     let Format { args } = Format::try_parse_from(arguments).map_err(|_| {
         CommandError::new(
             "KAFKA_INITIAL_CONTROLLERS must list each voter as id@host:port:directory-id",
             "ottla storage random-uuid",
         )
     })?;
+
     let (format, formatted) = format::apply(env, args).await.map_err(|mut failure| {
         if failure.next.starts_with("ottla storage info") {
             failure.message += "; CLUSTER_ID and KAFKA_NODE_ID must be those of the volume";
         }
         failure
     })?;
+
     for dir in formatted {
         note(&format!(
             "formatted {} for node {} of cluster {}",
@@ -87,6 +92,7 @@ fn check_empty(dir: &Path, has_lost_metadata: bool) -> Result<(), String> {
         file.extension().is_some_and(|it| it == "log")
             && file.file_stem().is_some_and(|it| it.to_string_lossy().parse::<u64>().is_ok())
     };
+
     for inner in entries(dir) {
         if is_formatted(&inner) {
             return Err(format!(
@@ -101,10 +107,12 @@ fn check_empty(dir: &Path, has_lost_metadata: bool) -> Result<(), String> {
             ));
         }
     }
+
     if has_lost_metadata {
         return Err("it should have the metadata of the other log directories, which are in use; mount its volume, list new \
                     directories last in KAFKA_LOG_DIRS, or format it with ottla storage format".to_owned());
     }
+
     std::fs::create_dir_all(dir).and_then(|()| tempfile::tempfile_in(dir)).map(drop).map_err(|error| {
         format!("{}; make it writable for this user, or set KAFKA_LOG_DIRS to a volume that is", error.kind())
     })
@@ -118,9 +126,11 @@ pub(super) fn quorum(configuration: &Configuration) -> Result<String, String> {
     {
         return Ok(JOINS.to_owned());
     }
+
     if let Some(voters) = &configuration.initial_controllers {
         return Ok(format!("--initial-controllers={voters}"));
     }
+
     let listeners = node_properties::endpoints(properties, "listeners").map_err(|error| error.message)?;
     // Only an address of this machine can be bound.
     let is_own = |HostAndPort { host, port }| {
@@ -129,6 +139,7 @@ pub(super) fn quorum(configuration: &Configuration) -> Result<String, String> {
     let joins = configuration
         .get("controller.quorum.auto.join.enable")
         .is_some_and(|it| it.eq_ignore_ascii_case("true"));
+
     match node_properties::list(properties, "controller.quorum.bootstrap.servers")[..] {
         [] => Err("KAFKA_CONTROLLER_QUORUM_VOTERS is missing; list each controller in it, as ID@HOST:PORT".to_owned()),
         [only] if HostAndPort::parse(only).is_some_and(is_own) => Ok("--standalone".to_owned()),

@@ -20,6 +20,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
         admin::follower_lag::read(client, &metadata),
         admin::tiering::Tiering::read(client, client::RemoteSelection::None)
     );
+
     let mut count = 0;
     let mut offline = Vec::new();
     let mut under_replicated = Vec::new();
@@ -32,6 +33,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
                 .and_then(|all| all.get(&topic_partition))
                 .map_or(0, |one| one.adding.len());
             count += 1;
+
             if partition.leader == NodeId::NONE {
                 offline.push(topic_partition.to_string());
             } else if partition.isr.len() + adding < partition.replicas.len() {
@@ -39,6 +41,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
             }
         }
     }
+
     let fenced = cluster.brokers.iter().filter(|(_, is_fenced)| *is_fenced).count();
     let (health, reason, message) = match (&quorum, offline.len(), fenced, under_replicated.len()) {
         (_, count @ 1.., ..) => (
@@ -65,6 +68,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
             format!("{}; all partitions are in sync", counted(cluster.brokers.len(), "active broker")),
         ),
     };
+
     let (health, reason, message) = match tiering.problem.as_ref().filter(|_| health == "Ready") {
         Some(problem) => ("Degraded", problem.reason.as_str(), problem.message.clone()),
         None => (health, reason, message),
@@ -74,6 +78,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
         Some((State::Failing, message)) if health == "Ready" => ("Degraded", "BackupFailing", message),
         _ => (health, reason, message),
     };
+
     let brokers = cluster.brokers.iter().map(|(broker, is_fenced)| {
         json!({
             "node": broker.id.0,
@@ -82,6 +87,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
             "endpoint": format!("{}:{}", broker.host, broker.port),
         })
     });
+
     let quorum = quorum.ok().map(|quorum| {
         json!({"leader": quorum.leader.0, "voters": quorum.voters.iter().map(|voter| voter.id.0).collect::<Vec<_>>()})
     });
@@ -94,6 +100,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
             "message": lag.to_string(),
         })
     });
+
     Ok(json!({
         "health": health,
         "healthy": health == "Ready",

@@ -24,6 +24,7 @@ pub async fn read(
             CommandError::new("the namespace has no KafkaCluster", "ottla status --all-namespaces")
         });
     }
+
     let has_grants = |cluster: &Value| {
         let fields = ["topicNamespaces", "userNamespaces", "mirrorNamespaces"];
         fields.iter().any(|field| !items(&cluster["spec"][field]).is_empty())
@@ -44,6 +45,7 @@ pub async fn read(
         resources("kafkaconnects.ottla.dev"),
         resources("kafkaconnectors.ottla.dev"),
     );
+
     // An installation from before these kinds lacks their CRDs.
     let [groups, schemas, connects, connectors] =
         [groups, schemas, connects, connectors].map(|listed| match listed {
@@ -52,6 +54,7 @@ pub async fn read(
             }
             listed => listed,
         });
+
     let listed = |result: Result<Vec<Value>, CommandError>| result.map_err(|failure| failure.message);
     Ok(Objects {
         clusters,
@@ -77,6 +80,7 @@ async fn list(kubectl: &Kubectl, what: &[&str], all_namespaces: bool) -> Result<
         Some(Value::Array(objects)) => objects,
         _ => Vec::new(),
     };
+
     // Pod 10 follows pod 9.
     objects.sort_by_cached_key(|object| {
         let name = text(&object["metadata"]["name"]);

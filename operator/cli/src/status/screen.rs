@@ -66,6 +66,7 @@ pub fn list(clusters: &[Value]) -> String {
         );
         Row { name: String::new(), cells, json: Value::Null }
     };
+
     let rows: Vec<Row> = clusters.into_iter().map(row).collect();
     output::table(
         &[
@@ -98,9 +99,11 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     let identity: Vec<String> =
         [name, known("id", "clusterId"), known("image", "image")].into_iter().flatten().collect();
     screen.entry("Cluster", &identity.join("  "), 1);
+
     let health = text(&cluster["health"]);
     let reason = text(&cluster["reason"]);
     let message = text(&cluster["message"]);
+
     // The message ends with what to do, so it gets more lines than the others.
     let lines = limit.unwrap_or(1).max(6);
     let is_blocked = !cluster["plan"].is_null() && is_blocking(cluster);
@@ -111,15 +114,18 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     } else {
         screen.entry("Health", &format!("{health} ({reason}): {message}"), lines)
     }
+
     if cluster["brokers"].is_null() {
         nodes_and_listeners(&mut screen, cluster);
     } else {
         brokers(&mut screen, cluster);
     }
+
     let backup = &cluster["backup"];
     for line in backup["topicRestoreMessages"].as_array().into_iter().flatten().filter_map(Value::as_str) {
         screen.entry("Restore", line, 2);
     }
+
     if let Some(line) = backup["message"].as_str().filter(|line| *line != message && backup["state"] != "Off")
     {
         screen.entry("Backup", line, 2);
@@ -135,20 +141,24 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     } else if cluster["restore"]["drill"] == true {
         screen.entry("Backup", "none: this cluster is a drill, and only reads the bucket", 1);
     }
+
     if let Some(warning) = backup["warning"].as_str() {
         screen.entry("Backup", warning, 4);
     }
     if let Some(warning) = [cluster, backup].iter().find_map(|owner| owner["restore"]["warning"].as_str()) {
         screen.entry("Restore", warning, 2);
     }
+
     if let Ok(plan) = serde_json::from_value::<PlanStatus>(cluster["plan"].clone()) {
         let steps = plan.lines().into_iter().map(|(label, detail)| format!("{label} {detail}"));
         screen.entry("Plan", &format!("{}, with {}", plan.hash, counted(plan.restarts.len(), "restart")), 1);
         screen.list("", steps, 1);
     }
+
     if is_blocked {
         screen.entry("Blocked by", &format!("{reason}: {message}"), lines);
     }
+
     let condition = |one: &Value| {
         let head = format!("{}={} ({})", text(&one["type"]), text(&one["status"]), text(&one["reason"]));
         if message.contains(text(&one["message"])) {
@@ -159,6 +169,7 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     };
     screen.list("Attention", items(&cluster["conditions"]).iter().map(condition), 3);
     screen.list("Uneven", items(&cluster["balancing"]["warnings"]).iter().map(|it| text(it).to_owned()), 3);
+
     let optional =
         [("Groups", "groups"), ("Schemas", "schemas"), ("Connect", "connects"), ("Connectors", "connectors")];
     let used = optional.into_iter().filter(|(_, kind)| cluster[kind]["count"] != 0);
@@ -171,6 +182,7 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
             &if cluster[kind]["count"] == 0 { "none".into() } else { format!("{ready} ready") },
             1,
         );
+
         let resource = |one: &Value| {
             let is_elsewhere = one["namespace"] != cluster["namespace"];
             let prefix = if is_elsewhere { format!("{}/", text(&one["namespace"])) } else { String::new() };
@@ -178,6 +190,7 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         };
         screen.list("", items(&cluster[kind]["notReady"]).iter().map(resource), 2);
     }
+
     screen.list("Not shown", items(&cluster["notShown"]).iter().map(|line| text(line).to_owned()), 1);
     if screen.is_shortened {
         screen.text += "Shortened; -o wide shows everything.\n";
@@ -208,6 +221,7 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
     let pool = |pool: &Value| format!("{} {}/{} ready", text(&pool["name"]), pool["ready"], pool["replicas"]);
     let pools: Vec<String> = items(&cluster["pools"]).iter().map(pool).collect();
     screen.entry("Nodes", &if pools.is_empty() { "none".into() } else { pools.join(", ") }, 2);
+
     let mut nodes: Vec<&Value> = items(&cluster["nodes"]).iter().collect();
     nodes.sort_by_key(|node| (node["ready"] == true, node["restarts"] == 0));
     let node = |node: &Value| {
@@ -217,6 +231,7 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
         format!("{}  {}{place}{}", text(&node["pod"]), text(&node["state"]), restarts.unwrap_or_default())
     };
     screen.list("", nodes.into_iter().map(node), 1);
+
     let listener = |listener: &Value| {
         let fields = ["name", "bootstrap", "securityProtocol", "saslMechanism"];
         let mut parts: Vec<String> =
@@ -232,6 +247,7 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
         parts.join("  ")
     };
     screen.list("Listeners", items(&cluster["listeners"]).iter().map(listener), 2);
+
     let registry = &cluster["schemaRegistry"];
     if !registry.is_null() {
         let url = text(&registry["url"]);
@@ -247,12 +263,14 @@ fn brokers(screen: &mut Screen, cluster: &Value) {
     brokers.sort_by_key(|broker| {
         (broker["fenced"] != true, broker["unresponsive"] != true, broker["node"].as_i64())
     });
+
     let broker = |broker: &Value| {
         let state =
             ["fenced", "unresponsive"].into_iter().find(|state| broker[state] == true).unwrap_or("active");
         format!("{}  {state}  {}", broker["node"], text(&broker["endpoint"]))
     };
     screen.list("Brokers", brokers.into_iter().map(broker), 1);
+
     let quorum = &cluster["quorum"];
     let partitions = &cluster["partitions"];
     if !quorum.is_null() {
@@ -262,15 +280,18 @@ fn brokers(screen: &mut Screen, cluster: &Value) {
             1,
         );
     }
+
     let moving = partitions["reassigning"].as_u64().filter(|count| *count > 0);
     let moving = moving.map(|count| format!(", {count} being reassigned")).unwrap_or_default();
     screen.entry("Partitions", &format!("{}{moving}", partitions["count"]), 1);
+
     for (what, field) in [("without a leader", "offline"), ("under-replicated", "underReplicated")] {
         if let names @ [_, ..] = items(&partitions[field]) {
             let list: Vec<&str> = names.iter().map(text).collect();
             screen.entry("", &format!("{} {what}: {}", names.len(), list.join(" ")), 3);
         }
     }
+
     screen.list(
         "Behind",
         items(&partitions["lagCauses"]).iter().map(|lag| text(&lag["message"]).to_owned()),
@@ -299,6 +320,7 @@ impl Screen {
                 if end < rest.len() && number < lines { rest[..end].rfind(' ').unwrap_or(end) } else { end };
             let line = &rest[..end];
             rest = rest[end..].trim_start();
+
             let is_truncated = number == lines && !rest.is_empty();
             self.is_shortened |= is_truncated;
             self.text += &format!("{label:INDENT$}{line}{}\n", if is_truncated { "…" } else { "" });

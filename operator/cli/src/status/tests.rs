@@ -63,6 +63,7 @@ fn health_is_the_worst_that_is_known() {
     let not_ready = condition("Ready", "False", "X", "");
     let stalled = condition("Stalled", "True", "X", "");
     let unavailable = condition("Available", "Unknown", "Y", "");
+
     for (conditions, expected) in [
         (vec![ready()], "Ready true"),
         (vec![ready(), condition("StorageHealthy", "False", "Y", "")], "Ready true"),
@@ -74,9 +75,11 @@ fn health_is_the_worst_that_is_known() {
     ] {
         assert_eq!(health(&objects(&conditions)), expected, "{conditions:?}");
     }
+
     // Without a running operator, the status is stale.
     let mut stale = Objects { pods: Ok(vec![pod(0, false)]), ..objects(&[ready()]) };
     assert_eq!(health(&stale), "Degraded false");
+
     stale.clusters[0]["metadata"]["generation"] = json!(3);
     assert_eq!(health(&stale), "Unknown false");
     stale.clusters[0]["status"] = Value::Null;
@@ -91,6 +94,7 @@ fn only_the_clusters_own_resources_count() {
     let mut namesake = resource("namesake", json!({"cluster": "main"}), &stalled);
     granted["metadata"]["namespace"] = json!("team");
     namesake["metadata"]["namespace"] = json!("team");
+
     let paused = [condition("Ready", "False", "Paused", ""), condition("Paused", "True", "Paused", "")];
     let summary = summarise(&Objects {
         topics: Ok(vec![resource("a", json!({"cluster": "main"}), &[ready()]), granted, namesake]),
@@ -99,6 +103,7 @@ fn only_the_clusters_own_resources_count() {
         ..objects(&[ready()])
     });
     assert_eq!(summary["healthy"], false);
+
     let expected = "\
 Cluster     shop/main
 Health      Ready: 1 broker is ready
@@ -118,6 +123,7 @@ fn large(message: &str) -> Value {
         vec![condition("Ready", "False", "WaitingForApproval", &format!("approve it {message}"))];
     conditions
         .extend((0..9).map(|n| condition(&format!("C{n}"), "False", message, &format!("{n}{message}"))));
+
     let spec = json!({"cluster": "main", "target": {"cluster": "main"}});
     let resources = Ok(vec![resource("r", spec, &[condition("Ready", "False", "X", message)]); 1000]);
     let mut objects = Objects {
@@ -128,6 +134,7 @@ fn large(message: &str) -> Value {
         links: resources,
         ..objects(&conditions)
     };
+
     let status = &mut objects.clusters[0]["status"];
     status["plan"] =
         json!({"hash": "1f2e", "restarts": vec![json!({"pod": "p", "reasons": [message]}); 300]});

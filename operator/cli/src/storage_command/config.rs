@@ -88,12 +88,14 @@ impl Config {
                 return Ok(endpoint);
             }
         }
+
         if self.properties.contains_key("listeners") {
             let message = format!(
                 "listeners has no controller listener {name}; add it, or correct controller.listener.names"
             );
             return Err(self.failure(&ConfigError::at(&self.properties, "listeners", message)));
         }
+
         Ok(Endpoint { name, at: node_properties::HostAndPort { host: String::new(), port: 9093 } })
     }
 }

@@ -48,6 +48,7 @@ pub fn feature(text: &str) -> Result<(String, i16), String> {
             FEATURES.map(|(name, _)| name).join(", ")
         ));
     };
+
     if !levels.contains(&level) {
         let lowest = levels.start();
         let highest = levels.end();
@@ -83,9 +84,11 @@ pub fn levels(
         }
         _ => {}
     }
+
     if release.is_some() && levels.contains_key(METADATA_VERSION) {
         return Err("--release-version and --feature both set metadata.version; use one of them".to_owned());
     }
+
     let metadata_version =
         *levels.entry(METADATA_VERSION.to_owned()).or_insert(release.unwrap_or(METADATA_VERSION_DEFAULT));
     let elr = *levels.entry(ELR.to_owned()).or_insert(i16::from(metadata_version >= ELR_DEFAULT_FROM));
@@ -94,6 +97,7 @@ pub fn levels(
             "{ELR}={elr} requires release version 4.0-IV1 (metadata.version {ELR_ALLOWED_FROM}) or later"
         ));
     }
+
     for (feature, level, _) in DEFAULTS.into_iter().filter(|(.., from)| metadata_version >= *from) {
         levels.entry(feature.to_owned()).or_insert(level);
     }

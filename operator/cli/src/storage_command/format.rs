@@ -82,6 +82,7 @@ pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathB
     let roles = config.roles()?;
     let directories = config.directories(&args.log_dir)?;
     let cluster_id = cluster_id(env, args.cluster_id, &directories.all).await?;
+
     // A level that was typed comes later, and wins.
     let tiering = config
         .has_bucket()
@@ -97,6 +98,7 @@ pub async fn apply(env: &Machine, args: FormatArgs) -> Result<(Format, Vec<PathB
             .map_err(usage)?,
         ignore_formatted: args.ignore_formatted,
     };
+
     let formatted = format.run_with_records(env, &credentials).await.map_err(|error| {
         let dir = match &error {
             FormatError::AlreadyFormatted(dir) => Some(dir),
@@ -123,11 +125,13 @@ async fn cluster_id(env: &Machine, typed: Option<String>, dirs: &[PathBuf]) -> R
     let Some(typed) = typed else {
         return Ok(stored.unwrap_or_else(|| Uuid::from_random(|| env.random_u64()).to_string()));
     };
+
     // An empty ID is an unset shell variable, and a longer one does not fit the protocol's strings.
     if typed.trim().is_empty() || typed.len() > i16::MAX as usize {
         let message = format!("--cluster-id must not be blank or longer than {} bytes", i16::MAX);
         return Err(CommandError::usage(message, "ottla storage random-uuid"));
     }
+
     // Earlier releases stored the canonical spelling of a UUID. Scripts that format at every start must keep working
     // on those directories.
     let canonical = typed.parse::<Uuid>().ok().map(|id| id.to_string());

@@ -77,17 +77,20 @@ impl QuorumArgs {
                  --no-initial-controllers to join an existing quorum",
             );
         }
+
         if config.has_static_voters() {
             return usage(
                 "controller.quorum.voters already lists the voters; remove it, or omit --standalone and --initial-controllers",
             );
         }
+
         let own = voters.iter().find(|voter| voter.node_id == node_id);
         if roles == Roles::Broker && (self.standalone || own.is_some()) {
             return usage(&format!(
                 "node {node_id} cannot be a voter, because process.roles=broker; leave out --standalone and --initial-controllers"
             ));
         }
+
         if self.standalone {
             let Endpoint { name, at } =
                 self.controller_listener.map_or_else(|| config.controller_listener(), Ok)?;
@@ -100,10 +103,12 @@ impl QuorumArgs {
                 port: at.port,
             }));
         }
+
         let mut ids = std::collections::BTreeSet::new();
         if let Some(twice) = voters.iter().find(|voter| !ids.insert(voter.node_id)) {
             return usage(&format!("--initial-controllers names node {} twice", twice.node_id));
         }
+
         match own {
             Some(own) if own.directory_id.is_reserved() => {
                 let message = format!(
@@ -119,6 +124,7 @@ impl QuorumArgs {
             }
             _ => {}
         }
+
         let listener =
             self.controller_listener.map_or_else(|| config.controller_listener_name(), |given| given.name);
         let listed = voters.into_iter().map(|Voter { node_id, at, directory_id }| InitialController {

@@ -22,6 +22,7 @@ pub(super) fn parse(text: &str, random: impl FnMut() -> u64) -> Result<UserScram
             .map(|text| base64::decode(text).ok_or_else(|| format!("{key} is not Base64")))
             .transpose()
     };
+
     let name = fields
         .get("name")
         .filter(|name| !name.is_empty())
@@ -39,6 +40,7 @@ pub(super) fn parse(text: &str, random: impl FnMut() -> u64) -> Result<UserScram
         }
         _ => return Err("give either a password that is not empty, or saltedpassword and salt".to_owned()),
     };
+
     let Credential { salt, stored_key, server_key, .. } =
         Credential::new(mechanism, &salted, &salt, iterations);
     Ok(UserScramCredentialRecord {

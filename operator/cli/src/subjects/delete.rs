@@ -44,6 +44,7 @@ pub async fn run(args: Delete) -> CommandResult {
     {
         return Err(CommandError::new("not confirmed; nothing was deleted", ""));
     }
+
     // The registry deletes permanently only what is soft-deleted.
     let mut deleted = match registry.delete(subject, args.version, false).await {
         Err(error)
@@ -54,11 +55,13 @@ pub async fn run(args: Delete) -> CommandResult {
         }
         result => result.map_err(about(subject))?,
     };
+
     if args.permanent {
         // After the soft deletion, `latest` means another version.
         let version = args.version.map(|version| deleted.first().copied().map_or(version, Version::Number));
         deleted = registry.delete(subject, version, true).await.map_err(about(subject))?;
     }
+
     let how = if args.permanent { "permanently deleted" } else { "soft-deleted" };
     note(&format!("{how} {} of {subject}: {}", counted(deleted.len(), "version"), join(&deleted)));
     Ok(0)

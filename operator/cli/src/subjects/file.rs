@@ -26,6 +26,7 @@ pub fn read(path: &Path, chosen: Option<TypeArg>) -> Result<(SchemaType, String)
     if text.trim().is_empty() {
         return Err(invalid("the schema is empty".to_owned()));
     }
+
     let kind = match chosen {
         Some(TypeArg::Avro) => SchemaType::Avro,
         Some(TypeArg::Json) => SchemaType::Json,
@@ -37,6 +38,7 @@ pub fn read(path: &Path, chosen: Option<TypeArg>) -> Result<(SchemaType, String)
             )
         })?,
     };
+
     if kind == SchemaType::Json && is_registry_response(&text) {
         return Err(invalid(
             "this is a request or response of a registry; save only the text in its \"schema\"".to_owned(),

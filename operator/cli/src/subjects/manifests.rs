@@ -36,6 +36,7 @@ pub async fn check(
             if version.is_none() {
                 exit = failure::DIFFERENT;
             }
+
             let json = json!({
                 "subject": subject,
                 "compatible": version.is_some(),
@@ -49,6 +50,7 @@ pub async fn check(
             rows.push(Row { name: subject.to_owned(), cells: Vec::new(), json });
         }
     }
+
     match args.output {
         Format::Table | Format::Wide => output::write(&text)?,
         _ => output::print(&View { kind: "SchemaCheck", columns: &[], wide_columns: &[], rows }, args)?,
@@ -88,6 +90,7 @@ fn read(files: &[PathBuf], only: Option<&str>) -> Result<Vec<Vec<(KafkaSchema, P
             }
         }
     }
+
     if clusters.is_empty() {
         let of = only.map(|name| format!(" of the cluster '{name}'")).unwrap_or_default();
         return Err(CommandError::new(
@@ -95,12 +98,14 @@ fn read(files: &[PathBuf], only: Option<&str>) -> Result<Vec<Vec<(KafkaSchema, P
             "ottla example schemas",
         ));
     }
+
     if clusters.len() > 1 {
         let names = output::join(clusters.keys());
         note(&format!(
             "checking the schemas of the clusters {names} against one registry; --cluster selects one"
         ));
     }
+
     let ordered = clusters.into_values().map(local::ordered_schemas);
     ordered.collect::<Result<_, _>>().map_err(|error| manifest_failure(&[error]))
 }

@@ -71,6 +71,7 @@ impl<'a> Preview<'a> {
         if let Some(registered) = live.registered {
             return Ok(Effect::Registered(registered));
         }
+
         let version = self.versions(subject, true).await?.last().map_or(1, |last| last.saturating_add(1));
         let new = StoredSchema {
             subject: Some(subject.to_owned()),
@@ -80,6 +81,7 @@ impl<'a> Preview<'a> {
             references: request.references.clone(),
             schema: request.text.clone(),
         };
+
         let reasons = if uses_planned || level_change.is_some() {
             self.compare(schema, &new).await?
         } else {
@@ -90,6 +92,7 @@ impl<'a> Preview<'a> {
             registry.resolve_with(&new, &self.planned).await?;
             return Ok(Effect::Incompatible(reasons));
         }
+
         self.planned.push(new);
         Ok(Effect::Adds(version))
     }
@@ -100,10 +103,12 @@ impl<'a> Preview<'a> {
         let subject = schema.subject();
         let new = registry.resolve_with(new, &self.planned).await?;
         new.validate()?;
+
         let level = match schema.spec.compatibility {
             Some(level) => Some(level.name().to_owned()),
             None => registry.setting(Setting::Compatibility, Some(subject), true).await?,
         };
+
         // A level that is unknown counts as the strictest.
         let level = level.as_deref().unwrap_or("FULL_TRANSITIVE");
         let count = if level.ends_with("TRANSITIVE") { usize::MAX } else { usize::from(level != "NONE") };
@@ -115,6 +120,7 @@ impl<'a> Preview<'a> {
                 }
                 old => old?,
             };
+
             let mut reasons = Vec::new();
             if !level.starts_with("FORWARD") {
                 reasons.extend(new.incompatibilities(&old, true));

@@ -128,10 +128,12 @@ pub async fn check(args: Check) -> CommandResult {
         return super::manifests::check(&registry, &args.manifests, args.cluster.as_deref(), args.output)
             .await;
     };
+
     let subject = &candidate.subject;
     let schema = candidate.load(&registry).await?;
     let reasons = registry.incompatibilities(subject, args.version, &schema).await.map_err(about(subject))?;
     let is_compatible = reasons.is_empty();
+
     // A mistyped subject would otherwise pass without a sign.
     if is_compatible
         && registry
@@ -141,6 +143,7 @@ pub async fn check(args: Check) -> CommandResult {
     {
         note(&format!("subject {subject} has no version, so every valid schema is compatible"));
     }
+
     if matches!(args.output.output, Format::Table | Format::Wide) {
         let lines: String = reasons.iter().map(|reason| format!("  {reason}\n")).collect();
         output::write(&format!(
@@ -152,5 +155,6 @@ pub async fn check(args: Check) -> CommandResult {
         let rows = vec![Row { name: subject.clone(), cells: Vec::new(), json }];
         output::print(&View { kind: "SchemaCheck", columns: &[], wide_columns: &[], rows }, args.output)?;
     }
+
     Ok(if is_compatible { 0 } else { failure::DIFFERENT })
 }

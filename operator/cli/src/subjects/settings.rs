@@ -75,18 +75,21 @@ async fn run(setting: Setting, scope: Scope, new: Option<String>, force: bool) -
         (None, Some(subject)) if scope.unset => registry.unset(setting, subject).await?,
         (None, _) => {}
     }
+
     let own = if subject.is_some() { registry.setting(setting, subject, false).await? } else { None };
     let (value, source) = match own {
         Some(value) => (Some(value), "subject"),
         // The rights on a subject's topic do not cover the global setting itself.
         None => (registry.setting(setting, subject, true).await?, "registry"),
     };
+
     let (kind, key, columns): (_, _, &[&str]) = match setting {
         Setting::Compatibility => {
             ("SchemaCompatibility", "compatibility", &["SUBJECT", "COMPATIBILITY", "SOURCE"])
         }
         Setting::Mode => ("SchemaMode", "mode", &["SUBJECT", "MODE", "SOURCE"]),
     };
+
     let row = Row {
         name: join(subject),
         cells: vec![join(subject), join(&value), source.to_owned()],

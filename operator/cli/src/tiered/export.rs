@@ -70,6 +70,7 @@ pub(super) async fn run(env: Machine, args: Export) -> CommandResult {
             "ottla remote export --help",
         ));
     }
+
     let source = args.source.open()?;
     let topic = select(source.topics(std::slice::from_ref(&args.topic)).await?, &args)?;
     let name = |index: i32| format!("{}-{index}", topic.label());
@@ -81,6 +82,7 @@ pub(super) async fn run(env: Machine, args: Export) -> CommandResult {
             "",
         ));
     }
+
     std::fs::create_dir_all(&args.to).map_err(|error| args.unwritable(error))?;
     let mut rows = Vec::new();
     for &index in &topic.partitions {
@@ -108,6 +110,7 @@ pub(super) async fn run(env: Machine, args: Export) -> CommandResult {
             }),
         });
     }
+
     let columns = &["DIRECTORY", "START", "END", "SEGMENTS", "SIZE"];
     output::print(&View { kind: "RemoteExport", columns, wide_columns: &[], rows }, args.output)?;
     note(
@@ -121,6 +124,7 @@ fn select(mut topics: Vec<StoredTopic>, args: &Export) -> Result<StoredTopic, Co
     if topics.iter().any(|topic| !topic.is_deleted) {
         topics.retain(|topic| !topic.is_deleted);
     }
+
     let [mut topic] = <[StoredTopic; 1]>::try_from(topics).map_err(|topics| {
         CommandError::new(
             format!(
@@ -132,6 +136,7 @@ fn select(mut topics: Vec<StoredTopic>, args: &Export) -> Result<StoredTopic, Co
             "",
         )
     })?;
+
     if let Some(index) = args.partition.iter().find(|index| !topic.partitions.contains(index)) {
         return Err(CommandError::new(
             format!(
@@ -142,12 +147,14 @@ fn select(mut topics: Vec<StoredTopic>, args: &Export) -> Result<StoredTopic, Co
             "",
         ));
     }
+
     if topic.is_deleted {
         note(&format!(
             "warning: topic {} was deleted, and the brokers will remove it from the bucket",
             args.topic
         ));
     }
+
     topic.partitions.retain(|index| args.partition.is_empty() || args.partition.contains(index));
     Ok(topic)
 }
@@ -175,9 +182,11 @@ impl Export {
             else {
                 continue;
             };
+
             storage::write_partition_metadata(env, partial.path(), self.as_topic_id.unwrap_or(id))
                 .await
                 .map_err(|error| self.unwritable(error))?;
+
             let sync = |dir: &Path| std::fs::File::open(dir)?.sync_all();
             let moved = sync(partial.path())
                 .and_then(|()| std::fs::rename(partial.path(), dir))
@@ -206,15 +215,18 @@ impl Export {
                 "",
             )
         };
+
         let mut walk = Walk::new(source, folder, source.head(folder).await?.map_err(corrupt)?);
         walk.next = walk.next.max(Offset(self.from_offset.unwrap_or(0))).min(walk.until);
         walk.until = walk.until.min(Offset(self.to_offset.unwrap_or(i64::MAX)));
+
         let until = walk.until;
         let truncation = walk.head.protected_until;
         let mut end = EndState { offset: walk.next, ..EndState::default() };
         let mut segments =
             Segments::new(dir, end.offset, self.segment_bytes, self.as_topic_id.map(|_| LeaderEpoch(0)));
         let first = walk.head.entries().next().copied();
+
         while let Some(object) = walk.next().await? {
             let before = end.offset.0;
             let after = walk.next.0;
@@ -225,17 +237,21 @@ impl Export {
                     "",
                 )
             })?;
+
             // A compacted log that was uploaded again may lack the tombstone of an exported record.
             let is_replaced = object.entry.last_crc == 0 && walk.head.entries().next() != first.as_ref();
             if is_replaced || object.entry.start > end.offset || walk.head.protected_until > truncation {
                 return Ok(None);
             }
+
             segments.append(&object.batches).map_err(|error| self.unwritable(error))?;
             end = object.end;
         }
+
         if end.offset < until {
             return Ok(None);
         }
+
         segments
             .finish(&end.lost_markers(&end.producers), env.wall_clock())
             .map(Some)

@@ -76,6 +76,7 @@ impl<'a> Segments<'a> {
                 self.epochs.latest().unwrap_or(LeaderEpoch(0)),
             )?;
         }
+
         // An empty segment keeps the offset.
         self.active.take().map_or_else(|| self.create(self.written.offsets.end), Ok)?.close()?;
         let mut file = File::create_new(self.dir.join(LeaderEpochs::FILE_NAME))?;
@@ -97,6 +98,7 @@ impl<'a> Segments<'a> {
             it.size_bytes + size_bytes > self.segment_bytes || offsets.end.0 - it.base.0 > i32::MAX.into()
         };
         self.active.take_if(is_full).map_or(Ok(()), Segment::close)?;
+
         // It begins before a gap, so that a compacted log keeps its start offset.
         let base = self.written.offsets.end.max(offsets.end.plus(-i64::from(i32::MAX))).min(offsets.start);
         let mut segment = self.active.take().map_or_else(|| self.create(base), Ok)?;
@@ -108,6 +110,7 @@ impl<'a> Segments<'a> {
         if epoch.0 >= 0 && self.epochs.latest() != Some(epoch) {
             self.epochs.assign(epoch, offsets.start);
         }
+
         self.written.offsets.end = offsets.end;
         self.written.size_bytes += size_bytes;
         Ok(())
@@ -123,12 +126,14 @@ fn records_from(batch: &Batch<'_>, start: Offset) -> Result<Bytes, BatchError> {
     } else {
         records::increment_sequence(header.base_sequence, skipped)
     };
+
     let rest = BatchHeader {
         base_offset: start,
         last_offset_delta: header.last_offset_delta - skipped,
         base_sequence,
         ..header
     };
+
     let mut builder = BatchBuilder::remainder_of(&rest, header.delete_horizon())?;
     let body = header.attributes.compression()?.decompress(batch.body(), DECOMPRESSED_BYTES_MAX)?;
     let mut is_empty = true;
@@ -139,5 +144,6 @@ fn records_from(batch: &Batch<'_>, start: Offset) -> Result<Bytes, BatchError> {
             is_empty = false;
         }
     }
+
     Ok(if is_empty { Bytes::copy_from_slice(&rest.without_records()) } else { builder.build() })
 }

@@ -232,6 +232,7 @@ impl Source {
         for id in self.topic_ids().await? {
             topics.push(self.topic(id).await?);
         }
+
         if let Some(name) = selected.iter().find(|name| !topics.iter().any(|topic| topic.is(name))) {
             if let Some((id, index)) = topics
                 .iter()
@@ -248,6 +249,7 @@ impl Source {
                 "",
             ));
         }
+
         topics.retain(|topic| selected.is_empty() || selected.iter().any(|name| topic.is(name)));
         topics.sort_by_key(|topic| (topic.name.clone(), topic.id));
         Ok(topics)
@@ -257,6 +259,7 @@ impl Source {
         let listing = self.list(&keys::topic(id)).await?;
         let mut partitions: Vec<i32> = listing.folders.iter().filter_map(|name| name.parse().ok()).collect();
         partitions.sort_unstable();
+
         let mut name = None;
         for index in &partitions {
             if let Ok(head) = self.head(&keys::partition(id, *index)).await? {
@@ -264,6 +267,7 @@ impl Source {
                 break;
             }
         }
+
         Ok(StoredTopic {
             id,
             name,

@@ -70,6 +70,7 @@ pub(super) async fn run(env: Machine, args: Status) -> CommandResult {
     for (label, line) in recovery.iter().flat_map(admin::backup::lines) {
         note(&format!("{}: {line}", label.to_lowercase()));
     }
+
     let subject = if args.topics.is_empty() { "broker" } else { "partition" };
     let problems: Vec<_> =
         view.rows.iter().filter_map(|row| Some((&row.name, row.json["message"].as_str()?))).collect();
@@ -170,6 +171,7 @@ async fn partition_rows(
             report.replicas.iter().filter(|it| it.is_leader).map(|it| (&it.partition, (id, it, of_bucket))),
         );
     }
+
     let mut rows = Vec::new();
     for (name, topic) in client.describe_topics(topics).await {
         for partition in topic?.partitions {

@@ -68,6 +68,7 @@ pub(super) async fn run(args: Verify) -> CommandResult {
         }
         Err(corruption) => note(&corruption.to_string()),
     }
+
     let partitions: Vec<_> =
         topics.iter().flat_map(|topic| topic.partitions.iter().map(move |index| (topic, *index))).collect();
     let checks: Vec<_> =
@@ -78,6 +79,7 @@ pub(super) async fn run(args: Verify) -> CommandResult {
         partitions.iter().zip(&findings).map(|((topic, index), found)| row(topic, *index, found)).collect();
     let columns = &["PARTITION", "STATE", "START", "END", "OBJECTS", "SIZE", "ORPHANS", "TOPIC-ID"];
     output::print(&View { kind: "RemoteVerification", columns, wide_columns: &[], rows }, args.output)?;
+
     let mut is_intact = owner.is_ok();
     // The brokers may be removing a deleted topic.
     for ((topic, index), found) in partitions
@@ -91,6 +93,7 @@ pub(super) async fn run(args: Verify) -> CommandResult {
             .for_each(|corruption| note(&format!("partition {}-{index}: {corruption}", topic.label())));
         is_intact &= found.corruption.is_empty();
     }
+
     Ok(if is_intact { 0 } else { DIFFERENT })
 }
 

@@ -62,6 +62,7 @@ impl<'a> Walk<'a> {
             if self.next >= self.until.min(self.head.end()) {
                 return Ok(None);
             }
+
             let (end, outcome) = match self.entry().await? {
                 Ok(entry) => (entry.end, self.download(entry).await?),
                 Err(corruption) => (
@@ -69,6 +70,7 @@ impl<'a> Walk<'a> {
                     Err(corruption),
                 ),
             };
+
             match outcome {
                 Err(corruption) if suspect.as_ref() != Some(&corruption.key) => {
                     suspect = Some(corruption.key)
@@ -78,6 +80,7 @@ impl<'a> Walk<'a> {
                     return Ok(Some(outcome));
                 }
             }
+
             if self.is_live
                 && let Ok(head) = self.source.head(self.folder).await?
             {
@@ -117,9 +120,11 @@ pub(super) fn decode(bytes: &Bytes, entry: Entry) -> Result<Object, FormatError>
     if bytes.len() as u64 != size_bytes {
         return Err(FormatError(format!("its size is not the {size_bytes} bytes that the head describes")));
     }
+
     let part = |range: std::ops::Range<u64>| bytes.slice(range.start as usize..range.end as usize);
     let footer = Footer::decode(&part(entry.footer_range()), &entry)?;
     footer.blocks.iter().try_for_each(|block| block.verify(&part(block.bytes.clone())))?;
+
     let batches = part(0..entry.data_bytes);
     let last = Batches::new(&batches).map_while(Result::ok).last();
     // The entry of a compacted topic has no CRC.
@@ -128,6 +133,7 @@ pub(super) fn decode(bytes: &Bytes, entry: Entry) -> Result<Object, FormatError>
     }) {
         return Err(FormatError("its last batch is not the one that the head describes".to_owned()));
     }
+
     let producers = ProducerState::from_snapshot(&part(entry.snapshot_range()))
         .map_err(|error| FormatError(format!("its producer snapshot is invalid: {error}")))?;
     Ok(Object { entry, batches, end: EndState { offset: entry.end, producers, aborted: footer.aborted } })

@@ -24,6 +24,7 @@ pub fn parse_time(text: &str, now: TimestampMs) -> Result<TimestampMs, String> {
     if let Some(ago) = text.strip_prefix('-') {
         return parse_ago(ago).map(|ago| before(now, ago));
     }
+
     // `date` reads `@SECONDS`, and prints a fraction with `+%s.%N`.
     let number = text.strip_prefix('@').unwrap_or(text);
     let millis = match number.split_once('.') {
@@ -82,11 +83,13 @@ fn parse_calendar(text: &str) -> Result<i64, String> {
         [all] if all.len() == 8 && is_digits(all) => (&all[..4], &all[4..6], &all[6..]),
         _ => return Err(FORMS.to_owned()),
     };
+
     let date = Date::new(digits(year)?, digits(month)?, digits(day_of_month)?)
         .map_err(|_| format!("there is no day {year}-{month}-{day_of_month} (year, month, day)"))?;
     if date < EPOCH.date() {
         return Err("it is before 1970".to_owned());
     }
+
     let (clock, zone) = time.split_at(time.find(['Z', '+', '-']).unwrap_or(time.len()));
     let (clock, fraction) = clock.trim().split_once(['.', ',']).unwrap_or((clock.trim(), ""));
     let (hour, minute, second, millis) = match (&clock_fields(clock)?[..], fraction) {

@@ -74,15 +74,18 @@ pub async fn run(env: Machine, args: DeleteRecords) -> CommandResult {
             "",
         ));
     }
+
     let client = args.connect.client(env)?;
     let partitions = named_partitions(&client, &args.partitions).await?;
     let topics: BTreeSet<&str> = partitions.iter().map(|partition| partition.topic.as_str()).collect();
     check_cleanup_policy(&client, &topics).await?;
+
     let mut plan = plan(&client, &partitions, args.before_offset, time).await?;
     let question = (args.execute && !args.yes).then_some("Delete the records?");
     if internal::is_deletion_declined(&client, topics, question).await {
         return Err(CommandError::new(NOTHING_DELETED, ""));
     }
+
     let changed = plan.iter().filter(|(_, deletion)| deletion.new_start > deletion.range.start);
     let before: BTreeMap<_, _> =
         changed.map(|(partition, one)| (partition.clone(), Some(one.new_start))).collect();
@@ -95,6 +98,7 @@ pub async fn run(env: Machine, args: DeleteRecords) -> CommandResult {
             }
         }
     }
+
     output::print(&view(&plan, args.execute), args.output)?;
     let done = format!("deleted records in {}", counted(before.len() - errors.len(), "partition"));
     precheck::fail_on(errors, &done)?;
@@ -141,6 +145,7 @@ async fn plan(
         Some(CommandError::new(message, format!("ottla topics offsets {}", quote(&partition.topic))))
     });
     precheck::fail_on(beyond, NOTHING_DELETED)?;
+
     let deletion = |(partition, range): (TopicPartition, LogRange)| {
         let desired = offset.or(at_time.get(&partition).copied().flatten()).unwrap_or(range.end);
         (partition, Deletion { range, new_start: range.nearest(desired).offset })

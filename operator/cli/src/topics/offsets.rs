@@ -46,6 +46,7 @@ pub async fn run(env: Machine, args: Offsets) -> CommandResult {
             metadata.topics.values().filter(|topic| !topic.is_internal).map(|topic| topic.name.clone()),
         );
     }
+
     let partitions = named_partitions(&client, &names).await?;
     let at_time = match time {
         Some(time) => log_range::look_up(&client, &partitions, OffsetSpec::At(time)).await?,
@@ -62,6 +63,7 @@ pub async fn run(env: Machine, args: Offsets) -> CommandResult {
         if time.is_some() {
             json["offsetAtTime"] = json!(found.map(|offset| offset.0));
         }
+
         let name = partition.to_string();
         let cells = vec![
             partition.topic,
@@ -72,6 +74,7 @@ pub async fn run(env: Machine, args: Offsets) -> CommandResult {
         ];
         Row { name, cells, json }
     };
+
     let rows = log_range::ranges(&client, &partitions).await?.into_iter().map(row).collect();
     let columns: &[&str] = match time {
         Some(_) => &["TOPIC", "PARTITION", "START", "END", "AT-TIME"],

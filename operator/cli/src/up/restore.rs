@@ -90,6 +90,7 @@ impl RestoreArgs {
             kms_key,
             ..
         } = self;
+
         let bucket = match self.restore {
             None => return Ok(None),
             Some(Some(text)) => {
@@ -103,6 +104,7 @@ impl RestoreArgs {
                 ));
             }
         };
+
         let until = self.until.as_deref().map(|text| utc_time(text, now)).transpose()?;
         Ok(Some(RestoreOptions {
             bucket,

@@ -32,6 +32,7 @@ pub(super) async fn warnings(
             None => failures.push(format!("broker {broker} did not respond within {BROKER_LIMIT:?}")),
         }
     }
+
     let unchecked = |reason: &dyn std::fmt::Display| {
         note(&format!(
             "warning: cannot check whether {user} is the nodes' own user or the last super user ({reason}); continuing"
@@ -45,6 +46,7 @@ pub(super) async fn warnings(
     {
         return Ok(Vec::new());
     }
+
     Ok(match client.describe_scram_credentials().await {
         Ok(credentials) => consequences(&privileged, &credentials, user, only),
         Err(error) => unchecked(&error),
@@ -67,6 +69,7 @@ fn consequences(
         // PLAIN is verified against either credential.
         _ => loses_all,
     };
+
     let mut warnings = Vec::new();
     if privileged.node_logins.iter().any(|(login, name)| name == user && is_lost(login)) {
         warnings.push(format!(
@@ -74,6 +77,7 @@ fn consequences(
              first give them another user in sasl.jaas.config"
         ));
     }
+
     let super_users = privileged.super_users.iter().filter(|name| credentials.contains_key(*name));
     if loses_all && super_users.eq([user]) {
         warnings.push(format!(

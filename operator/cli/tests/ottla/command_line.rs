@@ -194,9 +194,11 @@ fn errors_are_one_line() {
             .output()
             .expect("the command runs");
         assert!(output.stdout.is_empty(), "{command}: {}", text(&output.stdout));
+
         let line = text(&output.stderr);
         assert_eq!(line.lines().count(), 1, "{command}: {line}");
         assert!(!line.contains("'-- ") && !line.trim_end().ends_with("try:"), "{command}: {line}");
+
         let _ = write!(all, "$ ottla {command}\nexit {}\n{line}\n", output.status.code().unwrap_or(-1));
     }
     check_golden("errors.txt", &all);
@@ -275,17 +277,21 @@ fn corruption_is_detected() {
     let dir = tempfile::tempdir().unwrap();
     let format = ["storage", "format", "--log-dir", "a", "--node-id", "1", "--standalone"];
     assert_eq!(ottla(dir.path(), &format).status.code(), Some(0));
+
     let file = dir.path().join("a/bootstrap.checkpoint");
     let mut bytes = std::fs::read(&file).unwrap();
     let intact = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint", "--records"]);
     assert_eq!(intact.status.code(), Some(0));
     assert!(text(&intact.stdout).contains("metadata.version"));
+
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     std::fs::write(&file, &bytes).unwrap();
+
     let corrupt = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint"]);
     assert_eq!(corrupt.status.code(), Some(3));
     assert!(text(&corrupt.stdout).contains("PROBLEM"), "{}", text(&corrupt.stdout));
+
     std::fs::write(&file, &bytes[..bytes.len() - 1]).unwrap();
     let truncated = ottla(dir.path(), &["dump-log", "a/bootstrap.checkpoint", "-o", "jsonl"]);
     assert_eq!(truncated.status.code(), Some(3));

@@ -115,25 +115,31 @@ fn a_share_group_accepts_only_what_was_printed() {
     run("topics create jobs --partitions 1");
     home.run(&line("produce jobs"), "0\n1\n2\n3\n4\n5\n6\n7\n8\n");
     run("groups reset-offsets workers --share --topic jobs --to-earliest --execute");
+
     let consume = "consume jobs --share-group workers --timeout 60s";
     let full = File::options().write(true).open("/dev/full").unwrap();
     assert_eq!(home.command(&line(consume)).stdout(full).output().unwrap().status.code(), Some(1));
+
     // More runs than the delivery limit, which would archive records that were acquired and not printed.
     for number in 0..6 {
         assert_eq!(run(&format!("{consume} -n 1")), format!("{number}\n"));
     }
+
     let row = described()[0].take();
     assert!(row["type"] == "Share" && row["committedOffset"] == 6 && row["lag"] == 3, "{row}");
     run("groups reset-offsets workers --all-topics --shift-by -1 --execute");
     assert_eq!(run(&format!("{consume} --exit-at-end")), "5\n6\n7\n8\n");
     assert_eq!(described()[0]["lag"], 0);
+
     for refused in [&format!("{consume} -B"), "groups delete-offsets workers --topic jobs:0"] {
         assert_eq!(home.output(&line(refused), "").status.code(), Some(2), "{refused}");
     }
+
     run("groups reset-offsets billing --topic jobs --to-earliest --execute");
     for group in ["workers", "billing"] {
         run(&format!("groups delete-offsets {group} --topic jobs"));
     }
+
     assert_eq!(described(), serde_json::json!([]));
     run("groups delete workers");
     assert!(!run("groups list").contains("workers"));
@@ -184,6 +190,7 @@ fn a_separate_broker_is_used_unless_an_older_release_left_it() {
         );
     };
     install(env!("CARGO_PKG_VERSION"));
+
     let output = home.output("ottla up --free-ports", "");
     assert!(String::from_utf8_lossy(&output.stderr).contains("separate "), "{output:?}");
     install("0.2.0");

@@ -43,6 +43,7 @@ fn both_commands_report_the_same_errors() {
     let dir = tempfile::tempdir().unwrap();
     let faulty = LIST.replace("replicas: 1", "replicas: 0").replace("9092", "0");
     fs::write(dir.path().join("f.yaml"), utf16(&faulty)).unwrap();
+
     for command in ["up", "plan"] {
         for (file, name) in [("f.yaml", "f.yaml"), ("-", "<stdin>")] {
             let expected = format!(
@@ -107,6 +108,7 @@ fn an_import_that_ottla_would_refuse_exits_with_3() {
         let target = "target: {alias: b, bootstrapServers: 'b:1'}";
         strimzi("KafkaMirrorMaker2", "m", &format!("{target}, mirrors: [{{{source}, {mirror}}}], {spec}"))
     };
+
     let acls = "authentication: {type: scram-sha-512}, authorization: {type: simple, acls: [{resource: {type: cluster}, \
                 operations: [All]}]}";
     let cluster_ca = "tls: {trustedCertificates: [{secretName: shop-cluster-ca-cert, certificate: ca.crt}]}";
@@ -174,6 +176,7 @@ fn an_import_reads_the_manifests_of_a_directory() {
         fs::create_dir_all(path.parent().unwrap()).unwrap();
         fs::write(path, bytes).unwrap();
     }
+
     symlink("..", dir.path().join("in/sub/loop")).unwrap();
     symlink("b.yaml", dir.path().join("in/same.yaml")).unwrap();
     for (arguments, names, note) in [
@@ -186,6 +189,7 @@ fn an_import_reads_the_manifests_of_a_directory() {
         assert_eq!((exit, found.join(" ").as_str()), (Some(0), names), "{stderr}");
         assert!(stderr.contains(note), "{stderr}");
     }
+
     for (directory, error) in
         [("broken", "broken/a.yaml:"), ("empty", "empty has no .yaml, .yml or .json file")]
     {

@@ -16,6 +16,7 @@ fn a_volume_is_formatted_once_and_never_again() {
             .env("KAFKA_LISTENERS", "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
             .arg("start")
             .args(variables);
+
         let mut node = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let is_ready = BufReader::new(node.stdout.take().unwrap())
             .lines()
@@ -24,18 +25,21 @@ fn a_volume_is_formatted_once_and_never_again() {
         let output = node.wait_with_output().unwrap();
         (is_ready && output.status.success(), String::from_utf8(output.stderr).unwrap())
     };
+
     let expect = |variables: &[&str], runs: bool, text: &str| {
         let (has_run, log) = start(variables);
         assert!(has_run == runs && log.contains(text), "{variables:?}: {log}");
     };
     expect(&["KAFKA_NODE_ID=2", "KAFKA_NUM_PARTITIONS=x"], false, "for num.partitions");
     expect(&["CLUSTER_ID=first"], true, "for node 1 of cluster first");
+
     let meta = dir.path().join("data/meta.properties");
     let before = std::fs::read(&meta).unwrap();
     expect(&["KAFKA_KRAFT_CLUSTER_ID=ignored"], true, "stopped");
     expect(&["CLUSTER_ID=second"], false, "must be those of the volume");
     expect(&[&format!("KAFKA_LOG_DIRS={}", dir.path().display())], false, "inside it is a log directory");
     assert_eq!(std::fs::read(&meta).unwrap(), before);
+
     std::fs::remove_file(&meta).unwrap();
     expect(&[], false, "but no meta.properties");
 }

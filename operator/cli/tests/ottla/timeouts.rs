@@ -57,6 +57,7 @@ fn every_command_gives_up_on_a_server_that_never_responds() {
     };
     let idle = spawn("consume a --timeout 1ms --request-timeout 1h");
     let children = COMMANDS.map(|command| (command, spawn(&format!("{command} --request-timeout 300ms"))));
+
     for (command, child) in children {
         let message = timeout_message(child);
         // On a busy machine the deadline may pass before the connection's own timeout is seen.
@@ -64,6 +65,7 @@ fn every_command_gives_up_on_a_server_that_never_responds() {
         assert!(names_it && message.contains("within 300ms"), "{command}: {message}");
         assert!(!message.ends_with("--help"), "{command}: {message}");
     }
+
     let message = timeout_message(idle);
     assert!(message.contains("--timeout 1ms: still waiting for the metadata"), "{message}");
 }

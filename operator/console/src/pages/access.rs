@@ -49,6 +49,7 @@ pub async fn users(call: &Call<'_>) -> Result<Value> {
         call.client.describe_client_quotas(),
         owners(call)
     );
+
     let credentials = match credentials {
         Err(ClientError::Unsupported { .. }) => BTreeMap::new(),
         described => described.map_err(needing(RIGHT))?,
@@ -61,14 +62,17 @@ pub async fn users(call: &Call<'_>) -> Result<Value> {
     for acl in acls.iter().flatten() {
         users.entry(acl.principal.clone()).or_default().acl_count += 1;
     }
+
     for (entity, values) in quotas.iter().flatten().filter(|(entity, _)| entity.0.len() == 1) {
         if let Some(Some(name)) = entity.0.get("user") {
             users.entry(format!("User:{name}")).or_default().quotas = values.clone();
         }
     }
+
     for (principal, owner) in owners {
         users.entry(principal).or_default().owner = Some(owner);
     }
+
     let selects = call.selector();
     let users: Vec<_> = users.into_iter().filter(|(principal, _)| selects(principal)).collect();
     let mut page = call.page(&users, |(principal, user)| {
@@ -93,6 +97,7 @@ pub async fn acls(call: &Call<'_>) -> Result<Value> {
             ..Default::default()
         },
     };
+
     let acls = describe(call, &filter).await?;
     let selects = call.selector();
     let principal = call.text("principal");
@@ -100,6 +105,7 @@ pub async fn acls(call: &Call<'_>) -> Result<Value> {
         (principal.is_empty() || [principal, WILDCARD_PRINCIPAL].contains(&acl.principal.as_str()))
             && (selects(&acl.principal) || selects(&acl.resource_name))
     };
+
     // One row has all operations of a principal on a resource.
     let mut rows = BTreeMap::<_, Vec<&str>>::new();
     for acl in acls.iter().flatten().filter(is_selected) {
@@ -109,6 +115,7 @@ pub async fn acls(call: &Call<'_>) -> Result<Value> {
             .or_default()
             .push(acl.operation.name());
     }
+
     let (owners, _) = owners(call).await;
     let rows = Vec::from_iter(rows);
     let mut page =

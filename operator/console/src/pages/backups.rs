@@ -111,6 +111,7 @@ fn problems(responses: &Responses) -> Vec<String> {
             first_problem.get_or_insert_with(|| format!("broker {id}: {}", problem.message));
         }
     }
+
     unknown.into_iter().chain(first_problem).collect()
 }
 

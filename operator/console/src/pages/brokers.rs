@@ -59,6 +59,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             "dirs": dirs.collect::<Vec<_>>(),
         })
     });
+
     let is_shown = |name: &str| {
         call.text("grid") != "none"
             && selects(name)
@@ -74,6 +75,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             .collect();
         rows.extend(partitions.chunks(ROW_PARTITIONS).map(<[_]>::to_vec));
     }
+
     let grid = call.page(&rows, |row| {
         row.iter().map(|(partition, it)| topics::partition(&snapshot, partition, it)).collect()
     });

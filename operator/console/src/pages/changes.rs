@@ -23,6 +23,7 @@ pub async fn summary(call: &Call<'_>) -> Result<Option<Value>> {
     if !call.may_describe_cluster().await? {
         return Err(denied("Describe on the cluster"));
     }
+
     let objects = Objects {
         clusters: Vec::new(),
         pods: resources.list(ObjectKind::Pod, cluster).await.as_ref().clone(),
@@ -47,6 +48,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         }
         (snapshot, _) => snapshot?,
     };
+
     let reassignments = snapshot.reassignments.as_ref().map(|all| {
         let all: Vec<_> = all.iter().map(|(partition, it)| (partition, it, progress(&snapshot, partition, it))).collect();
         let mut page = call.page(&all, |(partition, it, progress)| {
@@ -57,12 +59,14 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         page["progress"] = json!(sum);
         page
     });
+
     let cluster = operator.as_ref().ok().and_then(Option::as_ref);
     let brokers = snapshot
         .brokers
         .iter()
         .map(|(broker, is_fenced)| (broker.id, *is_fenced || snapshot.unresponsive.contains(&broker.id)))
         .collect();
+
     Ok(json!({
         "nodes": nodes(&brokers, &loads(&snapshot), cluster.unwrap_or(&Value::Null)),
         "operator": cluster,
@@ -112,6 +116,7 @@ fn nodes(fenced: &BTreeMap<NodeId, bool>, loads: &BTreeMap<NodeId, Load>, cluste
         } else {
             "ready"
         };
+
         json!({
             "id": id.0,
             "state": state,
@@ -141,6 +146,7 @@ mod tests {
         let fenced = (0..4).map(|id| (NodeId(id), false)).collect();
         let mut behind = Load::default();
         behind.out_of_sync = 1;
+
         let nodes = nodes(&fenced, &BTreeMap::from([(NodeId(1), behind)]), &cluster);
         let states: Vec<&str> = nodes.iter().map(|node| text(&node["state"])).collect();
         assert_eq!(states, ["ready", "catchingUp", "down", "waiting", "ready", "down"]);

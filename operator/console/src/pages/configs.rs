@@ -35,6 +35,7 @@ async fn describe(call: &Call<'_>, resource: ConfigResource, right: &str) -> Res
     entries.retain(|entry| selects(&entry.name));
     entries
         .sort_by_cached_key(|it| (!it.source.is_own(), it.source == ConfigSource::Default, it.name.clone()));
+
     let entry = |entry: ConfigEntry| {
         json!({
             "name": entry.name,

@@ -14,6 +14,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     if !call.may_describe_cluster().await? {
         return Err(denied("Describe on the cluster"));
     }
+
     let lists = tokio::join!(
         resources.list(ObjectKind::Connect, cluster),
         resources.list(ObjectKind::Connector, cluster)
@@ -25,6 +26,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             ))
         })
     });
+
     let connects: Vec<_> = connects?.iter().filter(|it| names_cluster(it, &it["spec"], cluster)).collect();
     let is_selected = call.selector();
     let is_shown = |it: &&Value| {
@@ -32,6 +34,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     };
     let mut connectors: Vec<_> = connectors?.iter().filter(is_shown).collect();
     connectors.sort_by_key(|it| (matches!(health(it), "Ready" | "Paused"), text(&it["metadata"]["name"])));
+
     let connects: Vec<_> = connects.iter().map(|it| workers_row(it)).collect();
     let of_connector = |it: &&Value| {
         row(

@@ -54,12 +54,14 @@ async fn unmarked(call: &Call<'_>, snapshot: &Snapshot) -> Copies {
             listed.iter().flatten().filter(is_copying).map(|link| (links::id(link), prefix(&link["spec"]))),
         );
     }
+
     let read = async |id: &str| {
         let link = tokio::time::timeout(REPORT_TIME_MAX, Link::read(&call.client, id, true)).await;
         Some((id.to_owned(), link.ok()?.ok()?))
     };
     let reports: BTreeMap<_, _> =
         join_all(links::with_state(snapshot).into_iter().map(read)).await.into_iter().flatten().collect();
+
     for (id, prefix) in &prefixes {
         match prefix {
             Some(prefix) => {
@@ -72,6 +74,7 @@ async fn unmarked(call: &Call<'_>, snapshot: &Snapshot) -> Copies {
             }
         }
     }
+
     // A report outlives a link that was deleted.
     for (id, link) in reports.into_iter().filter(|(id, link)| link.has_workers() || prefixes.contains_key(id))
     {

@@ -22,11 +22,13 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     let groups = snapshot.groups.as_ref().map_err(Clone::clone)?.iter().filter(|it| selects(&it.listed.id));
     let mut groups: Vec<_> = groups.map(|group| (group, snapshot.group_lag(group))).collect();
     groups.sort_by_key(|(group, _)| &group.listed.id);
+
     match call.text("sort") {
         "lag" => groups.sort_by_key(|(_, lag)| Reverse(*lag)),
         "state" => groups.sort_by_key(|(group, _)| &group.listed.state),
         _ => {}
     }
+
     Ok(call.page(&groups, |(group, lag)| {
         let topics = snapshot.lags(group);
         json!({
@@ -76,6 +78,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             assigned.entry(partition).or_default().push(&member.client_id);
         }
     }
+
     let partitions: BTreeSet<&TopicPartition> =
         committed.keys().chain(share.keys()).chain(assigned.keys().copied()).collect();
     let partitions: Vec<TopicPartition> = partitions.into_iter().cloned().collect();
@@ -85,6 +88,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     {
         call.client.all_topics().await?;
     }
+
     let ranges = snapshot::ranges(&call.client, &partitions, IsolationLevel::ReadUncommitted).await;
     let metadata = call.client.metadata();
     let backlogs = committed
@@ -92,6 +96,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         .filter(|_| share.is_empty())
         .filter_map(|(partition, it)| Some(backlog(partition, it.offset, *ranges.get(partition)?)))
         .collect();
+
     let overheads = snapshot::overheads(&call.session, &metadata, backlogs).await;
     let lag_of = |partition: &TopicPartition| {
         if share.contains_key(partition) {
@@ -100,6 +105,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             lag(partition, committed.get(partition).map(|it| it.offset), *ranges.get(partition)?, &overheads)
         }
     };
+
     let rows = call.page(&partitions, |partition| {
         json!({
             "topic": partition.topic,
@@ -113,6 +119,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             "error": share.get(partition).and_then(|it| it.as_ref().err()).map(ToString::to_string),
         })
     });
+
     let members = group.members.iter().take(PAGE_ROWS).map(|member| {
         json!({
             "id": member.instance_id.as_ref().unwrap_or(&member.id),
@@ -123,6 +130,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
             "standby": member.tasks.as_ref().map(|it| &it.standby),
         })
     });
+
     let history = call.session.snapshots.history.lock();
     let points =
         history.points.iter().map(|it| json!({"timeMs": it.time_ms, "lag": it.group_lags.get(&group.id)}));

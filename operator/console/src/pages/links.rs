@@ -23,6 +23,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     let (mut declared, failure) = if may_describe { declared(call).await } else { Default::default() };
     let with_state = with_state(&snapshot);
     let marked = snapshot.copies.values().map(String::as_str);
+
     let mut links = BTreeMap::new();
     for id in with_state.iter().copied().chain(marked).collect::<BTreeSet<&str>>() {
         let link = Link::read(&call.client, id, with_state.contains(id)).await;
@@ -33,6 +34,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
             json!({"report": report, "failure": link.err(), "resource": declared.remove(id)}),
         );
     }
+
     links.extend(declared.into_iter().map(|(id, resource)| (id, json!({"resource": resource}))));
     let links = links.into_iter().map(|(id, mut link)| {
         link["owner"] = json!(Owner::link(&id));
@@ -65,6 +67,7 @@ fn report(call: &Call<'_>, link: &Link) -> Value {
     for by_topic in ["knownLags", "storedStates", "earlierLags"] {
         report[by_topic].take();
     }
+
     report["isHealthy"] = json!(link.is_healthy());
     report["hasWorkers"] = json!(link.has_workers());
     report
@@ -86,6 +89,7 @@ async fn declared(call: &Call<'_>) -> (BTreeMap<String, Value>, Option<String>) 
             }
             None => json!({"name": side["bootstrapServers"]}),
         };
+
         let resource = json!({
             "source": side(&spec["source"]),
             "target": side(&spec["target"]),

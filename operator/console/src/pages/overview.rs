@@ -23,15 +23,18 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         *counts.entry(snapshot.health(&topic_partition, partition)).or_default() += 1;
         bytes = total([bytes, snapshot.size(&topic_partition, partition.leader)]);
     }
+
     let is_own = |name: &&String| admin::state_topics::contents(name).is_none();
     let groups = snapshot.groups.iter().flatten().filter(|it| !snapshot.lags(it).is_empty());
     let mut lags: Vec<_> = groups.map(|it| (&it.listed.id, snapshot.group_lag(it))).collect();
+
     // An unknown lag ranks above none.
     lags.sort_by_key(|(id, lag)| (*lag == Some(0), std::cmp::Reverse(*lag), *id));
     let history = call.session.snapshots.history.lock();
     let mut rates: Vec<_> =
         history.rates.iter().filter(|(name, rate)| is_own(name) && **rate > 0.0).collect();
     rates.sort_by(|one, other| other.1.total_cmp(one.1));
+
     let (level, message) = health(&snapshot, &counts);
     Ok(json!({
         "health": {"level": level, "message": message},
@@ -63,6 +66,7 @@ fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static st
             None => ("warning", "The cluster is being restored, and clients must wait.".to_owned()),
         };
     }
+
     let fenced = snapshot.brokers.iter().filter(|(_, is_fenced)| *is_fenced);
     let fenced: Vec<String> = fenced.map(|(broker, _)| broker.id.to_string()).collect();
     let unresponsive: Vec<String> = snapshot.unresponsive.iter().map(ToString::to_string).collect();
@@ -75,6 +79,7 @@ fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static st
         [one] => Some(format!("broker {one} is down or restarting")),
         several => Some(format!("brokers {} are down or restarting", several.join(", "))),
     };
+
     let failing = snapshot.follower_lags.iter().find(|lag| lag.is_failing).map(ToString::to_string);
     let causes: Vec<&str> = down.iter().chain(&failing).map(String::as_str).collect();
     let cause =
@@ -83,6 +88,7 @@ fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static st
         |count: usize| format!("{} {}", counted(count, "partition"), if count == 1 { "is" } else { "are" });
     let offline_dirs =
         snapshot.log_dirs.values().flatten().flatten().filter(|dir| dir.error.is_some()).count();
+
     match (counts.last_key_value(), down) {
         (Some((Health::Offline, count)), _) => {
             ("bad", format!("{} without a leader{cause}.", partitions(*count)))

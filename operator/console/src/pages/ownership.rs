@@ -71,11 +71,13 @@ pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
             Kind::Conflict.error(format!("{kind} {name} owns topic {topic}. Change that resource instead."))
         );
     }
+
     if let Some(failure) = owners.failure {
         let message =
             format!("A resource may own topic {topic}, but the console {failure}. Nothing was changed.");
         return Err(Kind::Unavailable.error(message));
     }
+
     if call.resources().is_none() && is_run_by_operator(call, &snapshot).await {
         return Err(Kind::Conflict.error(format!(
             "The operator runs this cluster, so a KafkaTopic may own topic {topic}. Name the KafkaCluster, as in \

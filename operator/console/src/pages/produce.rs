@@ -53,22 +53,26 @@ pub async fn send(call: &Call<'_>) -> Result<Value> {
     let topic = call.topic().await?;
     let name = &topic.name;
     require_not_internal(call, name).await?;
+
     let partition = form.partition.map(PartitionIndex);
     if let Some(partition) = partition.filter(|index| topic.partition(*index).is_none()) {
         return Err(
             Kind::Invalid.error(format!("Topic {name} has no partition {partition}. Choose another."))
         );
     }
+
     let original = match &form.source {
         Some(source) => Some(source.fetch(call).await?),
         None => None,
     };
     let parts = [(&form.key, KEY_SCHEMA_HEADER), (&form.value, VALUE_SCHEMA_HEADER)];
+
     // The original's schema does not describe a replaced key or value.
     let copied = original
         .iter()
         .flat_map(|record| record.headers.iter())
         .filter(|header| parts.iter().all(|(part, name)| matches!(part, Part::Copy) || header.key != *name));
+
     // Such a header would override the id in the data.
     let is_overriding =
         |key: &str| parts.iter().any(|(part, header)| matches!(part, Part::Schema { .. }) && key == *header);
@@ -84,12 +88,14 @@ pub async fn send(call: &Call<'_>) -> Result<Value> {
         value: encode(call, "value", form.value, original.as_ref().map(|it| &it.value)).await?,
         timestamp: None,
     };
+
     let config = ProducerConfig {
         linger: Duration::ZERO,
         request_bytes_max: RECORD_BYTES_MAX,
         delivery_timeout: DELIVERY_TIME_MAX,
         ..Default::default()
     };
+
     let producer = Producer::new(call.client.clone(), config);
     let delivered = async { producer.send(record).await?.wait().await };
     let delivered = delivered.await.map_err(needing(format!("Write on topic {name}")))?;
@@ -137,6 +143,7 @@ async fn encode(
         Part::Text { text } => return Ok(Some(text.into())),
         Part::Schema { text, subject, message } => (text, subject, message),
     };
+
     let encoder = encoder(call, &subject, message.as_deref()).await.map_err(|error| {
         error.kind.error(format!("Cannot encode the {name} with subject {subject}: {}", error.message))
     })?;

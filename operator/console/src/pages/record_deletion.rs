@@ -43,11 +43,13 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
             );
         }
     };
+
     let topic = call.current_topic().await?;
     let chosen = call.number::<i32>("partition")?;
     let name = &topic.name;
     require_unowned(call, name).await?;
     require_delete_policy(call, name).await?;
+
     let mut partitions: Vec<_> =
         topic.partitions.iter().map(|it| TopicPartition::new(name, it.index)).collect();
     partitions.retain(|it| chosen.is_none_or(|chosen| it.partition.0 == chosen));
@@ -55,12 +57,14 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
         let last = topic.partitions.len().saturating_sub(1);
         return Err(Kind::Invalid.error(format!("Topic {name} has only the partitions 0 to {last}.")));
     }
+
     // Before the lookup by time, so that a record that arrives in between is never deleted for its age.
     let ranges = ranges(&call.client, &partitions).await?;
     let at_time = match time {
         Some(time) => look_up(&call.client, &partitions, OffsetSpec::At(time)).await?,
         None => BTreeMap::new(),
     };
+
     let mut changes = Vec::new();
     for (partition, range) in ranges {
         if offset.is_some_and(|offset| offset > range.end) {
@@ -79,6 +83,7 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
             });
         }
     }
+
     Ok(json!(Plan { topic_id: topic.id.to_string(), changes }))
 }
 
@@ -87,12 +92,14 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
     let name = &topic.name;
     call.require_confirmation(name, "the records are deleted")?;
     require_unowned(call, name).await?;
+
     let Plan { topic_id, changes } = parse_body(&call.body)?;
     if topic_id != topic.id.to_string() {
         return Err(Kind::Conflict.error(format!(
             "Topic {name} was created again since the preview. Nothing was deleted; preview again."
         )));
     }
+
     let mut before = BTreeMap::new();
     for change in changes {
         let partition = TopicPartition::new(name, PartitionIndex(change.partition));
@@ -101,6 +108,7 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
         };
         before.insert(partition, Some(Offset(offset)));
     }
+
     let outcomes = call.client.delete_records(&before).await;
     let done = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).count();
     if done > 0 {
@@ -109,11 +117,13 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
     let Some(error) = outcomes.into_iter().find_map(|(_, outcome)| outcome.err()) else {
         return Ok(json!({"count": done}));
     };
+
     let error = needing(format!("Delete on topic {name}"))(error);
     let all = counted(before.len(), "partition");
     if done == 0 && error.kind == Kind::Denied {
         return Err(error.kind.error(format!("Nothing was deleted. {}", error.message)));
     }
+
     Err(error.kind.error(format!("The deletion was confirmed in {done} of {all}. {}", error.message)))
 }
 

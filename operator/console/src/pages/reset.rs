@@ -40,6 +40,7 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
         "shift" => ResetTo::ShiftBy(partition()?),
         _ => return Err(Kind::Invalid.error("Reset to earliest, latest, offset, time or shift.")),
     };
+
     let group = groups::describe(call).await?;
     let current = groups::positions(call, &group).await?;
     let mut partitions: Vec<TopicPartition> = match call.text("topic") {
@@ -49,6 +50,7 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
     if let Some(only) = call.number::<i32>("partition")? {
         partitions.retain(|partition| partition.partition.0 == only);
     }
+
     current.require_known(&partitions)?;
     let bounds = bounds(&call.client, &partitions, &current.offsets, to).await?;
     let snapshot = call.snapshot().await?;
@@ -65,11 +67,13 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
             topic: partition.topic,
         })
     };
+
     let changes: Vec<Change> = bounds.into_iter().filter_map(change).collect();
     if changes.is_empty() {
         return Err(Kind::Invalid
             .error("The group has no offset to reset there. Name a topic, or another partition."));
     }
+
     Ok(json!({"changes": changes, "memberCount": group.members.len(), "kind": group.kind}))
 }
 
@@ -83,6 +87,7 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
             Kind::Conflict.error(format!("Group {id} has {members}. Stop its consumers, and preview again."))
         );
     }
+
     let current = groups::positions(call, &group).await?;
     let mut offsets = BTreeMap::<TopicPartition, OffsetCommit>::new();
     for change in changes {
@@ -94,11 +99,13 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
             );
             return Err(Kind::Conflict.error(message));
         }
+
         let offset = change.to.parse().ok().filter(|offset| *offset >= 0);
         let offset = offset
             .ok_or_else(|| Kind::Invalid.error(format!("The new offset of {partition} is not valid.")))?;
         offsets.insert(partition, Offset(offset).into());
     }
+
     let outcomes = call.client.set_group_offsets(OffsetKind::for_group_kind(group.kind), id, &offsets).await;
     let done = outcomes.iter().filter(|(_, outcome)| outcome.is_ok()).count();
     if done > 0 {
@@ -107,6 +114,7 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
     let Some((partition, Err(error))) = outcomes.into_iter().find(|(_, outcome)| outcome.is_err()) else {
         return Ok(json!({"count": done}));
     };
+
     let error = needing(format!("Read on group {id} and on topic {}", partition.topic))(error);
     Err(error.kind.error(format!(
         "{done} of {} were reset. {}",

@@ -35,6 +35,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     if call.target.registry.is_none() {
         return Ok(Value::Null);
     }
+
     let registry = registry(call)?;
     let selects = call.selector();
     // This prefix includes the subjects of all contexts, where the registry has those.
@@ -42,6 +43,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     if subjects.is_empty() {
         subjects = registry.subjects(None, false).await?;
     }
+
     subjects.retain(|subject| selects(subject));
     subjects.sort();
     let topics = call.snapshot().await.ok().map(|snapshot| Arc::clone(&snapshot.metadata));
@@ -51,10 +53,12 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
         let topic = topic.filter(|name| topics.as_ref().is_some_and(|it| it.topics.contains_key(*name)));
         json!({"subject": subject, "topic": topic, "owner": owners.get(subject), "type": null, "latest": null, "versions": null})
     });
+
     let mut lookups = Vec::new();
     for row in page["rows"].as_array_mut().into_iter().flatten() {
         lookups.push(add_details(&registry, row));
     }
+
     let lookups = futures::stream::iter(lookups).buffer_unordered(DETAILS_AT_ONCE);
     _ = tokio::time::timeout(DETAILS_TIME_MAX, lookups.count()).await;
     Ok(page)
@@ -83,6 +87,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         registry.setting(Setting::Compatibility, Some(subject), true),
         registry.setting(Setting::Mode, Some(subject), true),
     );
+
     let versions = versions?;
     let stored = stored?;
     let owner = owners(call).await.remove(subject);

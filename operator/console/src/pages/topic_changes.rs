@@ -38,6 +38,7 @@ pub async fn create(call: &Call<'_>) -> Result<Value> {
     let Creation { name, partitions, replicas, configs } = parse_body(&call.body)?;
     model::validate_topic_name(&name).map_err(|error| Kind::Invalid.error(error.to_string()))?;
     require_unowned(call, &name).await?;
+
     let topic = CreateTopic {
         name: name.clone(),
         partition_count: partitions,
@@ -45,6 +46,7 @@ pub async fn create(call: &Call<'_>) -> Result<Value> {
         configs,
         ..Default::default()
     };
+
     let is_dry_run = call.query.contains_key("validate");
     let created = only(call.client.create_topics(std::slice::from_ref(&topic), is_dry_run).await)
         .map_err(needing(format!("Create on topic {name}")))?;
@@ -52,6 +54,7 @@ pub async fn create(call: &Call<'_>) -> Result<Value> {
         wait_until(call, |metadata| metadata.topics.contains_key(&name)).await;
         call.record_change("created a topic", &name);
     }
+
     Ok(json!({"warnings": risks::for_new(&call.client, &topic, &created)}))
 }
 
@@ -59,6 +62,7 @@ pub async fn set_config(call: &Call<'_>) -> Result<Value> {
     let Setting { key, value } = parse_body(&call.body)?;
     let name = &call.topic().await?.name;
     require_unowned(call, name).await?;
+
     let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
     let change = [AlterConfig { name: key.clone(), op, value }];
     let is_dry_run = call.query.contains_key("validate");
@@ -68,6 +72,7 @@ pub async fn set_config(call: &Call<'_>) -> Result<Value> {
     if !is_dry_run {
         call.record_change("changed a topic's config", &format!("{name} {key}"));
     }
+
     let warnings = risks::for_altered(&call.client, name, &change).await;
     Ok(json!({"warnings": warnings}))
 }

@@ -98,6 +98,7 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
         _ => None,
     };
     topics.sort_by_cached_key(|topic| std::cmp::Reverse(key(topic)));
+
     let mut page = call.page(&topics, |topic| {
         let groups = readers.get(topic.name).map_or(&[][..], Vec::as_slice);
         let mut row = json!(topic);
@@ -121,6 +122,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         call.session.snapshots.forget();
         snapshot = call.snapshot().await?;
     }
+
     let topic = snapshot.metadata.topics.get(name).ok_or_else(|| no_topic(name))?;
     let owners = TopicOwners::read(call, &snapshot, false).await;
     let readers = readers(&snapshot);
@@ -129,6 +131,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     value["groups"] = json!(readers.get(name).map_or(&[][..], Vec::as_slice));
     value["groupsFailure"] = json!(snapshot.groups_failure());
     value["ownersFailure"] = json!(owners.failure);
+
     let risks = tokio::time::timeout(RISKS_TIME_MAX, admin::risks::for_altered(&call.client, name, &[]));
     value["warnings"] = json!(risks.await.ok());
     value["hasRegistry"] = json!(call.target.registry.is_some());

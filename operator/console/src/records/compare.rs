@@ -29,6 +29,7 @@ pub fn holds(condition: &Condition, record: &Decoded, seen: &mut BTreeMap<String
         Condition::Not(inner) => return !holds(inner, record, seen),
         Condition::Compare(field, operator, literal) => (field, *operator, literal),
     };
+
     let values = record.values(field);
     let results: Vec<bool> =
         values.iter().filter_map(|json| compare(json, operator, literal, true)).collect();
@@ -47,6 +48,7 @@ fn compare(json: &str, operator: Operator, literal: &Literal, opens_arrays: bool
     let (Literal::Number(requested) | Literal::Text(requested)) = literal else {
         return Some((json == "null") == (operator == Operator::Equal));
     };
+
     let text = match json.strip_prefix('"').and_then(|it| it.strip_suffix('"')) {
         Some(inside) => json_text::unescaped(inside),
         None if json == "null" => return (operator == Operator::Unequal).then_some(true),
@@ -59,6 +61,7 @@ fn compare(json: &str, operator: Operator, literal: &Literal, opens_arrays: bool
         None if operator != Operator::Contains && json.starts_with(['{', '[']) => return None,
         None => json_text::readable(json),
     };
+
     let order = || match literal {
         Literal::Number(_) => numeric_order(&text, requested),
         _ if matches!(operator, Operator::Equal | Operator::Unequal) || json.starts_with('"') => {
@@ -66,6 +69,7 @@ fn compare(json: &str, operator: Operator, literal: &Literal, opens_arrays: bool
         }
         _ => numeric_order(&text, requested),
     };
+
     Some(match operator {
         Operator::Contains => text.to_lowercase().contains(&requested.to_lowercase()),
         Operator::Equal => order()?.is_eq(),

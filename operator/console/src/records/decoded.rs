@@ -70,12 +70,14 @@ impl Decoded {
             left = left.saturating_sub(bytes.len());
             Part::new(bytes, decoder).shown(share)
         };
+
         let headers = all.iter().take(HEADERS_MAX.min(bytes_max / HEADER_BYTES_MIN)).map(|header| {
             json!([
                 header_part(&header.key, Decoder::Text),
                 header.value.as_ref().map(|value| header_part(value, Decoder::Automatic))
             ])
         });
+
         let [key, value] = self.parts.each_ref().map(|part| part.as_ref().map(|part| part.shown(bytes_max)));
         json!({
             "partition": partition,

@@ -38,6 +38,7 @@ pub async fn lines(call: &Call<'_>) -> Result<Value> {
         return Err(Kind::Conflict
             .error(format!("Topic {} was created again since the search. Search again.", partition.topic)));
     }
+
     let left: Option<BTreeSet<Offset>> =
         requested.offsets.iter().take(OFFSETS_MAX).map(|it| it.parse().ok().map(Offset)).collect();
     let mut left =
@@ -57,6 +58,7 @@ pub async fn lines(call: &Call<'_>) -> Result<Value> {
             }
             fetched => fetched.map_err(needing(format!("Read on topic {}", partition.topic)))?,
         };
+
         for record in fetched.records() {
             let record = record?;
             if left.contains(&record.offset) {
@@ -71,12 +73,14 @@ pub async fn lines(call: &Call<'_>) -> Result<Value> {
                 break 'fetches;
             }
         }
+
         left = left.split_off(&fetched.next_offset);
         // A throttled fetch is empty.
         if fetched.bytes.is_empty() {
             tokio::time::sleep(RESPONSE_TIME / 10).await;
         }
     }
+
     Ok(json!({"text": text, "done": count - left.len(), "written": written, "problem": reader.problem()}))
 }
 

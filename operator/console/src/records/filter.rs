@@ -39,6 +39,7 @@ impl Filter {
                 Kind::Invalid.error("A filter applies to the key, the value, the headers, or all of them.")
             );
         }
+
         let compile = |pattern: &str| {
             let built = RegexBuilder::new(pattern).case_insensitive(!is_regex).size_limit(1 << 20).build();
             built.map_err(|error| Kind::Invalid.error(format!("The filter is not valid: {error}")))
@@ -80,6 +81,7 @@ impl Filter {
             let once = json_text::unescaped(&stored);
             has(&json_text::readable(&stored)) || has(&once) || has(&json_text::unescaped(&once))
         };
+
         self.pattern.is_match(content)
             || content.contains(&b'\\') && in_escapes()
             || self.may_match.0 && has(&escaped(content, usize::MAX).text)
@@ -92,11 +94,13 @@ impl Filter {
         let joined = |json: &str, after: fn(&str) -> &'static str| -> String {
             [""].into_iter().chain(json_text::tokens(json)).flat_map(|token| [token, after(token)]).collect()
         };
+
         // Also what is almost JSON: with an odd byte, with `NaN`, or truncated.
         let almost = || {
             let is_like = matches!(part.content().first(), Some(b'{' | b'['));
             is_like.then(|| json_text::readable(&String::from_utf8_lossy(part.content())).into_owned().into())
         };
+
         match &self.layout {
             Layout::Irrelevant => false,
             Layout::Ignored(pattern) => part
@@ -165,6 +169,7 @@ mod tests {
         ] {
             assert!(finds(filter, false, json), "{filter}");
         }
+
         assert!(finds(r#""city": "부.""#, true, json) && finds(r#""tags":\[\d"#, true, json));
         assert!(
             !finds("12: 30", false, json) && !finds("부 산", false, json) && !finds("a, b", false, "a,b")

@@ -49,6 +49,7 @@ fn resolve(text: &str, is_needed: fn(char) -> bool) -> Cow<'_, str> {
         }
         rest = &rest[length..];
     }
+
     if out.is_empty() { Cow::Borrowed(text) } else { Cow::Owned(out + rest) }
 }
 
@@ -76,6 +77,7 @@ pub fn tokens(json: &str) -> impl Iterator<Item = &str> {
             is_escaped = byte == b'\\' && !is_escaped;
             is_end
         };
+
         let length = match rest.chars().next()? {
             '"' => rest.bytes().position(ends_string).map(|position| position + 1),
             mark if PUNCTUATION.contains(&mark) => Some(1),

@@ -155,13 +155,16 @@ impl<T> Lane<T> {
                 last.map(|(_, time)| time).or(chunk.times.map(|(_, last)| last)).or(self.frontier_time);
             return self.enqueue(chunk.matches);
         };
+
         window.next = chunk.next.max(window.next);
         window.bytes += chunk.bytes;
         window.first_time = window.first_time.or(chunk.times.map(|(first, _)| first));
         window.matches.extend(chunk.matches);
+
         let excess = window.matches.len().saturating_sub(matches_max);
         window.matches.drain(..excess);
         window.has_dropped |= chunk.has_more || excess > 0;
+
         if window.next >= self.frontier {
             self.finish(window);
         } else if window.bytes > WINDOW_BYTES_MAX {

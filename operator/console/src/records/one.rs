@@ -43,12 +43,14 @@ async fn fetch(
         .map_err(&about)?
         .partition(partition.partition)
         .ok_or_else(|| missing(partition, offset))?;
+
     let fetched = call.client.fetch_batches_at(isolation(call), partition, offset).await.map_err(
         |error| match error.code() {
             Some(ErrorCode::OffsetOutOfRange) => missing(partition, offset),
             _ => about(error),
         },
     )?;
+
     let mut records = fetched.records();
     let record = records
         .next()
@@ -67,6 +69,7 @@ pub async fn one(call: &Call<'_>) -> Result<Response> {
     let _permit = call.console.reads.acquire().await;
     let (record, transaction) = fetch(call, &topic_partition, Offset(offset)).await?;
     let decoded = reader.decode(record).await;
+
     if call.text("download").is_empty() {
         let mut shown =
             [decoded
@@ -77,6 +80,7 @@ pub async fn one(call: &Call<'_>) -> Result<Response> {
         page["record"] = shown[0].take();
         return Ok(reply(&page));
     }
+
     let (name, content) = download(call, &topic_partition, decoded)?;
     let mut response = process::http::text(StatusCode::OK, content);
     let attachment = format!("attachment; filename=\"{topic_partition}-{offset}-{name}\"");

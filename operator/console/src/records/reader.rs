@@ -96,6 +96,7 @@ impl Reader {
             part.problem = refusal("It names no schema");
             return;
         };
+
         // Every Long from 0 to 2^55 starts like a schema's id.
         let may_be_long = !is_chosen && header.is_none() && bytes.len() == size_of::<i64>();
         let decoder = match self.decoder(&registry, framed.id, index).await {
@@ -105,6 +106,7 @@ impl Reader {
                 return;
             }
         };
+
         match (decoder.decode_readable(&framed), registry.doubt(&framed, &self.topic, index == 0).await) {
             (Ok(_), Some(_))
                 if may_be_long && registry.is_likely_number(&framed, &self.topic, index == 0).await =>

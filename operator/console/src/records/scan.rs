@@ -51,6 +51,7 @@ pub async fn run(
             found.records.extend(lanes[index].pending.pop_front().map(|first| first.item));
             next = next_in_order(lanes);
         }
+
         let is_spent = started.elapsed() > STEP_TIME || found.bytes > STEP_BYTES;
         let has_progressed = lanes.iter().any(|lane| lane.scanned() > 0);
         let mut blocking: Vec<_> =
@@ -58,6 +59,7 @@ pub async fn run(
         if blocking.is_empty() || found.records.len() == limit || is_over || is_spent && has_progressed {
             return Ok(found);
         }
+
         let share = (2 * limit / blocking.len()).clamp(2, limit.max(2));
         let offsets: BTreeMap<_, _> =
             blocking.iter_mut().map(|lane| (lane.topic_partition.clone(), lane.next_fetch(share))).collect();
@@ -66,11 +68,13 @@ pub async fn run(
             client.fetch_each_up_to(isolation, &offsets, bytes).await.into_iter().collect();
         let fetched_bytes: usize = outcomes.values().flatten().map(|fetched| fetched.bytes.len()).sum();
         found.bytes += fetched_bytes;
+
         // A throttled fetch is empty, which must not be taken for the end of the log.
         empty_rounds = if fetched_bytes == 0 { empty_rounds + 1 } else { 0 };
         if empty_rounds > 0 {
             tokio::time::sleep(EMPTY_ROUND_DELAY).await;
         }
+
         for lane in blocking {
             let chunk = match outcomes.remove(&lane.topic_partition) {
                 Some(Ok(fetched)) => read(&fetched, isolation, lane, query, share).await,
@@ -111,6 +115,7 @@ async fn read(
         if record.offset >= lane.stop() {
             break;
         }
+
         times = Some((times.map_or(record.timestamp.0, |(first, _)| first), record.timestamp.0));
         if query.matches(&record).await {
             has_more = kept.len() == matches_max;
@@ -121,11 +126,13 @@ async fn read(
             }
             kept.push_back((record, transactions::for_last(&records, isolation)));
         }
+
         if turn.elapsed() > TURN_TIME {
             tokio::task::yield_now().await;
             turn = Instant::now();
         }
     }
+
     let mut matches = Vec::new();
     for (record, transaction) in kept {
         let offset = record.offset;
@@ -136,5 +143,6 @@ async fn read(
             item: query.row(lane.topic_partition.partition.0, record, transaction).await,
         });
     }
+
     Ok(Chunk { matches, has_more, times, next: fetched.next_offset, bytes: fetched.bytes.len() })
 }

@@ -38,6 +38,7 @@ pub async fn complete(
         .filter(|partition| !cursor.0.contains_key(&partition.partition.0))
         .cloned()
         .collect();
+
     let (direction, offset) = match from {
         "" | "newest" => (Direction::Backward, END),
         "live" if is_first => (Direction::Forward, END),
@@ -68,6 +69,7 @@ pub fn catch_up(cursor: &mut Cursor, ranges: &Ranges, kept: usize) -> i64 {
         };
         ranges.iter().filter_map(of).fold(0, i64::saturating_add)
     };
+
     let before = behind(cursor);
     for (partition, range) in ranges.iter().filter(|_| before > BEHIND_MAX) {
         cursor

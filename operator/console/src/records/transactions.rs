@@ -28,6 +28,7 @@ pub async fn complete(client: &Client<Machine>, topic: &str, rows: &mut [Value])
             open.entry(topic_partition).or_default().insert(Offset(offset), &mut row["transaction"]);
         }
     }
+
     let rounds = async {
         let count = |open: &BTreeMap<_, BTreeMap<_, _>>| open.values().map(BTreeMap::len).sum::<usize>();
         let mut before = usize::MAX;

@@ -65,6 +65,7 @@ impl ApiServer {
         let tls = TlsSettings::from_files(None, Some(Path::new(ACCOUNT).join("ca.crt")), policy);
         let endpoint =
             Endpoint::parse(&format!("{}/{group}/{scope}{}?{query}", self.url, kind.plural()), tls)?;
+
         // The kubelet replaces the token before it expires.
         let token = std::fs::read_to_string(Path::new(ACCOUNT).join("token"));
         let token = token.map_err(|error| format!("cannot read {ACCOUNT}/token: {error}"))?;
@@ -84,6 +85,7 @@ impl Source for ApiServer {
             if self.namespaces.is_empty() {
                 self.pages("", kind, visit).await?;
             }
+
             for namespace in &self.namespaces {
                 let began = Instant::now();
                 let Err(error) = self.pages(&format!("namespaces/{namespace}/"), kind, visit).await else {

@@ -49,10 +49,12 @@ pub async fn overheads(
     if let Ok(client) = session.reading_client() {
         found.extend(admin::lag::overheads(&client, requested).await);
     }
+
     let mut remembered = session.backlogs.0.lock();
     if remembered.len() > REMEMBERED_MAX {
         remembered.clear();
     }
+
     remembered.extend(found.iter().map(|(backlog, count)| (backlog.clone(), (id(backlog), *count))));
     found
 }

@@ -59,6 +59,7 @@ impl History {
         if elapsed_ms.is_some_and(|elapsed| (0..INTERVAL_MS_MIN).contains(&elapsed)) && !has_lost_partitions {
             return;
         }
+
         self.points.retain(|point| (now.time_ms - SPAN_MS..now.time_ms).contains(&point.time_ms));
         self.needs_estimate |= self.points.is_empty();
         let mut point = Point { time_ms: now.time_ms, ..Default::default() };
@@ -71,6 +72,7 @@ impl History {
                     lags.into_iter().filter_map(|(id, lag)| Some((id.clone(), lag?))).collect();
             }
         }
+
         self.rates.clear();
         let last = self.last.replace(Arc::clone(now));
         if let Some((last, elapsed_ms)) = last.zip(elapsed_ms.filter(|it| (1..=INTERVAL_MS_MAX).contains(it)))
@@ -93,6 +95,7 @@ impl History {
             if id(last) != id(now) {
                 continue;
             }
+
             let end = |snapshot: &Snapshot| snapshot.ranges.get(&topic_partition).map(|range| range.end.0);
             let added = growth(end(last), end(now));
             if counts(&topic_partition) {
@@ -105,9 +108,11 @@ impl History {
                     ),
                 ]);
             }
+
             let sum = topics.entry(topic_partition.topic).or_insert(Some(0));
             *sum = total([*sum, added]);
         }
+
         let rate = |count: i64| count as f64 / seconds;
         self.rates = topics.into_iter().filter_map(|(topic, count)| Some((topic, rate(count?)))).collect();
         point.records = records.map(rate);
@@ -142,11 +147,13 @@ pub async fn estimate(client: &Client<Machine>, snapshot: &Snapshot) -> Vec<Poin
     {
         return Vec::new();
     }
+
     let mut ends: BTreeMap<TopicPartition, i64> = (snapshot.ranges.iter())
         .filter(|(partition, range)| counts(partition) && range.end > range.start)
         .map(|(partition, range)| (partition.clone(), range.end.0))
         .collect();
     let partitions: Vec<_> = ends.keys().cloned().collect();
+
     let mut points = Vec::new();
     for step in (0..ESTIMATE_STEPS).filter(|_| partitions.len() <= ESTIMATE_PARTITIONS_MAX) {
         let time_ms = snapshot.time_ms - step * ESTIMATE_STEP_MS;
@@ -155,11 +162,13 @@ pub async fn estimate(client: &Client<Machine>, snapshot: &Snapshot) -> Vec<Poin
         if starts.len() < partitions.len() {
             break;
         }
+
         let mut count = 0.0;
         for (end, start) in ends.values_mut().zip(starts.into_values()) {
             let start = start.map_or(*end, |start| start.0.min(*end));
             count += (std::mem::replace(end, start) - start) as f64;
         }
+
         let records = Some(count * 1000.0 / ESTIMATE_STEP_MS as f64);
         points.push(Point { time_ms, records, is_estimate: true, ..Default::default() });
     }

@@ -29,6 +29,7 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
     let client = &session.client();
     // After this, no request for any broker goes to a frozen one.
     client.unresponsive_brokers(PROBE_TIME_MAX).await;
+
     let time_ms = client.env().wall_clock().0;
     let essentials = async { tokio::try_join!(client.describe_cluster(), client.all_topics()) };
     let (mut cluster, metadata) = within(client, "the list of topics", essentials, Error::from).await?;
@@ -63,12 +64,14 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
         client.unresponsive_brokers(PART_TIME_MAX),
     );
     unresponsive.retain(|id| !log_dirs.get(id).is_some_and(Result::is_ok));
+
     // They may have been fenced while the parts waited for them.
     if !unresponsive.is_empty()
         && let Ok(Ok(now)) = tokio::time::timeout(PROBE_TIME_MAX, client.describe_cluster()).await
     {
         cluster = now;
     }
+
     let backlogs = backlogs(groups.as_deref().unwrap_or_default(), &ranges);
     let overheads = overheads(session, &metadata, backlogs).await;
     let mut sizes = BTreeMap::<_, BTreeMap<_, _>>::new();
@@ -78,6 +81,7 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
             sizes.entry(replica.partition).or_default().insert(*broker, replica.size_bytes);
         }
     }
+
     let copies = copies.into_iter().flatten().filter(|topic| !topic.mark.link.is_empty());
     Ok(Snapshot {
         time_ms,
@@ -156,6 +160,7 @@ pub async fn offsets(
             by_leader.entry(leader).or_default().insert(partition.clone(), spec);
         }
     }
+
     let calls = by_leader
         .values()
         .map(|specs| tokio::time::timeout(PART_TIME_MAX, client.list_offsets(specs, isolation)));
@@ -204,12 +209,14 @@ async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
                 positions.offsets.into_iter().map(|(partition, commit)| (partition, commit.offset)).collect(),
             );
         }
+
         // A share group has state in every partition that it assigns.
         let assigns = matches!(listed.protocol_type.as_str(), "consumer" | "streams");
         let mut assigned = (listed.state == "Empty" || !assigns).then(BTreeSet::new);
         if assigned.is_none() && tokio::time::Instant::now() < deadline {
             assigned = tokio::time::timeout_at(deadline, assignment(client, &listed.id)).await.ok().flatten();
         }
+
         Group { listed, committed, share, assigned }
     };
     Ok(stream::iter(listed).map(with_offsets).buffer_unordered(GROUPS_IN_FLIGHT_MAX).collect().await)

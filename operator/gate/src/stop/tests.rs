@@ -39,6 +39,7 @@ fn a_broker_stops_only_while_its_partitions_can_be_written() {
         verdict(&view, &stop(&[1])),
         "partition orders-3 would have 1 in-sync replica(s), fewer than min.insync.replicas (2): broker 3 has to catch up first"
     );
+
     // Broker 3 is not in the ISR, so stopping it changes nothing.
     assert_eq!(verdict(&view, &stop(&[3])), "yes");
     let view = View { partitions: vec![partition(3, &[1, 2, 3], &[1, 2, 3], 2)], voters: BTreeMap::new() };
@@ -87,6 +88,7 @@ fn a_request_timeout_does_not_count_as_unreachable() {
         last: Box::new(last),
     };
     assert!(is_unreachable(&deadline(connect.clone())));
+
     let late = ClientError::RequestTimeout {
         address: "a:1".to_owned(),
         api: "Metadata",

@@ -25,11 +25,13 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
             .get("strimzi.io/cluster")
             .needs_edit("the label is missing, so the workers are unknown: set spec.connect");
     }
+
     if connect.is_some_and(|it| metadata::annotation(it, USES_RESOURCES).flag() != Some(true)) {
         spec.changed(format!(
             "Strimzi ignores this resource, because its KafkaConnect lacks {USES_RESOURCES}; Ottla runs it"
         ));
     }
+
     for request in ["listOffsets", "alterOffsets"] {
         spec.get(request).dropped("use 'ottla connectors offsets'");
     }
@@ -37,6 +39,7 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
         metadata::annotation(source, request)
             .dropped("request restarts with the annotation ottla.dev/restart");
     }
+
     config.get("name").omit();
     let class = spec.get("class").text().or(config.get("connector.class").text());
     let tasks = spec.get("tasksMax").integer().or(config.get("tasks.max").integer());
@@ -45,6 +48,7 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
         (Some("stopped"), _) => Some("Stopped"),
         (other, _) => other.filter(|it| *it != "running"),
     };
+
     let entries = config.entries().into_iter().filter(|(_, field)| field.exists() && !field.is_read());
     let entries = entries.map(|(key, field)| (key, providers.value(&field)));
     let spec = object([

@@ -11,6 +11,7 @@ pub(super) fn convert(spec: &Field<'_>) -> Value {
     let of_builds = ["buildPod", "buildContainer", "buildConfig", "buildServiceAccount"]
         .map(|it| spec.get("template").get(it));
     of_builds.iter().chain(&[build.get("output"), build.get("resources")]).for_each(Field::omit);
+
     let mut entries = Vec::new();
     for plugin in build.get("plugins").items().into_iter().chain(spec.get("plugins").items()) {
         let name = json!({"name": plugin.get("name").take()});

@@ -54,6 +54,7 @@ impl<'a> Providers<'a> {
             ["strimzienv", "strimzifile", "strimzidir"].map(|name| (name, Provider::Unavailable)),
         );
         known.insert("strimzisecrets", Provider::Secrets);
+
         for (key, class) in connect.root().peek()["spec"]["config"].as_object().into_iter().flatten() {
             let name = key.strip_prefix("config.providers.").and_then(|rest| rest.strip_suffix(".class"));
             let Some(name) = name.filter(|name| !name.contains(".param")) else { continue };
@@ -67,6 +68,7 @@ impl<'a> Providers<'a> {
             };
             known.insert(name, provider);
         }
+
         Self { namespace: connect.namespace(), known: Some(known) }
     }
 
@@ -98,16 +100,19 @@ impl<'a> Providers<'a> {
             );
             return Value::Null;
         };
+
         if ["-kafka-bootstrap", "-kafka-brokers"].iter().any(|service| text.contains(service)) {
             field.needs_edit(
                 "this is an address of Strimzi's cluster: once that has moved, use NAME-bootstrap, and move the topic that is used there too",
             );
         }
+
         if STRIMZI_FILES.iter().any(|part| text.contains(part)) {
             field.needs_edit(
                 "Ottla's workers lack this file or Secret of Strimzi: list the KafkaUser's Secret in spec.secrets, which has the login, ca.crt and ca.p12",
             );
         }
+
         let mut result = text.clone();
         for (name, rest) in placeholders(&text) {
             match (self.secret((name, rest)), self.known.as_ref().map(|known| known.get(name))) {
@@ -121,6 +126,7 @@ impl<'a> Providers<'a> {
                 _ => {}
             }
         }
+
         if field.peek().is_i64() { field.take() } else { result.into() }
     }
 
@@ -156,6 +162,7 @@ impl<'a> Providers<'a> {
                 Provider::Files | Provider::Other => {}
             }
         }
+
         keys.extend((!names.is_empty()).then(|| (KEY.to_owned(), names.join(",").into())));
         keys.into()
     }

@@ -61,6 +61,7 @@ fn parse_expression(expression: &Value) -> Option<Requirement> {
     if !expression.as_object()?.keys().all(|name| ["key", "operator", "values"].contains(&name.as_str())) {
         return None;
     }
+
     let key = expression["key"].as_str()?;
     let operator = expression["operator"].as_str()?;
     let positive = match operator {
@@ -90,6 +91,7 @@ pub(super) fn to_json(requirements: &[Requirement]) -> Value {
             (None, false) => expressions.push(json!({"key": key, "operator": "DoesNotExist"})),
         }
     }
+
     let selector =
         crate::field::object([("matchLabels", labels.into()), ("matchExpressions", expressions.into())]);
     if selector.is_null() { json!({}) } else { selector }

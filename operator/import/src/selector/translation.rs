@@ -52,6 +52,7 @@ impl Candidates<'_> {
                 "Ottla's pods have no label strimzi.io/pod-name: select by statefulset.kubernetes.io/pod-name".into(),
             );
         }
+
         let (managed, own): (Vec<_>, Vec<_>) = selector.iter().cloned().partition(|it| is_managed(&it.key));
         let unknown = self.unknown_values(&managed);
         if let Some((key, value)) = unknown.iter().find(|(key, value)| selects_converted_kind(key, value)) {
@@ -60,6 +61,7 @@ impl Candidates<'_> {
                  {CLUSTER} or {LINK} once it runs on Ottla"
             ));
         }
+
         if self.pods.iter().all(|pods| all_hold(selector, &pods.before) == all_hold(selector, &pods.after)) {
             let selects_none = !self.pods.iter().any(|pods| all_hold(selector, &pods.before));
             let is_strimzis = managed.iter().any(|it| it.is_positive && it.key.starts_with("strimzi.io/"));
@@ -72,6 +74,7 @@ impl Candidates<'_> {
                 _ => Translation::Same,
             };
         }
+
         let alternatives = if managed.iter().any(|it| it.is_positive) {
             Some(self.describe(&managed))
         } else {
@@ -82,12 +85,14 @@ impl Candidates<'_> {
         if self.selects_other_pods(&managed) {
             alternatives.push(selector.to_vec());
         }
+
         let is_exact = self.pods.iter().all(|pods| {
             all_hold(selector, &pods.before) == alternatives.iter().any(|it| all_hold(it, &pods.after))
         });
         if is_exact && !alternatives.is_empty() {
             return Translation::Union(alternatives);
         }
+
         Translation::Impossible(format!(
             "no selector is known that matches the same pods: write one with the labels {CLUSTER}, {POOL} and {LINK}"
         ))
@@ -153,6 +158,7 @@ impl Candidates<'_> {
             let scope = values(key, nodes);
             let pools = values(POOL, nodes);
             let brokers = Requirement::one_of(SERVES_CLIENTS, ["true"]);
+
             // Only Ottla's nodes have the other labels.
             let within = |it: Requirement| if key == CLUSTER { vec![scope.clone(), it] } else { vec![it] };
             // The closest to the original comes first, so that a pool that is added later is treated alike.
@@ -163,9 +169,11 @@ impl Candidates<'_> {
             if uses(&["strimzi.io/broker-role"]) {
                 choices.extend([within(brokers.clone()), vec![scope.clone(), brokers.negated()]]);
             }
+
             choices.extend([vec![scope.clone()], within(pools)]);
             choices.into_iter().find(|selector| is_exact(selector, nodes))
         };
+
         let mut alternatives = Vec::new();
         if !nodes.is_empty() {
             match for_nodes(&nodes, if is_named { CLUSTER } else { APP_NAME }) {
@@ -179,6 +187,7 @@ impl Candidates<'_> {
                 }
             }
         }
+
         for key in [LINK, CONNECT] {
             let own: Vec<&Labels> =
                 workers.iter().copied().filter(|labels| labels.contains_key(key)).collect();

@@ -53,6 +53,7 @@ fn artifacts_with_a_checksum_become_plugins() {
     let plugins = &specs(&build(&format!("{{type: tgz, url: 'https://example.com/p', sha512sum: {sum}}}")))
         [0]["plugins"];
     assert_eq!(*plugins, json!([{"name": "p", "url": "https://example.com/p", "sha512": sum}]));
+
     for artifact in ["{type: zip, url: 'https://example.com/p'}", "{type: maven, group: g}"] {
         assert!(import(&build(artifact)).manifest.contains("set spec.image to built"));
     }
@@ -70,6 +71,7 @@ fn placeholders_read_the_same_secrets() {
         "c",
         "class: C, pause: true, config: {tasks.max: 2, a: 'x${secrets:ns/db:pw}${topic}', b: false}",
     );
+
     let all = specs(&(connector.clone() + &workers));
     let config = json!({"a": "x${secret:/secrets/db:pw}${topic}", "b": "false"});
     assert_eq!(

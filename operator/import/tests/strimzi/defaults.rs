@@ -30,6 +30,7 @@ fn brokers_get_kafkas_defaults_unless_the_key_is_set() {
         cluster(1, "", "")["config"],
         json!({"default.replication.factor": 1, "min.insync.replicas": 1})
     );
+
     let min_isr = |config| cluster(2, config, "")["config"]["transaction.state.log.min.isr"].take();
     assert_eq!(min_isr("config: {transaction.state.log.replication.factor: 2}"), 2);
     assert_eq!(min_isr("config: {transaction.state.log.replication.factor: 1}"), Value::Null);
@@ -100,6 +101,7 @@ fn pods_keep_their_labels_resources_and_placement() {
         template["spec"]["containers"][0]["resources"],
         json!({"limits": {"ephemeral-storage": "1Gi"}})
     );
+
     let affinity = &template["spec"]["affinity"];
     assert_eq!(
         affinity["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"]["nodeSelectorTerms"],
@@ -132,8 +134,10 @@ fn what_strimzi_accepts_is_written_as_ottla_accepts_it() {
     let user =
         first_spec(&document("KafkaUser", "u", &format!("authorization: {{type: simple, acls: [{acl}]}}")));
     assert_eq!(user["authorization"]["acls"][0]["resource"], json!({"type": "cluster"}));
+
     let spec = cluster(1, "authorization: {type: simple, superUsers: [a, 'User:b', a]}", "");
     assert_eq!(spec["authorization"]["superUsers"], json!(["a"]));
+
     // A node pool without nodes, and ZooKeeper beside node pools.
     let zookeeper = "zookeeper: {replicas: 3, storage: {type: ephemeral}}";
     let spec = first_spec(

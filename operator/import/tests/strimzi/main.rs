@@ -98,11 +98,13 @@ fn a_new_field_in_any_mapping_is_either_copied_or_listed() {
             pointers(item, &format!("{at}/{index}"), found);
         }
     }
+
     let objects = resources(&Import { manifest: INPUT.to_owned(), ..Import::default() });
     let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
     let mut found = Vec::new();
     pointers(&list["items"], "/items", &mut found);
     assert!(found.len() > 70);
+
     for pointer in found {
         let mut list = list.clone();
         list.pointer_mut(&pointer).unwrap()["novelty"] = json!("x");
@@ -127,6 +129,7 @@ fn security_that_cannot_be_converted_is_never_weakened() {
             fields(&result, FieldOutcome::NeedsEdit).contains(&"spec.kafka.listeners[0]"),
             "{authentication}"
         );
+
         let listeners = resources(&result)[0]["spec"]["listeners"].take();
         assert_eq!(listeners[1]["type"], "internal");
         for listener in listeners.as_array().unwrap() {
@@ -136,6 +139,7 @@ fn security_that_cannot_be_converted_is_never_weakened() {
             );
         }
     }
+
     let result = edited("{type: simple, superUsers", "{type: custom, superUsers");
     assert_eq!(fields(&result, FieldOutcome::NeedsEdit), ["spec.kafka.authorization"]);
     assert_eq!(resources(&result)[0]["spec"]["authorization"]["type"], "simple");
@@ -149,6 +153,7 @@ fn the_audience_check_and_tls_1_3_only_are_kept() {
         ("checkAudience: true", json!(["kafka", null])),
         ("checkAudience: ture", json!(["kafka", null])),
     ];
+
     for (check, expected) in cases {
         let oauth = format!(
             "type: oauth, jwksEndpointUri: 'https://id', validIssuerUri: id, clientId: kafka, {check}"
@@ -157,6 +162,7 @@ fn the_audience_check_and_tls_1_3_only_are_kept() {
         let converted = resources(&result)[0]["spec"]["listeners"][0]["authentication"].take();
         assert_eq!(json!([converted["audience"], converted["allowUnverifiedAudience"]]), expected, "{check}");
     }
+
     let result = edited("log.dirs: /data", "ssl.enabled.protocols: TLSv1.3");
     assert_eq!(resources(&result)[0]["spec"]["config"]["ssl.enabled.protocols"], "TLSv1.3");
 }
@@ -169,6 +175,7 @@ fn a_zookeeper_cluster_gets_controllers() {
                    storage: {type: persistent-claim, size: 5Gi, deleteClaim: true}},
            zookeeper: {replicas: 3, storage: {type: persistent-claim, size: 1Gi, deleteClaim: true}}}}",
     );
+
     let spec = resources(&result)[0]["spec"].take();
     let pools = json!([
         {"name": "kafka", "roles": ["broker"], "replicas": 4, "storage": {"size": "5Gi"}},
@@ -191,6 +198,7 @@ fn mirrors_of_the_older_form_become_one_link_each() {
                      {sourceCluster: B_2, targetCluster: c, sourceConnector: {pause: true}}]}}",
     );
     assert_eq!(read_documents("", &result.manifest).unwrap().len(), 2);
+
     let [first, second] = &resources(&result)[..] else { panic!("two links") };
     assert_eq!([&first["metadata"]["name"], &second["metadata"]["name"]], ["m-a-c", "m-b-2-c"]);
     let take_over = json!({"offsetsTopic": "progress", "connector": "a->c.MirrorSourceConnector"});

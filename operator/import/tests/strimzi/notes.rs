@@ -39,6 +39,7 @@ fn lost_access_durability_or_scheduling_needs_an_edit() {
         |more: &str| kafka("", "", "") + &nodes().replace("size: 1Gi", &format!("size: 1Gi, {more}"));
     let connector = |config: &str| mirror_maker(&format!("sourceConnector: {{config: {{{config}}}}}"), "");
     let volumes = "{type: jbod, volumes: [{type: persistent-claim, size: 1Gi, class: a}, {type: persistent-claim, size: 1Gi}]}";
+
     for (input, field) in [
         (
             cluster("authorization: {type: simple}, config: {allow.everyone.if.no.acl.found: 'true'}"),
@@ -73,6 +74,7 @@ fn lost_access_durability_or_scheduling_needs_an_edit() {
     ] {
         assert_eq!(note_on(&input, field).0, FieldOutcome::NeedsEdit, "{field}");
     }
+
     for input in
         [oauth("enablePlain: false"), connector("config.properties.exclude: 'a, min\\.insync\\.replicas'")]
     {
@@ -89,6 +91,7 @@ fn notes_give_the_true_reason() {
     let config = |config: &str| kafka("", &format!("config: {{{config}}}"), "") + &nodes();
     let monitor = "---\n{apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: m}, spec: {selector: \
                    {matchLabels: {strimzi.io/kind: Kafka}}}}\n";
+
     for (input, reason) in [
         (overridden, "spec.kafka.template.pod: dropped: every node pool overrides it"),
         (config("controller.quota.window.num: 5"), "window.num: dropped: Strimzi ignores this key too"),
@@ -99,6 +102,7 @@ fn notes_give_the_true_reason() {
         let notes = import(&input).notes;
         assert!(notes.iter().any(|note| note.to_string().contains(reason)), "{reason}: {notes:?}");
     }
+
     let tls = "ssl.enabled.protocols: TLSv1.2, ssl.cipher.suites: TLS_AES_256_GCM_SHA384";
     let kept = resources(&import(&config(tls)))[0]["spec"]["config"].take();
     assert_eq!(
@@ -114,6 +118,7 @@ fn a_client_certificate_that_nothing_reissues_needs_an_edit() {
     let user = |kind: &str| document("KafkaUser", "u", &format!("authentication: {{type: {kind}}}"));
     let for_listener = "listeners[0].authentication.type";
     let for_user = "spec.authentication.type";
+
     for (input, field, expected) in [
         (managed.clone() + &user("tls-external"), for_user, FieldOutcome::NeedsEdit),
         (user("tls-external"), for_user, FieldOutcome::NeedsEdit),
@@ -125,6 +130,7 @@ fn a_client_certificate_that_nothing_reissues_needs_an_edit() {
         assert_eq!(outcome, expected, "{input}");
         assert!(message.contains("new clients CA") && message.contains("shop-clients-ca-cert"), "{message}");
     }
+
     for input in [managed + &user("tls"), kafka("", "", "") + &nodes() + &user("tls-external")] {
         assert_eq!(fields(&import(&input), FieldOutcome::NeedsEdit), [""; 0], "{input}");
     }

@@ -133,6 +133,7 @@ fn spread_constraints_preferences_and_peers_are_translated() {
         [kafka(peers, &template, ""), pool("nodes", 3, "broker, controller", ""), mirror_maker("", "")]
             .concat();
     let preferred = "/spec/pools/0/template/spec/affinity/podAntiAffinity/preferredDuringSchedulingIgnoredDuringExecution";
+
     for (list, field, expected) in [
         ("/spec/pools/0/template/spec/topologySpreadConstraints", "/labelSelector", "serves-clients=true"),
         (preferred, "/podAffinityTerm/labelSelector", "serves-clients=true"),

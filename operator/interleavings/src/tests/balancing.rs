@@ -74,6 +74,7 @@ fn busy_leaders_are_separated_after_a_full_window() {
                 (0..before.len()).filter(|it| before.iter().filter(|id| **id == before[*it]).count() == 2),
             );
             assert_eq!((busy.len(), &status(harness)["balancing"]["traffic"]), (2, &json!("Measuring")));
+
             let minutes = || harness.world.now().saturating_since(began).as_secs() / 60;
             while leaders(harness)[busy[0]] == leaders(harness)[busy[1]] {
                 assert!(minutes() < 40, "{}", status(harness));
@@ -83,6 +84,7 @@ fn busy_leaders_are_separated_after_a_full_window() {
                 consumer.poll(Duration::from_secs(1)).await.unwrap();
                 harness.pause(1000..1001).await;
             }
+
             assert!(minutes() >= 29 && status(harness)["balancing"]["traffic"] == "Measured");
         })
         .await;

@@ -48,6 +48,7 @@ async fn roll(harness: &Arc<Harness>, desired: &mut DesiredSpec) -> Vec<BTreeSet
         () = record_steps(harness, count, &mut steps) => {}
         () = with_operator(harness, settle(harness, desired, &client)) => {}
     }
+
     let rack_count = harness.rack_count.load(Ordering::Relaxed);
     for step in &steps {
         assert_eq!(
@@ -56,6 +57,7 @@ async fn roll(harness: &Arc<Harness>, desired: &mut DesiredSpec) -> Vec<BTreeSet
             "several racks: {steps:?}"
         );
     }
+
     assert_eq!(steps.iter().map(BTreeSet::len).sum::<usize>(), count as usize, "{steps:?}");
     steps
 }
@@ -91,6 +93,7 @@ fn the_only_broker_of_a_rack_keeps_its_partitions_even_while_down() {
             harness.write(Verb::Delete, POD, &format!("demo-nodes-{id}"), json!({}));
             with_operator(harness, settle(harness, &mut desired, &client(harness))).await;
         }
+
         desired.more_brokers = 0;
         desired.apply(harness);
         with_operator(harness, async {
@@ -101,6 +104,7 @@ fn the_only_broker_of_a_rack_keeps_its_partitions_even_while_down() {
             harness.pause(60_000..60_001).await;
         })
         .await;
+
         let status = status(harness);
         assert!(
             has_replicas(harness, 10)

@@ -99,6 +99,7 @@ fn reassignments_wait_while_paused_and_are_dropped_when_no_longer_needed() {
         desired.more_brokers = 0;
         desired.apply(harness);
         with_operator(harness, wait_for_planned_reassignments(harness)).await;
+
         let assignments = || {
             harness.metadata().topics.partitions().map(|(.., one)| one.replicas.clone()).collect::<Vec<_>>()
         };
@@ -106,6 +107,7 @@ fn reassignments_wait_while_paused_and_are_dropped_when_no_longer_needed() {
         desired.is_paused = true;
         desired.apply(harness);
         with_operator(harness, harness.pause(60_000..60_001)).await;
+
         let moves = &status(harness)["plan"]["moves"];
         assert!(assignments() == before && text(&moves["names"][0]).starts_with("orders-"), "{moves}");
         desired.more_brokers = 1;

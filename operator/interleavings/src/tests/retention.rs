@@ -31,6 +31,7 @@ fn pvcs_are_not_adopted_once_orphan_deletion_has_begun() {
         let patch = json!({"metadata": {"finalizers": ["orphan"]}, "spec": {"deletionPolicy": "Delete"}});
         harness.write(Verb::Merge, CLUSTER, NAME, patch);
         harness.api.lock().record = Some(Vec::new());
+
         let has_read_cluster = || {
             let api = harness.api.lock();
             api.record.iter().flatten().any(|(call, _)| (call.verb, call.kind) == (Verb::Get, CLUSTER))

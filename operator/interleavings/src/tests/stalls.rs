@@ -61,11 +61,13 @@ fn check(
         let before = progress_markers(harness);
         desired.more_brokers = 0;
         desired.notes = Some((1, 2));
+
         for number in
             [&mut desired.renewal, &mut desired.size_gib, &mut desired.dynamic_value, &mut desired.restart]
         {
             *number += 1;
         }
+
         let mut stalled = desired.clone();
         stall(harness, &mut stalled);
         stalled.apply(harness);
@@ -80,6 +82,7 @@ fn check(
                         pending.retain(|one| one != concern);
                     }
                 }
+
                 let reported = condition(harness, stuck);
                 if pending.is_empty()
                     && reported["status"] == "False"
@@ -87,6 +90,7 @@ fn check(
                 {
                     break;
                 }
+
                 assert!(
                     harness.world.now() < deadline,
                     "{pending:?} wait; {reported}; {}",
@@ -94,6 +98,7 @@ fn check(
                 );
                 harness.pause(500..1000).await;
             }
+
             *harness.forbids.lock() = |_| false;
             set_typo(harness, None);
             settle(harness, &mut desired, &client(harness)).await;

@@ -37,12 +37,14 @@ pub(crate) fn declare(
             return Err(place
                 .error_at("metadata.name", format!("there is a second KafkaConnect '{name}': rename one")));
         }
+
         let Some(cluster) = clusters.iter_mut().find(|it| it.cluster.metadata.name == *cluster) else {
             return Err(place.error_at(
                 "spec.cluster",
                 format!("there is no KafkaCluster '{cluster}' in this file: add it"),
             ));
         };
+
         cluster.connects.push(Declared::new(resource, place, cluster, secrets)?);
     }
     for (connector, place) in connectors {
@@ -58,12 +60,14 @@ pub(crate) fn declare(
                 format!("there is no KafkaConnect '{connect}' of this namespace in this file: add it"),
             ));
         };
+
         if connect.connectors.iter().any(|other| other.name == *name) {
             return Err(place.error_at(
                 "metadata.name",
                 format!("there is a second KafkaConnector '{name}': rename one"),
             ));
         }
+
         if let Some(problem) = connector.config_problem(&connect.workers()) {
             return Err(at_field(&place, &problem));
         }
@@ -91,6 +95,7 @@ fn find_secret(name: &str, namespace: &str, secrets: &[Place]) -> Result<Secret,
     });
     let object = object.ok_or_else(|| format!("there is no Secret '{name}' in this file: add it"))?;
     let secret = Secret::from_json(&object);
+
     let mut keys = ["data", "stringData"]
         .into_iter()
         .filter_map(|field| object[field].as_object())
@@ -100,6 +105,7 @@ fn find_secret(name: &str, namespace: &str, secrets: &[Place]) -> Result<Secret,
             "the value of {key:?} in Secret '{name}' is invalid: quote it in stringData, or write base64 in data"
         ));
     }
+
     let invalid = secret.data.keys().map(String::as_str).chain([name]).find(|key| !is_file_name(key));
     match invalid {
         Some(key) => Err(format!(
@@ -124,6 +130,7 @@ impl Declared {
             );
             return Err(place.error_at(&format!("spec.plugins[{index}].image"), message));
         }
+
         resource.check_storage_topics().map_err(|verdict| at_field(&place, &verdict))?;
         for other in cluster.connects.iter().map(|other| &other.resource) {
             if let Some(shared) = resource.shared_with(other) {
@@ -133,6 +140,7 @@ impl Declared {
                 ));
             }
         }
+
         let user = spec.user.as_ref().map(|name| {
             let mut users = cluster.users.iter();
             let found = users.find(|(_, it)| {
@@ -144,6 +152,7 @@ impl Declared {
             );
             found.map(|(id, _)| id.clone()).ok_or_else(|| place.error_at("spec.user", message))
         });
+
         let secrets = spec.secrets.iter().enumerate().map(|(index, name)| {
             let found = find_secret(name, &resource.namespace, secrets).map(|secret| (name.clone(), secret));
             found.map_err(|message| place.error_at(&format!("spec.secrets[{index}]"), message))

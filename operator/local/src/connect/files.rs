@@ -123,11 +123,13 @@ impl LocalConnect<'_> {
             .user
             .as_ref()
             .map_or_else(|| "ANONYMOUS".to_owned(), |id| resources.users[id].resource.principal_name());
+
         if !self.cluster.facts_for_users().enforces_acls
             || Grants::from(&resources.cluster.spec).super_users.contains(&name)
         {
             return Ok(());
         }
+
         let client = self.cluster.admin(env, options.ready_timeout)?;
         match accounts::missing_connect_rights(&client, &self.declared.resource, &name).await? {
             Some(verdict) => Err(self.declared.place.error_at("spec.user", verdict.message).into()),

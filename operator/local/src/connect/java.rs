@@ -56,6 +56,7 @@ impl ConnectRuntime {
                 missing.display()
             ));
         }
+
         if let Some(libs) = self.kafka_home.as_ref().map(|home| home.join("libs")) {
             let mut files = libs.read_dir().into_iter().flatten().flatten();
             if files.any(|file| file.file_name().to_string_lossy().starts_with("connect-runtime")) {
@@ -67,10 +68,12 @@ impl ConnectRuntime {
                 ));
             }
         }
+
         if entries.is_empty() {
             return Err("Apache Kafka's jars: unpack a release from https://kafka.apache.org/downloads and add --kafka-home \
                         DIR, or add --connect-classpath 'DIR/*'".to_owned());
         }
+
         join_paths(entries).map_err(|_| "a --kafka-home without ':' in its path".to_owned())
     }
 }

@@ -73,6 +73,7 @@ impl<'a> Statuses<'a> {
                 ));
             }
         }
+
         let mut updates = Vec::new();
         for connector in &mut self.connectors {
             updates.push(async move {
@@ -89,6 +90,7 @@ impl<'a> Statuses<'a> {
                 connector.status = outcome.status;
             });
         }
+
         futures::stream::iter(updates).buffer_unordered(CONCURRENCY).count().await;
         self.save(&Verdict::ready("the worker is ready"));
         Ok(())
@@ -125,6 +127,7 @@ impl<'a> Statuses<'a> {
             resource.generation,
             &now().to_string(),
         );
+
         let object = |name: &str, spec, status| json!({"metadata": {"name": name, "generation": resource.generation}, "spec": spec, "status": status});
         let connectors = self.connectors.iter().map(|KafkaConnector { name, spec, status, .. }| {
             let spec = json!({"connect": spec.connect, "class": spec.class, "tasksMax": spec.tasks_max, "state": spec.state});
@@ -138,6 +141,7 @@ impl<'a> Statuses<'a> {
             "plugins": plugins.collect::<Vec<_>>(),
             "logging": resource.spec.logging,
         });
+
         let text = json!({"kafkaconnects": [object(&resource.name, spec, json!(status))], "kafkaconnectors": connectors.collect::<Vec<_>>()}).to_string();
         if text != self.written {
             match write_private(&self.connect.status_file(), &text) {

@@ -50,18 +50,21 @@ pub(crate) async fn run(
         note(format!("{}: starting its worker", connect.label()));
         workers.push(Worker::prepare(env, connect, statuses, options, &mut held).await?);
     }
+
     drop(held);
     *processes = workers.iter().map(Worker::spawn).collect::<Result<_, _>>()?;
     let mut starts = Vec::new();
     for (worker, process) in workers.iter_mut().zip(processes.iter_mut()) {
         starts.push(worker.start(process, options.ready_timeout));
     }
+
     // The receiver is gone only if `up` is stopping.
     let _ = ready.send(try_join_all(starts).await?);
     let mut supervised = Vec::new();
     for (worker, process) in workers.iter_mut().zip(processes) {
         supervised.push(worker.supervise(process, note));
     }
+
     try_join_all(supervised).await?;
     std::future::pending().await
 }
@@ -144,6 +147,7 @@ impl<'a> Worker<'a> {
             }
             self.env.sleep(CHANGE_POLL_INTERVAL / 4).await;
         }
+
         let deadline = self.env.now() + limit;
         while !self.reconcile().await && self.env.now() < deadline {
             self.env.sleep(CHANGE_POLL_INTERVAL).await;

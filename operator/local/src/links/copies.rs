@@ -64,6 +64,7 @@ fn problems(report: &Report) -> Vec<String> {
         report.problems.iter().map(|problem| format!("{:?}: {}", problem.reason, problem.message)).collect();
     let empty = report.warnings.iter().filter(|warning| warning.reason == Reason::NoTopics);
     lines.extend(empty.map(|warning| format!("{:?}: {}", warning.reason, warning.message)));
+
     if !is_settled(report) {
         let what = match pending(report)[..] {
             [] => "the workers have not compared the topics yet".to_owned(),

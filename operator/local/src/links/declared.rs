@@ -52,6 +52,7 @@ pub(crate) fn declared(
             Err(error) => errors.push(error),
         }
     }
+
     if errors.is_empty() { Ok(declared) } else { Err(errors) }
 }
 
@@ -115,6 +116,7 @@ impl Link {
                 link.external_connection(side)?;
                 continue;
             };
+
             let namespace = given.cluster_namespace.as_deref().or(metadata.namespace.as_deref());
             let cluster = clusters.iter().find(|cluster| {
                 cluster.metadata.name == *name && is_in(cluster.metadata.namespace.as_deref(), namespace)
@@ -133,6 +135,7 @@ impl Link {
                     format!("there is no KafkaCluster '{name}'{namespace} in this file: add it, {advice}");
                 return Err(link.place.error_at(&format!("spec.{side}.cluster"), message));
             };
+
             if link.has_workers() {
                 let access = link.access(side, cluster, &facts_before_start(cluster))?;
                 let user = access.user.map(|spec| link.user(side, spec));
@@ -200,6 +203,7 @@ impl Link {
                 rule.operations.push(AclOperation::Delete);
             }
         }
+
         let namespace = self.resource.cluster_of(side).map(|(namespace, _)| namespace.to_owned());
         api::KafkaUser {
             api_version: api::API_VERSION.to_owned(),

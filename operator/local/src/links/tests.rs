@@ -41,6 +41,7 @@ fn a_link_has_a_user_on_each_secured_cluster_and_deletes_only_with_an_approval()
         declared.links[0].users.iter().map(has_delete).collect::<Vec<_>>()
     };
     assert_eq!(may_delete(&secured()), [false, false]);
+
     let annotated = "  name: main-to-standby\n  annotations: {ottla.dev/approve-recopy: abc}";
     assert_eq!(may_delete(&secured().replace("  name: main-to-standby", annotated)), [false, true]);
     let accepting = annotated.replace("abc", "accept-1798556400000");
@@ -94,6 +95,7 @@ fn errors_name_the_field() {
         let error = error_of(&text);
         assert!(error.starts_with("f.yaml:") && error.contains(expected), "{error}");
     }
+
     let labelled = secret.replace("name: old", "name: old, labels: {ottla.dev/mirror-credentials: 'true'}");
     assert!(Declared::parse("f.yaml", &(external + &labelled)).unwrap().skipped.is_empty());
 }

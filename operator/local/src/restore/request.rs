@@ -100,6 +100,7 @@ pub(crate) fn resolve_all(
         );
         return Err(UpError::other(message, ""));
     }
+
     for (resources, path) in clusters.iter_mut().zip(paths) {
         let options = options.filter(|_| is_meant(resources));
         let state = DataDir::peek(path)?;
@@ -156,6 +157,7 @@ pub(super) fn resolve(
     if let Some(options) = options {
         next.request(options.clone());
     }
+
     let declared = spec.remote_storage.take().map(|storage| *storage);
     let storage_of = |it: &Restored| {
         it.options.bucket.as_ref().map(|bucket| bucket.over(declared.as_ref())).or(declared.clone())
@@ -170,6 +172,7 @@ pub(super) fn resolve(
             ))
         };
     };
+
     if let Some(point) = &recorded.point {
         let is_moved = next.options.bucket.is_some()
             && storage_of(&recorded).map(|it| it.location()) != Some(storage.location());
@@ -180,6 +183,7 @@ pub(super) fn resolve(
             );
             return Err(UpError::other(message, ""));
         }
+
         let is_partial = |spec: &Restore| !(spec.topics.is_empty() && spec.exclude_topics.is_empty());
         let is_unconfirmed = !options.is_some_and(|options| is_partial(&options.spec));
         if next.is_taking_over() && is_partial(&recorded.options.spec) && is_unconfirmed {
@@ -191,15 +195,18 @@ pub(super) fn resolve(
             return Err(UpError::other(message, ""));
         }
     }
+
     storage.takeover_generation = storage.takeover_generation.max(next.options.takeover_generation);
     spec.remote_storage = Some(Box::new(storage.clone()));
     spec.restore = Some(Box::new(next.spec()));
+
     if let Some(violation) = resources.cluster.violations().first() {
         return Err(UpError::other(
             format!("--restore sets an invalid {}: {}", violation.path, violation.message),
             "ottla up --help",
         ));
     }
+
     match storage.directory() {
         Some(dir) if next.may_start_empty() => check_mounted(dir)?,
         Some(dir) if next.point.is_none() => check_directory(dir, path)?,

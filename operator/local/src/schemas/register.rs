@@ -27,6 +27,7 @@ pub(crate) async fn register(
     if schemas.is_empty() {
         return Ok(Vec::new());
     }
+
     let path = cluster.path.join(LEVELS_FILE);
     let recorded = match std::fs::read_to_string(&path) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(failed("read", &path, &error)),
@@ -39,6 +40,7 @@ pub(crate) async fn register(
     let mut levels: BTreeSet<&str> =
         with_level.map(|(schema, _)| schema.subject()).chain(recorded.lines()).collect();
     record(&levels)?;
+
     let registrar = connect(cluster, links);
     let mut ready = Vec::new();
     let mut errors = Vec::new();
@@ -47,6 +49,7 @@ pub(crate) async fn register(
         let mut schema = schema.clone();
         schema.status.subject = Some(subject.to_owned());
         schema.status.owns_compatibility = levels.contains(subject);
+
         let outcome = async { registrar.as_ref().map_err(SchemaError::clone)?.update(&schema).await }.await;
         let verdict = match &outcome {
             Ok(registered) => schema.ready(registered),
@@ -58,6 +61,7 @@ pub(crate) async fn register(
             }
             Err(failure) => schema.failed(failure),
         };
+
         match verdict.health {
             Health::Stalled => errors.push(at_field(place, &verdict)),
             Health::Reconciling => {
@@ -66,12 +70,15 @@ pub(crate) async fn register(
             Health::Ready if verdict.reason == Reason::Ready => {}
             Health::Ready => note(format!("schema {subject}: {}", verdict.message)),
         }
+
         if outcome.is_ok() && schema.spec.compatibility.is_none() {
             levels.remove(subject);
         }
+
         let (id, version) = outcome.ok().map(|it| (it.id, it.version)).unzip();
         ready.push(ReadySchema { subject: subject.to_owned(), id, version, reason: verdict.reason.as_str() });
     }
+
     record(&levels)?;
     if errors.is_empty() { Ok(ready) } else { Err(UpError::File(errors)) }
 }

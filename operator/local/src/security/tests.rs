@@ -67,6 +67,7 @@ fn a_ca_is_replaced_over_several_starts() {
     };
     let old = cas(&resources, 0).remove(0);
     resources.cluster.metadata.annotations.insert(CaRole::Listener.annotation().to_owned(), "1".to_owned());
+
     let new = cas(&resources, 0).remove(1);
     assert_eq!(cas(&resources, 29), [old.clone(), new.clone()]);
     assert_eq!(cas(&resources, 30), [new.clone(), old]);
@@ -88,6 +89,7 @@ fn given_certificates_come_from_the_secrets_of_the_manifest() {
             json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "own"}, "stringData": data});
         format!("{cluster}---\n{secret}\n")
     };
+
     for (text, reason) in
         [(cluster.clone(), "it is not in this file"), (with_key(&ca.key), "the private key does not belong")]
     {
@@ -96,6 +98,7 @@ fn given_certificates_come_from_the_secrets_of_the_manifest() {
             format!("f.yaml:8: spec.listeners[0].certificate.secretName: cannot use Secret 'own': {reason}");
         assert!(error.starts_with(&expected), "{error}");
     }
+
     let declared = Declared::parse("f.yaml", &with_key(&leaf.key)).unwrap();
     assert_eq!(declared.skipped, []);
     let security = prepare(dir.path(), &declared.clusters[0], now).unwrap();

@@ -47,6 +47,7 @@ fn partitions_grow_and_configs_follow_the_file() {
         AlterConfig { name: "cleanup.policy".into(), op: AlterConfigOp::Delete, value: None },
     ];
     assert_eq!(plan.alterations, [(ConfigResource::topic("orders"), changes.to_vec())].into());
+
     let notes = [
         "topic orders: grown from 1 partition to 3",
         "topic orders: retention.ms set to 5 (was 6)",

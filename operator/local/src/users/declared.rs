@@ -39,6 +39,7 @@ pub(crate) fn declared(
                     && namespaces.is_none_or(|(one, other)| one == other)
             })
         });
+
         let resource = KafkaUser {
             // Without a namespace, a user is taken to be in its cluster's.
             namespace: metadata.namespace.or_else(|| spec.cluster_namespace.clone()).unwrap_or_default(),
@@ -51,6 +52,7 @@ pub(crate) fn declared(
             spec,
             status: KafkaUserStatus::default(),
         };
+
         let user = User { resource, password_secret: password_secret.map(Secret::from_json), place };
         let User { resource, place, .. } = &user;
         let id = if resource.is_foreign() {
@@ -58,6 +60,7 @@ pub(crate) fn declared(
         } else {
             resource.name.clone()
         };
+
         let is_repeated = declared.contains_key(&id);
         let error = if let Some(denial) = resource.denial(&grants) {
             user.error(&denial)
@@ -83,5 +86,6 @@ pub(crate) fn declared(
         };
         errors.push(error);
     }
+
     if errors.is_empty() { Ok(declared) } else { Err(errors) }
 }

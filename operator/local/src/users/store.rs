@@ -100,6 +100,7 @@ impl<'a> Store<'a> {
         let directory = self.directory(id);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&directory);
         created.map_err(|error| failed("create", &directory, &error))?;
+
         for key in Secret::KEYS {
             let path = directory.join(key);
             match (secret.data.get(key), read(&path)?) {
@@ -108,6 +109,7 @@ impl<'a> Store<'a> {
                 _ => {}
             }
         }
+
         match fs::remove_dir(&directory) {
             Err(error) if error.kind() != io::ErrorKind::DirectoryNotEmpty => {
                 Err(failed("delete", &directory, &error))

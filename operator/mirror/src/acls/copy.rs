@@ -53,6 +53,7 @@ async fn created<E: Env>(
     let mut all = Digests::new();
     let mut ids = links(cluster).await?;
     ids.retain(|id| Some(id.as_str()) != except);
+
     for id in ids {
         let digests: Vec<Digests> = match read_values(cluster, &id, |key| key == CREATED.as_bytes()).await {
             Err(error) if is_denied(&error) => continue,
@@ -61,6 +62,7 @@ async fn created<E: Env>(
         if digests.is_empty() {
             continue;
         }
+
         // Up to release 0.2.0, only the report names the source.
         let source = match read_values(cluster, &id, |key| key == SOURCE.as_bytes()).await?.pop() {
             None => read_report(cluster, &id).await?.source_cluster_id,

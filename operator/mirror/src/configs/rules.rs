@@ -112,6 +112,7 @@ pub(super) fn plan<E: Env>(
             _ => continue,
         };
         set.insert(key.clone(), is_inherited);
+
         if !is_own || current.value.as_ref() != Some(value) {
             changes.push(AlterConfig {
                 name: key.clone(),

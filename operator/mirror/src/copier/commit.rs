@@ -104,6 +104,7 @@ impl<E: Env> Copier<'_, E> {
         let Some(mut writer) = transactions.writer.take() else { return };
         transactions.began_at = now;
         transactions.begin_at = now + INTERVAL;
+
         if !writer.is_ready() {
             let prepare = async move {
                 let outcome = WriterOutcome::Prepared(writer.prepare(session).await);
@@ -111,6 +112,7 @@ impl<E: Env> Copier<'_, E> {
             };
             return self.tasks.push(prepare.boxed());
         }
+
         let counts = write_counts(&self.slots, transactions.window.size_bytes());
         let state = session.link.monitor.lock();
         let mut shares = Vec::new();
@@ -131,6 +133,7 @@ impl<E: Env> Copier<'_, E> {
             else {
                 continue;
             };
+
             let whole = copying.stored.map(|stored| stored.whole);
             let (key, progress, whole) = match whole
                 .filter(|(_, partition)| now.saturating_since(*partition) < WHOLE_INTERVAL)
@@ -142,6 +145,7 @@ impl<E: Env> Copier<'_, E> {
                     (Progress::key(&slot.route.copy_id, partition.partition.0), progress.clone(), (next, now))
                 }
             };
+
             let split =
                 |(bytes, tag): (Vec<u8>, Tag)| (Piece { bytes, runs: tag.contents.runs.clone() }, tag);
             let (batches, tags) = copying.unsent.drain(..count).map(split).unzip();
@@ -151,11 +155,13 @@ impl<E: Env> Copier<'_, E> {
             let member = Member { attempt: slot.attempt, tags, stored: Stored { next, whole } };
             transactions.running.insert(partition.clone(), member);
         }
+
         drop(state);
         if shares.is_empty() {
             transactions.writer = Some(writer);
             return;
         }
+
         let commit = async move {
             let outcome = WriterOutcome::Committed(writer.commit(session, shares).await);
             Done::Transacted(writer, outcome)
@@ -169,6 +175,7 @@ impl<E: Env> Copier<'_, E> {
         let members = std::mem::take(&mut transactions.running);
         let size_bytes = members.values().flat_map(|member| &member.tags).map(|tag| tag.size_bytes).sum();
         let members = members.into_iter().map(|(partition, member)| ((partition, member.attempt), member));
+
         match outcome {
             WriterOutcome::Prepared(Ok(())) => {
                 if std::mem::take(&mut transactions.cannot_prepare) {
@@ -199,6 +206,7 @@ impl<E: Env> Copier<'_, E> {
         let is_current = self.is_current(attempt);
         let Some(copying) = self.copying(topic_partition).filter(|_| is_current) else { return };
         copying.stored = Some(member.stored);
+
         if !offsets.is_empty() {
             let target = copying.target.clone();
             let written = |(tag, offset)| (target.clone(), Ok(Acknowledged { tag, offset }));
@@ -226,6 +234,7 @@ impl<E: Env> Copier<'_, E> {
                 self.transactions.iter_mut().for_each(|transactions| transactions.has_ended = true);
             }
         }
+
         let now = self.session.link.env().now();
         for attempt in members {
             let partition = &attempt.0;
@@ -242,6 +251,7 @@ impl<E: Env> Copier<'_, E> {
         let (link, Some(transactions)) = (self.session.link, &mut self.transactions) else { return };
         let had_failed = transactions.failures > 0;
         transactions.failures = if outcome.is_ok() { 0 } else { transactions.failures + 1 };
+
         if let Err(problem) = &outcome {
             let backoff = (INTERVAL * (1 << transactions.failures.min(8))).min(BACKOFF_MAX);
             transactions.begin_at = link.env().now() + backoff;
@@ -249,6 +259,7 @@ impl<E: Env> Copier<'_, E> {
                 return tracing::info!("{}", problem.message);
             }
         }
+
         if had_failed {
             link.monitor.set_outcome("commit", outcome);
         }

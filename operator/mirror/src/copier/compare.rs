@@ -62,6 +62,7 @@ async fn probe<E: Env, T>(
                     if fetched.bytes.is_empty() { may_be_full } else { can_grow && !is_enough(fetched) };
                 is_short && fetched.next_offset < fetched.high_watermark
             };
+
             for (partition, fetched) in outcomes {
                 match fetched {
                     Ok(fetched) if needs_more(&fetched) => open.push((partition, fetched.first_offset.0)),
@@ -111,6 +112,7 @@ fn last_in_batch(fetched: &FetchedPartition, keeps_offsets: bool) -> Option<Resu
             contents: [None; 2],
         }));
     }
+
     let mut last = None;
     if let Some(bytes) = bytes {
         let visit = |record: &RecordView<'_>| {
@@ -124,6 +126,7 @@ fn last_in_batch(fetched: &FetchedPartition, keeps_offsets: bool) -> Option<Resu
         };
         open(&bytes, fetched.log_start_offset.0, visit).ok()?;
     }
+
     Some(last.ok_or(header.base_offset.min(fetched.first_offset).0 - 1))
 }
 
@@ -171,6 +174,7 @@ pub(super) async fn compare<E: Env>(
         (!fetched.bytes.is_empty())
             .then(|| compare_one(fetched, copied, *next).unwrap_or(Comparison::Unknown))
     };
+
     let is_enough = |fetched: &FetchedPartition| {
         last.get(&fetched.partition).is_none_or(|(_, next)| fetched.next_offset.0 >= *next)
     };
@@ -198,6 +202,7 @@ pub(crate) async fn differing<E: Env>(
         let next = if is_compacted { record.offset + 1 } else { ends[&partition] };
         last.insert(partition, (record, next));
     }
+
     let mut differing = Vec::new();
     for (partition, comparison) in compare(source, &last).await {
         let lagging = || {
@@ -216,6 +221,7 @@ fn compare_one(fetched: &FetchedPartition, copied: &Fingerprint, next: i64) -> O
     if first.base_offset.0 <= copied.offset && first.record_count > 0 && committed.is_none() {
         return Some(Comparison::Differs(copied.offset));
     }
+
     // Compaction may have removed the record.
     let mut comparison = Comparison::Unknown;
     let is_relevant =

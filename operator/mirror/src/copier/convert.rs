@@ -145,6 +145,7 @@ fn keep_in_appends(
         if count >= batches.len() || converted.failure.is_some() {
             return keep(batches, converted, end);
         }
+
         let reached = converted.next;
         converted = keep(&batches[..count], converted, reached);
         batches = &batches[count..];
@@ -168,6 +169,7 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
                 last_offset_delta: (last - from).max(0) as i32,
                 ..header
             };
+
             let builder = BatchBuilder::remainder_of(&rest, header.delete_horizon());
             let mut builder =
                 StreamingBuilder::new(builder.map_err(|error| ConversionError::Unreadable(from, error))?);
@@ -178,9 +180,11 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
             if builder.is_empty() {
                 return Ok(());
             }
+
             batch = builder.build();
             header = BatchHeader::parse(&batch).map_err(|error| ConversionError::Unreadable(from, error))?;
         }
+
         if header.record_count > 0 {
             let start = bytes.len();
             append_plain(&mut bytes, &batch, header);
@@ -197,6 +201,7 @@ fn keep(batches: &[Bytes], mut converted: Converted, end: i64) -> Converted {
         bytes.extend(empty_batch(end - 1));
         contents.next = end;
     }
+
     converted.next = contents.next;
     converted.pieces.extend((!bytes.is_empty()).then_some((bytes, contents)));
     converted
@@ -246,9 +251,11 @@ impl Encoder {
         if is_merged || !fits_whole {
             return open(bytes, from.max(header.base_offset.0), |record| self.add_record(record, codec));
         }
+
         self.close()?;
         let mut batch = Vec::with_capacity(bytes.len());
         append_plain(&mut batch, bytes, BatchHeader { base_offset: Offset(0), ..header });
+
         let contents = Contents {
             next: header.next_offset().0,
             runs: vec![(header.base_offset.0, count)],
@@ -264,6 +271,7 @@ impl Encoder {
         let length = |field: Option<&[u8]>| field.map_or(0, <[u8]>::len);
         let headers: usize = record.headers().map(|(key, value)| key.len() + length(value) + 10).sum();
         let size_bytes = OVERHEAD + length(record.key) + length(record.value) + headers;
+
         // Compression can add a little.
         let capacity = self.line.merged_bytes().min((self.limit - self.limit / 8).saturating_sub(64));
         if self
@@ -273,6 +281,7 @@ impl Encoder {
         {
             self.close()?;
         }
+
         let new = || (codec, BatchBuilder::new().compression(codec, None), Contents::default());
         let (_, builder, contents) = self.open.get_or_insert_with(new);
         let mut renumbered = *record;
@@ -282,6 +291,7 @@ impl Encoder {
             Some((_, length)) if contents.next == record.offset.0 => *length += 1,
             _ => contents.runs.push((record.offset.0, 1)),
         }
+
         contents.next = record.offset.0 + 1;
         contents.record_count = contents.record_count + 1;
         contents.max_timestamp =

@@ -48,6 +48,7 @@ impl<E: Env> Copier<'_, E> {
                     continue;
                 }
             };
+
             let topic_partition = fetched.partition.clone();
             size_bytes += fetched.bytes.len();
             let record = self.update(&topic_partition, |partition| {
@@ -62,6 +63,7 @@ impl<E: Env> Copier<'_, E> {
                 (has_new_epoch && session.link.keeps_offsets())
                     .then(|| progress_record(session, &partition.route, &topic_partition, progress))
             });
+
             let attempt = self.slots.get(&topic_partition).map_or(0, |slot| slot.attempt);
             match (record.flatten(), self.copying(&topic_partition)) {
                 (Some(record), Some(copying)) => {
@@ -136,6 +138,7 @@ impl<E: Env> Copier<'_, E> {
         } else {
             convert::renumbering(fetched, copying.batch_bytes_max, line)
         };
+
         let mut expected_end = Offset(std::mem::replace(&mut copying.queued_end, converted.next));
         let start = fetched.log_start_offset.0.min(converted.next);
         let has_moved = copying
@@ -143,10 +146,12 @@ impl<E: Env> Copier<'_, E> {
             .as_mut()
             .is_some_and(|known| std::mem::replace(known, start.max(*known)) < start);
         let log_start = if has_moved { Offset(start) } else { Offset::UNKNOWN };
+
         let mut pieces = converted.pieces;
         if pieces.is_empty() && has_moved {
             pieces.push((Vec::new(), Contents { next: converted.next, ..Contents::default() }));
         }
+
         let is_idle = pieces.is_empty() && copying.writes == 0;
         if let Some(timestamp) = pieces.first().and_then(|(_, contents)| contents.max_timestamp) {
             let now = Now::read(link.env());
@@ -160,14 +165,17 @@ impl<E: Env> Copier<'_, E> {
                 }
             });
         }
+
         for (bytes, contents) in pieces {
             let offsets = link.keeps_offsets().then_some((expected_end, log_start));
             expected_end = Offset(contents.next);
             self.write(topic_partition, bytes, contents, offsets);
         }
+
         if is_idle {
             self.advance(topic_partition, converted.next, |_| {});
         }
+
         match converted.failure {
             Some(failure) => self.obstruct(topic_partition, conversion_problem(topic_partition, failure)),
             None if is_idle && converted.next >= fetched.last_stable_offset.0 => {
@@ -208,10 +216,12 @@ impl<E: Env> Copier<'_, E> {
         if copying.writes == 0 {
             copying.written_at = self.session.link.env().now();
         }
+
         let tag = Tag { source: partition.clone(), size_bytes: bytes.len(), contents };
         copying.writes = copying.writes + 1;
         copying.buffered_bytes = copying.buffered_bytes + tag.size_bytes;
         self.buffered_bytes += tag.size_bytes;
+
         match offsets {
             Some(offsets) => self.producer.append(&copying.target, bytes, offsets, tag),
             None if self.transactions.is_some() => copying.unsent.push((bytes, tag)),
@@ -260,6 +270,7 @@ impl<E: Env> Copier<'_, E> {
                         continue;
                     }
                 };
+
             // The target has put a batch where earlier records were, so it has lost those.
             if self.copying(&topic_partition).is_some()
                 && let Some((from, to)) =
@@ -268,9 +279,11 @@ impl<E: Env> Copier<'_, E> {
                 self.raise(&topic_partition, Difference::CopiedAgain(from, to));
                 self.halt(&topic_partition, Phase::Waiting(instant));
             }
+
             let Some(copying) = self.copying(&topic_partition) else { continue };
             copying.writes = copying.writes - 1;
             copying.written_at = instant;
+
             // Markers and aborted batches after the last write count as copied too.
             let next = if copying.writes == 0 { copying.queued_end } else { contents.next };
             let obstacle = if copying.writes == 0 { copying.obstacle.take() } else { None };
@@ -278,10 +291,12 @@ impl<E: Env> Copier<'_, E> {
                 if let Some(progress) = &mut partition.progress {
                     progress.add_batch(&contents.runs, offset.0);
                 }
+
                 partition.record_count += contents.record_count;
                 partition.byte_count += size_bytes as u64;
                 partition.meters.records.record(contents.record_count as f64, now.monotonic_ms);
                 partition.meters.bytes.record(size_bytes as f64, now.monotonic_ms);
+
                 if let Some(timestamp) = contents.max_timestamp {
                     partition
                         .meters
@@ -290,6 +305,7 @@ impl<E: Env> Copier<'_, E> {
                 }
             });
             self.unbuffer(&topic_partition, size_bytes);
+
             match obstacle {
                 Some(Obstacle::Problem(problem)) => self.fail(&topic_partition, problem),
                 Some(Obstacle::Restart) => self.restart(&topic_partition),

@@ -102,6 +102,7 @@ fn known_progress<E: Env>(
         .partitions
         .get(topic_partition)
         .and_then(|partition| partition.progress.clone());
+
     let stored = Progress::stored(&session.store, route, topic_partition.partition.0);
     let Some(mut own) = own.filter(|_| is_current) else { return stored };
     // Transactions store their producer themselves.
@@ -188,10 +189,12 @@ pub(super) async fn observe<E: Env>(
             if !keeps_offsets {
                 (record.offset, _, next) = last_surviving(known?, next)?;
             }
+
             // Compaction may have removed a final tombstone from the copy.
             if is_compacted(&target_configs, &target.topic) != Some(false) {
                 next = record.offset + 1;
             }
+
             let is_exact =
                 known.and_then(|known| known.exact_from).map_or(keeps_offsets, |from| record.offset >= from);
             (is_exact && record.offset < *ends.get(topic_partition)?.as_ref().ok()?)
@@ -221,6 +224,7 @@ pub(super) async fn observe<E: Env>(
                 partition.lag.source_start = source.start;
                 partition.lag.observe(source.end, now);
             }
+
             let target_end = found(&target_ends, &target, (Side::Target, "find the log end"))?;
             let target_log = found(&target_starts, &target, listing(Side::Target))?..target_end;
             let mut first = source.start;
@@ -235,6 +239,7 @@ pub(super) async fn observe<E: Env>(
                     .min(source.end)
                     .max(first);
             }
+
             let last_record =
                 readable(&comparisons, topic_partition, Side::Source)?.unwrap_or(Some(Comparison::Unknown));
             let mut last_record = last_record.ok_or_else(|| lagging(Side::Source, topic_partition))?;
@@ -242,6 +247,7 @@ pub(super) async fn observe<E: Env>(
             let last_timestamp =
                 last.or(readable(&taken_over, &target, Side::Target)?).and_then(|last| last.timestamp);
             let last = last.filter(|_| !keeps_offsets);
+
             if let Some((known, last)) = known.as_mut().zip(last) {
                 match last_record {
                     Comparison::Differs(_) if !known.producers.contains(&last.producer_id) => {
@@ -251,15 +257,18 @@ pub(super) async fn observe<E: Env>(
                     _ => known.note_producer(last.producer_id),
                 }
             }
+
             if !keeps_offsets {
                 found(&target_configs, &target.topic, (Side::Target, "describe the topic's configs"))?;
             }
+
             // Otherwise a compacted topic would be copied without the check for missed tombstones.
             if let Some(Err(error)) = source_configs.get(&topic_partition.topic)
                 && !is_denied(error)
             {
                 return Err(Side::Source.failed("describe the topic's configs", error));
             }
+
             let number =
                 |configs: &Configs, topic: &str, key: &str| value(configs, topic, key)?.parse::<i64>().ok();
             let retains_as_long = RETENTION.iter().all(|key| {
@@ -270,6 +279,7 @@ pub(super) async fn observe<E: Env>(
                 ));
                 limits.is_some_and(|(source, copy)| source < 0 || (0..=source).contains(&copy))
             });
+
             let on_gap = link.config.settings.on_gap_of(&topic_partition.topic);
             Ok(Observed {
                 logs: Logs { source, target: target_log, first, last_record, on_gap, retains_as_long },

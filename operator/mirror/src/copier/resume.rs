@@ -49,11 +49,13 @@ pub(super) fn keeping_offsets(stored: Option<Progress>, logs: &Logs) -> Decision
         ..Progress::default()
     });
     progress.history_follows &= logs.retains_as_long;
+
     // Once an epoch is stored, a higher stored offset means that the target has lost records.
     if target.end > 0 || !progress.epochs.is_empty() {
         let first_fetched = progress.epochs.first().map_or(0, |(_, offset)| *offset);
         progress.next = if target.end == 0 && first_fetched == *first { *first } else { target.end };
     }
+
     within_source(progress, Vec::new(), logs)
 }
 
@@ -72,6 +74,7 @@ pub(super) fn renumbering(
             peer.next > stored.next.max(stored.rewound_from) && stored.lost_from(end).is_none()
         })
     };
+
     let peer = peer.filter(|_| !ignores_peer).filter(is_further);
     let mut progress = stored.unwrap_or_else(|| {
         let next = if peer.is_some() { 0 } else { logs.first };
@@ -87,6 +90,7 @@ pub(super) fn renumbering(
         fresh
     });
     progress.completes();
+
     let mut warnings = Vec::new();
     if let Some(peer) = peer {
         let is_new =
@@ -94,19 +98,23 @@ pub(super) fn renumbering(
         for (source, target) in peer.syncs.iter().filter(is_new).collect::<Vec<_>>() {
             progress.map.add(*source, *target, 1);
         }
+
         progress.map.add(peer.next, end, 0);
         progress.next = peer.next;
         progress.epochs = Vec::new();
         progress.exact_from = None;
+
         // MirrorMaker 2 stores the offset of its last record, and does not count the marker after it.
         if logs.source.start == peer.next + 1 {
             warnings.push(Difference::MarkerExpired(peer.next));
             progress.next += 1;
         }
     }
+
     if let Comparison::Replaced(offset) = logs.last_record {
         return Err(Difference::TargetTruncated(offset, progress.map.end()));
     }
+
     if let Some((from, to)) = progress.lost_from(end) {
         // What remains of a transaction may be aborted, so copying again could lose or repeat records.
         if is_transactional {
@@ -115,6 +123,7 @@ pub(super) fn renumbering(
         progress.rewind(end);
         warnings.push(Difference::CopiedAgain(from, to));
     }
+
     progress.exact_from.get_or_insert(progress.next);
     progress.note_gap(end);
     within_source(progress, warnings, logs)
@@ -129,6 +138,7 @@ fn within_source(mut progress: Progress, mut warnings: Vec<Difference>, logs: &L
     if let Comparison::Differs(offset) = logs.last_record {
         return Err(Difference::RecordDiffers(offset, next));
     }
+
     progress.completes();
     if next < start {
         // A first copy continues as a link would that is created now.
@@ -140,6 +150,7 @@ fn within_source(mut progress: Progress, mut warnings: Vec<Difference>, logs: &L
         progress.exact_from = Some(start);
         progress.first_end = progress.first_end.map(|_| end);
     }
+
     progress.epochs.retain(|(_, offset)| *offset < next);
     Ok((progress, warnings))
 }

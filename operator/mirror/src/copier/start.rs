@@ -95,6 +95,7 @@ async fn try_start<E: Env>(
         {
             partition.lag.advance(copied);
         }
+
         let skipped = skipped_offsets(&decision);
         let mut progress = apply(session, topic_partition, route, &logs, decision)?;
         let history = (tombstone_ms.is_some() && !logs.target.is_empty()).then(|| History {
@@ -107,6 +108,7 @@ async fn try_start<E: Env>(
         if known.is_none() && logs.target.is_empty() {
             progress.began_at_ms = link.env().wall_clock().0;
         }
+
         producer.iter().for_each(|producer| progress.note_producer(producer.id().0));
         // Without it, a restart would choose another start and not notice what it has missed. With transactions the
         // first one stores it: this write would not be fenced, and compaction keeps the last record of a key.
@@ -115,6 +117,7 @@ async fn try_start<E: Env>(
         if writes(route) && !is_stored {
             records.push(progress_record(session, route, topic_partition, &progress));
         }
+
         let keeps_history = follows_log_start && progress.keeps_history(logs.target.start, logs.source.start);
         if let Some(offsets) = skipped
             && history.is_some()
@@ -125,6 +128,7 @@ async fn try_start<E: Env>(
             session
                 .raise(&route.copy_id, &tombstones::warning(topic_partition, offsets, &cause, keeps_history));
         }
+
         Ok(Started {
             // A broker may forget the epochs of the records that it has deleted.
             epoch: if progress.next > logs.source.start {
@@ -182,6 +186,7 @@ async fn confirm_truncations<E: Env>(
             _ => None,
         })
     };
+
     let client = if side == Side::Source { &session.link.source } else { &session.link.target };
     let offsets = due.iter().zip(&*decided).filter_map(|(due, decided)| missed(due, decided)).collect();
     let results = ends_before(client, offsets).await;
@@ -221,10 +226,12 @@ fn apply<E: Env>(
             return Err(new.reported(&partition.topic));
         }
     };
+
     let next = skipped.map_or(progress.next, |(from, _)| from);
     if let Some(known) = stored.iter().find(|known| !resume::is_resolved(known, next, logs)) {
         return Err(known.reported(&partition.topic));
     }
+
     stored.iter().for_each(|known| findings.clear(known));
     let now = session.link.env().wall_clock().0;
     if let Some((from, to, _)) = progress.skipped.take().filter(|(.., when)| now - when < SKIPPED_MS)
@@ -233,6 +240,7 @@ fn apply<E: Env>(
     {
         raise(Difference::RecordsSkipped(from, to + 1));
     }
+
     warnings.into_iter().for_each(raise);
     Ok(progress)
 }

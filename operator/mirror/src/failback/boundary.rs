@@ -32,6 +32,7 @@ impl Walk {
                 self.markers.remove(&producer);
             }
         }
+
         if last >= self.truncation {
             self.truncation = self.truncation.min(first);
         }
@@ -59,6 +60,7 @@ pub(super) async fn at_or_before<E: Env>(
         end = headers.first().map_or(start, |first| first.base_offset.0.min(start));
         size = (size * 2).min(WINDOW.1);
     }
+
     Ok((walk.truncation >= log.start && (log.start == 0 || !walk.may_be_spanned()))
         .then_some(walk.truncation))
 }

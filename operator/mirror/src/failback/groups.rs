@@ -24,6 +24,7 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
     if truncations.is_empty() {
         return Ok(());
     }
+
     let failed = |error| Side::Target.failed("lower the offsets of groups", &error);
     let groups = link.target.list_groups(&[], &[]).await.map_err(failed)?;
     let mut commits = Vec::new();
@@ -31,6 +32,7 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
     for group in groups.iter().filter(|group| link.config.target.allows(&group.id)) {
         commits.push(async move { (&group.id, lower_one(link, group, truncations).await) }.boxed());
     }
+
     for (group, outcome) in
         stream::iter(commits).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
     {
@@ -39,9 +41,11 @@ pub(super) async fn lower<E: Env>(link: &Link<E>, topics: &[&Failback]) -> Resul
             outcome => outcome.map_err(failed)?,
         }
     }
+
     if active.is_empty() {
         return Ok(());
     }
+
     let message = format!(
         "the approved truncation waits for groups on the target that have read the records which it removes: {}; \
          stop their consumers",
@@ -64,6 +68,7 @@ async fn lower_one<E: Env>(
             Err(error) if kind == OffsetKind::Share && is_unsupported(&error) => return Ok(()),
             current => current?,
         };
+
     for (partition, commit) in current {
         // A share group may have finished records beyond the cut, wherever it starts. Setting its offset forgets them.
         if let Some(&truncation) = truncations
@@ -74,6 +79,7 @@ async fn lower_one<E: Env>(
             commits.insert(partition, OffsetCommit { offset, leader_epoch: LeaderEpoch::NONE, ..commit });
         }
     }
+
     link.target
         .set_group_offsets(kind, &group.id, &commits)
         .await

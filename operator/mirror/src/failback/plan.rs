@@ -71,6 +71,7 @@ async fn check_final<E: Env>(
     if stable == ends && final_ends(&link.target, &fence, topic).await.map_err(failed)? == ends {
         return Ok(());
     }
+
     let positions = all.iter().cloned().zip(ends.iter().map(|end| (*end, *end))).collect();
     Err(match held_back(&link.target, &positions).await.pop() {
         Some(open) => Problem { message: format!("on the target, {}", open.message), ..open },

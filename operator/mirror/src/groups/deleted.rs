@@ -44,12 +44,14 @@ pub(super) async fn find<E: Env>(
             }
         }
     }
+
     // A list also lacks a group whose coordinator is moving, or that the link may no longer describe.
     for (group, partitions) in &mut gone {
         let offsets =
             positions_of(&link.source, kind, group, &|partition| partitions.contains(partition)).await;
         partitions.retain(|partition| offsets.as_ref().is_ok_and(|offsets| !offsets.contains_key(partition)));
     }
+
     // An answer also lacks the topics that were just deleted, or that the link may no longer describe.
     let names = BTreeSet::from_iter(gone.values().flatten().map(|partition| partition.topic.clone()));
     if !names.is_empty() {
@@ -77,6 +79,7 @@ pub(super) async fn remove<E: Env>(
             async move { (group, remove_of_group(session, routes, kind, group, partitions).await) }.boxed(),
         );
     }
+
     for (group, outcome) in
         stream::iter(removals).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
     {
@@ -86,6 +89,7 @@ pub(super) async fn remove<E: Env>(
             Err(error) => synced.problems.push(failure(Side::Target, "delete offsets", &error)),
         }
     }
+
     if !kept.is_empty() {
         let message = format!(
             "the source has deleted offsets of groups {}, and the link cannot delete their copies, so these groups \
@@ -111,6 +115,7 @@ async fn remove_of_group<E: Env>(
             key(kind, &routes[&partition.topic], partition, group),
         )
     };
+
     let keys: Keys = gone.iter().map(entry).collect();
     let outcome = match kind {
         OffsetKind::Committed => delete_committed(session, group, &keys).await,
@@ -124,6 +129,7 @@ async fn remove_of_group<E: Env>(
             delete_shared(session, group, &all).await
         }
     };
+
     match outcome {
         Ok(true) => tracing::info!(group, "deleted offsets that the source no longer has"),
         Ok(false) => {}
@@ -134,9 +140,11 @@ async fn remove_of_group<E: Env>(
             ) => {}
         Err(error) => return Err(error),
     }
+
     for partition in keys.keys() {
         session.link.monitor.lock().checkpoints.remove(&(group.to_owned(), partition.clone()));
     }
+
     session.store.remove(keys.into_values().collect()).await
 }
 
@@ -155,6 +163,7 @@ async fn delete_shared<E: Env>(
         current => current?,
     };
     session.store.catch_up().await?;
+
     let mut topics = BTreeSet::new();
     for (partition, key) in keys {
         let Some(offset) = current.get(partition).cloned().transpose()? else { continue };
@@ -164,6 +173,7 @@ async fn delete_shared<E: Env>(
         }
         topics.insert(partition.topic.clone());
     }
+
     let outcomes = if topics.is_empty() {
         return Ok(false);
     } else if current.keys().all(|partition| topics.contains(&partition.topic)) {
@@ -193,6 +203,7 @@ async fn delete_committed<E: Env>(
     if partitions.is_empty() || !partitions.iter().all(is_copied) {
         return Ok(false);
     }
+
     let outcome = if partitions.len() == current.len() {
         target.delete_groups(&[group.to_owned()]).await.into_iter().try_for_each(|(_, outcome)| outcome)
     } else {

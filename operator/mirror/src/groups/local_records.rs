@@ -41,6 +41,7 @@ async fn first_local<E: Env>(
             Err(error) if is_denied(&error) => return Ok(None),
             fetched => fetched?,
         };
+
         let corrupt = |error: records::BatchError| ClientError::Corrupt {
             partition: partition.to_string(),
             reason: error.to_string(),
@@ -51,6 +52,7 @@ async fn first_local<E: Env>(
                 return Ok(Some(header.base_offset.0.max(from)));
             }
         }
+
         if fetched.next_offset.0 <= from {
             return Err(ClientError::NotAvailable(format!(
                 "{partition} is not readable at offset {from} yet"
@@ -79,12 +81,14 @@ pub(super) async fn search<E: Env>(
         findings.extend(known, range.1);
         return true;
     }
+
     // A range is searched again if the worker has stopped before it stored its progress.
     let accepted = findings.cleared_until(Some(partition.partition.0), Reason::LocalRecords);
     let range = (range.0.max(accepted.unwrap_or(0)), range.1);
     let found = first_local(&session.link.target, &target, range, own).await;
     let action = format!("search {target} on the target for other producers' records");
     retries::note(session.link, &action, found.as_ref().err());
+
     match found {
         Ok(Some(offset)) => {
             let message = format!(

@@ -77,6 +77,7 @@ pub(super) async fn fetch<'a, E: Env>(
                 .push(async move { (group, link.source.describe_share_offsets(&group.id).await) }.boxed());
         }
     }
+
     for (group, described) in
         stream::iter(requests).buffered(CONCURRENT_GROUPS).collect::<Vec<_>>().boxed().await
     {
@@ -91,6 +92,7 @@ pub(super) async fn fetch<'a, E: Env>(
         if let Some(error) = offsets.values().find_map(|it| it.as_ref().err()) {
             synced.fail(OffsetKind::Share, &group.id, Side::Source, "fetch offsets", error);
         }
+
         if !offsets.is_empty() {
             let starts =
                 offsets.into_iter().filter_map(|(partition, it)| Some((partition, it.ok()?.start?.into())));

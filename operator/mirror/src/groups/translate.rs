@@ -37,6 +37,7 @@ async fn logs<E: Env>(
     } else {
         lag::offsets(&link.target, copies, OffsetSpec::Latest).await
     };
+
     let mut logs = BTreeMap::new();
     for ((partition, start), end) in starts.into_iter().zip(ends.into_values()) {
         match start.and_then(|start| Ok(start..end?)) {
@@ -75,6 +76,7 @@ async fn unmoved<E: Env>(
     if !offsets.keys().any(is_first) {
         return Ok(BTreeMap::new());
     }
+
     let mut current =
         positions_of(&session.link.target, kind, group, &|partition| offsets.contains_key(partition)).await?;
     let digests = offset::digests(group, &current);
@@ -98,6 +100,7 @@ pub(super) async fn translate<'a, E: Env>(
     let peer = mm2::taken_over(session).await?;
     let sources: BTreeSet<&TopicPartition> =
         committed.iter().flat_map(|(_, offsets)| offsets.keys()).collect();
+
     // Before the logs' ends, which then cover them.
     let progress_of = |topic_partition: &&TopicPartition| {
         let state = link.monitor.lock();
@@ -108,6 +111,7 @@ pub(super) async fn translate<'a, E: Env>(
             .filter(|partition| partition.route.copy_id == route.copy_id)?;
         Some(((*topic_partition).clone(), partition.progress.clone()?))
     };
+
     let progresses: BTreeMap<TopicPartition, Progress> = sources.iter().filter_map(progress_of).collect();
     let copies: Vec<TopicPartition> = sources
         .iter()
@@ -127,6 +131,7 @@ pub(super) async fn translate<'a, E: Env>(
             }
             Err(error) => return Err(failure(Side::Target, "fetch offsets", &error)),
         };
+
         let mut for_group = Vec::new();
         for (topic_partition, commit) in offsets {
             let (Some(route), source, progress) =
@@ -134,6 +139,7 @@ pub(super) async fn translate<'a, E: Env>(
             else {
                 continue;
             };
+
             let key = key(kind, route, &topic_partition, group);
             let target = route.target_of(&topic_partition);
             let Some(log) = logs.get(&target) else { continue };
@@ -148,6 +154,7 @@ pub(super) async fn translate<'a, E: Env>(
                 }
                 _ => None,
             };
+
             let Some(mapped) = mapped else { continue };
             let previous = stored.or_else(|| match progress {
                 _ if trust[&topic_partition] == Trust::Stopped => None,
@@ -159,6 +166,7 @@ pub(super) async fn translate<'a, E: Env>(
                         .then_some(Copied(source, offset, 0))
                 }
             });
+
             // Another producer's record may have got the offset that the map leaves for the last marker.
             let marker = progress.and_then(|it| it.map.last_marker()).filter(|_| link.is_transactional());
             let marker =
@@ -169,6 +177,7 @@ pub(super) async fn translate<'a, E: Env>(
                     local_records::search(session, route, &topic_partition, (marker, marker + 1), &[]).await,
                 );
             }
+
             let limit = progress
                 .and_then(|progress| local_records::limit(session, route, &topic_partition, progress));
             if trust[&topic_partition] == Trust::Stopped
@@ -180,6 +189,7 @@ pub(super) async fn translate<'a, E: Env>(
                     local_records::limit_of_stopped(session, route, &topic_partition, log).await,
                 );
             }
+
             let others = [
                 marker.filter(|_| !markers[&topic_partition]),
                 stopped.get(&topic_partition).copied().flatten(),

@@ -37,6 +37,7 @@ pub(super) async fn assess<E: Env>(
         (opened, metadata.leader(&partition.topic, partition.partition).map(|(_, epoch)| epoch))
     };
     comparisons.retain(|partition, compared| *compared == now(partition));
+
     let mut trust = BTreeMap::new();
     let mut due = Vec::new();
     for (partition, route) in
@@ -52,6 +53,7 @@ pub(super) async fn assess<E: Env>(
             due.push((partition.clone(), Arc::clone(route)));
         }
     }
+
     let agreeing = if due.is_empty() { Vec::new() } else { copier::agrees(session, &due).await };
     for ((partition, _), agrees) in due.into_iter().zip(agreeing) {
         comparisons.extend(agrees.then(|| (partition.clone(), now(&partition))));

@@ -45,6 +45,7 @@ pub(super) fn positions<E: Env>(
         } else {
             progress.map.last_record().map_or(0, |(_, last)| last + 1)
         };
+
         let follows = partition.follows_log_start && partition.is_copying;
         let target_start = if follows { partition.lag.source_start.min(target_end) } else { 0 };
         let history = partition.keeps_history.then(|| Box::new(progress.clone()));
@@ -71,6 +72,7 @@ pub(super) async fn contradicted<E: Env>(
             .filter(|(_, it)| it.is_paused || it.history.is_some())
             .map(|(partition, _)| partition.clone()),
     );
+
     let copies = Vec::from_iter(positions.values().map(|it| it.target.clone()));
     let following = Vec::from_iter(
         positions
@@ -78,6 +80,7 @@ pub(super) async fn contradicted<E: Env>(
             .filter(|it| is_thorough && it.target_start > 0 || it.history.is_some())
             .map(|it| it.target.clone()),
     );
+
     let (starts, copy_starts, copy_ends) = futures::join!(
         offsets(&link.source, &sources, OffsetSpec::Earliest),
         offsets(&link.target, &following, OffsetSpec::Earliest),
@@ -107,6 +110,7 @@ pub(super) fn kept_histories(positions: &BTreeMap<TopicPartition, Position>) -> 
     {
         *follows.entry(&partition.topic).or_insert(true) &= progress.history_follows;
     }
+
     let warning = |(topic, follows): (&str, bool)| {
         let outlook = if follows {
             "they go when the source next deletes records, unless you add retention.ms to configs.exclude"

@@ -41,6 +41,7 @@ impl Link {
             let located = |(field, message)| place.error_at(&format!("{side}.{field}"), message).to_string();
             loader.client(endpoint, &config.name).map_err(|error| errors.push(located(error))).ok()
         });
+
         match clients {
             [Some(source), Some(target)] if errors.is_empty() => {
                 Ok(Self { config, source, target, tls: loader.tls })
@@ -72,17 +73,20 @@ impl Loader<'_> {
         };
         check_protocols(&endpoint.bootstrap_servers, &properties)
             .map_err(|error| ("bootstrapServers", error))?;
+
         let mut config = crate::client_config(endpoint, link);
         config.connection.sasl = properties.sasl;
         if let Some(client_id) = properties.client_id {
             config.connection.client_id = client_id;
         }
+
         let mut env = self.env.clone();
         if let Some(settings) = properties.tls {
             let tls = ReloadingTls::open(settings).map_err(|error| (tls_field, error))?;
             env = env.with_tls(tls.tls());
             self.tls.push(tls);
         }
+
         Client::new(env, config).map_err(|error| ("bootstrapServers", error.to_string()))
     }
 
@@ -115,6 +119,7 @@ impl Loader<'_> {
             files::require_regular(&path).map_err(|error| (field, error))?;
             paths.push((key, path));
         }
+
         let lookup = |requested: &str| {
             paths.iter().find(|(key, _)| *key == requested).map(|(_, path)| path.display().to_string())
         };
@@ -129,12 +134,14 @@ impl Loader<'_> {
         let (Some(user), Some(file)) = (login.username.clone(), &login.password_file) else {
             return Ok(None);
         };
+
         if user.is_empty() || user.contains('\0') {
             return Err((
                 "authentication.username",
                 "must not be empty or contain a NUL character".to_owned(),
             ));
         }
+
         let path = self.dir.join(file);
         let password = self
             .files
@@ -143,6 +150,7 @@ impl Loader<'_> {
                 credentials::password_in(&bytes).map_err(|reason| format!("{}: {reason}", path.display()))
             })
             .map_err(|error| ("authentication.passwordFile", error))?;
+
         Ok(match login.kind {
             LinkAuthenticationType::ScramSha512 => {
                 Some(Sasl::Scram { mechanism: ScramMechanism::Sha512, user, password })
@@ -160,11 +168,13 @@ impl Loader<'_> {
         let name =
             PrincipalName::parse(&principal, None).map_err(|error| ("authentication.principal", error))?;
         let keytab = self.dir.join(file);
+
         // A changed keytab reloads the link, so its keys are tried at once and not when the tickets expire.
         self.files
             .read(&keytab, files::small_file)
             .and_then(|bytes| Keytab::parse(&bytes)?.require(&name))
             .map_err(|error| ("authentication.keytabFile", error))?;
+
         let settings = KerberosSettings {
             principal,
             keytab,

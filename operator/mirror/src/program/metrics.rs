@@ -62,11 +62,13 @@ fn link(text: &mut Text, report: &Report) {
         report,
         &report.warnings,
     );
+
     let mut family = text.gauge("ottla_mirror_topic_state", "1, with the state of the topic.");
     for (name, topic) in &report.topics {
         family
             .sample(&[("link", &report.link), ("topic", name), ("state", &format!("{:?}", topic.state))], 1);
     }
+
     if let Some(time_ms) = report.groups_synced_at_ms {
         text.gauge(
             "ottla_mirror_last_group_sync_timestamp_seconds",
@@ -130,6 +132,7 @@ fn source_connector(text: &mut Text, snapshot: &Snapshot<'_>) {
     write("record_rate", "Records copied per second.", &|stats| stats.record_rate);
     write("byte_count", "Bytes of record batches copied.", &|stats| stats.byte_count as f64);
     write("byte_rate", "Bytes of record batches copied per second.", &|stats| stats.byte_rate);
+
     for (suffix, statistic, of) in STATISTICS {
         let help = format!("The {statistic} age of records when they were fetched.");
         write(&format!("record_age_ms{suffix}"), &help, &|stats| of(&stats.record_age_ms));
@@ -200,6 +203,7 @@ mod tests {
             source_alias: "a",
             target_alias: "b",
         });
+
         for line in [
             r#"ottla_mirror_problems{link="dr"} 30"#,
             r#"ottla_mirror_problem{link="dr",reason="RecordsLost"} 2"#,

@@ -49,9 +49,11 @@ impl Reloader {
         if self.polled != previous {
             return None;
         }
+
         let mut files = Files::default();
         let loaded = Link::load(&self.env, &self.path, &mut files);
         status.set_config_error(loaded.as_ref().err().map(|lines| lines.join("; ")));
+
         let link = loaded.ok()?;
         self.running = files;
         Some(link)

@@ -30,6 +30,7 @@ pub(super) async fn measure<E: Env>(
             .or_default()
             .push(it.copy.name.clone());
     }
+
     let mut sources = TopicEnds::new();
     for (fence, names) in by_fence {
         sources.extend(match fence {
@@ -42,6 +43,7 @@ pub(super) async fn measure<E: Env>(
             }
         });
     }
+
     let mut copies = all_final_ends(&link.target, link.id(), sources.keys().cloned().collect()).await;
     let mut problems = Vec::new();
     let mut behind = BTreeMap::new();
@@ -62,6 +64,7 @@ pub(super) async fn measure<E: Env>(
             }
         }
     }
+
     let mut held = if behind.is_empty() { Vec::new() } else { held_back(&link.source, &behind).await };
     held.dedup_by(|a, b| a.topic == b.topic);
     [problems, held].concat()

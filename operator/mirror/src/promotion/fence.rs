@@ -43,6 +43,7 @@ pub(super) fn state<E: Env>(
     if settings.are_writers_stopped(name) {
         return (Fence::Other, None);
     }
+
     let place = match settings.state {
         LinkState::Promoted => "beside the link's state",
         _ => "in its entry of topics.overrides",
@@ -63,6 +64,7 @@ pub(super) fn raise(marked: &MirrorTopic, copy: &Info) -> MirrorChange {
             Info { is_shared: true, ..current.unwrap_or_default() }.mark(&marked.mark.link),
         );
     }
+
     let info = Info {
         link: copy.link.clone(),
         stage: Stage::Fenced,
@@ -85,6 +87,7 @@ pub(super) fn lift(marked: &MirrorTopic) -> Result<MirrorChange, Problem> {
         );
         return Err(for_topic(Reason::TopicHasAnotherOrigin, name, message));
     }
+
     let mark = match fence.replaced {
         Some(replaced) => replaced.mark(""),
         None if fence.generation == 0 => MirrorMark::default(),

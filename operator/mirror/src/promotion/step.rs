@@ -90,6 +90,7 @@ pub(super) fn next_steps(topics: &[Topic], is_complete: bool) -> Vec<Step> {
     let is_ready = is_complete && !is_refused && members().all(|topic| topic.health == Health::Copying);
     let is_drained = is_ready && members().all(|topic| topic.is_fenced() && topic.is_drained);
     let is_stuck = members().any(Topic::is_stuck);
+
     // Finishing a reverted promotion would leave these behind.
     let is_partial = topics.iter().any(|topic| topic.is_promoting && !topic.is_member());
     let step = |topic: &Topic| match topic.fence {
@@ -175,6 +176,7 @@ mod tests {
         for (name, topics, expected) in cases {
             assert_eq!(next_steps(topics, true), *expected, "{name}");
         }
+
         assert_eq!(next_steps(&[NEW], false), [Wait], "another topic has no copy yet");
     }
 }

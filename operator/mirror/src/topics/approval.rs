@@ -50,6 +50,7 @@ pub(super) async fn given<E: Env>(
     if digest_in(&approval) != digest_in(&value(0, contents)) {
         return Ok(None);
     }
+
     let begun = Begun { approval, topics };
     session.store.put(&[session.store.record(KEY.to_owned(), &begun)]).await?;
     Ok(Some(begun.approval))

@@ -171,15 +171,18 @@ impl Facts<'_> {
             );
             return refuse(Reason::TopicHasAnotherOrigin, message);
         }
+
         if name.len() > TOPIC_NAME_BYTES_MAX {
             let message = format!(
                 "the name {name} is longer than {TOPIC_NAME_BYTES_MAX} characters; use a shorter alias, or exclude the topic"
             );
             return refuse(Reason::TargetRefused, message);
         }
+
         if provenance.is_pending {
             return Decision::Report(TopicState::Pending);
         }
+
         let mut origins = provenance.clusters;
         origins.push(self.source.id.clone());
         let copy = self.target.metadata.topics.get(&name).map(Arc::as_ref);
@@ -190,6 +193,7 @@ impl Facts<'_> {
             );
             return refuse(Reason::TopicHasAnotherOrigin, message);
         }
+
         match self.mm2 {
             Some(_) => self.renumbered(topic, &name, copy, Origin { origins, latest, ..Origin::default() }),
             None => self.mirrored(topic, copy, Info { origins, latest, ..Info::default() }, was_copied),
@@ -207,6 +211,7 @@ impl Facts<'_> {
             _ if is_fenced && self.mm2.is_none() => LinkState::Promoted,
             state => state,
         };
+
         Decision::Copy(Route {
             source: topic.name.clone(),
             source_id: topic.id,
@@ -232,6 +237,7 @@ impl Facts<'_> {
         } else {
             return None;
         };
+
         let message = format!(
             "the copy of topic {} was made from {change}, so none of its records, from offset 0 on, are copied; {}{}",
             topic.name,
@@ -271,6 +277,7 @@ impl Facts<'_> {
             generation: upstream.as_ref().map_or(0, |info| info.generation).saturating_add(1),
             ..new
         };
+
         let Some(copy) = copy else {
             return if desired == LinkState::FailedOver {
                 Decision::Ignore
@@ -278,11 +285,13 @@ impl Facts<'_> {
                 Decision::CreateMirror(new)
             };
         };
+
         let mark = self.target.marked(copy).mark;
         let info = self.target.info(copy);
         if mark.link.strip_suffix(STOPPING_SUFFIX) == Some(link) {
             return Decision::FinishFailover;
         }
+
         if let Some(info) = info.as_ref().filter(|_| mark.link.trim_end_matches(DIVERGED_SUFFIX) == link) {
             return self.changed(topic, &info.source_cluster_id, &info.source_topic_id).unwrap_or_else(
                 || match info.stage {
@@ -291,12 +300,14 @@ impl Facts<'_> {
                 },
             );
         }
+
         let reversed = upstream.filter(|upstream| {
             upstream.has_switched()
                 && (&upstream.source_cluster_id, &upstream.source_topic_id)
                     == (&self.target.id, &copy.id.to_string())
                 && upstream.generation > info.as_ref().map_or(0, |info| info.generation)
         });
+
         let adopt = |Info { ends, end_offsets, groups, switched_at_ms, .. }, is_reversal| {
             let latest = if is_reversal { 0 } else { new.latest };
             Decision::Adopt {
@@ -312,6 +323,7 @@ impl Facts<'_> {
                 is_reversal,
             }
         };
+
         match (reversed, info) {
             (Some(_), Some(info)) if info.has_switched() && info.link == *link && !info.is_superseded => {
                 Decision::Supersede(Info { is_superseded: true, ..info })

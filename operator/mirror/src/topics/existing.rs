@@ -27,6 +27,7 @@ impl Facts<'_> {
             }
             _ => "",
         };
+
         let message = format!(
             "topic {} exists on the target, is not a copy of the source's, and {difference}; exclude it from the link, \
              {other}or delete it on the target if you do not need it{take_over}",
@@ -66,6 +67,7 @@ pub(super) async fn take<E: Env>(
         let is_peers = peer.is_some_and(|peer| {
             partitions().any(|topic_partition| peer.partitions.contains_key(&topic_partition))
         });
+
         // The topic of origins was lost, and the state topic was not.
         let is_own = session.store.get::<Progress>(&Progress::key(&existing.id.to_string(), 0)).is_some();
         if is_peers
@@ -75,6 +77,7 @@ pub(super) async fn take<E: Env>(
             return Ok(());
         }
     }
+
     let ends = log_offsets(&link.target, existing, OffsetSpec::Latest).await.map_err(failed)?;
     let starts = if link.keeps_offsets() {
         vec![0; ends.len()]
@@ -84,11 +87,13 @@ pub(super) async fn take<E: Env>(
     if starts != ends {
         return Err(facts.exists(name, "has had records of its own"));
     }
+
     if existing.partitions.len() > topic.partitions.len() {
         let own = existing.partitions.len();
         let source = topic.partitions.len();
         return Err(facts.exists(name, &format!("has {own} partitions where the source has {source}")));
     }
+
     match configs::adopt(link, name, &existing.name).await.map_err(of_this)? {
         None => Ok(()),
         Some(conflict) => {

@@ -33,11 +33,13 @@ impl Facts<'_> {
                 causes.entry(cause).or_default().push(topic.name.clone());
             }
         }
+
         for (name, _) in decisions.iter().filter(|(_, decision)| ***decision == Decision::AfterPromotion) {
             let cause = "they were created after the link's promotion; move them with an entry in topics.overrides, or \
                          with another link";
             causes.entry(cause).or_default().push((*name).to_owned());
         }
+
         let named = self.config.settings.topics.include.iter().filter_map(|pattern| literal(pattern));
         for name in named.filter(|name| self.filters.includes_topic(name)) {
             let is_granted =
@@ -66,6 +68,7 @@ impl Facts<'_> {
             };
             causes.entry(cause).or_default().push(name);
         }
+
         let warning = |(cause, names): (&str, Vec<String>)| {
             for_link(
                 Reason::TopicLeftOut,
@@ -103,6 +106,7 @@ impl Facts<'_> {
             };
             let original = self.target.metadata.topics.get(name).filter(|original| !self.is_own(original))?;
             let mut records = self.source.claims(topic).map(|(_, origin)| origin).peekable();
+
             // MirrorMaker 2 itself leaves no record.
             let is_copy = match records.peek() {
                 None => names.settings.naming == Naming::Prefixed,

@@ -77,6 +77,7 @@ impl Origins {
         let id_of =
             |link: &str| metadata.topics.get(&format!("{ORIGINS_PREFIX}{link}")).map(|topic| topic.id);
         self.links.retain(|link, (id, ..)| id_of(link) == Some(*id));
+
         for (name, topic) in &metadata.topics {
             let Some(link) = name.strip_prefix(ORIGINS_PREFIX) else { continue };
             let (_, position, records) =
@@ -133,11 +134,13 @@ impl Records {
         if value.is_empty() {
             return Ok(());
         }
+
         let origin = Origin::parse(name, value).ok_or("it is malformed")?;
         let size_bytes = self.size_bytes + origin.size_bytes(name);
         if size_bytes > LINK_BYTES_MAX {
             return Err("the topic has too many records");
         }
+
         self.size_bytes = size_bytes;
         self.copies.insert(name.to_owned(), origin);
         Ok(())

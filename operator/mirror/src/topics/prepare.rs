@@ -89,12 +89,14 @@ pub(super) async fn prepare<E: Env>(
     let mut diverged = Vec::new();
     let mut truncated = Vec::new();
     let mut origins = Vec::new();
+
     // One approval covers all diverged topics, so none is offered before all their losses are known.
     let mut is_known = true;
     for (topic, decision) in decisions {
         let name = facts.target_name(&topic.name);
         let copy = facts.target.metadata.topics.get(&name);
         let marked = copy.map(|copy| facts.target.marked(copy));
+
         // A topic is copied only after a round that found no rival.
         if let (Decision::Copy(_), Some(stored)) = (decision, facts.target.origins.get(link.id(), &name))
             && !link.keeps_offsets()
@@ -102,6 +104,7 @@ pub(super) async fn prepare<E: Env>(
         {
             origins.push((name.clone(), Origin { is_uncontested: true, ..stored.clone() }));
         }
+
         if let (Some(own), Some(copy), Decision::Copy(_) | Decision::Refuse(_)) =
             (copies.get(topic.name.as_str()), copy, decision)
             && own.stage == Stage::Mirroring
@@ -116,6 +119,7 @@ pub(super) async fn prepare<E: Env>(
                 diverged.push(Diverged { source: topic, copy, cause: Cause::Findings(own.id.clone()) });
             }
         }
+
         if let (Decision::Claim(_) | Decision::Adopt { is_reversal: false, .. }, Some(copy)) =
             (decision, copy)
             && let Err(problem) = existing::take(session, facts, topic, copy).await
@@ -123,6 +127,7 @@ pub(super) async fn prepare<E: Env>(
             prepared.problems.push(problem);
             continue;
         }
+
         match (decision, copy.zip(marked)) {
             (Decision::CreateMirror(info), _) => creations.push((*topic, name, Some(info.mark(link.id())))),
             (Decision::Claim(origin), copy) => {
@@ -214,21 +219,25 @@ pub(super) async fn prepare<E: Env>(
             _ => {}
         }
     }
+
     if !changes.is_empty() {
         for (name, outcome) in link.target.alter_mirror_topics(&changes).await {
             prepared.note(&name, "change the mirror topic", outcome);
         }
     }
+
     if !growths.is_empty() {
         for (name, outcome) in link.target.create_partitions(&growths, false).await {
             prepared.note(&name, "add partitions", outcome);
         }
     }
+
     // Before the topic exists, so that a link in the other direction never takes it for a local one.
     let is_announced = |name: &str| facts.target.origins.get(link.id(), name).is_some();
     let announced = claims.iter().filter(|(name, _, id)| id.is_none() && !is_announced(name));
     let announced: Vec<(String, Origin)> =
         announced.map(|(name, origin, _)| (name.clone(), (*origin).clone())).collect();
+
     if store_origins(link, announced, &mut prepared).await {
         let created = create(link, creations, &mut prepared).await;
         for (name, origin, id) in claims {
@@ -241,6 +250,7 @@ pub(super) async fn prepare<E: Env>(
         }
         store_origins(link, origins, &mut prepared).await;
     }
+
     prepared.note_all(
         "adopt the truncated topic",
         failback::adopt(link, &Vec::from_iter(&truncated)).boxed().await,
@@ -291,6 +301,7 @@ async fn create<E: Env>(
         });
         let (chunk, later) = rest.split_at_mut(fits.count().max(1));
         rest = later;
+
         let names: Vec<String> = chunk.iter().map(|(topic, ..)| topic.name.clone()).collect();
         let defaults = Defaults::describe(&link.target, &chunk[0].1).await;
         let mut configs = configs::initial(link, &names, &defaults.configs).await;
@@ -304,12 +315,14 @@ async fn create<E: Env>(
                     continue;
                 }
             };
+
             if let Some(MirrorMark { link, info }) = mark.take() {
                 configs.extend([
                     (wire::MIRROR_LINK_CONFIG.to_owned(), link),
                     (wire::MIRROR_INFO_CONFIG.to_owned(), info),
                 ]);
             }
+
             sources.insert(name.clone(), topic.name.as_str());
             topics.push(CreateTopic {
                 name: name.clone(),
@@ -319,6 +332,7 @@ async fn create<E: Env>(
                 configs,
             });
         }
+
         for (name, created) in link.target.create_topics(&topics, false).await {
             let source = sources.get(&name).copied().unwrap_or(&name);
             if let Some(created) = prepared.note(source, "create the topic", created) {

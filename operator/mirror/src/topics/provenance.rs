@@ -95,6 +95,7 @@ impl Facts<'_> {
         let name = &topic.name;
         let mark = self.source.info(topic).filter(Info::is_mirror);
         let is_marked = mark.is_some();
+
         if let Some(info) = mark {
             if info.origins.contains(&self.target.id) {
                 // The mark's link has inherited all but the last cluster, possibly from a record.
@@ -109,6 +110,7 @@ impl Facts<'_> {
             }
             provenance.clusters = info.origins;
         }
+
         let id = topic.id.to_string();
         let records = self.source.origins.for_topic(name);
         for (link, record) in
@@ -123,6 +125,7 @@ impl Facts<'_> {
                 Effect::Wait => provenance.is_pending = true,
                 Effect::Disregard => {}
             }
+
             let (outcome, advice) = match effect {
                 Effect::Disregard => ("is ignored", "check who writes to that topic"),
                 Effect::Return { is_confirmed: false } => (
@@ -135,6 +138,7 @@ impl Facts<'_> {
                 ),
                 _ => continue,
             };
+
             if provenance.warning.is_none() || !matches!(effect, Effect::Disregard) {
                 provenance.warning = warn(format!(
                     "nothing confirms the record for topic {name} in {} on the source, and it {outcome}; {advice}",
@@ -142,6 +146,7 @@ impl Facts<'_> {
                 ));
             }
         }
+
         let mut seen = BTreeSet::new();
         provenance.clusters.retain(|cluster| seen.insert(cluster.clone()));
         provenance.clusters.truncate(CLUSTERS_MAX - 1);
@@ -154,6 +159,7 @@ impl Facts<'_> {
         let copy = self.target.metadata.topics.get(&name);
         let is_copied = copy.is_some_and(|copy| self.is_own(copy));
         let is_direct = record.origins.last() == Some(&self.target.id);
+
         // A cluster gets topic ids when it is upgraded to Kafka 2.8.
         let has_id = |original: &Topic| {
             [original.id, Uuid::ZERO].iter().any(|id| id.to_string() == record.source_topic_id)
@@ -163,6 +169,7 @@ impl Facts<'_> {
         let has_original =
             is_direct && original.is_some_and(|original| has_id(original) && self.may_be_original(original));
         let expiring = if is_overdue { Effect::Disregard } else { Effect::Wait };
+
         if record.topic_id.is_empty() {
             return if is_copied {
                 Effect::Disregard
@@ -172,6 +179,7 @@ impl Facts<'_> {
                 expiring
             };
         }
+
         if !record.origins.contains(&self.target.id) {
             return Effect::Inherit;
         }
@@ -179,11 +187,13 @@ impl Facts<'_> {
             // A copy that stops is always reported.
             return Effect::Return { is_confirmed: !is_copied };
         }
+
         // The link has rights on the copy's name, so it would see an original of that name.
         let would_see = is_direct && record.source_topic == name;
         // With naming Identity, links that start together can each take over the other's source topic.
         let may_circle =
             self.mm2.is_some() && name == topic.name && (!would_see || copy.is_some_and(|copy| has_id(copy)));
+
         if is_copied && !may_circle {
             Effect::Disregard
         } else if would_see && copy.is_none() {

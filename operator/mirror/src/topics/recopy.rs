@@ -51,6 +51,7 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
     if let Cause::Tails(failback) = &topic.cause {
         return Ok(failback.loss());
     }
+
     let link = session.link;
     let failed = |side: Side| move |error| side.failed("list offsets", &error);
     let starts =
@@ -62,6 +63,7 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
     let total = Ends::from_offsets(&ends).sum;
     let mut newer = 0;
     let present = total.saturating_sub(Ends::from_offsets(&starts).sum);
+
     let mut stopped_ends = ends.clone();
     match &topic.cause {
         Cause::Reversal(at_switch) => newer = total.saturating_sub(at_switch.ends.map_or(0, |ends| ends.sum)),
@@ -70,6 +72,7 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
             let mut findings = session.findings(copy_id).all();
             findings.retain(implies_own_records);
             kept.resize(ends.len(), i64::MAX);
+
             for (index, first) in (0..).zip(&mut kept) {
                 if findings.iter().any(|it| it.partition.is_none_or(|partition| partition == index)) {
                     *first = i64::MAX;
@@ -78,6 +81,7 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
                     *first = progress.and_then(|progress| progress.map.translate(*first)).unwrap_or(0);
                 }
             }
+
             // The other partitions are still copied, and neither their growth nor retention may void an approval.
             stopped_ends
                 .iter_mut()
@@ -86,6 +90,7 @@ async fn loss<E: Env>(session: &Session<'_, E>, topic: &Diverged<'_>) -> Result<
                 .for_each(|(end, _)| *end = 0);
         }
     }
+
     // Records that the source has deleted, or never had, do not come back either.
     let older =
         starts.iter().zip(&ends).zip(&kept).map(|((start, end), first)| (*first.min(end) - start).max(0));
@@ -117,15 +122,18 @@ pub(super) async fn recopy<E: Env>(
             Err(problem) => return prepared.problems.push(problem),
         }
     }
+
     if recopy.topics.is_empty() {
         return prepared.warnings.extend(approval::ignored(link.config.approval.as_deref(), None));
     }
+
     recopy.records_lost = recopy.topics.values().sum();
     recopy.approval = approval::value(recopy.records_lost, &contents);
     let given = match approval::given(session, &contents).await {
         Ok(given) => given,
         Err(error) => return prepared.problems.push(Side::Target.failed("write to the state topic", &error)),
     };
+
     if let Some(given) = given {
         recopy.approval = given;
         let mut names = Vec::new();
@@ -137,6 +145,7 @@ pub(super) async fn recopy<E: Env>(
                 _ => names.push(copy.name.clone()),
             }
         }
+
         prepared.note_all("truncate the diverged topic", failback::truncate(link, &tails).await);
         for (name, outcome) in link.target.delete_topics(&names).await {
             let source = diverged.iter().find(|it| it.copy.name == name).map_or(&name, |it| &it.source.name);
@@ -148,10 +157,12 @@ pub(super) async fn recopy<E: Env>(
                 );
             }
         }
+
         // The operator grants the rights for all this while the topics are reported.
         prepared.recopy = (prepared.problems.len() > problems || !recopy.ranges.is_empty()).then_some(recopy);
         return;
     }
+
     for Diverged { copy, cause, .. } in diverged {
         let (first, effect) = match cause {
             Cause::Findings(_) => continue,
@@ -172,6 +183,7 @@ pub(super) async fn recopy<E: Env>(
         );
         prepared.problems.push(for_topic(Reason::Diverged, &copy.name, message));
     }
+
     prepared.warnings.extend(approval::ignored(link.config.approval.as_deref(), Some(&recopy.approval)));
     prepared.recopy = Some(recopy);
 }

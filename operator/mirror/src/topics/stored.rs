@@ -41,6 +41,7 @@ impl Facts<'_> {
                 source_cluster_id: info.source_cluster_id,
             })
         });
+
         let claimed = self.target.origins.for_link(link).filter_map(|(name, origin)| {
             topics.get(name).filter(|topic| topic.id.to_string() == origin.topic_id)?;
             let source = origin.source_topic.clone();
@@ -98,5 +99,6 @@ pub(super) fn report<E: Env>(session: &Session<'_, E>, copies: &[Copy]) {
             }
         }
     }
+
     session.link.monitor.set("findings", problems, warnings);
 }

@@ -31,6 +31,7 @@ pub(super) async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'st
             .await
             .map_err(during("create the topic of origins"))?;
     }
+
     ensure_topic(&link.target, &state_topic(link.id())).await.map_err(during("create the state topic"))?;
     let rank = link.member.join().await.map_err(during("join the workers' group"))?;
     let member_until = Mutex::new(link.env().now() + SESSION_TIMEOUT);
@@ -39,6 +40,7 @@ pub(super) async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'st
         store = claim(link, rank).boxed() => store.map_err(during("read the state topic"))?,
         error = heartbeat(link, rank, &member_until).boxed() => return Err(("stay in the workers' group", error)),
     };
+
     // Only a claim that was written within the generation is ordered correctly against those of later owners.
     confirm(link, rank, &member_until).await.map_err(during("stay in the workers' group"))?;
     let (routes, returning, group_sync, flushing, mm2_state, acl_sync) = Default::default();

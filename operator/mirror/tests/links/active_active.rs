@@ -10,6 +10,7 @@ async fn pair(a: &Cluster, b: &Cluster, offset_syncs: &str) -> [Link; 2] {
     for cluster in [a, b] {
         cluster.create(TOPIC, 1, &[]).await;
     }
+
     b.write(TOPIC, 0, 0..110).await;
     b.delete_records(TOPIC, 0, 100).await;
     let settings = json!({
@@ -34,6 +35,7 @@ fn a_group_that_reads_a_copy_gets_an_offset_in_the_original() {
             b.write(TOPIC, 0, 110..120).await;
             back.copied(a, TOPIC, 0, 100..120).await;
             there.restart(json!({})).await;
+
             // Between two offset syncs, at one, and after a reset.
             for (offset, expected) in [(15, 110), (20, 120), (3, 100)] {
                 a.commit(GROUP, &copy, 0, offset).await;
@@ -54,6 +56,7 @@ fn a_reset_on_the_cluster_of_the_original_is_not_undone() {
         let copy = back.copy(TOPIC);
         b.commit(GROUP, TOPIC, 0, 110).await;
         back.expect(Some(10), async || a.committed(GROUP, &copy, 0).await).await;
+
         // The offset in the copy stays ahead for as long as this link is stopped.
         back.stop().await;
         b.commit(GROUP, TOPIC, 0, 102).await;

@@ -83,6 +83,7 @@ impl Cluster {
                 port: 9093,
             },
         };
+
         let bootstrap = hosts.iter().map(|host| format!("{}:9092", host.name())).collect();
         let config = ClientConfig { bootstrap, ..ClientConfig::default() };
         let client = Client::new(world.host("applications").boot(), config).unwrap();
@@ -95,6 +96,7 @@ impl Cluster {
             transaction_log_replicas: Cell::new(size as i16),
             enforces_acls: Cell::new(false),
         };
+
         for (index, host) in cluster.hosts.iter().enumerate() {
             let format = Format {
                 cluster_id: Uuid([name.as_bytes()[0]; 16]).to_string(),
@@ -114,6 +116,7 @@ impl Cluster {
             format.run(&host.boot()).await.unwrap();
             cluster.start_node(index);
         }
+
         while cluster.client.refresh().await.map_or(0, |metadata| metadata.brokers.len()) < size as usize {
             world.sleep(SECOND / 10).await;
         }
@@ -132,6 +135,7 @@ impl Cluster {
             advertised_host: host.name(),
             advertised_port: port,
         };
+
         let mut config = NodeConfig {
             listeners: vec![
                 listener("PLAINTEXT", ListenerRole::Broker, 9092),
@@ -149,6 +153,7 @@ impl Cluster {
         for (key, value) in [("default.replication.factor", size), ("min.insync.replicas", size.min(2))] {
             config.static_config.insert(key.to_owned(), value.to_string());
         }
+
         let clients = (!self.enforces_acls.get()).then(|| security::Principal::user("ANONYMOUS"));
         let super_users = clients.into_iter().collect();
         config.security.authorizer = Some(AuthorizerConfig { super_users, ..AuthorizerConfig::default() });
@@ -290,6 +295,7 @@ impl Cluster {
         let config = FetcherConfig { isolation: IsolationLevel::ReadCommitted, ..FetcherConfig::default() };
         let mut fetcher = Fetcher::new(self.reader.borrow().clone(), config);
         fetcher.assign(partition_id.clone(), Offset(offsets.start));
+
         let deadline = self.world.now() + LIMIT;
         while fetcher.position(&partition_id) < Some(Offset(offsets.end)) {
             let fetched = fetcher.poll(SECOND).await;

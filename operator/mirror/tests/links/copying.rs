@@ -115,12 +115,14 @@ fn memory_stays_bounded_while_the_target_is_down() {
         let link = Link::start(a, b, mode, json!({}));
         link.copied(b, TOPIC, 0, 0..1).await;
         b.kill();
+
         for _ in 0..8 {
             a.send((0..16).map(|number| record(TOPIC, number as i32 % 4, number, 250_000))).await.unwrap();
             a.world.sleep(SECOND).await;
             let buffered = link.report().buffered_bytes;
             assert!(buffered <= 20 << 20, "{buffered} bytes are buffered");
         }
+
         link.reports(Reason::TargetUnavailable).await;
         b.start_again();
         let is_complete =
@@ -165,6 +167,7 @@ fn the_log_start_follows_the_source_and_never_passes_it() {
         a.write(TOPIC, 0, 0..20).await;
         let link = Link::start(a, b, PRESERVING, json!({}));
         link.copied(b, TOPIC, 0, 0..20).await;
+
         for (cluster, start) in [(a, 5), (b, 9)] {
             a.delete_records(TOPIC, 0, start).await;
             let leader = cluster.client.all_topics().await.unwrap().topics[TOPIC].partitions[0].leader;

@@ -16,6 +16,7 @@ fn a_first_copy_continues_after_deleted_records_and_a_complete_one_stops() {
             for number in 0..40 {
                 a.send([record(TOPIC, 0, number, 10_000)].into_iter()).await.unwrap();
             }
+
             let mut link = Link::start(a, b, mode, json!({"maxBytesPerSecond": "10Ki"}));
             let copy = link.copy(TOPIC);
             link.until("the copy begins", async || !b.numbers(&copy, 0).await.is_empty()).await;
@@ -45,11 +46,13 @@ fn a_purged_repartition_topic_continues_unless_its_override_says_stop() {
             a.write(topic, 0, 0..10).await;
             link.copied(b, topic, 0, 0..10).await;
         }
+
         link.stop().await;
         for topic in topics {
             a.write(topic, 0, 10..20).await;
             a.delete_records(topic, 0, 20).await;
         }
+
         link.restart(json!({})).await;
         link.expect(Some(20..20), async || b.offsets(topics[0], 0).await).await;
         assert_eq!(link.reports(Reason::RecordsLost).await.topic.as_deref(), Some(topics[1]));
@@ -67,6 +70,7 @@ fn deleted_offsets_go_on_the_target_unless_the_group_has_moved_there() {
                 a.commit(group, TOPIC, 0, 5).await;
                 link.expect(Some(5), async || b.committed(group, &copy, 0).await).await;
             }
+
             b.create("local", 1, &[]).await;
             b.commit("a/partly", "local", 0, 0).await;
             b.commit("moved", &copy, 0, 8).await;
@@ -76,6 +80,7 @@ fn deleted_offsets_go_on_the_target_unless_the_group_has_moved_there() {
             for (group, offset) in groups.into_iter().zip([None, None, Some(8)]) {
                 assert_eq!(b.committed(group, &copy, 0).await, offset, "{group}");
             }
+
             assert_eq!(b.committed("a/partly", "local", 0).await, Some(0));
             a.commit("deleted", TOPIC, 0, 2).await;
             link.expect(Some(2), async || b.committed("deleted", &copy, 0).await).await;
@@ -91,6 +96,7 @@ fn a_hidden_group_is_not_taken_for_deleted_and_a_missing_right_to_delete_is_name
             a.commit(group, TOPIC, 0, 5).await;
             link.expect(Some(5), async || b.committed(group, TOPIC, 0).await).await;
         }
+
         let denied = Acl {
             permission: Permission::Deny,
             operation: Operation::Delete,

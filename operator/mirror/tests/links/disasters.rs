@@ -51,6 +51,7 @@ impl<'a> Run<'a> {
         a.create(TOPIC, PARTITIONS, &[]).await;
         settings["groups"] = json!({"intervalSeconds": 1});
         settings["onGap"] = json!(if a.world.random(|rng| rng.below(3)) == 0 { "Skip" } else { "Stop" });
+
         let mut link = Link::start(a, b, mode, settings);
         link.add_worker();
         b.create(&link.copy(TAKEN), 1, &[("retention.ms", "-1")]).await;
@@ -58,6 +59,7 @@ impl<'a> Run<'a> {
         a.create(TAKEN, 1, &[("retention.ms", "7200000")]).await;
         a.write(TAKEN, 0, 0..5).await;
         a.commit(GROUP, TAKEN, 0, 2).await;
+
         let allows_duplicates = mode == MM2 && !link.config().settings.is_transactional();
         let model =
             |index| Model { index, keeps_offsets: mode == PRESERVING, allows_duplicates, ..Model::default() };
@@ -133,6 +135,7 @@ impl<'a> Run<'a> {
                     // The logs can be equal again.
                     model.stored.retain(|reason| !STOPPING.contains(reason));
                 }
+
                 // Often enough to grow past the copy.
                 for _ in 0..self.draw(0..5) {
                     self.traffic().await;
@@ -174,6 +177,7 @@ impl<'a> Run<'a> {
                     let starts = rows.windows(2).filter(follows_marker).map(|pair| pair[1].offset);
                     offset = starts.filter(|start| *start <= offset).max().unwrap_or(0);
                 }
+
                 self.note(format!("the copy of partition {index} loses {offset} to {}", copy_offsets.end));
                 b.lose_tail(&self.copy, index, offset).await;
                 let model = &mut self.models[index as usize];
@@ -210,6 +214,7 @@ impl<'a> Run<'a> {
             WriteToCopy,
             TogglePause,
         ]);
+
         let outages = [Outage::Stopped, Outage::Killed, Outage::None, Outage::Hung];
         // Only a worker that starts reads its file.
         let outage = self.pick(&outages[..if event == TogglePause { 2 } else { 4 }]);
@@ -218,6 +223,7 @@ impl<'a> Run<'a> {
         if [Outage::Killed, Outage::Hung].contains(&outage) {
             self.models.iter_mut().for_each(Model::interrupt);
         }
+
         self.apply(event, outage).await;
         self.models
             .iter_mut()
@@ -227,6 +233,7 @@ impl<'a> Run<'a> {
             self.pause().await;
             self.note("the workers are back".to_owned());
         }
+
         self.link.resume(outage);
         self.pause().await;
         self.check(false).await.unwrap();
@@ -245,6 +252,7 @@ impl<'a> Run<'a> {
                 return Err((in_partition(violation), seen));
             }
         }
+
         let b = self.b;
         let taken = self.link.copy(TAKEN);
         let own = (b.numbers(&taken, 0).await, b.config(&taken, "retention.ms").await);
@@ -258,6 +266,7 @@ impl<'a> Run<'a> {
         if std::mem::take(&mut self.is_paused) {
             self.link.restart(json!({"state": "Mirroring"})).await;
         }
+
         self.note("settling".to_owned());
         let deadline = self.a.world.now() + LIMIT / 2;
         loop {
@@ -289,6 +298,7 @@ impl<'a> Run<'a> {
         self.link
             .until("the copy is replaced", async || id().await.is_some_and(|new| Some(new) != old))
             .await;
+
         for model in &mut self.models {
             let start = self.a.offsets(TOPIC, model.index).await.unwrap().start;
             model.copied_from = start;
@@ -299,6 +309,7 @@ impl<'a> Run<'a> {
             model.copy.clear();
             model.stored.clear();
         }
+
         // A backup from before would have records that this copy never had.
         self.back_up().await;
         self.settle().await;
@@ -318,10 +329,12 @@ impl<'a> Run<'a> {
         let was_stopped = self.models.iter().any(|model| STOPPING.iter().any(|it| model.stored.contains(it)));
         self.note("promoting".to_owned());
         self.link.restart(json!({"state": "Promoted"})).await;
+
         let until = self.a.world.now() + self.pick(&[SECOND, 4 * SECOND, 15 * SECOND]);
         while self.a.world.now() < until && self.writable().await[0] {
             self.a.world.sleep(SECOND / 200).await;
         }
+
         let outage = self.pick(&[Outage::None, Outage::Killed, Outage::Killed, Outage::Hung]);
         self.link.interrupt(outage).await;
         let sides = self.writable().await;
@@ -332,6 +345,7 @@ impl<'a> Run<'a> {
         if sides == [false, false] && outage == Outage::Killed {
             self.apply(self.pick(&[Event::Traffic, Event::LoseTail, Event::TruncateSource]), outage).await;
         }
+
         self.pause().await;
         self.link.resume(outage);
         self.note("reverting".to_owned());
@@ -341,6 +355,7 @@ impl<'a> Run<'a> {
             .until("rule 4: one side is writable", async || self.writable().await != [false, false])
             .await;
         self.pause().await;
+
         let sides = self.writable().await;
         self.note(format!("after the revert the sides are writable: {sides:?}"));
         sides[1]
@@ -353,6 +368,7 @@ impl<'a> Run<'a> {
         let mut expected = Vec::new();
         self.link.reaches(TOPIC, TopicState::Promoted).await;
         self.link.stop().await;
+
         for index in 0..PARTITIONS {
             let seen = Observation::take(a, b, TOPIC, index).await;
             let model = &self.models[index as usize];
@@ -363,14 +379,18 @@ impl<'a> Run<'a> {
             if rest(&seen.copy) != rest(&seen.source) || seen.committed < on_source {
                 self.fail(&format!("rule 4: partition {index} was promoted without all that it has"), &seen);
             }
+
             assert!(a.try_write(TOPIC, index, 0..1).await.is_err(), "rule 4");
+
             // The group stays on the old source.
             let end = model.history.len() as i64;
             a.commit(GROUP, TOPIC, index, end).await;
+
             let numbers = self.numbers(3);
             b.write(TOPIC, index, numbers.clone()).await;
             expected.push((seen.source.iter().map(|row| row.number).chain(numbers).collect::<Vec<_>>(), end));
         }
+
         let back = Link::start(b, a, PRESERVING, json!({"topics": {"include": [TOPIC]}}));
         back.reaches(TOPIC, TopicState::Mirroring).await;
         a.world.sleep(8 * SECOND).await;
@@ -386,6 +406,7 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, settings: Value) {
     run.traffic().await;
     run.back_up().await;
     run.settle().await;
+
     for step in 1..=EVENTS {
         run.step().await;
         if mode == PRESERVING && step > EVENTS / 2 && run.draw(0..3) == 0 && run.promote().await {
@@ -398,6 +419,7 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, settings: Value) {
             }
         }
     }
+
     if mode == PRESERVING {
         if run.promote().await {
             return run.link_back().await;

@@ -63,6 +63,7 @@ fn a_restore_that_takes_back_no_record_stops_nothing() {
             a.kill();
             a.start_again();
         }
+
         a.world.sleep(8 * SECOND).await;
         a.restore(&backup).await;
         a.write(TOPIC, 0, 10..20).await;
@@ -85,6 +86,7 @@ fn a_lost_tail_of_the_copy_is_copied_again_or_stops_a_transactional_link() {
             b.lose_tail(&copy, 0, end).await;
             link.resume(outage);
             a.write(TOPIC, 0, 20..25).await;
+
             if link.config().settings.is_transactional() {
                 link.reports(Reason::TargetTruncated).await;
                 link.copied(b, TOPIC, 0, 0..10).await;
@@ -92,6 +94,7 @@ fn a_lost_tail_of_the_copy_is_copied_again_or_stops_a_transactional_link() {
             } else if mode == MM2 {
                 link.reports(Reason::RecordsCopiedAgain).await;
             }
+
             link.expect(Vec::from_iter(0..25), async || first_copies(&b.numbers(&copy, 0).await)).await;
             link.settled().await;
             link.expect(Some(20), async || b.next_number(GROUP, &copy, 0).await).await;
@@ -127,6 +130,7 @@ fn a_paused_link_detects_a_source_that_was_restored_and_has_grown() {
         link.copied(b, TOPIC, 0, 0..20).await;
         link.restart(json!({"state": "Paused"})).await;
         link.settled().await;
+
         // So that it never sees the shorter log.
         link.interrupt(Outage::Hung).await;
         a.restore(&backup).await;
@@ -176,6 +180,7 @@ fn a_deleted_source_topic_is_a_problem_that_does_not_block_a_failover() {
             assert!(link.report().problems.contains(&problem));
             link.replace(0);
         }
+
         link.copied(b, TOPIC, 0, 0..10).await;
         if mode == PRESERVING {
             ottla_mirror::fail_over(&b.client, &link.config().name, |_| true).await.unwrap();
@@ -192,10 +197,12 @@ fn the_last_known_lag_survives_the_source_and_the_worker() {
         let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         link.restart(json!({"state": "Paused"})).await;
         a.write(TOPIC, 0, 10..510).await;
+
         let name = link.config().name;
         let stored = async || ottla_mirror::read_report(&b.client, &name).await.unwrap();
         link.expect(Some(500), async || stored().await.known_lag(TOPIC).map(|lag| lag.records)).await;
         a.kill();
+
         let lost_at_ms = env::Env::wall_clock(a.client.env()).0;
         for revision in ["second", "third"] {
             link.restart(json!({"revision": revision})).await;
@@ -260,6 +267,7 @@ fn a_partition_whose_records_have_expired_is_not_taken_for_truncated() {
             a.start_again();
             a.write(TOPIC, 0, end - 10..end).await;
         }
+
         link.copied(b, TOPIC, 0, 0..30).await;
         a.set_config(TOPIC, "retention.ms", Some("1000")).await;
         link.expect_within(900 * SECOND, Some(30..30), async || a.offsets(TOPIC, 0).await).await;

@@ -34,6 +34,7 @@ async fn under_load(a: &Cluster, during: impl Future<Output = ()>) -> u64 {
         }
         count
     };
+
     let during = async {
         during.await;
         is_done.set(true);
@@ -67,6 +68,7 @@ async fn pause_in_transaction(link: &Link, b: &Cluster, worker: usize, topic: &s
         if open[0].iter().any(|transaction| open[1].contains(transaction)) {
             return;
         }
+
         host.resume();
         assert!(b.world.now() < deadline, "the worker had no open transaction");
         b.world.sleep(b.world.random(|rng| rng.duration(Duration::ZERO..SECOND / 200))).await;
@@ -102,6 +104,7 @@ fn a_worker_whose_partitions_have_moved_commits_nothing() {
             a.create(TOPIC, PARTITIONS, &[]).await;
             let mut link = Link::start(a, b, MM2, on());
             link.add_worker();
+
             let count = under_load(a, async {
                 has_workers(&link, 2).await;
                 let copy = link.copy(TOPIC);
@@ -127,6 +130,7 @@ fn a_later_claim_stops_a_worker_that_the_group_has_not_removed() {
         a.write(TOPIC, 0, 0..10).await;
         let link = Link::start(a, b, MM2, on());
         link.copied(b, TOPIC, 0, 0..10).await;
+
         let copy = link.copy(TOPIC);
         let state = state_topic(&link.config().name);
         let claim = client::ProducerRecord { key: Some("claim/1/2".into()), ..record(&state, 0, 0, 0) };
@@ -144,6 +148,7 @@ fn the_setting_can_be_switched_on_and_off_under_load() {
         a.create(TOPIC, PARTITIONS, &[]).await;
         let mut link = Link::start(a, b, MM2, json!({}));
         link.add_worker();
+
         let count = under_load(a, async {
             for settings in [on(), off(), on(), off()] {
                 has_workers(&link, 2).await;
@@ -153,6 +158,7 @@ fn the_setting_can_be_switched_on_and_off_under_load() {
         })
         .await;
         has_all(&link, b, count).await;
+
         let copy = link.copy(TOPIC);
         let number = count as usize * 2 / 3;
         a.commit(GROUP, TOPIC, 0, number as i64).await;
@@ -185,6 +191,7 @@ fn a_partition_that_the_target_refuses_stops_no_other() {
         let keyless = client::ProducerRecord { key: None, ..record("keyless", 0, 0, 0) };
         a.create("keyless", 1, &[]).await;
         a.send([keyless].into_iter()).await.unwrap();
+
         let mut settings = on();
         settings["configs"] = json!({"set": {"cleanup.policy": "compact"}});
         let mut link = Link::start(a, b, MM2, settings);
@@ -197,6 +204,7 @@ fn a_partition_that_the_target_refuses_stops_no_other() {
         for partition in 0..PARTITIONS {
             link.copied(b, TOPIC, partition, 0..count).await;
         }
+
         link.restart(json!({"configs": {"set": {"cleanup.policy": "delete"}}})).await;
         link.copied(b, "keyless", 0, 0..1).await;
         has_all(&link, b, count).await;
@@ -231,10 +239,12 @@ fn a_target_that_cannot_run_transactions_is_reported_and_gets_no_record() {
         restart_with(3);
         a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..10).await;
+
         let link = Link::start(a, b, MM2, on());
         let problem = link.reports(Reason::TransactionsUnavailable).await;
         assert!(problem.message.contains("transaction.state.log.replication.factor"), "{problem:?}");
         assert_eq!((link.report().lag_records(), b.offsets(&link.copy(TOPIC), 0).await), (10, Some(0..0)));
+
         restart_with(1);
         link.copied(b, TOPIC, 0, 0..10).await;
         link.settled().await;

@@ -16,6 +16,7 @@ fn only_a_topic_that_the_link_would_have_created_is_taken() {
             let configs = if topic == "own-config" { &[("retention.ms", "-1")][..] } else { &[] };
             b.create(topic, if topic == "more-partitions" { 2 } else { 1 }, configs).await;
         }
+
         b.write("has-records", 0, 100..110).await;
         b.commit(GROUP, "has-records", 0, 5).await;
         let state = async |topic| {
@@ -25,6 +26,7 @@ fn only_a_topic_that_the_link_would_have_created_is_taken() {
                 b.committed(GROUP, topic, 0).await,
             )
         };
+
         let before = futures::future::join_all(refused.map(&state)).await;
         let identity = if mode == MM2 { json!({"mirrorMaker2": {"naming": "Identity"}}) } else { json!({}) };
         let link = Link::start(a, b, mode, identity);
@@ -32,6 +34,7 @@ fn only_a_topic_that_the_link_would_have_created_is_taken() {
         for topic in refused.into_iter().chain(["empty"]) {
             a.write(topic, 0, 0..3).await;
         }
+
         link.copied(b, "empty", 0, 0..3).await;
         a.world.sleep(10 * SECOND).await;
         assert_eq!(link.topics_with(Reason::TopicExists), refused, "mode {mode}");
@@ -48,6 +51,7 @@ fn a_copy_has_the_retention_of_the_sources_brokers_before_its_first_record() {
         a.set_default("log.cleanup.policy", "compact").await;
         a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..10).await;
+
         let link = Link::start(a, b, mode, json!({}));
         let copy = link.copy(TOPIC);
         let deadline = a.world.now() + LIMIT;
@@ -55,6 +59,7 @@ fn a_copy_has_the_retention_of_the_sources_brokers_before_its_first_record() {
             assert!(a.world.now() < deadline, "{:?}", link.report());
             a.world.sleep(SECOND / 500).await;
         }
+
         link.workers[0].host.kill();
         assert_eq!(b.config(&copy, "retention.ms").await.unwrap(), "-1");
         assert_eq!(b.config(&copy, "cleanup.policy").await.unwrap(), "compact");

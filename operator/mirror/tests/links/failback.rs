@@ -31,15 +31,18 @@ fn the_topic_keeps_its_id_and_configs_and_its_groups_are_lowered_once_they_have_
         b.write(TOPIC, 0, 10..20).await;
         a.commit("behind", TOPIC, 0, 4).await;
         a.commit("ahead", TOPIC, 0, 13).await;
+
         let id = async || a.client.all_topics().await.unwrap().topics[TOPIC].id;
         let before = id().await;
         let mut back = Link::start(b, a, PRESERVING, json!({"groups": {"include": [GROUP]}}));
         assert_eq!(offered(&back).await, [(0, 10, 13, false)]);
+
         let member = RankedMember::new(a.client.clone(), "ahead".to_owned(), "test", 60 * SECOND);
         member.join().await.unwrap();
         back.approve_recopy().await;
         assert!(back.reports(Reason::Diverged).await.message.contains("ahead"));
         assert_eq!(a.offsets(TOPIC, 0).await, Some(0..14));
+
         member.leave().await.unwrap();
         becomes_identical(&back, a, b, 0).await;
         assert_eq!((id().await, back.record_count()), (before, 10));
@@ -69,9 +72,11 @@ fn the_truncation_waits_for_open_transactions_and_lies_before_those_that_span_it
             if has_expired {
                 b.delete_records(TOPIC, 0, 11).await;
             }
+
             let mut back = Link::start(b, a, PRESERVING, json!({}));
             back.reports(Reason::OpenTransaction).await;
             assert_eq!(back.report().recopy, None);
+
             first.end(true).await;
             assert_eq!(offered(&back).await, [(0, if has_expired { 0 } else { 10 }, 18, has_expired)]);
             back.approve_recopy().await;
@@ -95,6 +100,7 @@ fn a_partition_whose_earlier_records_cannot_be_trusted_is_copied_afresh() {
                     a.write(TOPIC, 0, 200..214).await;
                 }
             }
+
             b.write(TOPIC, 0, 10..20).await;
             let mut back = Link::start(b, a, PRESERVING, json!({}));
             assert_eq!(
@@ -102,6 +108,7 @@ fn a_partition_whose_earlier_records_cannot_be_trusted_is_copied_afresh() {
                 [(0, if case == "purged" { 12 } else { 0 }, 13, true)],
                 "{case}"
             );
+
             let common_end = if case == "rewritten" { 0 } else { 10 };
             assert_eq!(back.report().recopy.unwrap().common_ends[TOPIC], [common_end], "{case}");
             back.approve_recopy().await;
@@ -119,11 +126,13 @@ fn if_the_link_back_fails_over_before_its_approval_the_standby_is_truncated_inst
         Link::with_ten_records(a, b, PRESERVING, json!({})).await.fail_over(b).await;
         a.write(TOPIC, 0, 100..104).await;
         b.write(TOPIC, 0, 10..20).await;
+
         let mut back = Link::start(b, a, PRESERVING, json!({}));
         offered(&back).await;
         back.fail_over(a).await;
         back.restart(json!({})).await;
         assert!(back.reports(Reason::TopicsSwitched).await.message.contains(TOPIC));
+
         let mut again = Link::start(a, b, PRESERVING, json!({}));
         assert_eq!(offered(&again).await, [(0, 10, 19, false)]);
         again.approve_recopy().await;
@@ -156,6 +165,7 @@ fn after_a_failover_by_release_0_2_0_the_topic_is_deleted_and_copied_again() {
         };
         b.client.alter_mirror_topics(&[change]).await.remove(0).1.unwrap();
         a.write(TOPIC, 0, 100..104).await;
+
         let mut back = Link::start(b, a, PRESERVING, json!({}));
         assert_eq!(offered(&back).await, []);
         let approval = back.report().recopy.unwrap().approval;
@@ -197,12 +207,14 @@ async fn fail_back(link: Link, a: &Cluster, b: &Cluster, first_number: u64) -> L
     if below(3) == 0 {
         a.delete_records(TOPIC, 1, a.offsets(TOPIC, 1).await.unwrap().end).await;
     }
+
     let before = [a.read(TOPIC, 0).await, a.read(TOPIC, 1).await];
     let down = below(3) as usize;
     let mut back = Link::start(b, a, PRESERVING, json!({}));
     for _ in 0..3 {
         kill_something(&mut back, a, None).await;
     }
+
     let ranges = offered(&back).await;
     let has_records_before = async |link: &Link, ends: [i64; 2]| {
         for (partition, (rows, end)) in (0..).zip(before.iter().zip(ends)) {
@@ -222,12 +234,14 @@ async fn fail_back(link: Link, a: &Cluster, b: &Cluster, first_number: u64) -> L
     for _ in 0..3 {
         kill_something(&mut back, a, Some(down)).await;
     }
+
     back.reaches(TOPIC, TopicState::Mirroring).await;
     // Without a worker, a record that is wrongly removed does not come back.
     back.interrupt(Outage::Killed).await;
     a.start_node(down);
     has_records_before(&back, [ranges[0].1, ranges[1].1]).await;
     back.resume(Outage::Killed);
+
     // Each node leads in turn.
     for node in 0..3 {
         a.world.sleep(20 * SECOND).await;

@@ -68,6 +68,7 @@ impl Workload<'_> {
                 };
                 deliveries.push((number, delivery));
             }
+
             for (number, delivery) in deliveries {
                 match delivery.wait().await {
                     Ok(delivered) => self.acknowledged.borrow_mut()[partition]
@@ -124,6 +125,7 @@ impl Workload<'_> {
         let lasts = self.pause(SECOND / 10..[2, 12, 30][below(3)] * SECOND);
         let fault = below(12);
         tracing::info!(fault, cluster = cluster.name, node, worker, "injecting a fault");
+
         match fault {
             0 => {
                 if below(2) == 0 {
@@ -194,6 +196,7 @@ impl Workload<'_> {
             // Fails for partitions whose preferred replica is not in sync.
             _ => drop(cluster.client.elect_leaders(ElectionType::Preferred, None).await),
         }
+
         world.heal();
         self.pause(SECOND / 10..5 * SECOND).await;
         check_findings(link);
@@ -260,6 +263,7 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
         for _ in 0..if a.hosts.len() == 1 { 12 } else { 5 } {
             workload.inject(&mut link).await;
         }
+
         workload.is_consuming.set(false);
         link.until("the consumer stops", async || is_consumer_stopped.get()).await;
         match ending {
@@ -302,9 +306,11 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
         let source = a.read(TOPIC, index).await;
         let stored: BTreeMap<i64, u64> = source.iter().map(|row| (row.offset, row.number)).collect();
         assert!(workload.acknowledged.borrow()[partition].iter().all(|(at, n)| stored.get(at) == Some(n)));
+
         if ending == Ending::CatchUp {
             link.expect(originals(&source), async || originals(&b.read(&workload.copy, index).await)).await;
         }
+
         let copy = b.read(&workload.copy, index).await;
         let commit = workload.commits.borrow()[partition];
         workload.check_positions(partition, &source, &copy);
@@ -312,17 +318,20 @@ async fn run(a: &Cluster, b: &Cluster, mode: &str, is_transactional: bool, endin
             let numbers = |rows: &[Row]| rows.iter().map(|row| row.number).collect::<Vec<_>>();
             assert_eq!(numbers(&copy), numbers(&source), "partition {partition}");
         }
+
         if mode == MM2 {
             let is_synced = async || b.committed(GROUP, &workload.copy, index).await.is_some();
             link.until("the group is synced", async || commit == 0 || is_synced().await).await;
             continue;
         }
+
         let committed = async || b.committed(GROUP, TOPIC, index).await.unwrap_or(0);
         match ending {
             Ending::CatchUp => link.expect(commit, committed).await,
             Ending::Promotion | Ending::RevertedPromotion => assert_eq!(committed().await, commit),
             Ending::Failover => assert!(committed().await <= commit.min(copy.len() as i64)),
         }
+
         let expected = if ending == Ending::Failover { &source[..copy.len()] } else { &source };
         assert_eq!(copy, expected, "partition {partition}");
         assert_eq!(b.try_write(TOPIC, index, 0..1).await.is_ok(), ending != Ending::CatchUp);

@@ -22,13 +22,16 @@ fn no_offset_is_committed_past_the_copy() {
         let shift = shifted_topic(a, mode).await;
         a.write(TOPIC, 0, 100..110).await;
         a.commit(GROUP, TOPIC, 0, 5000).await;
+
         // This partition is empty.
         a.commit(GROUP, TOPIC, 1, 100).await;
         a.commit("other", TOPIC, 0, 105).await;
+
         let link = Link::start(a, b, mode, json!({}));
         let copy = link.copy(TOPIC);
         link.expect(Some(105 - shift), async || b.committed("other", &copy, 0).await).await;
         a.world.sleep(15 * SECOND).await;
+
         for partition in 0..2 {
             let committed = b.committed(GROUP, &copy, partition).await;
             let offsets = b.offsets(&copy, partition).await;
@@ -63,6 +66,7 @@ fn group_sync_starts_and_resumes_after_a_source_outage() {
         a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..10).await;
         a.kill();
+
         let link = Link::start(a, b, mode, json!({}));
         for offset in [4, 8] {
             link.reports(Reason::SourceUnavailable).await;
@@ -73,6 +77,7 @@ fn group_sync_starts_and_resumes_after_a_source_outage() {
                 synced_at,
                 "the report shows the age of the last sync"
             );
+
             a.start_again();
             a.commit(GROUP, TOPIC, 0, offset).await;
             link.expect(Some(offset), async || b.committed(GROUP, &link.copy(TOPIC), 0).await).await;
@@ -105,12 +110,14 @@ fn a_copy_that_is_deleted_after_a_takeover_starts_afresh() {
         a.create(TOPIC, 1, &[]).await;
         a.write(TOPIC, 0, 0..10).await;
         a.commit(GROUP, TOPIC, 0, 4).await;
+
         // What MirrorMaker 2 left of a copy that no longer exists: its progress, and the checkpoint 4 -> 900.
         let text = |text: &str| [&(text.len() as i16).to_be_bytes(), text.as_bytes()].concat();
         let progress =
             format!(r#"["MirrorSourceConnector",{{"cluster":"a","partition":0,"topic":"{TOPIC}"}}]"#);
         let checkpoint = [text(GROUP), text(&format!("a.{TOPIC}")), vec![0; 4]].concat();
         let offsets = [&[0; 2][..], &4i64.to_be_bytes(), &900i64.to_be_bytes(), &[0; 2]].concat();
+
         for (topic, key, value) in [
             ("mm2-offsets.a.internal", progress.into_bytes(), br#"{"offset":9}"#.to_vec()),
             ("a.checkpoints.internal", checkpoint, offsets),
@@ -121,6 +128,7 @@ fn a_copy_that_is_deleted_after_a_takeover_starts_afresh() {
             let record = client::ProducerRecord { key, value, ..crate::cluster::record(topic, 0, 0, 8) };
             b.send([record].into_iter()).await.unwrap();
         }
+
         let link = Link::start(a, b, MM2, json!({"mirrorMaker2": {"takeOver": {}}}));
         link.copied(b, TOPIC, 0, 0..10).await;
         link.expect(Some(4), async || b.committed(GROUP, &link.copy(TOPIC), 0).await).await;
@@ -140,6 +148,7 @@ fn a_group_does_not_pass_the_records_of_a_producer_on_the_target() {
             link.interrupt(outage).await;
             link.resume(outage);
             link.expect(Some(100), async || b.next_number(GROUP, &copy, 0).await).await;
+
             // Nor once the group has read records that come after them in the copy.
             a.write(TOPIC, 0, 10..15).await;
             a.commit(GROUP, TOPIC, 0, 15).await;
@@ -161,6 +170,7 @@ fn the_duplicates_of_a_killed_worker_hold_no_group_back() {
             link.expect(Some(end - 1), async || b.numbers(&copy, 0).await.pop()).await;
             link.replace(0);
         }
+
         a.write(TOPIC, 0, 30..40).await;
         a.commit(GROUP, TOPIC, 0, 35).await;
         link.expect(Some(35), async || b.next_number(GROUP, &copy, 0).await).await;
@@ -190,6 +200,7 @@ fn a_link_back_does_not_rewind_a_group_that_stayed_on_the_old_source() {
         link.stop().await;
         a.commit(GROUP, TOPIC, 0, 10).await;
         b.commit("moved", TOPIC, 0, 5).await;
+
         let mut back = Link::start(b, a, PRESERVING, json!({}));
         back.expect(Some(5), async || a.committed("moved", TOPIC, 0).await).await;
         for _ in 0..2 {
@@ -226,6 +237,7 @@ fn a_group_passes_local_records_once_they_are_accepted() {
             b.write(&copy, 0, 100..105).await;
             a.write(TOPIC, 0, 10..15).await;
             a.commit(GROUP, TOPIC, 0, 13).await;
+
             let warning = link.reports(Reason::LocalRecords).await;
             link.accept(&warning).await;
             link.expect(Some(13), async || b.next_number(GROUP, &copy, 0).await).await;

@@ -118,12 +118,14 @@ impl Model {
         if let Some(row) = self.copy.iter().find(|row| !seen.copy.contains(row) && !follows_source(row)) {
             return Err(format!("rule 1: the copy no longer has {row:?}"));
         }
+
         if !self.is_tail_lost {
             self.check_group(seen)?;
             if seen.committed < self.committed && !self.was_rewound {
                 return Err(format!("rule 2: the group was rewound from {:?}", self.committed));
             }
         }
+
         let copied = seen.copied();
         let distinct = first_copies(&copied);
         if (!distinct.is_sorted() && !self.may_be_reordered)
@@ -131,21 +133,25 @@ impl Model {
         {
             return Err("rule 5: the copy has records out of order, or twice".to_owned());
         }
+
         let reasons = self.reasons(report);
         if self.is_stopped(report) && !self.has_lost_records {
             return Err("rule 5: the partition is stopped without a cause".to_owned());
         }
+
         // A restore, or a crash soon after a deletion, brings records back, and a lost tail can remove what differed.
         self.has_gap &= seen.source.first().is_none_or(|first| first.offset >= self.deleted_before);
         if copied.iter().all(|number| self.history.contains(number)) {
             self.stored.remove(&Reason::SourceTruncated);
         }
+
         // One stored problem can replace another.
         let is_kept =
             |it: &&Reason| reasons.contains(it) || (STOPPING.contains(it) && self.is_stopped(report));
         if let Some(reason) = self.stored.iter().find(|reason| report.is_current && !is_kept(reason)) {
             return Err(format!("rule 3: {reason:?} is no longer reported"));
         }
+
         self.copy = seen.copy.clone();
         self.committed = seen.committed;
         Ok(())
@@ -169,6 +175,7 @@ impl Model {
         let reasons = self.reasons(report);
         let mut copied = seen.copied();
         copied.retain(|number| !self.is_undetectable(number));
+
         let has = |reason| reasons.contains(&reason);
         self.check_group(seen)?;
         if !self.is_stopped(report) {
@@ -179,21 +186,25 @@ impl Model {
             if available.next_back().is_some_and(|last| copied.last() != Some(&last.number)) {
                 return Err("rule 5: the copy does not end with the source's last record".to_owned());
             }
+
             if let Some(number) = copied.iter().find(|number| !self.history.contains(number))
                 && !has(Reason::CopyMayDiffer)
                 && !has(Reason::RecordsSkipped)
             {
                 return Err(format!("rule 3: nothing says that only the copy has record {number}"));
             }
+
             if !first_copies(&copied).is_sorted() && !has(Reason::RecordsCopiedAgain) {
                 return Err("rule 3: nothing says that the copy has records out of order".to_owned());
             }
+
             let mut expected = self.history.iter().skip(self.copied_from as usize);
             let has_gap = self.has_gap || (!self.keeps_offsets && expected.any(|it| !copied.contains(it)));
             if has_gap && !has(Reason::RecordsSkipped) && !has(Reason::CopyMayDiffer) {
                 return Err("rule 3: nothing says that the copy lacks records".to_owned());
             }
         }
+
         self.is_tail_lost = false;
         self.settled_end = self.history.len();
         self.committed = seen.committed;

@@ -67,6 +67,7 @@ impl Link {
         if mode == MM2 {
             file["mirrorMaker2"] = json!({"sourceAlias": source.name, "targetAlias": target.name});
         }
+
         merge(&mut file, settings);
         let mut link =
             Self { world: source.world.clone(), file, workers: Vec::new(), buffers: Buffers::default() };

@@ -19,12 +19,14 @@ fn topics_do_not_multiply_whatever_the_aliases() {
                 cluster.create(TOPIC, 1, &[]).await;
                 cluster.write(TOPIC, 0, numbers).await;
             }
+
             let aliases = |[source, target]: [&str; 2]| json!({"mirrorMaker2": {"sourceAlias": source, "targetAlias": target}});
             let there = Link::start(a, b, MM2, aliases(forward));
             let back = Link::start(b, a, MM2, aliases(backward));
             there.copied(b, TOPIC, 0, 0..5).await;
             back.copied(a, TOPIC, 0, 100..105).await;
             a.world.sleep(30 * SECOND).await;
+
             let counts = (a.topics().await.len(), b.topics().await.len());
             a.world.sleep(30 * SECOND).await;
             assert_eq!((a.topics().await.len(), b.topics().await.len()), counts, "heartbeats multiply");
@@ -65,13 +67,16 @@ fn identity_naming_of_one_topic_in_both_directions_is_refused() {
             cluster.create(TOPIC, 1, &[]).await;
             cluster.write(TOPIC, 0, numbers).await;
         }
+
         let identity = json!({"mirrorMaker2": {"naming": "Identity"}});
         let links =
             [(a, b), (b, a)].map(|(source, target)| Link::start(source, target, MM2, identity.clone()));
         a.world.sleep(60 * SECOND).await;
+
         let in_a = a.numbers(TOPIC, 0).await;
         let in_b = b.numbers(TOPIC, 0).await;
         assert!(in_a.len() + in_b.len() <= 15, "records circle: {in_a:?} and {in_b:?}");
+
         let problems: Vec<_> = links.iter().flat_map(|link| link.report().problems).collect();
         let refusals = [Reason::TopicHasAnotherOrigin, Reason::TopicExists];
         assert!(problems.iter().any(|problem| refusals.contains(&problem.reason)), "{problems:?}");
@@ -95,9 +100,11 @@ fn an_origin_without_the_topics_id_does_not_stop_a_link() {
         a.write(TOPIC, 0, 0..5).await;
         let link = Link::start(a, b, mode, json!({}));
         link.copied(b, TOPIC, 0, 0..5).await;
+
         let origins = "__ottla-origins.other";
         let claim = json!({"origins": [link.report().target_cluster_id]});
         a.create(origins, 1, &[]).await;
+
         let key = Some(TOPIC.into());
         let value = Some(claim.to_string().into());
         let record = client::ProducerRecord { key, value, ..crate::cluster::record(origins, 0, 0, 8) };

@@ -74,10 +74,12 @@ fn a_restart_over_a_slow_line_does_not_download_the_backlog_to_compare_it() {
             a.write(TOPIC, partition, 0..1).await;
             link.copied(b, TOPIC, partition, 0..1).await;
         }
+
         link.stop().await;
         for number in 0..80 {
             a.send([record(TOPIC, number % 8, 1, 100_000)].into_iter()).await.unwrap();
         }
+
         link.resume(Outage::Stopped);
         link.workers[0].host.limit_line(&a.hosts[0], Some(100_000));
         link.expect_within(15 * SECOND, true, async || link.record_count() > 0).await;
@@ -146,6 +148,7 @@ fn neither_an_open_transaction_nor_a_pause_is_a_lack_of_progress() {
             }
             assert!(link.report().lag_records() > 0);
         };
+
         let mut transactor = Transactor::new(a, "open").await;
         transactor.write(&topic_partition(TOPIC, 0), 10..12).await.unwrap();
         has_no_problem(&link).await;

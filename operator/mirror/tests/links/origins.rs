@@ -73,6 +73,7 @@ fn an_announcement_expires_however_often_it_is_rewritten() {
         fill(a).await;
         let target = b.id().await;
         a.forge(TOPIC, &record(TOPIC, &[&target], "")).await;
+
         let link = Link::start(a, b, mode, json!({}));
         link.reaches(TOPIC, TopicState::Pending).await;
         for round in 0..30 {
@@ -83,6 +84,7 @@ fn an_announcement_expires_however_often_it_is_rewritten() {
             a.forge(TOPIC, &record(TOPIC, &[&round.to_string(), &target], "")).await;
             a.world.sleep(SECOND).await;
         }
+
         assert_eq!(b.numbers(&link.copy(TOPIC), 0).await, [0, 1, 2, 3, 4]);
         warns(&link, "is ignored").await;
     });
@@ -111,6 +113,7 @@ fn a_record_that_may_prevent_a_loop_holds_and_is_reported_until_its_topic_is_del
         warns(&link, "keeps the topic from being copied").await;
         a.world.sleep(60 * SECOND).await;
         assert!(!b.topics().await.contains_key(&link.copy(TOPIC)));
+
         a.client
             .delete_topics(&[ORIGINS.to_owned()])
             .await
@@ -145,6 +148,7 @@ fn no_record_on_either_side_stops_a_running_copy() {
             let mut link = Link::start(a, b, mode, json!({}));
             link.copied(b, TOPIC, 0, 0..5).await;
             link.settled().await;
+
             let (side, name) = if is_on_source { (a, TOPIC.to_owned()) } else { (b, link.copy(TOPIC)) };
             let mut forged = record(TOPIC, &[&b.id().await], &side.topic_id(&name).await);
             forged["sourceTopicId"] = b.topic_id(&link.copy(TOPIC)).await.into();
@@ -172,6 +176,7 @@ fn a_copy_whose_original_is_deleted_is_not_copied_back() {
             there.copied(b, TOPIC, 0, 0..5).await;
             a.world.sleep(30 * SECOND).await;
             assert!(!warns(), "the original confirms the record");
+
             a.client
                 .delete_topics(&[TOPIC.to_owned()])
                 .await

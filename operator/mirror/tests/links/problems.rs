@@ -26,6 +26,7 @@ fn records_lost_to_retention_stop_the_partition_and_are_named() {
         a.write(TOPIC, 0, 10..40).await;
         a.write(TOPIC, 1, 10..40).await;
         a.delete_records(TOPIC, 0, 25).await;
+
         for _ in 0..2 {
             link.restart(json!({})).await;
             let problem = link.reports(Reason::RecordsLost).await;
@@ -35,6 +36,7 @@ fn records_lost_to_retention_stop_the_partition_and_are_named() {
             link.copied(b, TOPIC, 1, 0..40).await;
             link.copied(b, TOPIC, 0, 0..10).await;
         }
+
         link.restart(json!({"onGap": "Skip"})).await;
         link.reports(Reason::RecordsSkipped).await;
         let rest = Vec::from_iter(25..40);
@@ -52,6 +54,7 @@ fn a_recreated_source_topic_is_not_appended_to_the_old_copy() {
                 link.restart(json!({})).await;
                 link.settled().await;
             }
+
             a.client.delete_topics(&[TOPIC.to_owned()]).await.remove(0).1.unwrap();
             a.create(TOPIC, 2, &[]).await;
             a.client.all_topics().await.unwrap();
@@ -59,6 +62,7 @@ fn a_recreated_source_topic_is_not_appended_to_the_old_copy() {
             if !is_running {
                 link.restart(json!({})).await;
             }
+
             link.reports(Reason::SourceChanged).await;
             a.world.sleep(20 * SECOND).await;
             assert_eq!(b.numbers(&link.copy(TOPIC), 0).await, Vec::from_iter(0..10), "mode {mode}");
@@ -102,11 +106,13 @@ fn an_oversized_record_stops_only_its_partition() {
         a.send([10, 50_000, 10].into_iter().zip(0..).map(|(size, n)| record(TOPIC, 0, n, size)))
             .await
             .unwrap();
+
         // These batches are too large as well, but can be split.
         a.send((0..50).map(|number| record(TOPIC, 1, number, 1000))).await.unwrap();
         let limit = |bytes: u32| json!({"configs": {"set": {"max.message.bytes": bytes}}});
         let mut link = Link::start(a, b, MM2, limit(5000));
         assert_eq!(link.reports(Reason::RecordTooLarge).await.partition, Some(0));
+
         link.copied(b, TOPIC, 1, 0..50).await;
         link.copied(b, TOPIC, 0, 0..1).await;
         link.restart(limit(100_000)).await;
@@ -135,11 +141,13 @@ fn partitions_without_enough_in_sync_replicas_do_not_starve_the_others() {
             let target = Cluster::start(&a.world, "c", 3).await;
             a.create("stuck", 8, &[]).await;
             a.create(TOPIC, 1, &[]).await;
+
             let link = Link::start(a, &target, mode, json!({}));
             link.reaches("stuck", TopicState::Mirroring).await;
             target.set_config(&link.copy("stuck"), "min.insync.replicas", Some("3")).await;
             target.hosts[2].kill();
             a.world.sleep(5 * SECOND).await;
+
             // More than the worker buffers.
             a.send((0..48).map(|number| record("stuck", number as i32 % 8, number, 400_000))).await.unwrap();
             for end in 1..=3 {
@@ -148,6 +156,7 @@ fn partitions_without_enough_in_sync_replicas_do_not_starve_the_others() {
                 let copied = async || target.numbers(&link.copy(TOPIC), 0).await;
                 link.expect_within(5 * SECOND, Vec::from_iter(0..end), copied).await;
             }
+
             assert_eq!(target.offsets(&link.copy("stuck"), 0).await, Some(0..0));
         });
     }

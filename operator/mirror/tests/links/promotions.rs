@@ -38,9 +38,11 @@ fn a_topic_with_a_gap_holds_up_the_promotion_until_it_is_excluded() {
         a.delete_records(TOPIC, 0, 25).await;
         link.restart(json!({"state": "Promoted"})).await;
         assert!(link.reports(Reason::PromotionBlocked).await.message.contains(TOPIC));
+
         link.reports(Reason::RecordsLost).await;
         a.world.sleep(10 * SECOND).await;
         assert_eq!(writable(a, b, "healthy").await, [true, false]);
+
         link.restart(json!({"topics": {"exclude": [TOPIC]}})).await;
         let is_promoted = async || {
             assert_eq!(writable(a, b, TOPIC).await, [true, false]);
@@ -72,11 +74,13 @@ fn a_reverted_promotion_that_cannot_finish_lifts_its_fence() {
             let (mut link, open) = waiting(a, b).await;
             link.stop().await;
             open.end(true).await;
+
             // The fenced source loses what was copied.
             a.lose_tail(TOPIC, 0, 0).await;
             link.restart(json!({})).await;
             link.reports(Reason::SourceTruncated).await;
             assert!(!b.is_writable(TOPIC).await);
+
             link.restart(json!({"state": state})).await;
             link.expect_within(20 * SECOND, [true, false], async || writable(a, b, TOPIC).await).await;
             a.world.sleep(10 * SECOND).await;
@@ -112,18 +116,22 @@ fn a_transaction_arrives_with_its_group_offsets() {
             a.create("output", 1, &[]).await;
             let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
             a.commit(GROUP, TOPIC, 0, 0).await;
+
             let mut open = Transactor::new(a, "open").await;
             if has_output {
                 open.write(&topic_partition("output", 0), 0..1).await.unwrap();
             }
+
             open.commit_offset(GROUP, &topic_partition(TOPIC, 0), 10).await;
             link.restart(json!({"state": "Promoted"})).await;
             a.world.sleep(15 * SECOND).await;
             assert!(!b.is_writable(TOPIC).await, "the input is promoted before its group's offset is known");
+
             open.end(commits).await;
             for topic in [TOPIC, "output"] {
                 link.reaches(topic, TopicState::Promoted).await;
             }
+
             assert_eq!(b.numbers("output", 0).await.len(), usize::from(commits && has_output));
             assert_eq!(b.committed(GROUP, TOPIC, 0).await, Some(if commits { 10 } else { 0 }));
         });
@@ -160,6 +168,7 @@ fn a_topic_that_cannot_be_fenced_leaves_the_others_writable_on_the_source() {
         link.reports(Reason::PromotionBlocked).await;
         a.world.sleep(10 * SECOND).await;
         assert_eq!(writable(a, b, "healthy").await, [true, false]);
+
         link.restart(json!({"writersStopped": true})).await;
         for topic in [TOPIC, "healthy"] {
             link.reaches(topic, TopicState::Promoted).await;
@@ -192,15 +201,18 @@ fn configs_that_are_not_copied_are_named_before_a_promotion() {
             ("local.retention.ms", "1000"),
         ];
         a.create(TOPIC, 1, &configs).await;
+
         let link = Link::start(a, b, PRESERVING, json!({}));
         link.until("the report is current", async || link.report().is_current).await;
         let report = link.report();
         let mut named = report.warnings.iter().filter(|warning| warning.reason == Reason::ConfigNotCopied);
         let text: String = named.by_ref().map(|warning| warning.message.as_str()).collect();
         assert!(configs.iter().all(|(key, _)| text.contains(key)), "{report:?}");
+
         for (key, value) in configs {
             b.set_config(TOPIC, key, Some(value)).await;
         }
+
         link.until("the warning is gone", async || !link.has(Reason::ConfigNotCopied)).await;
     });
 }

@@ -22,11 +22,13 @@ fn the_acls_of_producers_are_named_as_soon_as_the_report_is_current() {
                 Acl { principal: "User:other".to_owned(), ..write(ResourceType::TransactionalId, "other-1") };
             a.create_acls(&[write(ResourceType::Topic, TOPIC), unrelated]).await;
             a.create_acls(&for_producer).await;
+
             let link = Link::start(a, b, PRESERVING, json!({"acls": {"sync": syncs}}));
             link.until("the report is current", async || link.report().is_current).await;
             let text = || format!("{:?}", link.report().warnings);
             assert!(text().contains("app-1") && text().contains(CLUSTER_NAME), "{}", text());
             assert!(!text().contains("other-1"), "{}", text());
+
             b.create_acls(&for_producer).await;
             link.until("the warning is gone", async || !text().contains("app-1")).await;
         });
@@ -40,6 +42,7 @@ fn groups_that_the_link_may_not_describe_are_a_warning() {
         a.restrict(&[of_shop, acl(ResourceType::Group, GROUP)]).await;
         let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         assert!(link.reports(Reason::GroupsMayBeHidden).await.message.contains("'.*'"));
+
         for settings in [
             json!({"groups": {"include": [GROUP, "shop-.*"]}}),
             json!({"groups": {"include": [".*"]}, "source": {"prefixes": ["shop-"]}}),
@@ -61,9 +64,11 @@ fn a_right_that_is_missing_to_translate_offsets_back_is_named_in_a_warning() {
         let denied =
             Acl { permission: Permission::Deny, ..acl(ResourceType::Topic, "b.checkpoints.internal") };
         a.restrict(&[denied, acl(ResourceType::Group, "*")]).await;
+
         let back = Link::with_ten_records(b, a, MM2, json!({})).await;
         a.create("b.checkpoints.internal", 1, &[]).await;
         a.commit(GROUP, &back.copy(TOPIC), 0, 10).await;
+
         let there = Link::start(a, b, MM2, json!({}));
         let warning = there.reports(Reason::GroupsNotTranslatedBack).await;
         assert!(

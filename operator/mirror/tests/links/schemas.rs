@@ -67,6 +67,7 @@ fn replicas_never_hand_out_an_id_twice_and_read_each_others_writes() {
                     let patience = world.random(|rng| {
                         if rng.one_in(5) { rng.duration(Duration::ZERO..SECOND / 100) } else { LIMIT }
                     });
+
                     if let Some(Ok(id)) =
                         env::timeout(a.client.env(), patience, add(&replicas[index], number)).await
                     {
@@ -75,6 +76,7 @@ fn replicas_never_hand_out_an_id_twice_and_read_each_others_writes() {
                             assert_eq!(read.get(&format!("s{number}")), Some(&id), "seed {seed}");
                         }
                     }
+
                     // They wake together, so that their writes race.
                     world
                         .sleep(
@@ -84,6 +86,7 @@ fn replicas_never_hand_out_an_id_twice_and_read_each_others_writes() {
                         .await;
                 }
             });
+
             let faults = async {
                 for _ in 0..4 {
                     world.sleep(world.random(|rng| rng.duration(SECOND..5 * SECOND))).await;
@@ -93,6 +96,7 @@ fn replicas_never_hand_out_an_id_twice_and_read_each_others_writes() {
                         .await
                         .ok()
                         .and_then(|all| all.leader(SCHEMAS, model::PartitionIndex(0)));
+
                     let node = leader.map_or(0, |(id, _)| id.0 as usize - 1);
                     a.hosts[node].kill();
                     world.sleep(world.random(|rng| rng.duration(SECOND..12 * SECOND))).await;
@@ -102,6 +106,7 @@ fn replicas_never_hand_out_an_id_twice_and_read_each_others_writes() {
                 is_over.set(true);
             };
             futures::join!(futures::future::join_all(clients), faults);
+
             let stored = ids(&replica(a, "registry-3")).await.unwrap();
             assert!(
                 acknowledged.borrow().iter().all(|(subject, id)| stored.get(subject) == Some(id)),

@@ -15,9 +15,11 @@ fn a_topic_with_a_name_like_mirror_maker_2s_is_copied_or_named() {
             a.create(topic, 1, &[]).await;
             a.write(topic, 0, 0..5).await;
         }
+
         let settings = json!({"topics": {"include": topics}, "mirrorMaker2": {"heartbeats": false}});
         let link = Link::start(a, b, MM2, settings);
         link.copied(b, topics[0], 0, 0..5).await;
+
         for topic in topics {
             let is_named = || {
                 let is_about = |it: &&api::mirror_worker::Problem| it.message.contains(topic);
@@ -35,9 +37,11 @@ fn latest_skips_only_the_records_of_the_links_first_run() {
             a.create(topic, 1, &[]).await;
             a.write(topic, 0, 0..5).await;
         }
+
         let refused = if mode == MM2 { "a.refused" } else { "refused" };
         b.create(refused, 1, &[]).await;
         b.write(refused, 0, 100..101).await;
+
         let mut link = Link::start(a, b, mode, json!({"topics": {"startFrom": "Latest"}}));
         link.reaches(TOPIC, TopicState::Mirroring).await;
         link.reports(Reason::TopicExists).await;
@@ -46,6 +50,7 @@ fn latest_skips_only_the_records_of_the_links_first_run() {
         for topic in [TOPIC, "refused", "later"] {
             a.write(topic, 0, 5..10).await;
         }
+
         b.client.delete_topics(&[refused.to_owned()]).await.remove(0).1.unwrap();
         link.restart(json!({})).await;
         for topic in [TOPIC, "refused", "later"] {
@@ -77,12 +82,14 @@ fn a_worker_that_hung_past_its_membership_drops_its_queue() {
         let mut link =
             Link::with_ten_records(a, b, MM2, json!({"mirrorMaker2": {"heartbeats": false}})).await;
         let copy = link.copy(TOPIC);
+
         // A slow target, so that the worker has a queue.
         b.hosts[0].pause();
         for number in 10..34 {
             a.send([record(TOPIC, 0, number, 0)].into_iter()).await.unwrap();
             a.world.sleep(SECOND / 20).await;
         }
+
         link.workers[0].host.pause();
         b.hosts[0].resume();
         a.write(TOPIC, 0, 34..35).await;

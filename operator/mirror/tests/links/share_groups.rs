@@ -52,6 +52,7 @@ async fn work(cluster: &Cluster, topic: &str, count: usize) -> Vec<u64> {
         }
         consumer.acknowledge(&acquired).await.unwrap();
     }
+
     consumer.close().await.unwrap();
     numbers
 }
@@ -66,6 +67,7 @@ fn the_backlog_survives_the_loss_of_the_source() {
         a.write(TOPIC, 0, 100..106).await;
         reset(a, 100).await;
         assert_eq!(work(a, TOPIC, 3).await, [100, 101, 102]);
+
         let link = Link::start(a, b, mode, json!({}));
         let copy = link.copy(TOPIC);
         link.copied(b, TOPIC, 0, 100..106).await;
@@ -74,6 +76,7 @@ fn the_backlog_survives_the_loss_of_the_source() {
         if mode == PRESERVING {
             link.fail_over(b).await;
         }
+
         assert_eq!(work(b, &copy, 3).await, [103, 104, 105]);
     });
 }
@@ -91,6 +94,7 @@ fn resets_configs_and_the_deletion_follow() {
             link.expect(level.unwrap_or("read_uncommitted").to_owned(), async || config(b, ISOLATION).await)
                 .await;
         }
+
         a.client.delete_groups(&[WORKERS.to_owned()]).await.remove(0).1.unwrap();
         link.until("the group is deleted", async || b.client.describe_any_group(WORKERS).await.is_err())
             .await;

@@ -60,6 +60,7 @@ fn a_single_topic_switches_and_a_git_revert_does_not_make_it_a_mirror_again() {
             let mut link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
             link.restart(json!({"topics": {"overrides": [{"name": TOPIC, "state": desired}]}})).await;
             link.reaches(TOPIC, state).await;
+
             // The same link reverted, and then one with another name.
             for (revert, end) in
                 [(json!({"topics": {"overrides": []}}), 11), (json!({"name": "recreated"}), 12)]
@@ -70,6 +71,7 @@ fn a_single_topic_switches_and_a_git_revert_does_not_make_it_a_mirror_again() {
                 link.copied(b, TOPIC, 0, 0..end).await;
                 assert!(!b.is_writable("other").await);
             }
+
             assert_eq!(link.topics_with(Reason::TopicsSwitched), [TOPIC]);
         });
     }
@@ -81,16 +83,19 @@ fn a_new_producer_is_not_taken_for_a_mirrored_one_after_a_failover() {
         let link = Link::with_ten_records(a, b, PRESERVING, json!({})).await;
         link.workers[0].host.kill();
         a.kill();
+
         let name = link.config().name;
         for _ in 0..2 {
             ottla_mirror::fail_over(&b.client, &name, |_| true).await.unwrap();
             let states = ottla_mirror::switched_topics(&b.client, &name).await.unwrap();
             assert_eq!(states, [(TOPIC.to_owned(), TopicState::FailedOver)].into());
         }
+
         // Both clusters give out the same producer ids, and every new producer starts at sequence 0.
         for start in [10, 20, 30] {
             b.write(TOPIC, 0, start..start + 10).await;
         }
+
         assert_eq!(b.numbers(TOPIC, 0).await, Vec::from_iter(0..40));
     });
 }
@@ -162,6 +167,7 @@ fn a_topic_switches_back_and_forth_under_the_same_link_names() {
             link.restart(json!({"state": "Promoted"})).await;
             link.reaches(TOPIC, TopicState::Promoted).await;
             link.stop().await;
+
             // Each restart begins a leader epoch; the epochs of one cluster must not be checked against the other's.
             for _ in 0..if to.name == "b" { 3 } else { 1 } {
                 to.kill();
@@ -169,6 +175,7 @@ fn a_topic_switches_back_and_forth_under_the_same_link_names() {
                 to.write(TOPIC, 0, end..end + 5).await;
                 end += 5;
             }
+
             link = Link::start(to, from, PRESERVING, json!({}));
             link.copied(from, TOPIC, 0, 0..end).await;
             link.restart(json!({})).await;

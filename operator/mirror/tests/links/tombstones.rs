@@ -121,11 +121,13 @@ fn neither_old_records_nor_a_standby_without_writes_cause_a_warning() {
             let link = with_table(a, b, PRESERVING, json!({})).await;
             a.world.sleep(TOO_LONG).await;
             link.fail_over(b).await;
+
             if is_late {
                 a.world.sleep(TOO_LONG).await;
             } else {
                 b.write(TOPIC, 0, 10..20).await;
             }
+
             let mut back = Link::start(b, a, PRESERVING, json!({}));
             back.promote().await;
             let report = ottla_mirror::read_report(&a.client, &back.config().name).await.unwrap();

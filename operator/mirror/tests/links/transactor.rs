@@ -35,6 +35,7 @@ impl<'a> Transactor<'a> {
         let refused =
             client.add_partitions_to_transaction(&self.producer, &[partition.clone()].into()).await?;
         assert!(refused.is_empty(), "{refused:?}");
+
         if self.batches.topic_id(partition).is_none() {
             self.batches.assign(
                 partition,
@@ -42,11 +43,13 @@ impl<'a> Transactor<'a> {
                 Some(self.producer.identity()),
             );
         }
+
         let mut builder = BatchBuilder::new();
         for number in numbers.map(|number| number.to_string()) {
             let now = env::Env::wall_clock(client.env());
             builder.push(now, Some(number.as_bytes()), Some(number.as_bytes()), &[]);
         }
+
         self.batches.produce(partition, builder.build().into(), ());
         self.batches.next().await.remove(0).1.map(drop)
     }
@@ -62,6 +65,7 @@ impl<'a> Transactor<'a> {
         let broker = client.any_broker().await.unwrap();
         let add = AddOffsetsToTxnRequest { transactional_id, producer_id, producer_epoch, group_id };
         assert_eq!(broker.request_at(&add, 3, LIMIT).await.unwrap().error_code, 0);
+
         let partitions = vec![TxnOffsetCommitRequestPartition {
             partition_index: partition.partition.0,
             committed_offset: offset,

@@ -17,6 +17,7 @@ fn a_link_back_that_starts_as_promoted_copies_first_or_says_why_not() {
             if has_diverged {
                 a.write(TOPIC, 0, 100..101).await;
             }
+
             b.write(TOPIC, 0, 10..20).await;
             let mut back = Link::start(b, a, PRESERVING, json!({"state": "Promoted"}));
             if has_diverged {
@@ -24,6 +25,7 @@ fn a_link_back_that_starts_as_promoted_copies_first_or_says_why_not() {
                 back.reaches(TOPIC, TopicState::Failed).await;
                 back.approve_recopy().await;
             }
+
             back.reaches(TOPIC, TopicState::Promoted).await;
             assert_eq!(a.numbers(TOPIC, 0).await, Vec::from_iter(0..20));
             assert!(!b.is_writable(TOPIC).await);
@@ -63,6 +65,7 @@ fn retention_on_either_side_does_not_void_an_approval() {
         Link::with_ten_records(a, b, PRESERVING, json!({})).await.fail_over(b).await;
         a.write(TOPIC, 0, 100..103).await;
         b.write(TOPIC, 0, 10..20).await;
+
         let mut back = Link::start(b, a, PRESERVING, json!({"approval": "yes"}));
         back.reports(Reason::ApprovalIgnored).await;
         let approval = back.report().recopy.unwrap().approval;
@@ -86,6 +89,7 @@ fn a_link_back_follows_later_deletions_unless_its_source_retains_less() {
             if retains_less {
                 b.set_config(TOPIC, "retention.bytes", Some("1000000000")).await;
             }
+
             b.write(TOPIC, 0, 10..20).await;
             b.delete_records(TOPIC, 0, 12).await;
             let back = Link::start(b, a, PRESERVING, json!({}));

@@ -141,6 +141,7 @@ impl Balancer {
             if current.moves.bytes > 0 {
                 self.settled_volumes.1 = *now + DELETION_DELAY;
             }
+
             let remainder = current.remainder(partitions, &full).filter(|_| current.policy == policy);
             self.has_caught_up = remainder.is_some() || !is_under_way;
             if let Some(mut moves) = remainder {
@@ -152,6 +153,7 @@ impl Balancer {
                     return Ok(moves);
                 }
             }
+
             // Counted from the end of the plan, and only for what has moved.
             self.history.pin_again(current.moved(partitions), *now);
         }
@@ -188,6 +190,7 @@ impl Balancer {
                     settled.map_or(space.other_bytes, |it| it.other_bytes.min(space.other_bytes));
             }
         }
+
         settled.clone_from(&volumes);
         let traffic_bytes_max = policy.traffic_bytes_per_day.saturating_sub(self.history.spent_bytes());
         Options { strategy: policy.strategy, volumes, traffic_bytes_max, ..Options::default() }
@@ -252,6 +255,7 @@ impl Current {
             .filter(|it| it.before.volume_percent.max(it.after.volume_percent) <= Some(FULL_PERCENT));
         let filled =
             BTreeSet::from_iter(expected_free.map(|it| NodeId(it.id)).filter(|id| full.contains(id)));
+
         let mut moves = Moves::default();
         for ((partition, target), origin) in self.moves.targets.iter().zip(&self.origins) {
             // Otherwise it has begun, or a user has moved or deleted the partition.
@@ -263,6 +267,7 @@ impl Current {
                 moves.targets.insert(partition.clone(), target.clone());
             }
         }
+
         let is_valid = partitions.iter().all(|(partition, placed)| {
             moves.targets.get(partition).unwrap_or(&placed.replicas).len() == placed.replication_factor
         });

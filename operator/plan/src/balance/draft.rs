@@ -161,6 +161,7 @@ impl<'a> Draft<'a> {
             if partitions.len() == 1 {
                 continue;
             }
+
             let factors = partitions.iter().map(|it| it.placed.replication_factor);
             let replication_factor = factors.clone().max().unwrap_or_default();
             let mut topic = Topic {

@@ -87,6 +87,7 @@ pub fn loads(
         [BrokerLoad { bytes_per_second: rates.map(|it| it.for_broker(id) as u64), ..BrokerLoad::default() };
             2]
     };
+
     let mut loads = BTreeMap::from_iter(brokers.keys().map(|id| (*id, empty(*id))));
     for (partition, placed) in partitions {
         let target = moves.targets.get(partition).unwrap_or(&placed.replicas);
@@ -102,6 +103,7 @@ pub fn loads(
             }
         }
     }
+
     let loads = loads.into_iter().map(|(id, both)| {
         let space = space_of(&options.volumes, id);
         let percent = |bytes: u64| {
@@ -142,6 +144,7 @@ pub fn warnings(
         )
     }));
     warnings.extend(overflow(loads));
+
     let mut report = |what: &str, exceeds: &dyn Fn(&TopicPartition, &PlacedPartition) -> bool| {
         let names = summarize_partitions(partitions.iter().filter(|it| exceeds(it.0, it.1)).map(|it| it.0));
         warnings.extend((!names.is_empty()).then(|| {
@@ -152,6 +155,7 @@ pub fn warnings(
             )
         }));
     };
+
     let bytes_max = tolerated(remaining().map(|it| it.after.bytes).sum()).max(REPORTED_BYTES_MIN);
     report("stored bytes", &|_, placed| placed.bytes > bytes_max);
     if let Some(traffic) = &options.traffic {
@@ -161,6 +165,7 @@ pub fn warnings(
                 > rate_max.max(IGNORED_BYTES_PER_SECOND)
         });
     }
+
     let full = Vec::from_iter(
         remaining().filter(|it| it.after.volume_percent > Some(FULL_PERCENT)).map(|it| it.id.to_string()),
     );

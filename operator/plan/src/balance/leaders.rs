@@ -44,15 +44,18 @@ impl Draft<'_> {
         if !self.is_off(scope, self.options.threshold) {
             return;
         }
+
         // Quiet partitions first, whose moves disturb the fewest clients.
         let mut order = Vec::from_iter(scope.partitions.clone());
         order.sort_by_key(|it| self.partitions[*it].burden.leadership);
+
         if self.options.strategy == RebalanceStrategy::Size {
             while self.hand_over(scope, &order, |from, to| from.load >= to.load + 2 + from.share as i64 / 10)
             {
             }
             return;
         }
+
         let helps = |from: Gauge, to: Gauge| from.cost_of_giving(1, to) < 0;
         self.hand_over(scope, &order, |from, to| from.cost(-1) < 0 && to.cost(1) < 0);
         self.hand_over(scope, &order, |from, to| helps(from, to) && from.cost(-1) <= 0 && to.cost(1) <= 0);
@@ -93,9 +96,11 @@ impl Draft<'_> {
                 edges[self.partitions[partition].replicas[0]].push((partition, to));
             }
         }
+
         let gauges = Vec::from_iter((0..edges.len()).map(|broker| self.leaders(scope, broker)));
         let mut sources = Vec::from_iter(0..edges.len());
         sources.sort_by_key(|it| -gauges[*it].load);
+
         // What a fuller broker has reached in vain is of no use to the next.
         let mut reached_by: Vec<Option<(usize, usize)>> = vec![None; edges.len()];
         for source in sources {

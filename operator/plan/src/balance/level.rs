@@ -68,10 +68,12 @@ impl Draft<'_> {
         if measure == Measure::ReplicaTraffic && self.options.traffic_bytes_max == 0 {
             return;
         }
+
         let change_count = self.journal.len();
         let traffic_bytes = self.traffic_bytes;
         let mut is_corrected = is_off.clone();
         let oversized = if measure.is_traffic() { self.oversized() } else { Vec::new() };
+
         // Without topics, nothing but their sizes keeps single replicas from moving.
         let swaps = measure.is_traffic() || measure == Measure::Bytes && !self.topics.is_empty();
         while self.pass(measure, &mut is_corrected, &oversized, false)
@@ -80,6 +82,7 @@ impl Draft<'_> {
         for broker in (0..before.len()).filter(|it| measure == Measure::LeaderTraffic && is_corrected[*it]) {
             self.rotate_leaders(broker, &oversized);
         }
+
         let has_gained = before.iter().enumerate().any(|(broker, before)| {
             let gain = before.surplus().abs() - self.gauge(measure, broker).surplus().abs();
             is_off[broker] && gain as f64 >= GAIN_MIN * before.share
@@ -122,6 +125,7 @@ impl Draft<'_> {
             Vec::from_iter((0..count).map(|it| i64::from(is_corrected[it]) * excess_of(self, it)));
         let needs_links = measure == Measure::LeaderTraffic && excess.iter().any(|it| *it != 0);
         let links = &if needs_links { self.links() } else { Vec::new() };
+
         loop {
             order.sort_by_key(|broker| self.gauge(measure, *broker).surplus());
             let lacking = Vec::from_iter(order.iter().copied().filter(|it| excess[*it] < 0));
@@ -132,6 +136,7 @@ impl Draft<'_> {
                 if is_exhausted[from * count + to] {
                     return None;
                 }
+
                 let above = excess[from].max(0);
                 let below = -excess[to].min(0);
                 // Prefer a move that corrects both brokers at once.
@@ -150,6 +155,7 @@ impl Draft<'_> {
                 is_exhausted[from * count + to] = found.is_none();
                 found.map(|exchange| (from, to, exchange))
             });
+
             let Some((from, to, (given, returned))) = found else { return self.journal.len() > change_count };
             for (partition, from, to) in
                 [(given, from, to)].into_iter().chain(returned.map(|it| (it, to, from)))
@@ -159,6 +165,7 @@ impl Draft<'_> {
                     self.traffic_bytes += self.partitions[partition].placed.bytes;
                 }
             }
+
             // No broker is left just below the threshold that starts the next rebalance.
             is_corrected[from] = true;
             is_corrected[to] = true;

@@ -43,11 +43,13 @@ impl Moves {
             let mut draft =
                 Draft::without_topics(&replicas, &paths.keys().map(|dir| (*dir, None)).collect(), &options);
             draft.resize();
+
             if rebalance {
                 draft.relieve_volumes();
                 draft.level(Measure::Bytes);
                 draft.level(Measure::Replicas);
             }
+
             let Moves { targets, causes, .. } = draft.moves(|_| true);
             for ((partition, dirs), cause) in targets.into_iter().zip(causes.into_values()) {
                 let PlacedPartition { replicas: current_dir, bytes, .. } = &replicas[&partition];

@@ -17,6 +17,7 @@ impl Draft<'_> {
             resized.map(|(index, it)| (Reverse(it.bytes), index, it.placed.replication_factor)),
         );
         order.sort_unstable();
+
         for (_, partition, replication_factor) in order {
             while self.partitions[partition].replicas.len() > replication_factor {
                 // Keep the preferred leader above all, and then replicas that are alone in their rack.
@@ -50,12 +51,14 @@ impl Draft<'_> {
                 else {
                     break;
                 };
+
                 if self.brokers[to].bytes.load + self.partitions[partition].bytes
                     > self.brokers[to].limits.full
                 {
                     self.crowded.push(partition);
                     break;
                 }
+
                 self.transfer(partition, from, to, Cause::Racks);
             }
         }

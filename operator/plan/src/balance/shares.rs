@@ -76,6 +76,7 @@ pub(super) fn divide(loads: &BTreeMap<usize, f64>, brokers: &[(usize, f64)]) -> 
             (sum.0 + least as f64 * load, sum.1 + most as f64 * load)
         })
     }));
+
     // A broker has at most one replica of each partition.
     let share_max: f64 = loads.values().sum();
     let share = |level: f64, weight: f64| (level * weight).min(share_max);
@@ -86,6 +87,7 @@ pub(super) fn divide(loads: &BTreeMap<usize, f64>, brokers: &[(usize, f64)]) -> 
             .zip(&ranges)
             .map(move |(weights, (least, most))| held(level, weights).clamp(*least, *most))
     };
+
     let level_max = brokers.iter().map(|(_, weight)| share_max / weight).fold(0.0, f64::max);
     let total = loads.iter().map(|(count, load)| *count as f64 * load).sum();
     let level = solve(level_max, total, |level| of_racks(level).sum());

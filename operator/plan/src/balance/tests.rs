@@ -90,6 +90,7 @@ fn a_replication_factor_grows_into_other_racks_and_shrinks_without_a_copy() {
     let all = brokers(0..6, 3);
     let mut partitions = place(&[10; 60], &all, 1);
     partitions.values_mut().for_each(|placed| placed.replication_factor = 3);
+
     let moves = balance(&partitions, &all).unwrap();
     assert_eq!(moves.bytes, 60 * 2 * 10);
     execute(&mut partitions, &moves);
@@ -97,6 +98,7 @@ fn a_replication_factor_grows_into_other_racks_and_shrinks_without_a_copy() {
         let racks: BTreeSet<i32> = placed.replicas.iter().map(|id| id.0 % 3).collect();
         assert_eq!(racks.len(), 3);
     }
+
     partitions.values_mut().for_each(|placed| placed.replication_factor = 2);
     let moves = balance(&partitions, &all).unwrap();
     assert_eq!((moves.targets.len(), moves.bytes), (60, 0));
@@ -108,6 +110,7 @@ fn partitions_with_enough_replicas_stay_when_others_get_more() {
     let mut partitions = place(&[10; 20], &brokers(0..3, 1), 2);
     let last = partitions.keys().last().unwrap().clone();
     assert_eq!(resize(&partitions, &all).unwrap(), Moves::default());
+
     partitions.get_mut(&last).unwrap().replication_factor = 3;
     let moves = resize(&partitions, &all).unwrap();
     let [(partition, replicas)] = &moves.targets.iter().collect::<Vec<_>>()[..] else { panic!("{moves:?}") };
@@ -116,9 +119,11 @@ fn partitions_with_enough_replicas_stay_when_others_get_more() {
         (&last, partitions[&last].replicas.clone(), 10)
     );
     assert!(replicas[2] >= NodeId(3), "{moves:?}");
+
     // Too few brokers is an error only for partitions whose replication factor changes.
     partitions.get_mut(&last).unwrap().replication_factor = 6;
     assert_eq!(resize(&partitions, &all).unwrap_err().partition, last);
+
     partitions.get_mut(&last).unwrap().replication_factor = 2;
     assert_eq!(resize(&partitions, &brokers(0..1, 1)).unwrap(), Moves::default());
 }

@@ -30,6 +30,7 @@ impl Draft<'_> {
                 .iter()
                 .for_each(|broker| hosted[*broker].push_back(partition));
         }
+
         // Among equal brokers, a move also evens out the bytes.
         let rank = |draft: &Self, broker: usize, added: i64| {
             let cost = draft.for_topic(topic, Role::Replica, broker).cost(added);
@@ -37,6 +38,7 @@ impl Draft<'_> {
                 [draft.brokers[broker].bytes, draft.brokers[broker].replicas].map(|it| added * it.surplus());
             (cost, surplus, broker)
         };
+
         let [mut donors, mut receivers] =
             [-1, 1].map(|added| BTreeSet::from_iter((0..self.brokers.len()).map(|it| rank(self, it, added))));
         let mut exhausted = BTreeSet::new();
@@ -45,6 +47,7 @@ impl Draft<'_> {
                 receivers.iter().take_while(|to| from.0 + to.0 < 0).map(|to| (from.2, to.2))
             });
             let Some((from, to)) = pairs.find(|pair| !exhausted.contains(pair)) else { return };
+
             // A broker that lacks bytes would get them anyway.
             let ideal_bytes = (-self.brokers[to].bytes.excess(super::Threshold::Stop)).clamp(0, mean_bytes);
             let candidates =
@@ -57,10 +60,12 @@ impl Draft<'_> {
                     partition.bytes.abs_diff(ideal_bytes),
                 )
             });
+
             let Some((position, partition)) = best else {
                 exhausted.insert((from, to));
                 continue;
             };
+
             hosted[from].rotate_left(position);
             hosted[from].pop_front();
             hosted[to].push_front(partition);
@@ -68,6 +73,7 @@ impl Draft<'_> {
                 donors.remove(&rank(self, broker, -1));
                 receivers.remove(&rank(self, broker, 1));
             }
+
             self.transfer(partition, from, to, Cause::TopicReplicas);
             donors.extend([from, to].map(|it| rank(self, it, -1)));
             receivers.extend([from, to].map(|it| rank(self, it, 1)));

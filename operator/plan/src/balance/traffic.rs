@@ -123,9 +123,11 @@ impl Meter {
                 roll(&mut history.bytes);
             }
         }
+
         if rolls {
             roll(&mut self.seconds);
         }
+
         self.seconds[0] += seconds;
         // A lower counter is that of a new replica.
         let count = |history: &mut History, old: u64, new: u64| {
@@ -133,6 +135,7 @@ impl Meter {
             history.bytes[0] += bytes;
             history.usual_rate += bytes / memory_seconds as f32;
         };
+
         for ((broker, old), new) in before.iter().zip(after.values()) {
             count(self.followers.entry(*broker).or_default(), old.follower_bytes_out, new.follower_bytes_out);
             for (partition, new) in
@@ -144,6 +147,7 @@ impl Meter {
                 count(bytes_out, old[1], new[1]);
             }
         }
+
         self.partitions.retain(|_, both| both.iter().any(|it| it.usual_rate >= 1.0));
     }
 

@@ -76,6 +76,7 @@ fn from_spec(facts: &Facts, valid: &Valid) -> Desired {
         stops: !stopped_sets(facts).is_empty(),
         leaving: facts.leaving.clone(),
     };
+
     Desired {
         restarts: restarts::restarts(facts, &objects),
         objects,
@@ -95,6 +96,7 @@ fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) ->
     objects.extend(exposure::objects(facts));
     objects.extend(budgets::budgets(facts).into_iter().map(Object::from));
     objects.extend(policy::network_policy(cluster).map(Object::from));
+
     let is_known =
         |identity: &&Identity| identity::is_stored(facts, identity) && certificates::are_stored(facts);
     if let Some(identity) = identity.filter(is_known) {
@@ -102,6 +104,7 @@ fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) ->
         let sets = pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity, conflicts));
         objects.extend(sets.map(Object::from));
     }
+
     extra_metadata::apply(cluster, &mut objects);
     service_account::avoid_conflict(facts, &mut objects);
     objects

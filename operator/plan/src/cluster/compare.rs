@@ -124,6 +124,7 @@ pub(super) fn add_object(facts: &Facts, object: Object, allowed: &Allowed, plan:
     if let Some(problem) = ownership::conflict(facts, &id) {
         return plan.problems.push(problem);
     }
+
     let written = match (facts.objects.get(&id), id.kind) {
         // The certificates and the record of formed nodes cannot wait.
         (_, Kind::Secret) => Some(object),
@@ -149,6 +150,7 @@ fn with_upkeep(facts: &Facts, mut plan: Plan, upkeep: Upkeep) -> Plan {
         plan.objects.retain(|(planned, _)| *planned != set.id());
         plan.objects.push((set.id(), set));
     }
+
     let mut desired = Vec::new();
     for slice in upkeep.slices.into_iter().map(|slice| owned(facts, slice)) {
         desired.push(slice.id());
@@ -157,6 +159,7 @@ fn with_upkeep(facts: &Facts, mut plan: Plan, upkeep: Upkeep) -> Plan {
             None => plan.objects.push((slice.id(), slice)),
         }
     }
+
     let slices = facts.objects_of::<EndpointSlice>().map(|(id, _)| id);
     plan.deletions.extend(slices.filter(|id| !desired.contains(id) && facts.own(id).is_some()).cloned());
     for id in stale::ids(facts) {
@@ -165,6 +168,7 @@ fn with_upkeep(facts: &Facts, mut plan: Plan, upkeep: Upkeep) -> Plan {
         plan.deletions.retain(|planned| planned != id);
         plan.deletions.push(id.clone());
     }
+
     if let Some(secret) = upkeep.certificates.map(|secret| owned(facts, secret))
         && plan.objects.iter().all(|(planned, _)| *planned != secret.id())
     {

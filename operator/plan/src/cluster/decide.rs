@@ -88,6 +88,7 @@ impl Situation {
         let restarts = || desired.restarts.iter();
         let is_disturbing =
             |restart: &Restart| !restart.is_failing && restart.reasons.contains(&RestartReason::Listeners);
+
         // A refused pod does not exist, so it has no restart; it needs only the corrected template.
         let needs_repair = restarts().any(|restart| restart.is_failing) || diagnosis::has_refused_pod(facts);
         let with_image = restarts().filter(|restart| restart.has_new_image() && features::holds_image(facts));
@@ -153,6 +154,7 @@ mod tests {
             loses_controllers: false,
             awaits_restore: false,
         };
+
         let held = |hold| Situation { hold: Some(hold), ..free };
         let repairing = Situation { may_repair: true, ..held(Hold::Window) };
         let cases = [
@@ -216,6 +218,7 @@ mod tests {
                 Pods::None,
             ),
         ];
+
         for (name, situation, expected, restarts) in cases {
             let it = allowed(&situation);
             let flags = [

@@ -234,6 +234,7 @@ pub fn object_ids(cluster: &KafkaCluster) -> Vec<ObjectId> {
     if cluster.spec.is_secured() {
         ids.push(ObjectId::new(Kind::Secret, crate::security_names::listener_files(name)));
     }
+
     ids.extend(cluster.spec.listeners.iter().flat_map(|listener| service_ids(cluster, listener)));
     for pool in &cluster.spec.pools {
         ids.push(ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));

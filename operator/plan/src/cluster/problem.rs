@@ -107,6 +107,7 @@ pub fn summarize_partitions<'a>(partitions: impl IntoIterator<Item = &'a TopicPa
     for partition in partitions {
         topics.entry(&partition.topic).or_default().insert(partition.partition.0);
     }
+
     let beyond = |count: usize| count.checked_sub(COUNT_MAX).filter(|more| *more > 0);
     let names = topics.iter().take(COUNT_MAX).map(|(topic, indexes)| {
         let first: Vec<String> = indexes.iter().take(COUNT_MAX).map(ToString::to_string).collect();

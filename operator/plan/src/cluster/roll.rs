@@ -26,12 +26,14 @@ pub fn restart_candidates<'a>(
     if !down.is_empty() {
         return Ok(down);
     }
+
     let unready = of(|restart| !restart.is_ready);
     match blocking_pod(facts, restarts.len(), !unready.is_empty()) {
         Some(problem) => return Err(problem),
         None if !unready.is_empty() => return Ok(unready),
         None => {}
     }
+
     let rank = |restart: &Restart| {
         if restart.reasons.contains(&RestartReason::Fence) {
             0
@@ -57,6 +59,7 @@ pub fn restart_group<'a>(
     if !facts.cluster.spec.has_budgets() {
         return group;
     }
+
     let mut pools = facts.cluster.spec.pools.iter().filter(|pool| !pool.roles.contains(&Role::Controller));
     let pool = pools.find(|pool| node_ids(pool).any(|id| id == first.node_id));
     let names = Names(&facts.cluster);
@@ -70,6 +73,7 @@ pub fn restart_group<'a>(
     let Some(rack) = rack_of(&first.pod).filter(|_| has_updated_pod && pods.contains(&first.pod)) else {
         return group;
     };
+
     let size = pods.iter().filter(|pod| rack_of(pod) == Some(rack)).count();
     let companions = others.iter().filter(|other| {
         other.pod != first.pod

@@ -89,6 +89,7 @@ pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
             })
         }));
     }
+
     retired.reverse();
     retired.retain(|retired| !facts.objects[&retired.pvc].is_terminating());
     retired
@@ -188,6 +189,7 @@ pub fn lost_rack(
     if facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
         return None;
     }
+
     let rack = |id: &NodeId| brokers.get(id)?.as_ref();
     // A broker whose rack is not known yet may be in any.
     let left: BTreeSet<&String> = desired_brokers(facts).map(|id| rack(&id)).collect::<Option<_>>()?;

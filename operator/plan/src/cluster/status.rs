@@ -56,6 +56,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
                 .count() as u32,
         })
         .collect();
+
     let (ready, all) =
         pools.iter().fold((0, 0), |(ready, all), pool| (ready + pool.ready, all + pool.replicas));
     let (health, reason, message) = with_restore(facts, verdict(facts, plan, problems, ready, all));
@@ -63,11 +64,13 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
     let mut conditions =
         conditions(previous, health, reason.as_str(), &message, facts.generation, &facts.now);
     conditions.extend(health::health_conditions(facts));
+
     let generation = facts.generation;
     for concern in Concern::ALL {
         let kind = concern.condition();
         let problems = plan.problems.iter().chain(problems);
         let problems = problems.filter(|problem| problem.concern == concern);
+
         // The cause of a wait for certificates says more than the wait.
         let first = problems.min_by_key(|problem| problem.reason == Reason::WaitingForCertificate);
         let warning =
@@ -77,6 +80,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
             (None, Some(warning)) => (Reason::ConfigIgnored, warning.as_str()),
             (None, None) => (Reason::AsDesired, "no problems found"),
         };
+
         conditions.push(condition(
             previous,
             kind,
@@ -87,6 +91,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
             &facts.now,
         ));
     }
+
     conditions.extend(listeners::keytabs_condition(facts));
     conditions.extend(health::bucket_condition(facts));
     conditions.extend(health::recovery_conditions(facts));
@@ -171,10 +176,12 @@ fn verdict(
         let pools = facts.cluster.spec.pools.iter();
         pools.flat_map(|pool| node_ids(pool).map(move |id| names.pod(pool, id)))
     };
+
     // A pod stuck terminating comes first: other problems may be caused by it without saying so.
     if let Some(message) = pods().find_map(|pod| stuck_terminating(facts, &pod)) {
         return (Health::Stalled, Cause::Own(Reason::NodeLost), message);
     }
+
     let problems = || plan.problems.iter().chain(problems);
     let first = problems().find(|problem| problem.is_stalled).or_else(|| problems().next());
     if let Some(problem) = first {
@@ -182,6 +189,7 @@ fn verdict(
         let all: Vec<&str> = problems().map(|problem| problem.message.as_str()).collect();
         return (health, Cause::Own(problem.reason), all.join("; "));
     }
+
     let failing = pods().find_map(|pod| match pod_state(facts, &pod) {
         Some(PodState::Failing { reason, details }) => Some((reason, format!("pod {pod}: {details}"))),
         _ => None,
@@ -191,10 +199,12 @@ fn verdict(
         let health = if reason == PodFailure::Unschedulable { Health::Reconciling } else { Health::Stalled };
         return (health, Cause::Pod(reason), message);
     }
+
     // Until a node is ready, the cluster is only starting.
     if let Some((reason, message)) = health::unavailability(facts).filter(|_| ready > 0) {
         return (Health::Reconciling, Cause::Own(reason), message);
     }
+
     if let Some(restart) = plan.restarts.first() {
         let mut message = format!("pod {} needs a restart ({})", restart.pod, restart.reasons());
         if let more @ 1.. = plan.restarts.len() - 1 {
@@ -202,6 +212,7 @@ fn verdict(
         }
         return (Health::Reconciling, Cause::Own(Reason::Restarting), message);
     }
+
     if facts.cluster.spec.state == ClusterState::Stopped {
         return if pods().any(|pod| find(facts, &pod).is_some()) {
             (
@@ -213,11 +224,13 @@ fn verdict(
             (Health::Ready, Cause::Own(Reason::Stopped), stopped_message(facts))
         };
     }
+
     if ready == all {
         if let Some(problem) = bucket_wait::problem(facts).or_else(|| registry::problem(facts)) {
             let health = if problem.is_stalled { Health::Stalled } else { Health::Reconciling };
             return (health, Cause::Own(problem.reason), problem.message);
         }
+
         let desired = facts.desired_cluster();
         let controllers: u32 = desired.node_count() - desired.broker_count();
         let nodes = match (all - controllers, controllers) {
@@ -227,6 +240,7 @@ fn verdict(
         };
         return (Health::Ready, Cause::Own(Reason::Ready), nodes);
     }
+
     let details = pods().find_map(|pod| match pod_state(facts, &pod) {
         None => Some(format!("waiting for the StatefulSet controller to create pod {pod}")),
         Some(PodState::Starting(_)) if health::lags(facts, &pod) => {

@@ -150,6 +150,7 @@ impl World {
         for change in &plan.changes {
             merge(&mut self.edit(change.id.kind, &change.id.name), &change.patch.to_json());
         }
+
         for change in &plan.configs {
             let defaults = &mut self.facts.configs.as_mut().unwrap().defaults;
             match &change.value {
@@ -157,6 +158,7 @@ impl World {
                 None => drop(defaults.remove(&change.key)),
             }
         }
+
         for (id, object) in &plan.objects {
             let mut object = object.to_json();
             if id.kind == Kind::Service
@@ -165,6 +167,7 @@ impl World {
             {
                 object["spec"]["ports"][0]["nodePort"] = json!(30_000 + id.name.len());
             }
+
             // OpenShift assigns a host to a new Route, and the operator may not change it.
             if id.kind == Kind::Route {
                 let live = self.facts.objects.get(id).map(|live| live.to_json()["spec"]["host"].take());
@@ -175,17 +178,21 @@ impl World {
                     assert!(live.is_none_or(|live| live == *host), "the host of {id} is immutable");
                 }
             }
+
             // An apply leaves the status alone.
             if let Some(live) = self.facts.objects.get(id).filter(|_| is_disposable(id.kind)) {
                 object["status"] = live.to_json()["status"].take();
             }
+
             object["metadata"]["uid"] = json!(format!("{id} of {}", self.facts.uid));
             object["metadata"]["managedFields"] = json!([{"manager": "ottla-operator"}]);
             self.put(id.kind, &id.name, object);
         }
+
         for id in &plan.deletions {
             self.facts.objects.remove(id);
         }
+
         before != self.facts.objects || !plan.configs.is_empty()
     }
 
@@ -221,6 +228,7 @@ impl World {
                 .entry(ObjectId::new(Kind::PersistentVolumeClaim, name))
                 .or_insert(typed(Kind::PersistentVolumeClaim, pvc));
         }
+
         let metadata = &set["spec"]["template"]["metadata"];
         let ready = json!({"type": "Ready", "status": "True"});
         self.put(
@@ -242,6 +250,7 @@ impl World {
                 },
             }),
         );
+
         let configs = self.facts.configs.get_or_insert_default();
         configs.dynamic_keys = ["num.io.threads", "max.connections"].map(str::to_owned).into();
         configs.known_keys = ["max.connections", "num.io.threads", "num.partitions"]
@@ -330,6 +339,7 @@ fn a_stalled_concern_blocks_no_other() {
         quorum.first_node_id = 100;
         quorum.roles = vec![api::Role::Controller];
         cluster.spec.pools.push(quorum);
+
         let mut world = World::new(cluster);
         world.reconcile();
         world.start_pod("demo");
@@ -338,6 +348,7 @@ fn a_stalled_concern_blocks_no_other() {
         assert_eq!(world.health(), "True Ready -");
         world
     };
+
     let secret = |world: &mut World| {
         world.edit(Kind::Secret, "demo-identity")["data"]["clusterId"] = json!("");
     };
@@ -356,6 +367,7 @@ fn a_stalled_concern_blocks_no_other() {
         status["containerStatuses"][0]["state"] = json!({"waiting": {"reason": "CrashLoopBackOff"}});
     };
     type Stall<'a> = (Option<Concern>, &'a dyn Fn(&mut World));
+
     let stalls: [Stall<'_>; 5] = [
         (Some(Concern::Identity), &secret),
         (Some(Concern::Objects), &service),
@@ -363,6 +375,7 @@ fn a_stalled_concern_blocks_no_other() {
         (Some(Concern::Configuration), &config),
         (None, &pod),
     ];
+
     for (concern, stall) in stalls {
         let mut world = settled();
         stall(&mut world);
@@ -370,15 +383,18 @@ fn a_stalled_concern_blocks_no_other() {
         world.facts.cluster.spec.pools[0].storage.size = "3Gi".parse().unwrap();
         world.facts.cluster.spec.pools[0].replicas = 2;
         world.reconcile();
+
         let blocked: Vec<Concern> = Concern::ALL
             .into_iter()
             .filter(|concern| world.condition(concern.condition()).unwrap().status == "False")
             .collect();
         assert_eq!(blocked, concern.into_iter().collect::<Vec<_>>());
+
         let pvc = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
         assert_eq!(pvc["spec"]["resources"]["requests"]["storage"], "3Gi", "{concern:?}");
         let defaults = world.facts.configs.as_ref().unwrap().defaults.get("num.io.threads");
         assert_eq!(defaults.map(String::as_str), Some("5"), "{concern:?}");
+
         // No pod may start without an identity.
         let count = if concern == Some(Concern::Identity) { 1 } else { 2 };
         assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"], count, "{concern:?}");
@@ -423,10 +439,12 @@ fn several_nodes_form_a_quorum() {
     cluster.spec.pools[0].replicas = 3;
     let mut world = World::new(cluster);
     world.reconcile();
+
     let set = world.get(Kind::StatefulSet, "demo-nodes");
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     let placement = render::Placement::from_json(placement).unwrap();
     assert_eq!(placement.initial_controllers.len(), 3);
+
     world.start_pod("demo");
     world.reconcile();
     // Only the first node is formed; the other volumes may still be empty.
@@ -442,6 +460,7 @@ fn controllers_may_have_pods_of_their_own() {
     cluster.spec.listeners.extend(demo().spec.listeners.pop());
     let mut world = World::new(cluster);
     world.reconcile();
+
     let placement = |world: &mut World, pool: &str| {
         let set = world.get(Kind::StatefulSet, &format!("large-{pool}"));
         let text = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap().to_owned();
@@ -450,9 +469,11 @@ fn controllers_may_have_pods_of_their_own() {
     let (controllers, placed) = placement(&mut world, "controllers");
     assert_eq!((placed.initial_controllers.len(), placed.controllers.len()), (3, 3));
     assert!(placed.listeners["external"].node_ports.is_empty());
+
     let (brokers, placed) = placement(&mut world, "brokers");
     assert_eq!((placed.initial_controllers.len(), placed.controllers.len()), (0, 3));
     assert_eq!(placed.listeners["external"].node_ports.len(), 3);
+
     for service in ["large-bootstrap", "large-external-bootstrap"] {
         let selector = world.get(Kind::Service, service)["spec"]["selector"].clone();
         let selects = |set: &Value| {
@@ -461,6 +482,7 @@ fn controllers_may_have_pods_of_their_own() {
         };
         assert_eq!((selects(&controllers), selects(&brokers)), (false, true), "{service}");
     }
+
     let external = world.facts.objects.keys().filter(|id| id.name.starts_with("large-external-1"));
     assert_eq!(external.count(), 3);
 }
@@ -532,6 +554,7 @@ fn a_pod_of_a_former_cluster_does_not_count() {
     world.reconcile();
     assert_eq!(world.health(), "False Starting Reconciling");
     assert_eq!(ready_brokers(&world.facts), []);
+
     let set = world.get(Kind::StatefulSet, "demo-nodes");
     let placement = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     assert!(placement.contains(r#""formedNodes":[]"#), "{placement}");
@@ -558,10 +581,12 @@ fn a_pvc_is_marked_only_once_its_broker_is_ready() {
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
+
     // The volume is replaced by another one, which the agent refuses.
     world.put(Kind::PersistentVolumeClaim, "data-demo-nodes-0", json!({"metadata": {"annotations": {}}}));
     world.edit(Kind::Pod, "demo-nodes-0")["status"] = json!({});
     assert_eq!(world.reconcile().changes, []);
+
     let pvc = world.get(Kind::PersistentVolumeClaim, "data-demo-nodes-0");
     assert_eq!(annotation(&pvc, names::CLUSTER_ID), None);
     world.start_pod("demo");
@@ -695,6 +720,7 @@ fn pvcs_are_expanded_and_never_shrunk() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
+
     let mut size_after = |desired: &str| {
         world.facts.cluster.spec.pools[0].storage.size = desired.parse().unwrap();
         world.reconcile();
@@ -716,9 +742,11 @@ fn removing_a_listener_deletes_its_services() {
     world.start_pod("demo");
     world.reconcile();
     world.facts.cluster.spec.listeners.pop();
+
     let plan = plan(&world.facts);
     let names: Vec<&str> = plan.deletions.iter().map(|id| id.name.as_str()).collect();
     assert_eq!(names, ["demo-external-0", "demo-external-bootstrap"]);
+
     // A user's copy of a Service has the cluster's labels, but the operator has not written it.
     let mut copy = world.get(Kind::Service, "demo-bootstrap");
     copy["metadata"]["managedFields"] = json!([{"manager": "kubectl-client-side-apply"}]);
@@ -799,12 +827,14 @@ fn a_pod_stuck_terminating_is_reported() {
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
+
     let mut pod = world.edit(Kind::Pod, "demo-nodes-0");
     pod["spec"]["nodeName"] = json!("node-9");
     pod["metadata"]["deletionTimestamp"] = json!("2026-01-01T00:00:00Z");
     drop(pod);
     world.reconcile();
     assert!(!world.health().contains("NodeLost"), "{}", world.health());
+
     world.edit(Kind::Pod, "demo-nodes-0")["metadata"]["deletionTimestamp"] = json!("2025-12-31T23:00:00Z");
     world.reconcile();
     assert_eq!(world.health(), "False NodeLost Stalled");

@@ -80,6 +80,7 @@ fn config(facts: &Facts, problems: &mut Vec<Problem>) -> Config {
         let problem = Problem::stalled(Reason::InvalidConfiguration, format!("spec.config.{key}: {error}"));
         problems.push(problem.concerning(Concern::Configuration));
     }
+
     let waiting: Vec<String> = configuration::waiting_keys(facts).into_iter().collect();
     if !waiting.is_empty() {
         let keys = waiting.join(", ");
@@ -87,6 +88,7 @@ fn config(facts: &Facts, problems: &mut Vec<Problem>) -> Config {
         problems
             .push(Problem::transient(Reason::BrokerUnreachable, message).concerning(Concern::Configuration));
     }
+
     match (refused.is_empty(), waiting.is_empty()) {
         (false, _) => Config::Refused,
         (true, false) => Config::Unchecked,

@@ -51,6 +51,7 @@ impl KafkaConnect {
         if settings.contains_key("bootstrap.servers") {
             return Ok(settings);
         }
+
         let message = format!(
             "spec.user: KafkaUser '{}' has no credentials that a listener of KafkaCluster '{}' accepts: set its \
              spec.authentication.type to that of a listener with passwords or certificates",
@@ -73,12 +74,14 @@ impl KafkaConnect {
             );
             Verdict::stalled(Reason::NoListener, message)
         })?;
+
         let bootstrap = listener.bootstrap.as_deref().ok_or_else(|| {
             Verdict::reconciling(
                 Reason::ClusterNotReady,
                 format!("waiting for {} of KafkaCluster '{name}'", listener.awaited()),
             )
         })?;
+
         let mut settings = vec![("bootstrap.servers", bootstrap)];
         settings.extend(listener.spec.tls.then_some(("security.protocol", "SSL")));
         if !listener.certificates.is_empty() {
@@ -87,6 +90,7 @@ impl KafkaConnect {
                 ("ssl.truststore.certificates", &listener.certificates),
             ]);
         }
+
         if let Some(registry) = &cluster.registry {
             settings.push(("schema.registry.url", &registry.url));
             if !registry.certificates.is_empty() {
@@ -94,6 +98,7 @@ impl KafkaConnect {
                 settings.push(("schema.registry.ssl.truststore.certificates", &registry.certificates));
             }
         }
+
         Ok(settings.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect())
     }
 
@@ -107,6 +112,7 @@ impl KafkaConnect {
                 .is_some_and(|class| class.to_string().starts_with("io.confluent."))
                 && !config.contains_key(&format!("{prefix}schema.registry.url"))
         };
+
         let converters: Vec<_> =
             ["key.converter.", "value.converter."].into_iter().filter(uses_registry).collect();
         let prefixed = connection.iter().flat_map(|(key, value)| {
@@ -124,11 +130,13 @@ impl KafkaConnect {
             settings
                 .insert(format!("{kind}.storage.replication.factor"), broker_count.clamp(1, 3).to_string());
         }
+
         settings.insert("group.id".to_owned(), self.group_id());
         settings
             .insert("config.providers.secret.param.allowed.paths".to_owned(), secrets_directory.to_owned());
         settings.extend(self.derived_settings(connection));
         settings.extend(self.spec.config.iter().map(|(key, value)| (key.clone(), value.to_string())));
+
         let providers = settings.entry("config.providers".to_owned()).or_default();
         let others = providers.split(',').map(str::trim).filter(|name| !matches!(*name, "" | "secret"));
         *providers = others.chain(["secret"]).collect::<Vec<_>>().join(",");

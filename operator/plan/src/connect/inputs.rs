@@ -146,6 +146,7 @@ impl KafkaConnect {
         let user = (user.filter(|user| !user.is_deleting)).ok_or_else(|| {
             waiting(format!("spec.user: there is no KafkaUser '{name}' in this namespace: create it"))
         })?;
+
         if (user.cluster_namespace(), &user.spec.cluster) != (self.cluster_namespace(), &self.spec.cluster) {
             let message = format!(
                 "spec.user: KafkaUser '{name}' belongs to another cluster: name a user of '{}'",
@@ -153,6 +154,7 @@ impl KafkaConnect {
             );
             return Err(Verdict::stalled(Reason::InvalidSpec, message));
         }
+
         user.status.username.clone().filter(|_| user.is_ready()).ok_or_else(|| {
             let ready = user.status.conditions.iter().find(|it| it.kind == "Ready" && it.status != "True");
             let cause = ready.map(|it| format!(": {}", it.message)).unwrap_or_default();

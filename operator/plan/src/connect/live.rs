@@ -135,6 +135,7 @@ impl Live {
         if let Some(pod) = outdated.iter().find(runs_nothing) {
             return Some(pod);
         }
+
         let has_tasks_again = |pod: &&Pod| {
             let created = pod.metadata.creation_timestamp.as_ref();
             is_ready(pod)
@@ -143,6 +144,7 @@ impl Live {
                         >= SignedDuration::from_secs(connect.reassignment_seconds())
                 })
         };
+
         let is_calm = self.workers().count() == self.desired_count()
             && current.iter().all(has_tasks_again)
             && !outdated.iter().any(|pod| pod.is_terminating());

@@ -89,6 +89,7 @@ impl KafkaConnect {
             kind if live.settings.is_switched_off(kind) => false,
             _ => **id != self.check_id(),
         });
+
         let (id, object) = needed.find(|(_, object)| !live.owns(object) || object.is_terminating())?;
         let is_former =
             object.owners().iter().any(|it| it.kind == "KafkaConnect" && it.api_version == api::API_VERSION);
@@ -194,6 +195,7 @@ impl KafkaConnect {
         let ignores_levels = self.spec.logging.is_some() && earlier(READS_LOG_LEVELS).is_none();
         let secret = self.workers_secret(live);
         let has_other_secret = before.is_some_and(|pod| !mounts_secret(pod, &secret));
+
         // The namespace's policy may have changed since the pod was made.
         let is_due = runtime.upgrades && has_old_agent
             || live.refusal().is_some()
@@ -204,6 +206,7 @@ impl KafkaConnect {
         {
             return kept.clone();
         }
+
         let default_image = earlier(FIRST_DEFAULT_IMAGE).unwrap_or(DEFAULT_IMAGE);
         let mut pod = self.pod_template(
             self.spec.image.as_deref().unwrap_or(default_image),
@@ -211,6 +214,7 @@ impl KafkaConnect {
             runtime,
             &live.policy,
         );
+
         let own =
             [(REVISION, revision.as_str()), (FIRST_DEFAULT_IMAGE, default_image), (READS_LOG_LEVELS, "true")];
         let own = string_map(own.into_iter().chain(request.map(|value| (RESTART, value))));

@@ -74,6 +74,7 @@ impl KafkaConnect {
             grace_seconds_min: 10,
             may_read_secrets: true,
         };
+
         let mut violations: Vec<_> =
             self.spec.template.iter().flat_map(|it| template::violations(it, &target)).collect();
         if memory_bytes(&pod.containers[0]).is_some_and(|bytes| bytes < MEMORY_BYTES_MIN) {
@@ -95,10 +96,12 @@ impl KafkaConnect {
         let desired = self.spec.template.as_ref();
         let own: Vec<_> = spec.init_containers.iter().flatten().map(|it| it.name.clone()).collect();
         policy.fit_user(&mut spec);
+
         let annotations = Some(string_map([("kubectl.kubernetes.io/default-container", CONTAINER)]));
         let metadata = ObjectMeta { labels: Some(self.labels()), annotations, ..Default::default() };
         let mut pod = PodTemplateSpec { metadata: Some(metadata), spec: Some(spec) };
         template::apply(&mut pod, desired);
+
         let spec = pod.spec.get_or_insert_default();
         let limits = [Some(1000), Some(u128::from(MEMORY_BYTES) * 1000)];
         policy.fit_resources(
@@ -106,12 +109,14 @@ impl KafkaConnect {
             &Defaults { container: CONTAINER, limits, resources: self.spec.resources.as_ref() },
             desired,
         );
+
         let worker = &mut spec.containers[0];
         let heap = heap_options(memory_bytes(worker).unwrap_or(MEMORY_BYTES));
         let variables = worker.env.get_or_insert_default();
         if variables.iter().all(|it| it.name != HEAP_VARIABLE) {
             variables.push(variable(HEAP_VARIABLE, &heap));
         }
+
         // They run before the worker, so the same resources cost nothing and meet the same policy.
         for init in spec
             .init_containers
@@ -133,6 +138,7 @@ impl KafkaConnect {
             volumes.push(Volume { empty_dir: Some(Default::default()), ..volume(name) });
             mounts.push(mount(name, path));
         }
+
         let listed =
             self.spec.secrets.iter().map(|name| (name.clone(), format!("{SECRETS_DIRECTORY}/{name}")));
         for (index, (secret, path)) in
@@ -142,6 +148,7 @@ impl KafkaConnect {
             volumes.push(Volume { secret: Some(secret_source(secret)), ..volume(&name) });
             mounts.push(VolumeMount { read_only: Some(true), ..mount(&name, &path) });
         }
+
         PodSpec {
             automount_service_account_token: self.spec.service_account_name.is_none().then_some(false),
             service_account_name: self.spec.service_account_name.clone(),
@@ -164,10 +171,12 @@ impl KafkaConnect {
             ..container(name, image)
         };
         let downloads: Vec<_> = self.spec.plugins.iter().filter(|plugin| plugin.image.is_none()).collect();
+
         let mut variables = vec![variable("OTTLA_PLUGINS", &json!(downloads).to_string())];
         if let Some(exporter) = self.spec.exporter() {
             variables.push(variable("OTTLA_EXPORTER", &json!(exporter).to_string()));
         }
+
         let first = Container {
             env: Some(variables),
             ..installer(PLUGINS, own_image, strings(["ottla-agent", "connect", "prepare"]))
@@ -190,10 +199,12 @@ impl KafkaConnect {
         if !desired.is_some_and(|it| it.requests.contains_key("memory") || it.limits.contains_key("memory")) {
             resources.requests.get_or_insert_default().extend(quantities([("memory", "1Gi")]));
         }
+
         let mut ports = vec![container_port("rest", REST_PORT)];
         if self.spec.exporter().is_some() {
             ports.push(container_port("ottla-metrics", ConnectMetrics::PORT));
         }
+
         let field = ObjectFieldSelector { field_path: "metadata.name".to_owned(), api_version: None };
         let source = EnvVarSource { field_ref: Some(field), ..Default::default() };
         Container {

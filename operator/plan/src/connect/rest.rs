@@ -47,6 +47,7 @@ impl RestFiles {
                 .ok()
                 .filter(|info| info.not_after.duration_since(now) > RENEWAL)
         };
+
         let is_complete =
             COPIES.iter().all(|(_, key)| live.0.contains_key(*key)) && !live.password().is_empty();
         if is_complete
@@ -54,6 +55,7 @@ impl RestFiles {
         {
             return Ok(live);
         }
+
         let service = connect.rest_name();
         let namespace = &connect.namespace;
         let mut hosts =
@@ -61,6 +63,7 @@ impl RestFiles {
         hosts.extend(
             ["", ".svc", ".svc.cluster.local"].map(|suffix| format!("{service}.{namespace}{suffix}")),
         );
+
         let worker = ca.issue("worker", Usage::Peer(&hosts), now, VALID_DAYS)?;
         let client = ca.issue("client", Usage::Client, now, VALID_DAYS)?;
         let password = pki::random_password()?;
@@ -69,6 +72,7 @@ impl RestFiles {
             ("ca.p12".to_owned(), pki::pkcs12_truststore(&ca.certificate, &password)?),
             (PASSWORD.to_owned(), password.into_bytes()),
         ]);
+
         for (name, CertifiedKey { certificate, key }) in [("ca", ca), ("worker", worker), ("tls", client)] {
             files.extend([
                 (format!("{name}.crt"), certificate.into_bytes()),
@@ -97,11 +101,13 @@ impl RestFiles {
             |key: &str, value: &str| settings.insert(format!("listeners.https.ssl.{key}"), value.to_owned());
         set("client.auth", "required");
         set("key.password", self.password());
+
         for store in ["keystore", "truststore"] {
             set(&format!("{store}.type"), "PKCS12");
             set(&format!("{store}.location"), &format!("{WORKER_DIRECTORY}/{store}.p12"));
             set(&format!("{store}.password"), self.password());
         }
+
         settings.insert("rest.advertised.listener".to_owned(), "https".to_owned());
         settings.insert("rest.advertised.port".to_owned(), REST_PORT.to_string());
         settings

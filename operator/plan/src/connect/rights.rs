@@ -21,6 +21,7 @@ impl KafkaConnect {
         for acl in acls.iter().filter(|acl| acl.host == WILDCARD || acl.permission == Permission::Allow) {
             authorizer.insert(&Acl { host: WILDCARD.to_owned(), ..acl.clone() });
         }
+
         let requester = Requester::new(Principal::user(name), Ipv4Addr::LOCALHOST.into());
         let may = |operation, kind, name: &str| {
             authorizer.authorize(&requester, operation, kind, name) == Decision::Allowed
@@ -35,6 +36,7 @@ impl KafkaConnect {
                 topic,
             ));
         }
+
         let exactly_once = self.spec.config.get("exactly.once.source.support");
         if exactly_once.is_some_and(|mode| !mode.to_string().eq_ignore_ascii_case("disabled")) {
             needed.push((
@@ -44,6 +46,7 @@ impl KafkaConnect {
                 format!("connect-cluster-{}", self.group_id()),
             ));
         }
+
         let missing = needed.into_iter().filter_map(|(operations, kind, noun, name)| {
             let denied: Vec<_> = operations
                 .into_iter()
@@ -52,6 +55,7 @@ impl KafkaConnect {
                 .collect();
             (!denied.is_empty()).then(|| format!("{} on {noun} '{name}'", denied.join(", ")))
         });
+
         let missing = Some(missing.collect::<Vec<_>>().join("; ")).filter(|text| !text.is_empty())?;
         let remedy = match &self.spec.user {
             Some(user) => format!("add these rights to spec.authorization.acls of KafkaUser '{user}'"),

@@ -60,18 +60,21 @@ impl KafkaConnect {
             let message = format!("waiting for Kubernetes to update StatefulSet {}", self.workers_name());
             return Verdict::reconciling(Reason::WorkersStarting, message);
         };
+
         let unready = || current.iter().filter(|pod| !is_ready(pod) && !pod.is_terminating());
         if let Some(failure) =
             unready().find_map(|pod| self.plugin_failure(pod).or_else(|| self.failure(pod, inputs)))
         {
             return failure;
         }
+
         if let Some(refusal) = live.refusal() {
             return Verdict::stalled(
                 Reason::WorkersFailing,
                 format!("a worker's pod cannot be created: {refusal}"),
             );
         }
+
         let ready = current.iter().filter(|pod| is_ready(pod)).count();
         let desired = usize::from(self.spec.replicas);
         let cause = match (live.events.iter().rfind(|event| event.reason == "FailedMount"), unready().next())
@@ -80,11 +83,13 @@ impl KafkaConnect {
             (None, Some(pod)) => format!("; if this lasts, see {}", self.logs(pod)),
             (None, None) => String::new(),
         };
+
         if !outdated.is_empty() {
             let message =
                 format!("restarting the workers one at a time: {ready} of {desired} are done{cause}");
             return Verdict::reconciling(Reason::WorkersRestarting, message);
         }
+
         match desired {
             _ if current.len() > desired => Verdict::reconciling(
                 Reason::WorkersStarting,

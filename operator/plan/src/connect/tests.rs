@@ -45,9 +45,11 @@ fn running(pods: &[(&str, &Value)]) -> (KafkaConnect, Live) {
     let connect = connect(json!({"replicas": 2, "plugins": [{"name": "mine", "image": "i", "path": "/"}]}));
     let mut live = empty();
     apply(&connect, &mut live, &inputs("hunter2"), &RUNTIME);
+
     let mut set = json!(live.stateful_set().unwrap());
     set["metadata"]["uid"] = json!("set");
     set["status"] = json!({"replicas": 2, "updateRevision": "new"});
+
     let set = Object::from_json(Kind::StatefulSet, set).unwrap();
     live.objects.insert(set.id(), set);
     for (index, (revision, status)) in pods.iter().enumerate() {
@@ -92,6 +94,7 @@ fn every_client_gets_the_login_and_only_listed_secrets_can_be_read() {
     ] {
         assert_eq!(settings[key], value, "{key}");
     }
+
     assert!(!settings.contains_key("key.converter.schema.registry.url"));
 }
 
@@ -126,6 +129,7 @@ fn only_the_users_changes_and_a_renewal_change_the_pods() {
     let first = apply(&connect, &mut live, &inputs("a"), &RUNTIME);
     connect.spec.replicas = 7;
     assert_eq!(apply(&connect, &mut live, &Inputs { broker_count: 1, ..inputs("a") }, &newer), first);
+
     let rotated = apply(&connect, &mut live, &inputs("b"), &RUNTIME);
     assert_ne!(rotated, first);
     let requested = apply(
@@ -136,6 +140,7 @@ fn only_the_users_changes_and_a_renewal_change_the_pods() {
     );
     assert_ne!(requested, rotated);
     assert_eq!(apply(&connect, &mut live, &inputs("b"), &RUNTIME), requested);
+
     let data =
         |live: &Live| live.objects[&ObjectId::new(Kind::Secret, "cdc-connect")].to_json()["data"].take();
     let before = data(&live);
@@ -172,6 +177,7 @@ fn workers_restart_one_at_a_time_and_a_bad_change_stops_at_the_first() {
     ] {
         assert_eq!(running(pods).1.next_restart(&connect(json!({}))).map(ObjectExt::name), next, "{pods:?}");
     }
+
     let (_, live) = running(&[("old", up), ("new", up)]);
     assert!(
         live.next_restart(&connect(json!({"config": {"scheduled.rebalance.max.delay.ms": 300_000}})))
@@ -187,6 +193,7 @@ fn the_status_names_the_plugin_or_the_exception_but_no_password() {
     };
     assert_eq!(verdict(ready()).health, Health::Ready);
     assert_eq!(verdict(json!({})).reason, Reason::WorkersStarting);
+
     for (container, output, reason, part) in [
         ("plugins", "plugin pg: wrong checksum\n", Reason::PluginFailed, "plugin pg: wrong checksum"),
         ("plugin-0", "exec format error", Reason::PluginFailed, "plugin mine: its image does not start"),
@@ -208,10 +215,12 @@ fn a_problem_leaves_workers_and_foreign_objects_alone() {
     let waiting = Verdict::reconciling(Reason::UserNotReady, "");
     connect.spec.replicas = 0;
     connect.spec.image = Some("other".to_owned());
+
     let written = connect.desired(&live, Err(&waiting), &RUNTIME).0[0].to_json();
     assert_eq!(written["spec"]["replicas"], 0);
     assert_eq!(written["spec"]["template"], json!(live.stateful_set())["spec"]["template"]);
     assert!(connect.desired(&empty(), Err(&waiting), &RUNTIME).0.is_empty());
+
     let foreign = Object::from_json(Kind::Service, json!({"metadata": {"name": "cdc-connect-api"}})).unwrap();
     live.objects.insert(foreign.id(), foreign);
     let (objects, problem) = connect.desired(&live, Ok(&inputs("")), &RUNTIME);
@@ -238,6 +247,7 @@ fn missing_rights_are_named() {
         operation,
         permission: Permission::Allow,
     };
+
     let connect = connect(json!({"groupId": "g", "user": "u"}));
     let mut acls = BTreeSet::from([Operation::Read, Operation::Write].map(|it| acl(ResourceType::Topic, it)));
     let message = connect.missing_rights("u", &acls, &["g.status".to_owned()]).unwrap().message;
@@ -245,6 +255,7 @@ fn missing_rights_are_named() {
         message.starts_with("User:u lacks Read on group 'g'; Create on topic 'g.status': add"),
         "{message}"
     );
+
     acls.insert(acl(ResourceType::Group, Operation::All));
     assert_eq!(connect.missing_rights("u", &acls, &[]), None);
 }

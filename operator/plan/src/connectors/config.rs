@@ -69,6 +69,7 @@ impl KafkaConnector {
         let Some((name, key)) = placeholder else {
             return stalled("write the placeholder as ${secret:/secrets/NAME:KEY}".to_owned());
         };
+
         match workers.secrets.get(name) {
             None => stalled(format!(
                 "the workers cannot read Secret '{name}': add it to spec.secrets of KafkaConnect '{connect}'"

@@ -110,6 +110,7 @@ impl Redactor {
                         && !text[range.end..].starts_with(char::is_alphanumeric)
             }));
         }
+
         ranges.sort_by_key(|range| range.start);
         let mut redacted = String::new();
         let mut end = 0;
@@ -159,6 +160,7 @@ fn embedded_passwords(text: &str) -> Vec<Range<usize>> {
             }
         }
     }
+
     for (position, header) in text.to_ascii_lowercase().match_indices("authorization:") {
         let value = text[position + header.len()..].trim_start_matches(' ');
         let is_scheme = |word: &str| {
@@ -168,6 +170,7 @@ fn embedded_passwords(text: &str) -> Vec<Range<usize>> {
             ranges.push(assigned_value(text, text.len() - token.len()));
         }
     }
+
     let mut end = 0;
     for (position, _) in text.match_indices('=') {
         let mut words =
@@ -178,6 +181,7 @@ fn embedded_passwords(text: &str) -> Vec<Range<usize>> {
             ranges.push(range);
         }
     }
+
     ranges.retain(|range| is_literal(&text[range.clone()]));
     ranges
 }

@@ -75,11 +75,13 @@ impl KafkaConnector {
         for config in live.map(Live::config).into_iter().chain([self.config(workers)]) {
             redactor.add_config(&config, &self.status.password_keys);
         }
+
         let mut status = self.remembered();
         status.warnings.extend(self.unknown_providers(workers));
         if let Some(live) = live.filter(|live| self.owns(live)) {
             self.observe(&mut status, live, workers, &redactor);
         }
+
         let done = if failure.is_none() { &plan.steps[..] } else { &[] };
         self.record(&mut status, done, now);
         let obstacle = failure.map(|failure| self.failed(failure, &redactor)).or(plan.obstacle.clone());
@@ -89,6 +91,7 @@ impl KafkaConnector {
             let is_settled = changed_at.is_some() && !self.is_settling(now);
             self.verdict(&status, workers, is_settled)
         });
+
         let before = &self.status.conditions;
         let now = now.to_string();
         status.conditions = match verdict.reason {
@@ -121,6 +124,7 @@ impl KafkaConnector {
         status.connector_name = Some(self.name.clone());
         status.kind = live.info.kind.clone().filter(|kind| kind != "unknown");
         status.state = Some(live.state().to_owned());
+
         if let Some(live) = &live.status {
             let previous = ConnectorTask {
                 error: before.error.clone(),
@@ -132,12 +136,14 @@ impl KafkaConnector {
             status.error = seen.error;
             status.error_id = seen.error_id;
         }
+
         let mut tasks = live.tasks();
         tasks
             .iter_mut()
             .filter(|task| task.trace.is_some())
             .skip(ERRORS_MAX)
             .for_each(|task| task.trace = None);
+
         let previous = |id| before.tasks.iter().find(|task| task.id == id);
         status.tasks =
             tasks.iter().map(|task| observed(task, previous(task.id), workers, redactor)).collect();
@@ -156,6 +162,7 @@ impl KafkaConnector {
         {
             status.last_restart_request.clone_from(&self.request);
         }
+
         let has_recovered = self.is_ready()
             && time(status.last_restart_time.as_ref())
                 .is_some_and(|last| now.duration_since(last) >= BACKOFF_MAX * 2);
@@ -177,11 +184,13 @@ impl KafkaConnector {
             ConnectorState::Paused => PAUSED,
             ConnectorState::Stopped => STOPPED,
         };
+
         let connector =
             ("the connector".to_owned(), status.state.as_deref().unwrap_or("UNASSIGNED"), &status.error);
         let tasks =
             status.tasks.iter().map(|task| (format!("task {}", task.id), task.state.as_str(), &task.error));
         let parts: Vec<_> = [connector].into_iter().chain(tasks).collect();
+
         // A failure may be that of the previous config, unless the last change was the restart for it.
         if (is_settled || status.last_restart_time == status.last_change_time)
             && let Some((part, _, error)) = parts.iter().find(|(_, state, _)| *state == FAILED)
@@ -193,6 +202,7 @@ impl KafkaConnector {
                 workers,
             );
         }
+
         match (parts.iter().find(|(_, state, _)| *state != desired), self.spec.state) {
             (Some((part, UNKNOWN, _)), _) => changing(&format!(
                 "the worker of {part} is gone or not ready: waiting for a worker to take it over"
@@ -281,6 +291,7 @@ fn observed(
             .worker_id
             .as_ref()
             .is_none_or(|id| !workers.ready.contains(id) || was_lost && workers.recent.contains(id));
+
     // An error is redacted once, because a rotated Secret no longer has the value in it. The id is too short to
     // confirm a guess of that value.
     let error_id = live.trace.as_ref().map(|trace| i32::from(crc32c::crc32c(trace.as_bytes()) as u16));

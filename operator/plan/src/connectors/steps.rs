@@ -81,6 +81,7 @@ impl KafkaConnector {
                 obstacle: Some(Verdict::stalled(Reason::ConnectorExists, message)),
             };
         }
+
         let obstacle = self.config_problem(workers);
         let steps = match live {
             _ if self.is_settling(now) => Vec::new(),
@@ -109,6 +110,7 @@ impl KafkaConnector {
             && self.restarts_failures()
             && live.has(FAILED)
             && next_restart(&self.status).is_none_or(is_due);
+
         let halts = match desired {
             ConnectorState::Running => false,
             // What has failed cannot pause, but starts paused the next time.
@@ -119,6 +121,7 @@ impl KafkaConnector {
             }
             ConnectorState::Stopped => live.state() != STOPPED,
         };
+
         let resumes =
             is_valid && desired == ConnectorState::Running && [PAUSED, STOPPED].contains(&live.state());
         let steps = [

@@ -31,6 +31,7 @@ impl Case {
             user: Some("app".to_owned()),
             ..Workers::default()
         };
+
         let config = json!({
             "name": "orders", "connector.class": "A", "tasks.max": "1", "ottla.owner": "KafkaConnector/orders",
             "port": "5432", "on": "true", "password": "${secret:/secrets/db:pw}",
@@ -115,10 +116,12 @@ fn ready_needs_every_task_on_a_worker_that_runs() {
     case.workers.recent = std::mem::take(&mut case.workers.ready);
     assert_eq!(case.after(10).1, Reason::ConnectorChanging);
     assert_eq!(case.connector.status.running_tasks, Some(0));
+
     case.workers.ready = case.workers.recent.clone();
     assert_eq!(case.after(10).1, Reason::ConnectorChanging, "it is back, but has no tasks yet");
     case.workers.recent.clear();
     assert_eq!(case.after(10).1, Reason::Ready);
+
     case.live().status.as_mut().unwrap().tasks.pop();
     assert_eq!(case.after(10).1, Reason::ConnectorChanging);
     case.report("RUNNING", &[], "");
@@ -135,9 +138,11 @@ fn restarts_back_off_until_the_connector_has_recovered() {
         steps == [Step::RestartFailed]
     });
     assert_eq!(restarts.collect::<Vec<_>>(), [0, 10, 30, 70, 150, 310, 610, 910]);
+
     case.report("RUNNING", &["RUNNING"], "");
     assert_eq!((case.after(10).1, case.connector.status.restarts), (Reason::Ready, Some(8)));
     assert_eq!((case.after(600).1, case.connector.status.restarts), (Reason::Ready, None));
+
     case.connector.spec.auto_restart = false;
     case.report("FAILED", &[], "x");
     assert_eq!(case.after(10), (vec![], Reason::ConnectorFailed));
@@ -224,6 +229,7 @@ fn no_password_reaches_the_status_even_after_its_rotation() {
     let mut case = Case::ready();
     case.workers.redactor.add("zq 1/é\n");
     case.connector.status.password_keys = vec!["pin".to_owned()];
+
     for (key, value) in [
         ("pin", "zq2"),
         ("api.key", "zq3"),
@@ -232,6 +238,7 @@ fn no_password_reaches_the_status_even_after_its_rotation() {
     ] {
         case.set(key, value);
     }
+
     let trace = "zq 1/é zq+1%2F%C3%A9 zq2 ZQ3 zq4 zq 5 jdbc:x://h?password=zq6&ssl=on https://a:zq@zq7@h jdbc:oracle:thin:a/zq8@h:1";
     case.report("FAILED", &["FAILED"], trace);
     for _ in 0..2 {
@@ -243,6 +250,7 @@ fn no_password_reaches_the_status_even_after_its_rotation() {
         );
         case.workers.redactor = Redactor::default();
     }
+
     assert_eq!(case.connector.status.warnings.len(), 4);
 }
 

@@ -21,6 +21,7 @@ pub fn summary(trace: &str) -> String {
             causes.push(cause);
         }
     }
+
     if causes.len() > 3 {
         causes.drain(1..causes.len() - 2);
     }

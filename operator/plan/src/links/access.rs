@@ -33,6 +33,7 @@ impl KafkaMirrorLink {
         if self.cluster_of(side).is_none_or(|(namespace, _)| namespace == self.namespace) {
             return Ok(None);
         }
+
         let needed = if side == Side::Source { MirrorAccess::Read } else { MirrorAccess::Write };
         let grant = grants.mirror_grant(&self.namespace).filter(|grant| grant.access.contains(&needed));
         grant.map(Some).ok_or_else(|| {
@@ -63,12 +64,14 @@ impl KafkaMirrorLink {
         if let Some(grant) = grant {
             self.check_extras(side, grant)?;
         }
+
         let listener = self.listener(side, cluster)?;
         let kind = listener.spec.authentication_type().map(|kind| match kind {
             ListenerAuthenticationType::Tls => UserAuthenticationType::Tls,
             ListenerAuthenticationType::ScramSha256 => UserAuthenticationType::ScramSha256,
             _ => UserAuthenticationType::ScramSha512,
         });
+
         let user = kind.map(|kind| KafkaUserSpec {
             cluster: self.spec.side(side).cluster.clone().unwrap_or_default(),
             cluster_namespace: None,
@@ -102,6 +105,7 @@ impl KafkaMirrorLink {
                  remove the field, and declare the same KafkaUsers for both clusters"
             ));
         }
+
         let topics = self.mirror_maker2_topics(side);
         if side == Side::Source && !topics.is_empty() && !grant.access.contains(&MirrorAccess::Write) {
             return refuse(format!(
@@ -109,6 +113,7 @@ impl KafkaMirrorLink {
                  Write in spec.mirrorNamespaces there"
             ));
         }
+
         let outside: Vec<String> =
             topics.into_iter().filter(|topic| !has_prefix(topic, &grant.prefixes)).collect();
         if !outside.is_empty() {

@@ -74,6 +74,7 @@ impl Access {
             service_realm: None,
             service_kdcs: None,
         };
+
         let authentication = match listener.spec.authentication_type() {
             None => None,
             Some(ListenerAuthenticationType::Tls) => Some(EndpointAuthentication {
@@ -91,6 +92,7 @@ impl Access {
                 })
             }),
         };
+
         let may_fence = grant.as_ref().is_none_or(|grant| grant.access.contains(&MirrorAccess::Fence));
         let endpoint = Endpoint {
             bootstrap_servers: listener.bootstrap.clone()?,
@@ -134,6 +136,7 @@ impl KafkaMirrorLink {
             }
             names.insert(field, add(&mut files, side, field, value));
         }
+
         let endpoint = Endpoint {
             bootstrap_servers: spec.bootstrap_servers.clone().unwrap_or_default(),
             tls: spec.tls.as_ref().map(|_| EndpointTls { ca_file: names.remove("tls.ca") }),

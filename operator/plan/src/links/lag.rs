@@ -15,6 +15,7 @@ pub(super) fn for_link(report: &Report, stored: Option<&Stored>) -> Option<Known
         problem.topic.is_none()
             && matches!(problem.reason, Reason::SourceUnavailable | Reason::SourceAuthenticationFailed)
     });
+
     for (name, topic) in report.topics.iter().filter(|(_, topic)| !is_switched(&topic.state)) {
         match report.known_lag(name) {
             Some(_) if is_outage && topic.partitions > 0 && topic.measured_at_ms.is_none() => return None,
@@ -24,11 +25,13 @@ pub(super) fn for_link(report: &Report, stored: Option<&Stored>) -> Option<Known
             None => return None,
         }
     }
+
     if !report.is_current || report.topics.is_empty() {
         let earlier = report.earlier_lags.iter();
         let unreported = earlier.filter(|(name, _)| !report.topics.contains_key(*name) && is_read_only(name));
         lags.extend(unreported.map(|(_, lag)| *lag));
     }
+
     let has_nothing_to_copy = report.is_current
         && report.topics.is_empty()
         && report.problems.is_empty()

@@ -77,6 +77,7 @@ impl KafkaMirrorLink {
                 _ => topics.clone(),
             }
         };
+
         let mut rules = Rules::default();
         match side {
             Side::Source => {
@@ -86,12 +87,14 @@ impl KafkaMirrorLink {
                     // To warn if the filters leave it out.
                     rules.allow(Topic, [Names::Literal(SCHEMAS_TOPIC.to_owned())], &[Describe]);
                 }
+
                 if grant.is_none_or(|grant| grant.access.contains(&MirrorAccess::Fence)) {
                     let is_due = |topic: &&String| {
                         settings.state_of(topic) == LinkState::Promoted
                             && !stored.and_then(|stored| stored.get(*topic)).is_some_and(is_switched)
                     };
                     let overrides = settings.topics.overrides.iter().map(|topic| &topic.name);
+
                     // The fence of a promotion that has begun must be lifted after a revert.
                     let begun =
                         stored.into_iter().flatten().filter(|(_, state)| **state == TopicState::Promoting);
@@ -123,10 +126,12 @@ impl KafkaMirrorLink {
                     &[Create, Read, Write, DescribeConfigs, AlterConfigs, Alter],
                 );
                 rules.allow(Group, groups, &[Read, Delete, AlterConfigs]);
+
                 let origins = (settings.mode == MirrorMode::MirrorMaker2).then(|| origins_topic(&self.id()));
                 let own = [state_topic(&self.id())].into_iter().chain(origins);
                 rules.allow(Topic, own.map(Names::Literal), &[Create, Read, Write]);
                 rules.allow(Group, [Names::Literal(state_topic(&self.id()))], &[Read]);
+
                 let ids = settings.is_transactional().then(|| transactional_id_prefix(&self.id()));
                 rules.allow(TransactionalId, ids.map(Names::Prefix), &[Write]);
                 let recopy = self
@@ -134,11 +139,13 @@ impl KafkaMirrorLink {
                     .recopy
                     .as_ref()
                     .filter(|recopy| self.request.as_ref() == Some(&recopy.approval));
+
                 rules.allow(
                     Topic,
                     single(recopy.iter().flat_map(|recopy| recopy.topics.keys()).collect()),
                     &[Delete],
                 );
+
                 // Every group must be lowered to the cuts, also one that the link does not copy.
                 let truncates = recopy.is_some_and(|recopy| !recopy.ranges.is_empty())
                     // Under `ottla up`, a link has no status.
@@ -150,6 +157,7 @@ impl KafkaMirrorLink {
                 );
             }
         }
+
         rules.allow(Topic, [Names::Prefix(ORIGINS_PREFIX.to_owned())], &[Read]);
         rules.allow(
             Topic,
@@ -157,6 +165,7 @@ impl KafkaMirrorLink {
             &[Create, Read, Write],
         );
         self.allow_translating_back(&mut rules, side, grant);
+
         if grant.is_none() {
             if settings.acls.sync && settings.mode == MirrorMode::OffsetPreserving {
                 // To find the ACLs that earlier links have created. What tenants' links have stored must not count.
@@ -179,6 +188,7 @@ impl KafkaMirrorLink {
             (names.settings.offset_syncs != location)
                 .then(|| Names::Literal(names.offset_syncs_topic(location)))
         };
+
         match side {
             Side::Source => {
                 let separator = &names.settings.separator;
@@ -209,6 +219,7 @@ impl KafkaMirrorLink {
             }
             _ => selected.collect(),
         };
+
         // Heartbeats are copied whatever the filters say, also those that the source has from other clusters.
         topics.extend(names.settings.heartbeats.then(|| match side {
             Side::Source => Names::Literal(HEARTBEATS_TOPIC.to_owned()),

@@ -22,6 +22,7 @@ impl Names {
         if regex.contains('|') {
             return Names::Prefix(String::new());
         }
+
         let mut text = String::new();
         let mut rest = regex.strip_prefix('^').unwrap_or(regex);
         while text.len() < NAME_BYTES_MAX {
@@ -33,6 +34,7 @@ impl Names {
                 _ => break,
             };
             rest = &rest[length..];
+
             // A repetition can leave the character out, also after a `+`, as in `a+?` and `a+*`.
             if rest.starts_with(['?', '*', '+', '{']) {
                 break;
@@ -73,6 +75,7 @@ pub(super) fn within(
             }
         }
     }
+
     let is_redundant = |names: &Names| found.iter().any(|other| other != names && other.covers(names));
     found.iter().filter(|names| !is_redundant(names)).cloned().collect()
 }

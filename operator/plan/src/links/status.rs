@@ -108,28 +108,33 @@ impl KafkaMirrorLink {
         let mut status = self.measurements(observed, now);
         let state = self.state(observed, &status);
         status.state = Some(state);
+
         let is_switched = matches!(state, State::Promoted | State::FailedOver);
         if state == State::Promoted && count(&status, TopicState::FailedOver) == 0 {
             status.lag_records = Some(0);
             status.lag_seconds = Some(0);
         }
+
         if state == State::Mirroring && self.switched_against_spec(observed).is_some() {
             // The lag of those topics is not measured.
             status.lag_records = None;
             status.lag_seconds = None;
             status.lag_measured_at = None;
         }
+
         if is_switched && self.is_finished(observed) {
             status.problems = Vec::new();
             status.problem_count = None;
             status.recopy = None;
             status.warnings.retain(is_about_tombstones);
         }
+
         if state == State::FailedOver || count(&status, TopicState::FailedOver) > 0 {
             let reason = Reason::SourceMayAcceptWrites.to_string();
             let message = SOURCE_WARNING.to_owned();
             status.warnings.insert(0, LinkProblem { reason, topic: None, partition: None, message });
         }
+
         let verdict = self.verdict(observed, state, &status);
         status.observed_generation = self.generation;
         let previous = &self.status.conditions;
@@ -145,20 +150,24 @@ impl KafkaMirrorLink {
                 &now_text,
             )
         };
+
         status.conditions = match (verdict.health, verdict.reason) {
             (Health::Ready, reason) if reason != Reason::Ready => {
                 vec![condition("Ready", false), condition(reason.as_str(), true)]
             }
             _ => verdict.conditions(previous, self.generation, &now_text),
         };
+
         // A user who fails over a promoted link and waits for this condition must not wait forever.
         if state == State::Promoted && self.spec.settings.state == LinkState::FailedOver {
             status.conditions.push(condition("FailedOver", true));
         }
+
         let is_due = is_due(&self.status, &status, now);
         if is_due {
             status.updated_at = Some(now_text);
         }
+
         LinkOutcome { is_due, events: self.events(&status), verdict, status }
     }
 
@@ -170,6 +179,7 @@ impl KafkaMirrorLink {
             warnings: Vec::new(),
             ..self.status.clone()
         };
+
         let current = observed.report.filter(|report| report.is_current);
         let knows_switches = observed.stored.is_some() || self.spec.settings.mode == MirrorMode::MirrorMaker2;
         if observed.stored.is_some() || current.is_some() && knows_switches {
@@ -178,20 +188,24 @@ impl KafkaMirrorLink {
                 *status.topics_by_state.entry(format!("{state:?}")).or_default() += 1;
             }
         }
+
         let Some(report) = observed.report else {
             // The workers that report the same gaps again must not cause the same events.
             let is_kept = |one: &&LinkProblem| is_gap(one) || is_about_tombstones(one);
             status.warnings.extend(self.status.warnings.iter().filter(is_kept).cloned());
             return status;
         };
+
         status.problems = report.problems.iter().take(PROBLEMS_MAX).map(to_link_problem).collect();
         status.problem_count = (report.problem_count > 0).then(|| signed(report.problem_count));
         status.warnings = report.warnings.iter().take(PROBLEMS_MAX).map(to_link_problem).collect();
         status.source_cluster_id =
             report.source_cluster_id.as_deref().map(shortened).or(status.source_cluster_id);
+
         let synced_at = report.groups_synced_at_ms.and_then(|ms| Timestamp::from_second(ms / 1000).ok());
         status.groups_synced_at = synced_at.map(|time| time.to_string()).or(status.groups_synced_at);
         let last_time = time_of(self.status.lag_measured_at.as_deref());
+
         // What earlier workers have stored can be older than what this status has.
         if let Some(lag) = lag::for_link(report, observed.stored)
             && let Ok(time) = Timestamp::from_second(lag.measured_at_ms / 1000)
@@ -201,6 +215,7 @@ impl KafkaMirrorLink {
             status.lag_seconds = Some(lag.seconds.round() as i64);
             status.lag_measured_at = Some(time.min(now).to_string());
         }
+
         let Some(report) = current else { return status };
         status.recopy = report.recopy.as_ref().map(|recopy| RecopyStatus {
             approval: shortened(&recopy.approval),
@@ -231,6 +246,7 @@ impl KafkaMirrorLink {
                 LinkState::Promoted => self.is_finished(observed),
                 LinkState::Mirroring | LinkState::Paused => topics > 0,
             };
+
         if is_switched {
             let is_promoted = match desired {
                 LinkState::Promoted => promoted > 0 || failed_over == 0,
@@ -238,6 +254,7 @@ impl KafkaMirrorLink {
             };
             return if is_promoted { State::Promoted } else { State::FailedOver };
         }
+
         let paused = count(status, TopicState::Paused);
         match desired {
             LinkState::Promoted => State::Promoting,
@@ -265,6 +282,7 @@ impl KafkaMirrorLink {
             LinkState::Mirroring | LinkState::Paused => "; this is final, whatever spec.state says",
             LinkState::Promoted | LinkState::FailedOver => "",
         };
+
         match state {
             State::Promoted => {
                 return inactive(
@@ -281,15 +299,18 @@ impl KafkaMirrorLink {
             }
             _ => {}
         }
+
         if let Some(problem) = observed.problem {
             return problem.clone();
         }
+
         if self.spec.settings.state == LinkState::FailedOver {
             return Verdict::reconciling(
                 Reason::FailingOver,
                 "waiting for the target to make the topics writable",
             );
         }
+
         if let Some(problem) = observed.report.and_then(|report| report.problems.first()) {
             let (reason, health) = condition_of(problem.reason);
             let others = status.problem_count.filter(|count| *count > 1);
@@ -300,6 +321,7 @@ impl KafkaMirrorLink {
                 message: with_location(&to_link_problem(problem)) + &others.unwrap_or_default(),
             };
         }
+
         let Some(report) = observed.report.filter(|report| report.is_current) else {
             let message = match observed.report {
                 Some(_) => "waiting for the workers to share the partitions and measure their lag".to_owned(),
@@ -311,9 +333,11 @@ impl KafkaMirrorLink {
             };
             return Verdict::reconciling(Reason::WorkersStarting, message);
         };
+
         if let Some(verdict) = self.switched_against_spec(observed) {
             return verdict;
         }
+
         let is_selected = |name: &&String| report.topics.values().any(|topic| topic.target == **name);
         let mut read_only = observed.stored.into_iter().flatten().filter(|(_, state)| !is_switched(state));
         if state == State::Promoting
@@ -325,6 +349,7 @@ impl KafkaMirrorLink {
             );
             return Verdict::stalled(Reason::TopicNotSelected, message);
         }
+
         let starting = count(status, TopicState::Pending);
         let copied = count(status, TopicState::Mirroring);
         let warning = |reason| {
@@ -334,11 +359,13 @@ impl KafkaMirrorLink {
                 .find(|one| one.reason == reason)
                 .map(|one| with_location(&to_link_problem(one)))
         };
+
         if let Some(message) =
             warning(WorkerReason::PromotionBlocked).and(warning(WorkerReason::TombstonesAtRisk))
         {
             return Verdict::stalled(Reason::TombstonesAtRisk, message);
         }
+
         match state {
             State::Paused => {
                 inactive(Reason::Paused, "the link is paused; its workers report the lag".to_owned())
@@ -403,6 +430,7 @@ impl KafkaMirrorLink {
             reason: Reason::Promoted,
             note: format!("{count} topic(s) are promoted and writable on the target"),
         });
+
         let failed_over = added(TopicState::FailedOver).map(|count| ResourceEvent {
             is_warning: true,
             reason: Reason::FailedOver,
@@ -411,6 +439,7 @@ impl KafkaMirrorLink {
                 last_lag(status)
             ),
         });
+
         let gaps = status.warnings.iter().filter(|one| is_gap(one) && !self.status.warnings.contains(one));
         let gaps = gaps.map(|gap| ResourceEvent {
             is_warning: true,
@@ -429,6 +458,7 @@ fn topic_states<'a>(report: Option<&'a Report>, stored: Option<&'a Stored>) -> B
             (if topic.target.is_empty() { name } else { &topic.target }.as_str(), topic.state)
         })
         .collect();
+
     for (name, state) in stored.into_iter().flatten() {
         if is_switched(state) {
             states.insert(name, *state);
@@ -534,12 +564,14 @@ fn is_due(before: &KafkaMirrorLinkStatus, after: &KafkaMirrorLinkStatus, now: Ti
         messages.for_each(|one| one.message.clear());
         status
     };
+
     let has_jumped = |before: Option<i64>, after: Option<i64>, noise: u64| match (before, after) {
         (Some(before), Some(after)) => {
             before.abs_diff(after) > noise.max(before.min(after).unsigned_abs()) || before > 0 && after == 0
         }
         _ => before != after,
     };
+
     let is_same_lag = (before.lag_records, before.lag_seconds) == (after.lag_records, after.lag_seconds);
     let is_old = time_of(before.updated_at.as_deref().or(before.lag_measured_at.as_deref()))
         .is_none_or(|time| now.duration_since(time).abs() >= if is_same_lag { REFRESH } else { LAG_REFRESH });

@@ -43,11 +43,13 @@ pub(crate) fn user_denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> 
     if !is_link_principal(name) {
         return None;
     }
+
     let link_namespace = user.name.strip_prefix(name).and_then(|rest| rest.strip_prefix('.'));
     let Some(namespace) = link_namespace.filter(|_| !user.is_foreign()) else {
         let message = format!("User:{principal} is reserved for a KafkaMirrorLink: use another name");
         return Some(Verdict::stalled(Reason::ReservedName, message));
     };
+
     (namespace != user.namespace && grants.mirror_grant(namespace).is_none()).then(|| {
         let message = format!(
             "this is the user of a KafkaMirrorLink in namespace '{namespace}', which is not in spec.mirrorNamespaces of \
@@ -137,6 +139,7 @@ impl KafkaMirrorLink {
                 return UserStep::Delete;
             }
         }
+
         let Some(spec) = desired else { return UserStep::Skip };
         let metadata = ObjectMeta {
             namespace: Some(namespace.to_owned()),
@@ -153,6 +156,7 @@ impl KafkaMirrorLink {
         let Some(LinkUser { metadata, status, .. }) = user.filter(|user| !user.is_terminating()) else {
             return waiting();
         };
+
         let is_current = metadata.generation == Some(status.observed_generation);
         let condition = |kind| {
             status.conditions.iter().find(|one| is_current && one.kind == kind && one.status == "True")
@@ -166,6 +170,7 @@ impl KafkaMirrorLink {
             );
             return Some(Verdict::stalled(Reason::CredentialsFailed, message));
         }
+
         if condition("Ready").is_some() { None } else { waiting() }
     }
 }

@@ -203,6 +203,7 @@ impl KafkaMirrorLink {
             if live.settings.is_switched_off(kind) {
                 continue;
             }
+
             let Some(other) = live.get(kind).filter(|_| live.own(kind, uid).is_none()) else { continue };
             let object = format!("{} {}", kind.name(), self.workers_name());
             return Err(if other.owners().iter().any(|owner| owner.kind == "KafkaMirrorLink") {
@@ -301,6 +302,7 @@ impl KafkaMirrorLink {
             volume_mounts: Some(vec![VolumeMount { read_only: Some(true), ..mount("config", DIRECTORY) }]),
             ..container(CONTAINER, image)
         };
+
         PodSpec {
             automount_service_account_token: Some(false),
             enable_service_links: Some(false),

@@ -59,6 +59,7 @@ pub(crate) fn customized(
         policy.fit_resources(pod.spec.get_or_insert_default(), &defaults, template);
         pod
     };
+
     let mut pod = under(policy);
     if pod != under(&NamespacePolicy::default()) {
         let annotations = pod.metadata.get_or_insert_default().annotations.get_or_insert_default();

@@ -74,11 +74,13 @@ impl NamespacePolicy {
         if !self.assigns_user_ids {
             return;
         }
+
         if let Some(security) = &mut pod.security_context {
             security.run_as_user = None;
             security.run_as_group = None;
             security.fs_group = None;
         }
+
         // Some security context constraints assign no `fsGroup`, and the files then belong to root.
         for secret in pod.volumes.iter_mut().flatten().filter_map(|volume| volume.secret.as_mut()) {
             secret.default_mode = Some(0o444);
@@ -118,6 +120,7 @@ impl NamespacePolicy {
         if amount(&resources.limits, resource).is_some() {
             return;
         }
+
         let bounds = |of: fn(&LimitRangeItem) -> &Amounts| {
             self.ranges_of("Container").filter_map(move |(_, item)| amount(of(item), resource))
         };
@@ -126,10 +129,12 @@ impl NamespacePolicy {
         let ratio = bounds(|item| &item.max_limit_request_ratio).min().filter(|ratio| *ratio > 0);
         let assigned = bounds(|item| &item.default).min();
         let before = amount(&resources.requests, resource);
+
         let mut request = before.unwrap_or_default();
         if !is_requested {
             request = request.min(assigned.or(max).unwrap_or(u128::MAX)).max(min.unwrap_or_default());
         }
+
         let mut limit = assigned.or(required).map(|limit| limit.max(request).min(max.unwrap_or(u128::MAX)));
         if let Some((limit, ratio)) = limit.as_mut().zip(ratio) {
             // Memory has whole bytes.
@@ -140,6 +145,7 @@ impl NamespacePolicy {
                 request = request.max((*limit * 1000).div_ceil(ratio).next_multiple_of(unit));
             }
         }
+
         if !is_requested && Some(request) != before {
             resources.requests.get_or_insert_default().insert(resource.into(), quantity(resource, request));
         }
@@ -166,6 +172,7 @@ impl NamespacePolicy {
         {
             return None;
         }
+
         let key = format!("limits.{resource}");
         let counts =
             |quota: &ResourceQuotaSpec| quota.hard.as_ref().is_some_and(|hard| hard.contains_key(&key));
@@ -201,6 +208,7 @@ fn is_in_scope(quota: &ResourceQuotaSpec, pod: &PodSpec) -> bool {
         ("PriorityClass", _) => class.is_some() == (operator == "Exists"),
         _ => false,
     };
+
     let mut expressions =
         quota.scope_selector.iter().flat_map(|selector| &selector.match_expressions).flatten();
     quota.scopes.iter().flatten().all(|scope| matches(scope, "Exists", &[]))

@@ -72,6 +72,7 @@ pub(super) fn violations(path: &str, spec: &Value, target: &Target<'_>) -> Vec<V
     let mut check = Check { spec, own: json!(target.pod), target, violations: Vec::new() };
     check.pod(path);
     check.everywhere(path, "", spec);
+
     let mut names = Vec::new();
     for list in CONTAINERS {
         for (index, container) in items(&spec[list]).iter().enumerate() {
@@ -105,11 +106,13 @@ impl Check<'_> {
         for (field, message) in POD_FIELDS.into_iter().filter(|(field, _)| spec.get(field).is_some()) {
             self.refuse(path, field, message);
         }
+
         for field in SECRET_SWITCHES {
             if !self.target.may_read_secrets && spec[field] == true {
                 self.refuse(path, field, NO_SECRETS);
             }
         }
+
         if spec["hostNetwork"] == true {
             self.refuse(
                 path,
@@ -117,6 +120,7 @@ impl Check<'_> {
                 "the pods need addresses and ports of their own: remove this field",
             );
         }
+
         if spec["dnsPolicy"] == "Default" {
             self.refuse(path, "dnsPolicy", "the pods must resolve the names of Services: use ClusterFirst");
         }
@@ -124,11 +128,13 @@ impl Check<'_> {
             let message = "the variables of a Service could replace those of Ottla: remove this field";
             self.refuse(path, "enableServiceLinks", message);
         }
+
         let min = self.target.grace_seconds_min;
         if spec["terminationGracePeriodSeconds"].as_i64().is_some_and(|seconds| seconds < min) {
             let message = format!("this is too short for a clean shutdown: use at least {min}");
             self.refuse(path, "terminationGracePeriodSeconds", message);
         }
+
         for (index, volume) in items(&spec["volumes"]).iter().enumerate() {
             if self.is_own_volume(&volume["name"]) {
                 let message = "the operator has a volume with this name: use another name";
@@ -179,6 +185,7 @@ impl Check<'_> {
         } else {
             self.extra_container(path, container)
         }
+
         for (index, mount) in items(&container["volumeMounts"]).iter().enumerate() {
             let field = format!("volumeMounts[{index}].name");
             let name = &mount["name"];
@@ -194,6 +201,7 @@ impl Check<'_> {
                 );
             }
         }
+
         let resources = &container["resources"];
         for (name, request) in resources["requests"].as_object().into_iter().flatten() {
             if amount(&resources["limits"][name]).is_some_and(|limit| amount(request) > Some(limit)) {
@@ -208,6 +216,7 @@ impl Check<'_> {
         if is_main && list != "containers" {
             self.refuse(path, "name", "this is not an init container: move it to template.spec.containers");
         }
+
         let fields = container.as_object().into_iter().flat_map(|fields| fields.keys());
         for field in fields.filter(|field| !CONTAINER_FIELDS.contains(&field.as_str())) {
             let allowed = CONTAINER_FIELDS[1..].join(", ");
@@ -215,6 +224,7 @@ impl Check<'_> {
                 format!("the operator controls this field: remove it; this container accepts {allowed}");
             self.refuse(path, field, message);
         }
+
         for (index, variable) in items(&container["env"]).iter().enumerate() {
             let name = variable["name"].as_str().unwrap_or_default();
             if VARIABLES.contains(&name) || name.starts_with("OTTLA_") && !LOG_VARIABLES.contains(&name) {
@@ -222,17 +232,20 @@ impl Check<'_> {
                 self.refuse(path, &format!("env[{index}].name"), message);
             }
         }
+
         for (index, mount) in items(&container["volumeMounts"]).iter().enumerate() {
             if let Some(own) = mount["mountPath"].as_str().and_then(overlapped_directory) {
                 let message = format!("this path overlaps the operator's files in {own}: use another path");
                 self.refuse(path, &format!("volumeMounts[{index}].mountPath"), message);
             }
         }
+
         let resources = &container["resources"];
         if amount(&resources["limits"]["memory"]).is_some_and(|limit| limit < MEMORY_BYTES_MIN * 1000) {
             let message = "less than 16Mi of memory is not enough: is the unit missing, as in 128Mi?";
             self.refuse(path, "resources.limits.memory", message);
         }
+
         let target = self.target;
         let set = target.resources.filter(|_| is_main);
         for name in set.iter().flat_map(|set| set.requests.keys().chain(set.limits.keys())) {
@@ -285,6 +298,7 @@ fn overlapped_directory(path: &str) -> Option<&'static str> {
             part => parts.push(part),
         }
     }
+
     let path: String = parts.iter().map(|part| format!("/{part}")).chain(["/".to_owned()]).collect();
     DIRECTORIES.into_iter().find(|own| {
         own.starts_with(&path) || path.strip_prefix(own).is_some_and(|rest| rest.starts_with(['/', '-']))

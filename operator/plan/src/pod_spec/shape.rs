@@ -54,11 +54,13 @@ impl<'a> Check<'a> {
         if !self.accepts(shallow) {
             return self.violations.push(violation(path, self.expected(value)));
         }
+
         for (index, item) in value.as_array().into_iter().flatten().enumerate() {
             self.route.push(None);
             self.value(&format!("{path}[{index}]"), item);
             self.route.pop();
         }
+
         for (name, field) in value.as_object().into_iter().flatten() {
             self.route.push(Some(name));
             self.field(&format!("{path}.{name}"), name, field);
@@ -91,6 +93,7 @@ impl<'a> Check<'a> {
         } else {
             "expected an integer"
         };
+
         let kinds = [
             (json!([]), "expected a list"),
             (json!({}), "expected an object"),

@@ -67,6 +67,7 @@ pub(crate) fn apply(pod: &mut PodTemplateSpec, template: Option<&PodTemplate>) {
             *spec = merged;
         }
     }
+
     let local = spec.volumes.iter().flatten().filter(|volume| volume.empty_dir.is_some());
     let local: Vec<&str> = local.map(|volume| volume.name.as_str()).collect();
     let metadata = pod.metadata.get_or_insert_default();
@@ -102,6 +103,7 @@ fn normalized(pod: &Value, fragment: &Map<String, Value>) -> Value {
         items(&patch["containers"]).iter().cloned().partition(|one| is_in("initContainers", one));
     patch["initContainers"] = [items(&patch["initContainers"]), &sidecars].concat().into();
     patch["containers"] = containers.into();
+
     for list in CONTAINERS {
         for container in patch[list].as_array_mut().into_iter().flatten().filter(|one| is_in(list, one)) {
             // As in Kubernetes, a request defaults to its limit. The operator's default could exceed the limit.
@@ -114,6 +116,7 @@ fn normalized(pod: &Value, fragment: &Map<String, Value>) -> Value {
             }
         }
     }
+
     follow_user(pod, &mut patch);
     patch
 }
@@ -158,6 +161,7 @@ fn merge(value: &mut Value, name: &str, patch: &Value) {
                 merge(&mut list[index], "", patch);
                 next = next.max(index + 1);
             }
+
             *value = if list.is_empty() { Value::Null } else { list.into() };
         }
         (Value::Array(patches), None) => {

@@ -58,12 +58,14 @@ pub fn owner_changes<'a, R: Owning + 'a>(
     let Some(cluster) = recovery.cluster_uid.as_ref().filter(|_| !recovery.is_unfinished) else {
         return Vec::new();
     };
+
     let mut desired = BTreeMap::new();
     for (key, owner) in resources.into_iter().filter_map(|it| Some((it.owner_key(), it.ownership()?))) {
         if key.len() <= KEY_BYTES_MAX && (recovery.has_backup || stored.contains_key(&key)) {
             desired.entry(key).or_insert_with(|| Entry { cluster: cluster.clone(), owner });
         }
     }
+
     let entry = |key: &String| Entry::parse(stored.get(key)?);
     let ended = stored
         .keys()
@@ -119,6 +121,7 @@ impl Inheritance {
         } else {
             return None;
         };
+
         let namespace = owner
             .namespace
             .as_ref()

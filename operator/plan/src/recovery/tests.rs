@@ -98,12 +98,14 @@ fn a_subject_is_kept_for_its_resource_unless_another_adopts_it() {
     let heir: KafkaSchema = new("new", "new", "a");
     let mut other: KafkaSchema = new("new", "team", "a");
     former.status.id = Some(1);
+
     let inheritance = inherited(&former);
     let refuses = |schema: &KafkaSchema, rival: Option<&KafkaSchema>| {
         inheritance.refusal(schema, rival.into_iter()).is_some()
     };
     assert!(refuses(&other, None) && !refuses(&heir, Some(&other)));
     assert!(inheritance.prefers(&heir, &other) && !inheritance.prefers(&other, &heir));
+
     other.request = Some("true".to_owned());
     assert!(!refuses(&other, None) && refuses(&other, Some(&heir)));
     other.status.id = Some(1);

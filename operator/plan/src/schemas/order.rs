@@ -10,6 +10,7 @@ pub fn references_first<T>(items: Vec<T>, schema: impl Fn(&T) -> &KafkaSchema) -
     let indexes: BTreeMap<String, usize> =
         items.iter().map(|item| schema(item).subject().to_owned()).zip(0..).collect();
     let mut unvisited: Vec<Option<T>> = items.into_iter().map(Some).collect();
+
     // An entry with an item follows the entries of that item's references.
     let mut stack: Vec<(usize, Option<T>)> = (0..unvisited.len()).rev().map(|index| (index, None)).collect();
     let mut sorted = Vec::new();

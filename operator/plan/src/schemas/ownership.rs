@@ -67,6 +67,7 @@ impl KafkaSchema {
         if self.is_deleting {
             return self.approach_deletion(cluster, denial.is_some(), first.is_some());
         }
+
         let taken = first.filter(|rival| rival.precedence() < self.precedence()).map(|rival| {
             let message = format!(
                 "KafkaSchema '{}' already claims the subject '{}': change that resource instead, or delete it",

@@ -51,6 +51,7 @@ fn only_a_sole_owner_that_says_so_deletes_its_subject() {
     let owner = deleted(json!({"deletionPolicy": "Delete"}));
     assert_eq!(owner.approach(Reachable, None, &[]), Approach::Delete);
     assert!(matches!(owner.approach(Unreachable, None, &[]), Approach::Report(_)));
+
     for approach in [
         deleted(json!({})).approach(Reachable, None, &[]),
         KafkaSchema { status: Default::default(), ..owner.clone() }.approach(Reachable, None, &[]),
@@ -61,6 +62,7 @@ fn only_a_sole_owner_that_says_so_deletes_its_subject() {
     ] {
         assert!(matches!(approach, Approach::Release(_)), "{approach:?}");
     }
+
     assert!(owner.abandoned_deletion(&SchemaError::Standby("dr".into())).is_some());
     assert_eq!(owner.abandoned_deletion(&SchemaError::Unreachable("refused".into())), None);
 }
@@ -80,6 +82,7 @@ fn the_grants_of_topics_cover_subjects_and_references() {
         let referrer = schema("shop-b", json!({"clusterNamespace": "kafka", "references": references}));
         assert_eq!(referrer.reference_denial(&limited).is_none(), is_granted, "{subject}");
     }
+
     let own = schema("s", json!({}));
     assert_eq!(own.denial(&limited), None);
     assert!(own.needs_namespace("other", &all) && !own.needs_namespace("other", &Grants::default()));
@@ -92,12 +95,14 @@ fn only_a_level_that_the_resource_has_set_is_removed() {
     let mut schema = schema("s", json!({"compatibility": "NONE"}));
     assert_eq!(schema.next(&live("FULL"), None), Ok(Some(LevelChange::Set(Compatibility::None))));
     assert_eq!(schema.next(&live("NONE"), None), Ok(None));
+
     schema.status = schema.status_before_update();
     schema.spec.compatibility = None;
     schema.status = schema.status(&schema.failed(&SchemaError::NoRegistry), None, "now");
     assert_eq!(schema.next(&live("NONE"), None), Ok(Some(LevelChange::Remove)));
     assert_eq!(schema.next(&live("NONE"), Some("dr")), Ok(None));
     assert_eq!(registered(schema.clone()).next(&live("FULL"), None), Ok(None));
+
     schema.spec.subject = Some("corrected".into());
     assert_eq!(schema.next(&live("FULL"), None), Ok(None));
 }

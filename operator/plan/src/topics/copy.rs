@@ -49,12 +49,14 @@ impl CopyOf {
             Change::Reset { key, was } => Some(format!("{key}={was} is not in {source}")),
             Change::Grow { .. } | Change::Resize { .. } => None,
         });
+
         let differences: Vec<String> = partitions.into_iter().chain(configs).collect();
         let end = if self.is_read_only {
             "the topic is promoted or failed over"
         } else {
             "the link is deleted or excludes the topic"
         };
+
         (!differences.is_empty()).then(|| {
             format!(
                 "the topic is a copy of mirror link '{}', and keeps these values until {end}: {}; to change a config \

@@ -102,6 +102,7 @@ impl KafkaTopic {
         if !self.is_foreign() {
             return None;
         }
+
         if let Some(prefixes) = grants.prefixes(&self.namespace) {
             return (!has_prefix(self.topic_name(), prefixes)).then(|| {
                 let message = format!(
@@ -114,9 +115,11 @@ impl KafkaTopic {
                 Verdict::stalled(Reason::NotGranted, message)
             });
         }
+
         if grants.topic_namespaces.iter().any(is_listed) {
             return None;
         }
+
         let message = format!(
             "KafkaCluster '{}' in {} accepts no topics from this namespace: add it to spec.topicNamespaces there",
             self.spec.cluster,
@@ -163,9 +166,11 @@ impl KafkaTopic {
                 |rival: &KafkaTopic| !rival.is_deleting && rival.topic_name() == self.topic_name();
             return self.approach_deletion(cluster, denial.is_some(), rivals.any(is_successor));
         }
+
         if let Some(denial) = denial {
             return Approach::Report(denial);
         }
+
         let first = rivals
             .filter(|rival| rival.has_finalizer || !rival.is_deleting && !rival.is_refused_as_harmful())
             .min_by_key(|rival| rival.precedence());
@@ -238,6 +243,7 @@ impl KafkaTopic {
                 format!("waiting for the deleted KafkaTopic '{name}' to release the topic '{topic}'");
             return Verdict::reconciling(Reason::TopicTaken, message);
         }
+
         if topic == theirs {
             let message = format!(
                 "KafkaTopic '{name}' already claims the topic '{topic}': change that resource instead, or give this \
@@ -245,6 +251,7 @@ impl KafkaTopic {
             );
             return Verdict::stalled(Reason::TopicTaken, message);
         }
+
         let message = format!(
             "'{topic}' and the topic '{theirs}' of KafkaTopic '{name}' differ only in '.' and '_', which Kafka \
              does not allow: rename one of them"
@@ -312,6 +319,7 @@ impl KafkaTopic {
             (Change::Set { key, .. }, Some(copy)) => copy.may_set(key),
             _ => false,
         };
+
         if was_yielding && live.copy_of.is_none() {
             let note = format!(
                 "topic '{name}' is no longer a mirror link's copy; applying its spec: {}",
@@ -319,6 +327,7 @@ impl KafkaTopic {
             );
             return Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note });
         }
+
         (self.is_ready() && !changes.iter().all(is_of_link)).then(|| ResourceEvent {
             is_warning: true,
             reason: Reason::Drift,
@@ -357,6 +366,7 @@ impl KafkaTopic {
                 ),
             }));
         };
+
         let is_owner = self.has_finalizer || self.status.topic_id.as_ref() == Some(&live.id);
         if !is_owner && !self.spec.adopt {
             let message = format!(
@@ -365,6 +375,7 @@ impl KafkaTopic {
             );
             return TopicAction::Refuse(Verdict::stalled(Reason::TopicExists, message));
         }
+
         let known_id = self.status.topic_id.as_ref();
         let keeps_live_value = |key: &str| match self.spec.drift.mode_of(key) {
             DriftMode::Enforce => false,
@@ -374,11 +385,13 @@ impl KafkaTopic {
             }
             DriftMode::Ignore => true,
         };
+
         let desired = self.yielded(Some(live));
         let changes = match changes(&desired.with_live_values(&live.topic, keeps_live_value), &live.topic) {
             Ok(changes) => changes,
             Err(refused) => return TopicAction::Refuse(Verdict::refused(Reason::NotPossible, &refused)),
         };
+
         if !is_owner {
             let note = format!("topic '{name}' already existed in Kafka and is now managed by this resource");
             TopicAction::Change(

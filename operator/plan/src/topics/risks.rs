@@ -53,6 +53,7 @@ pub fn risks(replicas: usize, broker_count: usize, configs: &BTreeMap<String, St
         2.. if min_isr >= replicas => Some(Risk::NoSpareReplica { min_isr, replicas, broker_count }),
         _ => None,
     };
+
     let all = [
         replication,
         is_true(configs, UNCLEAN_ELECTION).then_some(Risk::UncleanElection),

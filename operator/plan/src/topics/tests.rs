@@ -52,6 +52,7 @@ fn a_value_that_the_broker_normalised_is_no_change() {
     for (desired, live) in same {
         assert!(is_same_value(desired, live), "{desired} and {live}");
     }
+
     let other = [
         ("9223372036854775807", "9223372036854775806"),
         ("true", "false"),

@@ -44,6 +44,7 @@ impl Tiering {
         let needs = |what: &str| {
             Verdict::stalled(reason, format!("{ENABLE} needs {what} of KafkaCluster '{cluster}'"))
         };
+
         match self {
             _ if !is_tiered(&topic.configs) => None,
             Self::Enabled => None,
@@ -100,6 +101,7 @@ mod tests {
             }
             assert!(changes(&topic(&[off, delete]), &live).is_ok());
         }
+
         assert_eq!(changes(&topic(&[]), &topic(&[off, delete])).unwrap().len(), 2);
         assert_eq!(risks(1, 1, &topic(&[off, delete]).configs), [Risk::DeletesRemoteRecords]);
         assert_eq!(risks(1, 1, &topic(&[on, (COPY_DISABLE, "true")]).configs), [Risk::NoUploads]);

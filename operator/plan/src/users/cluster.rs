@@ -130,11 +130,13 @@ impl ClusterFacts {
         ];
         secret_names.extend(spec.delegation_tokens.as_ref().map(|_| security_names::delegation_tokens(name)));
         secret_names.extend(crate::secret_access::cluster_credentials(spec));
+
         for listener in &spec.listeners {
             secret_names.push(security_names::cert_manager_certificate(name, &listener.name));
             let ca = listener.authentication.as_ref().and_then(|authentication| authentication.ca.as_ref());
             secret_names.extend(ca.map(|source| source.secret_name.clone()));
         }
+
         Self {
             has_authorization: spec.authorization.is_some(),
             enforces_acls: spec.authorization.as_ref().is_some_and(|authorization| authorization.enforce),
@@ -170,6 +172,7 @@ impl ClusterFacts {
                 Verdict::stalled(Reason::NoListener, message)
             })?),
         };
+
         match found {
             Some(listener) if listener.bootstrap.is_none() => Err(Verdict::reconciling(
                 Reason::ClusterNotReady,

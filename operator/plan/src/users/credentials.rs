@@ -97,6 +97,7 @@ impl KafkaUser {
                 listener.and_then(|listener| listener.spec.sasl_mechanism()).unwrap_or(scram.name());
             jaas_config = secret::jaas_config(mechanism, &name, &password);
             shared.extend([(secret::SASL_MECHANISM, mechanism), (secret::JAAS_CONFIG, &jaas_config)]);
+
             let is_changed =
                 self.status.secret.is_some() && live.and_then(Secret::password) != Some(&password);
             desired.set(secret::USERNAME, name.as_str());
@@ -115,6 +116,7 @@ impl KafkaUser {
             (key, event) = self.certificate(facts, ca, live, &mut certificates)?;
             desired.set(secret::USER_CERTIFICATE, key.certificate.as_str());
             desired.set(secret::USER_KEY, key.key.as_str());
+
             let keys = [secret::USER_CERTIFICATE, secret::USER_STORE, secret::USER_STORE_PASSWORD];
             set_store(&mut desired, live, keys, |password| key.to_pkcs12(&self.name, password))
                 .map_err(failed)?;
@@ -123,6 +125,7 @@ impl KafkaUser {
                 ("ssl.keystore.certificate.chain", &key.certificate),
                 ("ssl.keystore.key", &key.key),
             ]);
+
             if has_registry_login && !registry_cas.is_empty() {
                 stores.extend([
                     ("schema.registry.ssl.keystore.type", "PEM"),
@@ -130,6 +133,7 @@ impl KafkaUser {
                     ("schema.registry.ssl.keystore.key", &key.key),
                 ]);
             }
+
             // Strimzi's `ca.crt` is the clients CA.
             bundle += &ca.certificate;
             event
@@ -216,6 +220,7 @@ impl KafkaUser {
             self.requests_renewal(live)
                 || live.annotations.get(secret::FORCE_RENEW).is_some_and(|value| value == "true")
         });
+
         // Anyone who can edit the Secret can put another user's certificate there, so only the status is trusted,
         // and the certificate that a restored user was verified to have.
         let current = live.and_then(|live| {
@@ -226,6 +231,7 @@ impl KafkaUser {
             let is_own = known.any(|one| one.serial_number == info.serial && !one.revoking);
             is_own.then_some((key, info))
         });
+
         let ca_info = CertificateInfo::parse(&ca.certificate).map_err(failed)?;
         let days_left = |info: &CertificateInfo| info.not_after.duration_since(facts.now);
         let (why, revokes) = match current {
@@ -242,6 +248,7 @@ impl KafkaUser {
             Some((_, info)) if days_left(&info) > days(validity + 1) => ("validityDays was lowered", false),
             Some((key, _)) => return Ok((key, None)),
         };
+
         let revoked =
             if revokes { issued.len() } else { (issued.len() + 1).saturating_sub(CERTIFICATES_MAX) };
         // A regular renewal adds nothing to the list, and keeps the tenant's applications running.
@@ -257,6 +264,7 @@ impl KafkaUser {
             );
             return Err(Verdict::stalled(Reason::TooManyRevocations, message));
         }
+
         revoke(&mut issued[..revoked]);
         let common_name = self.spec.user_name.as_ref().unwrap_or(&self.name);
         let key = ca.issue(common_name, Usage::Client, facts.now, validity.into()).map_err(failed)?;
@@ -267,6 +275,7 @@ impl KafkaUser {
             let note = format!("issued the certificate with serial number {serial} because {why}{earlier}");
             ResourceEvent { is_warning: false, reason: Reason::CertificateRenewed, note }
         });
+
         issued.push(IssuedCertificate {
             serial_number: serial,
             not_after: not_after.to_string(),

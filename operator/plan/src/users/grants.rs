@@ -14,6 +14,7 @@ impl KafkaUser {
         if let Some(denial) = crate::links::user_denial(self, grants) {
             return Some(denial);
         }
+
         if self.is_foreign() {
             let Some(prefixes) = grants.prefixes(&self.namespace) else {
                 let message = format!(
@@ -23,6 +24,7 @@ impl KafkaUser {
                 );
                 return Some(Verdict::stalled(Reason::NotGranted, message));
             };
+
             let name = self.spec.user_name.as_ref().unwrap_or(&self.name);
             // A name with `=` can be the subject of any certificate.
             if !has_prefix(name, prefixes) || name.contains('=') {
@@ -34,6 +36,7 @@ impl KafkaUser {
                 return Some(Verdict::stalled(Reason::NotGranted, message));
             }
         }
+
         let name = self.principal_name();
         // A link's user is in the cluster's namespace, but the link's namespace gets its credentials.
         let is_own = !self.is_foreign() && crate::links::link_namespace(&self.name).is_none();
@@ -62,6 +65,7 @@ impl KafkaUser {
         if !self.is_foreign() {
             return (rules.iter().collect(), None);
         }
+
         let prefixes = grants.prefixes(&self.namespace).unwrap_or_default();
         let is_granted = |rule: &&AclRule| {
             let is_inside = |name: &str| name != WILDCARD && has_prefix(name, prefixes);
@@ -69,6 +73,7 @@ impl KafkaUser {
                 && !is_for_tokens(rule)
                 && rule.resource.name.as_deref().is_some_and(is_inside)
         };
+
         let verdict = rules.iter().position(|rule| !is_granted(&rule)).map(|index| {
             if is_for_tokens(&rules[index]) {
                 let message = format!(
@@ -86,6 +91,7 @@ impl KafkaUser {
             );
             Verdict::stalled(Reason::AclNotGranted, message)
         });
+
         let (mut granted, refused): (Vec<&AclRule>, Vec<&AclRule>) = rules.iter().partition(is_granted);
         // Leaving a denial out must not give the user a right that the spec denies.
         for denial in refused.iter().filter(|rule| rule.kind == AclRuleType::Deny) {

@@ -243,6 +243,7 @@ impl KafkaUser {
         } else {
             "set spec.adopt to true to take them over, or use another name"
         };
+
         let message = format!(
             "Kafka has {} for User:{} that this resource did not create: {advice}",
             names.collect::<Vec<_>>().join(" and "),

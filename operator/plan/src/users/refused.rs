@@ -59,12 +59,14 @@ impl RefusedList {
         else {
             return true;
         };
+
         let owner = tenant.map(|tenant| format!("{TENANT}{tenant}")).unwrap_or_default();
         let line = format!("{serial_number} # {principal}{owner}{EXPIRES}{not_after}")
             .replace(char::is_control, " ");
         if tenant.is_some_and(|tenant| self.bytes_of(tenant) + 2 * (line.len() + 1) > self.free_bytes()) {
             return false;
         }
+
         self.push(&line, tenant);
         self.serials.insert(serial);
         true

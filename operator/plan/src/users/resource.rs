@@ -72,6 +72,7 @@ impl KafkaUser {
         let owner = owners.min_by_key(|rival| rival.precedence());
         let must_delete = self.is_owner() && owner.is_none();
         let name = &self.spec.cluster;
+
         if self.is_deleting {
             return match cluster {
                 _ if !self.has_finalizer => Approach::Skip,
@@ -91,6 +92,7 @@ impl KafkaUser {
                 )),
             };
         }
+
         match (denial, owner) {
             (Some(_), _) if must_delete && cluster == ClusterAvailability::Reachable => Approach::Delete,
             (Some(denial), _) => Approach::Report(denial),

@@ -48,6 +48,7 @@ impl KafkaUser {
         if self.status.username.is_some() {
             return false;
         }
+
         let has_secret = self.restored_secret(facts).is_some();
         let declared = account::declared_parts(&self.spec);
         let existing = facts.account.parts();
@@ -56,6 +57,7 @@ impl KafkaUser {
             let matches = differing.is_disjoint(&declared) && !existing.is_disjoint(&declared);
             return has_secret || (self.has_finalizer && matches);
         }
+
         let has_own_credentials =
             existing.contains(&UserPart::Credentials) || self.restored_certificate(facts).is_some();
         (has_secret || self.has_finalizer) && has_own_credentials && differing.is_empty()

@@ -81,6 +81,7 @@ impl World {
             ),
             ..ListenerStatus::default()
         };
+
         let statuses: Vec<_> = spec.listeners.iter().map(status).collect();
         Self {
             user,
@@ -150,14 +151,17 @@ impl World {
         };
         self.user.has_finalizer = true;
         self.user.status = plan.claim.clone();
+
         if let Some(secret) = plan.secret.as_ref().filter(|_| steps > 1)
             && self.secrets.get(&self.user.name) != Some(secret)
         {
             self.edit_secret(|live| *live = Secret { owners: vec![UID.to_owned()], ..secret.clone() });
         }
+
         if steps > 2 {
             self.apply(&plan);
         }
+
         let mut record = plan.record(self.secrets.get(&self.user.name).map(|secret| secret.version.as_str()));
         if steps > 3 {
             self.refuse(&mut record);
@@ -165,6 +169,7 @@ impl World {
         if steps > 4 {
             self.user.status = self.user.status(&plan.verdict, Some(&record), "now");
         }
+
         (plan.verdict.reason.as_str(), plan.event.map(|event| event.reason.as_str()))
     }
 
@@ -174,6 +179,7 @@ impl World {
             credentials.insert(mechanism, ITERATIONS);
             self.password = Some(secret.as_ref().unwrap().password().unwrap().to_owned());
         }
+
         credentials.retain(|mechanism, _| !changes.delete_credentials.contains(mechanism));
         if let Some(acls) = acls {
             acls.extend(changes.create_acls.iter().cloned());

@@ -102,6 +102,7 @@ fn the_nearest_version_of_each_runtime_dependency_is_installed() {
         "junit:1<scope>test</scope>",
         "api:1<scope>provided</scope>",
     ];
+
     let repository = Repository::with(&[
         ("app:1", &needs(&direct)),
         ("a:1", &needs(&["b:2", "c:1", "extra:1<optional>true</optional>"])),

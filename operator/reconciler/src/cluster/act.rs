@@ -141,6 +141,7 @@ async fn apply<E: Env>(
             .conditions
             .iter()
             .any(|one| Reason::parse(&one.reason) == Some(Reason::InvalidConfiguration));
+
     let live = plan.configs.iter().filter(|_| client.is_some() && !was_refused);
     let live: Vec<String> = live.map(ToString::to_string).collect();
     if !live.is_empty() {
@@ -150,6 +151,7 @@ async fn apply<E: Env>(
             .normal(&resource.object, &kafka_clusters(), Reason::ConfigChanges.as_str(), &live.join("; "))
             .await;
     }
+
     for _ in 0..ROUND_COUNT_MAX {
         let (has_written, problems) = carry_out(worker, key, facts, &plan, client).await;
         if !has_written {
@@ -157,6 +159,7 @@ async fn apply<E: Env>(
         }
         plan = plan::cluster::plan(facts);
     }
+
     let message = "the plan keeps changing after each write; this is a bug in the operator, please report it"
         .to_owned();
     tracing::error!(cluster = key.name, namespace = key.namespace, "{message}");
@@ -178,6 +181,7 @@ async fn carry_out<E: Env>(
         problems.push(problem(&format!("KafkaCluster {}", key.name), &error).concerning(Concern::Storage));
         false
     });
+
     for change @ ObjectChange { id, patch } in &plan.changes {
         if change.adopts(facts) && !may_adopt {
             continue;
@@ -205,6 +209,7 @@ async fn carry_out<E: Env>(
             }
         }
     }
+
     let mut is_refused = false;
     for change in plan.configs.iter().filter(|_| client.is_some()) {
         let Some(client) = client else { break };
@@ -235,16 +240,19 @@ async fn carry_out<E: Env>(
             }
         }
     }
+
     if is_refused {
         // The rest of this plan assumes that the values are valid, so plan again.
         return (true, problems);
     }
+
     for (id, desired) in &plan.objects {
         match write(worker, key, facts, id, desired).await {
             Ok(has_changed) => has_written |= has_changed,
             Err(error) => problems.push(write_problem(facts, plan, id, &error)),
         }
     }
+
     for id in &plan.deletions {
         match remove(worker, key, facts, id).await {
             Ok(()) => has_written = true,

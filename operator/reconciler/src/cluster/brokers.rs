@@ -62,6 +62,7 @@ pub(super) fn connect<E: Env>(env: &E, brokers: &[Broker]) -> Option<Client<E>> 
         ..ClientConfig::default()
     };
     config.connection.client_id = "ottla-operator".to_owned();
+
     // This fails only if there is no address.
     Client::new(env.clone(), config).ok()
 }
@@ -84,6 +85,7 @@ pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<
             if !entry.is_read_only {
                 configs.dynamic_keys.insert(entry.name.clone());
             }
+
             configs.known_keys.insert(entry.name, entry.kind);
         }
     }

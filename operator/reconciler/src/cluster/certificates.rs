@@ -88,6 +88,7 @@ pub(super) async fn desired<E: Env>(
         tracing::warn!(cluster = key.name, namespace = key.namespace, %error, "the stored node certificates are unusable; replacing them");
         kept = None;
     }
+
     let step = kept.as_ref().map_or(Step::Replace, |kept| kept.step_of(facts));
     let mut waits_for = String::new();
     let certificates = match (kept, step) {
@@ -104,6 +105,7 @@ pub(super) async fn desired<E: Env>(
         }
         (_, _) => Certificates::first(issue()?, requested),
     };
+
     let env = known(&certificates)?;
     let problem = certificates.is_rotating().then(|| {
         let message = format!("renewing the node certificates{waits_for}");
@@ -120,6 +122,7 @@ async fn first_pending_node<E: Env>(worker: &Worker<E>, facts: &Facts, tls: Tls)
         connect_timeout: CONNECT_TIMEOUT,
         ..ConnectionConfig::default()
     };
+
     let probes = plan::cluster::internal_addresses(facts).into_iter().map(|(node, address)| {
         let env = &env;
         let config = &config;
@@ -148,6 +151,7 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
         let name = format!("{what} of {}/{} since {now}", key.namespace, key.name);
         params.distinguished_name.push(DnType::CommonName, name);
         params.distinguished_name.push(DnType::OrganizationName, "Ottla");
+
         let day = |time: Timestamp| {
             let date = time.to_zoned(TimeZone::UTC).date();
             date_time_ymd(date.year().into(), date.month() as u8, date.day() as u8)
@@ -156,9 +160,11 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
         params.not_after = day(until);
         Ok(params)
     };
+
     let mut authority = params("authority")?;
     authority.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     authority.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+
     let authority_key = KeyPair::generate()?;
     let certificate = authority.self_signed(&authority_key)?.pem();
     let issuer = Issuer::new(authority, authority_key);
@@ -169,6 +175,7 @@ fn issue(key: &Key, now: &str) -> anyhow::Result<Issued> {
         leaf.extended_key_usages = purposes;
         Ok(key.serialize_pem() + &leaf.signed_by(&key, &issuer)?.pem())
     };
+
     Ok(Issued {
         keystore: keystore(
             "nodes",

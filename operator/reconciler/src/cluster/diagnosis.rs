@@ -32,6 +32,7 @@ pub(crate) async fn events_about<E: Env>(
             }
         };
         events.sort_by_key(order);
+
         let events = events.into_iter().map(|event| ObjectEvent {
             subject: subject.clone(),
             reason: event.reason.unwrap_or_default(),

@@ -24,6 +24,7 @@ pub(super) async fn observe<E: Env>(context: &Context<E>, key: &Key, facts: &mut
                 error.map(|error| problem(&format!("failed to list {}", versions[0].plural()), &error)),
             );
         }
+
         // An object without the cluster's label may have the name. If it cannot be read, the write reports that.
         for id in plan::cluster::route_ids(facts) {
             if !facts.objects.contains_key(&id)
@@ -35,6 +36,7 @@ pub(super) async fn observe<E: Env>(context: &Context<E>, key: &Key, facts: &mut
             }
         }
     }
+
     problems.extend(node_addresses(context, facts).await);
     problems.into_iter().map(|problem| problem.concerning(Concern::Objects)).collect()
 }

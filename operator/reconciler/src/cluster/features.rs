@@ -43,6 +43,7 @@ pub(super) async fn change<E: Env>(
         .update_features(&levels.collect())
         .await
         .map_err(|error| problem(error).concerning(Concern::Features))?;
+
     for change in changes {
         tracing::info!(cluster = facts.cluster.metadata.name, "{change}");
         if let Some(feature) = facts.features.as_mut().and_then(|features| features.get_mut(&change.name)) {

@@ -32,12 +32,14 @@ pub(super) async fn report<E: Env>(
     let verdict = interruption.verdict();
     let before = &resource.status.conditions;
     let conditions = unobserved(before, &verdict, resource.generation(), &context.now());
+
     // Alerts must not go on seeing the conditions of the last reconciliation that finished.
     let status = api::KafkaClusterStatus { conditions: conditions.clone(), ..resource.status.clone() };
     context.metrics.cluster_status(key, &status);
     if conditions == *before {
         return Ok(());
     }
+
     let patch = json!({
         "metadata": {"resourceVersion": resource.metadata().resource_version},
         "status": {"observedGeneration": resource.generation(), "conditions": conditions},

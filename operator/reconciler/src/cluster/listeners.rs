@@ -33,6 +33,7 @@ pub(super) async fn store<E: Env>(
                 Err(error) => problems.push(write_problem(id, &error)),
             }
         }
+
         let mut has_written = false;
         for (id, desired) in &step.objects {
             match write(worker, key, facts, id, desired).await {
@@ -40,6 +41,7 @@ pub(super) async fn store<E: Env>(
                 Err(error) => problems.insert(0, write_problem(id, &error)),
             }
         }
+
         if !has_written {
             break;
         }

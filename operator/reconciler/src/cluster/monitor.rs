@@ -83,9 +83,11 @@ impl<E: Env> Monitor<E> {
             cluster.topology = topology;
             cluster.claims_availability = status::is(&facts.status, plan::cluster::AVAILABLE);
         }
+
         if probes_now {
             self.probe(key).await;
         }
+
         let mut clusters = self.clusters.lock();
         let cluster = clusters.get_mut(key)?;
         cluster.known = cluster.assess();
@@ -111,6 +113,7 @@ impl<E: Env> Monitor<E> {
             let targets = if has_broker { cluster.topology.targets() } else { Vec::new() };
             (cluster.env.clone(), targets, cluster.connections.clone())
         };
+
         let started = env.now();
         let (probe, connections) = probe(&env, &targets, &connections).await;
         let mut clusters = self.clusters.lock();
@@ -167,6 +170,7 @@ async fn check<E: Env>(worker: &Worker<E>, key: Key) -> Option<Key> {
         (assessment?, has_changed, cluster.claims_availability)
     };
     publish(worker, &key, assessment.outage());
+
     if claims_availability && assessment.outage().is_some() {
         let withdrawn = env::timeout(env, WRITE_TIMEOUT, withdraw(worker, &key, &assessment)).await;
         if let Some(Err(error)) = withdrawn {

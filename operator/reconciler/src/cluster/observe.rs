@@ -170,6 +170,7 @@ async fn kubernetes_facts<E: Env>(
         },
         spec: spec.clone(),
     };
+
     let objects = live_objects(context, key, plan::cluster::object_ids(&cluster)).await?;
     let inputs = Inputs {
         cluster,
@@ -184,11 +185,13 @@ async fn kubernetes_facts<E: Env>(
         replication_factors: context.clusters.replication_factors(key),
         now: context.now(),
     };
+
     let mut facts = Facts::new(inputs, objects);
     if !facts.leaving.is_empty() {
         // The spec does not name the pods of nodes that are being removed.
         facts.objects = live_objects(context, key, plan::cluster::object_ids(&facts.cluster)).await?;
     }
+
     let for_registry = registry_objects(context, key, &facts).await?;
     facts.objects.extend(for_registry);
     Ok(facts)
@@ -200,6 +203,7 @@ async fn registry_objects<E: Env>(context: &Context<E>, key: &Key, facts: &Facts
     if ids.is_empty() {
         return Ok(Objects::new());
     }
+
     ids.retain(|id| !facts.objects.contains_key(id));
     let mut live = named_objects(context, key, ids).await?;
     let labelled = ListParams::default().labels(&format!("{}={}", plan::cluster::REGISTRY, key.name));
@@ -261,6 +265,7 @@ async fn live_objects<E: Env>(context: &Context<E>, key: &Key, ids: Vec<ObjectId
             live.insert(id, to_object(kind, &object)?);
         }
     }
+
     let missing: Vec<ObjectId> = ids.into_iter().filter(|id| !live.contains_key(id)).collect();
     live.extend(named_objects(context, key, missing).await?);
     Ok(live)

@@ -22,12 +22,14 @@ pub(super) async fn preview<E: Env>(
     };
     let plan = plan::cluster::plan(&proposed);
     let (mut observed, mut unavailable) = Default::default();
+
     if let Some(client) = client {
         unavailable = roll::unavailable_partitions(client, &plan).await;
         if let Ok(layout) = gate::layout(client).await {
             observed = scale::observed(&proposed, &layout, worker.context.env.now());
         }
     }
+
     let balancer = worker.balancers.lock().get(key).cloned().unwrap_or_default();
     let mut preview = plan::cluster::preview(of, &proposed, plan, unavailable, observed, balancer);
     if let Some(moves) = preview.plan.as_mut().and_then(|plan| plan.moves.as_mut()) {

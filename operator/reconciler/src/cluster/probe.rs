@@ -51,12 +51,14 @@ pub(super) async fn probe<E: Env>(
         // A connection with a request that hangs is of no further use.
         (target, client.filter(|_| is_complete), responses)
     });
+
     let mut probe = Probe::default();
     let mut kept = Connections::new();
     let mut informed = None;
     let all = join_all(asked).await;
     let buckets: Vec<_> = all.iter().filter_map(|(.., responses)| responses.bucket.as_ref()).collect();
     probe.recovery = bucket::recovery(&buckets);
+
     for (target, client, responses) in all {
         if responses.has_responded {
             probe.responding.insert(target.node_id)
@@ -69,6 +71,7 @@ pub(super) async fn probe<E: Env>(
         probe
             .buckets
             .extend(responses.bucket.and_then(bucket::checked).map(|bucket| (target.node_id, bucket)));
+
         // A broker that does not reach the active controller has stale metadata.
         if informed.is_none() && responses.voters.is_some() {
             probe.voters = responses.voters;
@@ -78,6 +81,7 @@ pub(super) async fn probe<E: Env>(
             kept.extend(client.map(|client| (target.address.clone(), client)));
         }
     }
+
     if let Some(client) = informed {
         probe.partitions =
             env::timeout(env, STEP_TIMEOUT, partitions(&client, &probe.writable())).await.flatten();
@@ -172,6 +176,7 @@ async fn min_isr<E: Env>(
     if resources.is_empty() {
         return BTreeMap::new();
     }
+
     let described = client.describe_configs(&resources, Some(&[MIN_ISR.to_owned()]), false).await;
     let values = described.into_iter().filter_map(|(resource, entries)| {
         let entry = entries.ok()?.into_iter().find(|entry| entry.name == MIN_ISR)?;

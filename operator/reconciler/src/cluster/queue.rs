@@ -121,10 +121,12 @@ mod tests {
         queue.add(key("a"), at(4));
         assert_eq!((queue.take(at(2)), queue.next_due()), (None, Some(at(3))));
         assert_eq!(queue.take(at(3)), Some(key("a")));
+
         queue.add(key("a"), at(4));
         assert_eq!((queue.take(at(9)), queue.next_due()), (None, None));
         queue.finish(&key("a"), Some(at(60)));
         assert_eq!(queue.take(at(9)), Some(key("a")));
+
         queue.finish(&key("a"), None);
         assert_eq!(queue.next_due(), None);
     }

@@ -73,6 +73,7 @@ impl Next {
         if outcome.plan.problems.iter().any(|problem| problem.reason == Reason::WaitingForDeletion) {
             return Next::AtOnce;
         }
+
         // Nor are routes and their CRDs.
         let affects_routes = |reason| {
             matches!(
@@ -84,6 +85,7 @@ impl Next {
                     | Reason::WaitingForRouter
             )
         };
+
         let latest = if !plan::cluster::needs_polling(&outcome.facts) {
             Next::Late
         } else if outcome.plan.problems.iter().any(|problem| affects_routes(problem.reason)) {
@@ -135,6 +137,7 @@ fn forget<E: Env>(worker: &Worker<E>, key: &Key) {
     worker.brokers.forget(key);
     worker.identities.forget(key);
     worker.monitor.forget(key);
+
     let clusters = &worker.context.clusters;
     if clusters.watch().borrow().clusters.contains_key(key) {
         clusters.update(|known| drop(known.clusters.remove(key)));

@@ -94,6 +94,7 @@ pub(super) async fn roll<E: Env>(
             group.truncate(1);
             verdict = may_stop(env, facts, &group, client).await;
         }
+
         match verdict {
             Ok(proof) => {
                 rolled.problem = terminate(worker, key, resource, &group, proof).await;
@@ -143,6 +144,7 @@ async fn may_stop<E: Env>(
         is_any_ready: client.is_some(),
         allows_unavailable: group.len() == 1 && changes.allow_unavailable.unwrap_or(is_alone && comes_back),
     };
+
     let unready = match client {
         Some(_) => None,
         None => brokers::connect(env, &plan::cluster::brokers(facts)),
@@ -203,6 +205,7 @@ async fn terminate_one<E: Env>(
         let preconditions = Some(Preconditions { uid: Some(restart.uid.clone()), resource_version });
         pods.delete(&restart.pod, &DeleteParams { preconditions, ..DeleteParams::default() }).await.map(drop)
     };
+
     match terminated {
         Ok(()) => {
             let note = format!("pod {} restarts: {}", restart.pod, restart.reasons());

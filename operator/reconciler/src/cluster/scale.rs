@@ -56,10 +56,12 @@ pub(super) async fn retired<E: Env>(
     let Some((client, cluster_id)) = client.zip(facts.status.cluster_id.as_ref()) else {
         return (facts, Vec::new());
     };
+
     let mut retired = plan::cluster::retired(&facts, cluster_id);
     if retired.is_empty() || facts.cluster.spec.paused {
         return (facts, Vec::new());
     }
+
     if let Err(Problem { message, .. }) = check_topic_restores(&facts, client).await {
         tracing::info!(
             cluster = facts.cluster.metadata.name,
@@ -68,6 +70,7 @@ pub(super) async fn retired<E: Env>(
         );
         return (facts, Vec::new());
     }
+
     let ids = retired.iter().map(|retired| retired.node).collect();
     let (free, held) = match gate::may_remove(client, &ids).await {
         Ok(response) => response,
@@ -76,11 +79,13 @@ pub(super) async fn retired<E: Env>(
             return (facts, Vec::new());
         }
     };
+
     for retired in retired.iter().filter(|retired| held.contains_key(&retired.node)) {
         let node = retired.node;
         tracing::warn!(cluster = facts.cluster.metadata.name, %node, "a scaled-away node still has replicas or is a voter; starting it again");
         facts.bring_back(retired);
     }
+
     // Bringing a node back also brings back those before it in its StatefulSet.
     retired.retain(|retired| !facts.leaving.contains(&retired.node.0));
     let mut proofs: BTreeMap<NodeId, MayRemove> =
@@ -114,9 +119,11 @@ pub(super) async fn scale<E: Env>(
             break;
         }
     }
+
     if facts.configs.is_some() && !facts.cluster.spec.paused {
         scaled.problems.extend(cordon(facts, plan, client).await.err().map(|error| unreachable(&error)));
     }
+
     load::sample_traffic(worker, key, facts, client).await;
     let moved = partitions::move_partitions(worker, key, facts, plan, client, &mut scaled).await;
     // Voter changes wait for all pods to be ready. A pod that is not reports its own problem.
@@ -124,6 +131,7 @@ pub(super) async fn scale<E: Env>(
         let changed = change_voters(facts, client, &mut scaled).await;
         scaled.problems.extend(changed.err());
     }
+
     match moved {
         Ok(step) if step.allows_scale_down() && !facts.leaving.is_empty() && plan.may_scale => {
             scaled.problems.extend(shrink(worker, key, facts, client).await);
@@ -165,6 +173,7 @@ async fn change_voters<E: Env>(
     } else {
         gate::may_remove(client, &leaving).await.map_err(|error| unreachable(&error))?.1
     };
+
     let is_voter = |id: &NodeId| !leaving.contains(id) || held.get(id).is_some_and(|replicas| *replicas > 0);
     let listener = |Address { host, port }| {
         let name = CONTROLLER_LISTENER.to_ascii_uppercase();
@@ -172,6 +181,7 @@ async fn change_voters<E: Env>(
     };
     let desired = plan::cluster::controllers(facts).into_iter().filter(|(id, _)| is_voter(id));
     let desired = desired.map(|(id, address)| (id, listener(address))).collect();
+
     match gate::change_voters(client, &desired).await {
         Ok(None) => Ok(()),
         Ok(Some(vote)) => {
@@ -230,6 +240,7 @@ pub(super) async fn stop<E: Env>(
     if ends.is_empty() || !plan.may_scale {
         return scaled;
     }
+
     let nodes = plan::cluster::running_brokers(facts);
     let allows_unavailable = facts.cluster.spec.changes.allow_unavailable.unwrap_or(false);
     match gate::may_shut_down(client, &nodes, allows_unavailable).await {
@@ -288,11 +299,13 @@ async fn shrink<E: Env>(worker: &Worker<E>, key: &Key, facts: &Facts, client: &C
             problems.push(still_in_use(facts, &held));
             continue;
         }
+
         let proven: BTreeSet<NodeId> = free.iter().map(MayRemove::node).collect();
         if proven != nodes {
             problems.push(super::interrupted::unproven(&format!("scale down {id}")));
             continue;
         }
+
         tracing::info!(cluster = key.name, object = %id, ?nodes, "scaling down drained nodes");
         problems.extend(reduce(worker, key, facts, &id, &object, &free).await);
     }
@@ -326,12 +339,14 @@ fn still_in_use(facts: &Facts, held: &BTreeMap<NodeId, usize>) -> Problem {
             format!("controller {ids} terminates once it is removed from the quorum"),
         );
     }
+
     if facts.cluster.spec.rebalance.mode != RebalanceMode::Off {
         return Problem::transient(
             Reason::Rebalancing,
             format!("broker {ids} terminates once it has no replicas; {count} remain"),
         );
     }
+
     let message = format!(
         "broker {ids} cannot be removed, because it has {count} replica(s): reassign them (ottla reassign execute \
         --all-topics --without {ids}), or set spec.rebalance.mode to OnScale"
@@ -385,6 +400,7 @@ async fn delete_pvc<E: Env>(
     if !pvc.name.ends_with(&format!("-{}", unregistered.node())) {
         return Some(super::interrupted::unproven(&format!("remove {pvc}")));
     }
+
     let uid = facts.objects.get(pvc)?.meta().uid.clone()?;
     let preconditions = Some(Preconditions { uid: Some(uid), resource_version: None });
     let api = objects(&worker.context, &key.namespace, &for_kind(pvc.kind));

@@ -116,30 +116,36 @@ pub(super) async fn write_status<E: Env>(
     } else {
         ready
     };
+
     let blocked = Concern::ALL.into_iter().filter(|concern| !is(status, concern.condition())).collect();
     worker.record_state(key, Some(State { health: state, blocked }));
     worker.context.metrics.cluster_status(key, status);
+
     let before = &resource.status;
     if status == before {
         return Ok(());
     }
+
     let context = &worker.context;
     let patch = json!({
         "metadata": {"resourceVersion": resource.metadata().resource_version},
         "status": replacing(&to_value(before)?, to_value(status)?),
     });
     let api = objects(context, &key.namespace, &kafka_clusters());
+
     match api.patch_status(&key.name, &params(), &Patch::Merge(&patch)).await {
         Ok(_) => {}
         // The resource was changed or deleted meanwhile, which triggers another reconciliation.
         Err(kube::Error::Api(status)) if [404, 409].contains(&status.code) => return Ok(()),
         Err(error) => return Err(error),
     }
+
     if let Some(plan) = status.plan.as_ref().filter(|plan| is_new_plan(plan, before.plan.as_ref())) {
         let lines: Vec<String> = plan.lines().iter().map(|(what, text)| format!("{what}: {text}")).collect();
         let note = format!("plan {}; {}", plan.hash, lines.join("; "));
         context.events.normal(&resource.object, &kafka_clusters(), Reason::Planned.as_str(), &note).await;
     }
+
     for warning in plan::cluster::new_warnings(&before.conditions, &status.conditions) {
         tracing::warn!(
             cluster = key.name,
@@ -150,6 +156,7 @@ pub(super) async fn write_status<E: Env>(
         );
         context.events.warning(&resource.object, &kafka_clusters(), &warning.reason, &warning.message).await;
     }
+
     let ready = |status: &KafkaClusterStatus| {
         let ready = status.conditions.iter().find(|one| one.kind == "Ready");
         ready.map(|ready| (ready.reason.clone(), ready.message.clone()))
@@ -157,10 +164,12 @@ pub(super) async fn write_status<E: Env>(
     let Some((reason, message)) = ready(status) else { return Ok(()) };
     let changes =
         |status: &KafkaClusterStatus| status.plan.clone().map(|plan| PlanStatus { moves: None, ..plan });
+
     // The message for one reason changes often while pods start and partitions are reassigned.
     if ready(before).is_some_and(|(was, _)| was == reason) && changes(before) == changes(status) {
         return Ok(());
     }
+
     tracing::info!(cluster = key.name, namespace = key.namespace, reason, "{message}");
     if is(status, "Stalled") {
         context.events.warning(&resource.object, &kafka_clusters(), &reason, &message).await

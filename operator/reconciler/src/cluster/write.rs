@@ -52,12 +52,14 @@ pub(super) async fn remove<E: Env>(
             Kind::EndpointSlice | Kind::PodDisruptionBudget | Kind::Certificate | Kind::Deployment
         ),
     };
+
     let correction = plan::cluster::correction(facts, id);
     if has_nodes && !plan::cluster::is_stale(facts, id) && correction.is_none() {
         let message = "the operator refused its own plan to delete it without a safety check; this is a bug, please report it";
         let status = kube::core::Status { code: 400, message: message.to_owned(), ..Default::default() };
         return Err(kube::Error::Api(status.boxed()));
     }
+
     let resource_version = live.and_then(|live| live.meta().resource_version.clone());
     let preconditions = Some(Preconditions { resource_version, uid: None });
     let api = objects(&worker.context, &key.namespace, &for_kind(id.kind));
@@ -72,6 +74,7 @@ pub(super) async fn remove<E: Env>(
         };
         return Ok(());
     }
+
     api.delete_opt(&id.name, &DeleteParams { preconditions, ..DeleteParams::default() }).await?;
     tracing::info!(cluster = key.name, object = %id, "deleted an object");
     facts.objects.remove(id);
@@ -106,6 +109,7 @@ pub(super) fn write_problem(facts: &Facts, plan: &Plan, id: &ObjectId, error: &k
     {
         problem.message += "; to run without it, set spec.podDisruptionBudget.enabled to false";
     }
+
     if id.kind == Kind::Route && problem.message.contains("no more than 63 characters") {
         problem.message += "; set shorter hosts in the listener's bootstrap.host and advertised.host";
     }

@@ -62,12 +62,14 @@ async fn update<E: Env>(context: &Context<E>, reached: &Reached, resource: Arc<R
     if let Some(event) = &event {
         tracing::info!(%resource, change = event.note, "changed the connector of a KafkaConnector");
     }
+
     let warning = status.warnings.iter().find(|warning| !connector.status.warnings.contains(warning));
     let warning = warning.map(|note| ResourceEvent {
         is_warning: true,
         reason: Reason::LiteralPassword,
         note: note.clone(),
     });
+
     let requeue = match verdict.reason {
         Reason::ConnectorChanging => Requeue::After(CHANGE_POLL_INTERVAL),
         // A validation may log in to a database.

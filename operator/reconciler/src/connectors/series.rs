@@ -43,6 +43,7 @@ pub(super) async fn follow<E: Env>(context: &Arc<Context<E>>) {
                 series.set(&key, &object.spec.connect, Some(&object).filter(|it| !it.is_deleting));
             }
         }
+
         for (key, connect) in gone.iter().filter_map(|key| known.remove_entry(key)) {
             series.set(&key, &connect, None);
         }

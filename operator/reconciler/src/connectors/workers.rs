@@ -46,6 +46,7 @@ pub(super) async fn reach<E: Env>(
     pods.retain(|pod| {
         pod.owner_references().iter().any(|owner| owner.kind == "StatefulSet" && owner.name == name)
     });
+
     let (ready, addresses): (Vec<&Pod>, Vec<_>) =
         pods.iter().filter_map(|pod| Some((pod, ready_address(pod)?))).unzip();
     if ready.is_empty() {
@@ -56,9 +57,11 @@ pub(super) async fn reach<E: Env>(
         };
         return Err(ConnectorError::Unavailable(cause.to_owned()));
     }
+
     let rest_secret =
         connect.status.rest_secret.clone().filter(|name| connect.possible_secret_names().contains(name));
     let rest_secret = rest_secret.unwrap_or_else(|| connect.rest_name());
+
     // Of the Secrets that users name, only those are read that the workers were given.
     let names = pods.iter().flat_map(secret_names).chain([rest_secret.clone()]).collect();
     let secrets = read_secrets(context, &key.namespace, names).await?;
@@ -87,10 +90,11 @@ async fn read_connect<E: Env>(
             return Err(ConnectorError::NoConnect);
         }
     }
+
     let api: Api<RawResource> = context.namespaced(&key.namespace, &Connects::api_resource());
     let raw = api.get_opt(&key.name).await.map_err(|error| unreadable("it", &error))?;
     let raw = raw.filter(|raw| raw.metadata.deletion_timestamp.is_none()).ok_or(ConnectorError::NoConnect)?;
-    let parsed = Resource::<Connects>::of(raw).map(|resource| resource.object);
+    let parsed = Resource::<Connects>::from_raw(raw).map(|resource| resource.object);
     parsed.ok_or_else(|| ConnectorError::Unavailable("this operator cannot parse its spec".to_owned()))
 }
 
@@ -124,6 +128,7 @@ fn facts(
             secrets.get(name).filter(|_| ready.iter().all(|pod| secret_names(pod).contains(name)))?;
         Some(secret.data.keys().cloned().collect())
     };
+
     let mut workers = Workers {
         providers: connect.providers(),
         ready: ready.iter().map(id).collect(),
@@ -137,6 +142,7 @@ fn facts(
         user: connect.spec.user.clone(),
         ..Workers::default()
     };
+
     for (name, secret) in secrets {
         let is_own = connect.possible_secret_names().contains(name) && secret.labels.contains_key(CONNECT);
         if is_own || connect.spec.user.as_ref() == Some(name) {
@@ -170,6 +176,7 @@ fn secret_names(pod: &Pod) -> BTreeSet<String> {
         let sources = volume.projected.iter().flat_map(|projected| projected.sources.iter().flatten());
         names.extend(sources.filter_map(|source| Some(source.secret.as_ref()?.name.clone())));
     }
+
     for container in &spec.containers {
         let variables = container.env.iter().flatten();
         names.extend(

@@ -27,6 +27,7 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
     let cluster = cluster.ok_or_else(|| connect.without_brokers(ClusterAvailability::Missing))?;
     connect.check_grant(&cluster.grants)?;
     cluster.grants.recovery.check_workers(connect.cluster_namespace(), &connect.spec.cluster)?;
+
     let client = match &cluster.client {
         _ if cluster.is_deleting => Err(ClusterAvailability::Deleting),
         _ if cluster.is_stopped() => Err(ClusterAvailability::Stopped),
@@ -45,6 +46,7 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
     };
     inputs.closed_listener = connect.closed_listener(&cluster.users, &cluster.grants);
     inputs.secrets = listed_secrets(context, connect).await?;
+
     if cluster.users.enforces_acls && !cluster.grants.super_users.contains(&principal) {
         let checked = env::timeout(
             &context.env,

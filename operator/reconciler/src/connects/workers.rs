@@ -78,6 +78,7 @@ async fn observe<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Res
         pods.list(&labelled),
         crate::namespace_policy::read(context, namespace)
     )?;
+
     let uid = resource.uid.clone();
     let objects = found.into_iter().flatten().collect();
     let mut live =
@@ -86,6 +87,7 @@ async fn observe<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Res
     if live.objects.contains_key(&connect.check_id()) {
         live.check_pods = pods.list(&ListParams::default().labels(&connect.check_selector())).await?.items;
     }
+
     Ok(Live { events: events_about(context, &resource.key, live.event_subjects()).await, ..live })
 }
 

@@ -52,6 +52,7 @@ pub(super) async fn observe<E: Env>(
         found.map(|object| to_object(kind, &object)).transpose()
     };
     let pods: Api<Pod> = Api::namespaced(context.kube.clone(), namespace);
+
     // The API server's cache is recent enough for pods.
     let labelled = ListParams::default().labels(&format!("{LINK}={}", resource.key.name)).match_any();
     let (secret, network_policy, deployment, pods) = futures::try_join!(
@@ -60,6 +61,7 @@ pub(super) async fn observe<E: Env>(
         get(Kind::Deployment),
         pods.list(&labelled)
     )?;
+
     let mut live =
         WorkerObjects { secret, network_policy, deployment, pods: pods.items, ..WorkerObjects::default() };
     live.settings = resource.object.workload_settings(|side| {
@@ -138,12 +140,14 @@ pub(super) async fn delete_users<E: Env>(
                 }
                 continue;
             }
+
             let is_named = |side: &Side| user.metadata.name == Some(link.user_name(&resource.uid, *side));
             let Some(side) = Side::BOTH.into_iter().find(is_named) else { continue };
             if kept.contains(&side) && link.cluster_of(side).is_some_and(|(desired, _)| desired == namespace)
             {
                 continue;
             }
+
             delete(&objects(context, &namespace, &kafka_users()), &user.metadata).await?;
             let user = user.data;
             let mut conditions = user["status"]["conditions"].as_array().into_iter().flatten();

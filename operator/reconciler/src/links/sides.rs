@@ -64,11 +64,13 @@ pub(super) async fn prepare<E: Env>(
         Ok(both) => both,
         Err(verdict) => return Ok(Err(verdict).into()),
     };
+
     let mut secret = None;
     if let Some(user) = &user {
         let found = secrets::get(context, namespace, &link.user_name(&resource.uid, side)).await?;
         secret = found.filter(|secret| secret.owners.iter().any(|uid| uid == user.uid()));
     }
+
     let pending = access.user.as_ref().and_then(|_| link.user_problem(side, user.as_ref()));
     let waiting = || pending.clone().unwrap_or_else(|| link.waiting_for("the workers' credentials", side));
     Ok(Prepared { connection: access.connection(secret.as_ref()).ok_or_else(waiting), pending })
@@ -118,5 +120,6 @@ async fn external<E: Env>(context: &Context<E>, resource: &Resource, side: Side)
             secrets.insert(source.name.clone(), secret);
         }
     }
+
     Ok(link.external_connection(side, &secrets, &rules).into())
 }

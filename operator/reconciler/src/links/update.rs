@@ -27,11 +27,13 @@ pub(super) async fn reconcile<E: Env>(
     if resource.object.is_deleting {
         return delete(context, resource).await.publish(context).await;
     }
+
     let claimed = async { record_namespace(context, add_finalizer(context, resource).await?).await };
     let resource = match claimed.await {
         Ok(resource) => resource,
         Err(report) => return (report.resource, Requeue::Blocked),
     };
+
     let Some(LinkOutcome { verdict, status, is_due, events }) = update(context, &resource).await else {
         let is_inactive =
             ["Paused", "Promoted", "FailedOver"].iter().any(|kind| resource.object.has_condition(kind));
@@ -40,14 +42,17 @@ pub(super) async fn reconcile<E: Env>(
             unlisted.filter(|_| !is_inactive).map(|namespace| Verdict::unlisted("KafkaCluster", namespace));
         return Report { verdict, ..Report::unchanged(resource, Requeue::Blocked) }.publish(context).await;
     };
+
     // Every other backoff can grow beyond the interval at which workers are polled.
     let requeue = if verdict.health == Health::Ready { Requeue::Settled } else { Requeue::Blocked };
     if !is_due {
         return (resource, requeue);
     }
+
     let report =
         Report { observed: Some(status.clone()), ..Report::with_verdict(resource, verdict, requeue) };
     let (resource, requeue) = report.publish(context).await;
+
     // If the write failed, the next reconciliation produces the same events.
     for event in events.iter().filter(|_| resource.object.status == status) {
         tracing::info!(%resource, reason = event.reason.as_str(), "{}", event.note);
@@ -136,10 +141,12 @@ async fn switch<E: Env>(context: &Context<E>, resource: &Resource) -> Result<Opt
     if settings.mode != MirrorMode::OffsetPreserving {
         return Ok(None);
     }
+
     let target =
         sides::cluster(context, resource, Side::Target).ok_or_else(|| link.without_cluster(Side::Target))?;
     let grant = link.grant(Side::Target, &target.grants)?;
     target.grants.recovery.wait(&resource.cluster().name).map_or(Ok(()), Err)?;
+
     let waiting = || link.waiting_for("the brokers", Side::Target);
     let client = target.client.as_ref().ok_or_else(waiting)?;
     let failed = |error: ClientError| {
@@ -158,16 +165,19 @@ async fn switch<E: Env>(context: &Context<E>, resource: &Resource) -> Result<Opt
         stored.retain(|topic, _| is_granted(topic));
         Ok::<_, Verdict>(stored)
     };
+
     let stored = read().await?;
     if stored.is_empty() {
         return Ok(Some(stored));
     }
+
     // It also completes a failover that was interrupted, whatever the spec says by now.
     let selects = |topic: &str| is_granted(topic) && settings.state_of(topic) == LinkState::FailedOver;
     let topics = mirror::fail_over(client, &id, selects).await.map_err(failed)?;
     if topics.is_empty() {
         return Ok(Some(stored));
     }
+
     tracing::info!(%resource, count = topics.len(), "completed the failover of a link's topics");
     read().await.map(Some)
 }
@@ -186,6 +196,7 @@ async fn run<E: Env>(
         live.deployment = None;
         return Ok(Some(verdict));
     }
+
     let (source, target) = futures::join!(
         sides::prepare(context, resource, Side::Source, stored),
         sides::prepare(context, resource, Side::Target, stored)
@@ -195,6 +206,7 @@ async fn run<E: Env>(
         upgrades: context.options.upgrade_clusters,
         image_pull_secrets: &context.options.image_pull_secrets,
     };
+
     // What one side has lost is taken from the workers even if the other cannot be read.
     let refusals = [&source, &target].into_iter().flatten().filter_map(|side| side.connection.clone().err());
     let invalid = mirror::check_filters(&link.spec.settings).into_iter();
@@ -214,6 +226,7 @@ async fn run<E: Env>(
             }
         }
     };
+
     match planned {
         Ok((desired, pending)) => {
             live.deployment = objects::run_workers(context, resource, &desired, live).await?;
@@ -246,12 +259,14 @@ async fn delete<E: Env>(context: &Context<E>, resource: Arc<Resource>) -> Report
     if !resource.object.has_finalizer {
         return Report::unchanged(resource, Requeue::Settled);
     }
+
     let deleted = async {
         let clusters = objects::delete_users(context, &resource, &[]).await?;
         objects::stop_workers(context, &resource, &objects::observe(context, &resource).await?).await?;
         Ok::<_, kube::Error>(clusters)
     };
     let is_reachable = |key| context.clusters.get(key).is_some_and(|cluster| cluster.client.is_some());
+
     match &deleted.await {
         Ok(clusters) if clusters.iter().any(is_reachable) => Report::unchanged(resource, Requeue::Blocked),
         Ok(_) => Report::released(resource),

@@ -122,6 +122,7 @@ where
             });
             continue;
         }
+
         let resource = if K::has_lost_finalizer(&resource.object) {
             add_finalizer(context, resource).await
         } else {
@@ -135,12 +136,14 @@ where
             }
         };
         rivals.retain(|rival| !unverified.contains_key(&rival.key));
+
         // A denied resource blocks only those that hold nothing themselves.
         let holds = |resource: &Resource<K>| K::holds_claim_while_denied(&resource.object);
         rivals.retain(|rival| denial(rival).is_none() || holds(rival) && !holds(&resource));
         if !resource.object.is_deleting {
             rivals.retain(|rival| !inheritance.prefers(&resource.object, &rival.object));
         }
+
         let state = scope.state_for(&resource);
         let denial = denial(&resource).filter(|_| state != ClusterAvailability::Deleting);
         let is_denied = denial.is_some();
@@ -167,6 +170,7 @@ where
         if rivals.is_empty() && (is_denied || matches!(approach, Approach::Release(_))) {
             abandoned.push(Arc::clone(&resource));
         }
+
         let is_needed = |namespace: &&String| {
             cluster.is_some_and(|cluster| K::needs_namespace(&resource.object, namespace, &cluster.grants))
         };
@@ -180,6 +184,7 @@ where
             ));
             continue;
         }
+
         match approach {
             Approach::Skip => reports.push(Report::unchanged(resource, Requeue::Settled)),
             Approach::Report(verdict) => {

@@ -53,6 +53,7 @@ impl Schedule {
         if self.tick > Some(now) {
             return taken;
         }
+
         self.tick = None;
         self.clusters.retain(|key, (_, due)| due.is_none() || known.clusters.contains_key(key));
         for (key, cluster) in known.clusters.iter().filter(|(_, it)| stores_owners(it)) {
@@ -60,6 +61,7 @@ impl Schedule {
             let mut hasher = DefaultHasher::new();
             (&cluster.grants.recovery.cluster_uid, cluster.grants.recovery.has_backup).hash(&mut hasher);
             queue.for_cluster(key).for_each(|resource| resource.version.hash(&mut hasher));
+
             let hash = hasher.finish();
             if self
                 .clusters
@@ -119,12 +121,14 @@ where
     let unverified = K::unverified(context, &resources).await?;
     resources.retain(|it| !unverified.contains_key(&it.key) && K::denial(&it.object, grants).is_none());
     resources.sort_by_key(|it| (it.object.created_at, &it.key));
+
     let mut changes = owner_changes(&grants.recovery, &stored, resources.iter().map(|it| &it.object));
     changes.retain(|(_, owner)| all.is_complete || owner.is_some());
     // The last recovery point of a deleted namespace must still have the owners.
     if changes.is_empty() || scope::is_deleted_in_bulk::<E, K>(context, &all.key).await?.0 {
         return Ok(());
     }
+
     check_cluster(client, cluster_id.as_deref()).await?;
     client.alter_resource_owners(&changes).await?;
     tracing::info!(
@@ -142,6 +146,7 @@ pub(super) async fn inheritance<E: Env, R: Owning>(cluster: Option<&ClusterEntry
     let Some(cluster) = cluster.filter(|it| it.grants.recovery.is_restored && stores_owners(it)) else {
         return Some(Inheritance::default());
     };
+
     let client = cluster.client.as_ref()?;
     let read = async {
         check_cluster(client, cluster.cluster_id.as_deref()).await?;

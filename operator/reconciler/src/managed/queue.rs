@@ -138,15 +138,18 @@ impl<K: Kind> WorkQueue<K> {
         let Some(entry) = self.resources.get_mut(&resource.key) else {
             return self.add(resource, listing, now);
         };
+
         entry.listing = listing;
         if entry.resource.uid != resource.uid {
             let key = resource.key.clone();
             self.remove(&key, now);
             return self.add(resource, listing, now);
         }
+
         if entry.resource.version >= resource.version {
             return;
         }
+
         let is_changed = !entry.resource.has_same_desired_state(&resource);
         // Changes during a batch are compared when it finishes, because most are the batch's own writes.
         let is_queued = entry.due.is_some();
@@ -162,6 +165,7 @@ impl<K: Kind> WorkQueue<K> {
         *self.states.entry(state(&resource)).or_default() += 1;
         let group = self.clusters.entry(resource.cluster()).or_default();
         group.names.entry(resource.claim()).or_default().push(Arc::clone(&key));
+
         let due = now + LINGER;
         group.queue.insert((due, Arc::clone(&key)));
         let entry = Entry {
@@ -184,6 +188,7 @@ impl<K: Kind> WorkQueue<K> {
         let due = entry.due;
         *self.states.entry(state(&old)).or_default() -= 1;
         *self.states.entry(state(&resource)).or_default() += 1;
+
         let has_moved = old.cluster() != resource.cluster() || old.claim() != resource.claim();
         let is_changed = !old.has_same_desired_state(&resource);
         if has_moved {
@@ -193,6 +198,7 @@ impl<K: Kind> WorkQueue<K> {
             group.names.entry(resource.claim()).or_default().push(Arc::clone(&key));
             group.queue.extend(due.map(|due| (due, Arc::clone(&key))));
         }
+
         if let Some(entry) = self.resources.get_mut(&key) {
             entry.resource = Arc::new(resource);
         }
@@ -218,6 +224,7 @@ impl<K: Kind> WorkQueue<K> {
         if let Some(due) = due {
             group.queue.remove(&(due, Arc::clone(key)));
         }
+
         let name = resource.claim();
         if let Some(keys) = group.names.get_mut(&name) {
             keys.retain(|other| other != key);
@@ -225,6 +232,7 @@ impl<K: Kind> WorkQueue<K> {
                 group.names.remove(&name);
             }
         }
+
         if group.names.is_empty() && !group.is_busy {
             self.clusters.remove(&cluster);
         }
@@ -324,10 +332,12 @@ impl<K: Kind> WorkQueue<K> {
         if self.counted.len() == CONCURRENCY_MAX {
             return None;
         }
+
         let cluster = self.longest_due().filter(|(due, _)| *due <= now)?.1.clone();
         let group = self.clusters.get_mut(&cluster)?;
         group.is_busy = true;
         self.counted.push((cluster.clone(), now + SLOW_BATCH));
+
         let is_suspect = |key: &Arc<Key>| {
             self.resources.get(key).is_some_and(|entry| entry.requeue == Requeue::Interrupted)
         };
@@ -345,12 +355,14 @@ impl<K: Kind> WorkQueue<K> {
         for slot in &taken {
             group.queue.remove(slot);
         }
+
         for (_, key) in &taken {
             if let Some(entry) = self.resources.get_mut(key) {
                 entry.due = None;
                 entry.is_triggered = false;
             }
         }
+
         let item = |(_, key): &(Instant, Arc<Key>)| {
             let resource = Arc::clone(&self.resources.get(key)?.resource);
             Some(Item { resource, rivals: self.rivals(key) })
@@ -369,17 +381,20 @@ impl<K: Kind> WorkQueue<K> {
             if entry.due.is_some() {
                 continue; // it has been replaced by another resource of that name
             }
+
             let is_outdated = entry.resource.version > resource.version
                 && !entry.resource.has_same_desired_state(&resource);
             if resource.version > entry.resource.version && resource.uid == entry.resource.uid {
                 self.replace(Arc::unwrap_or_clone(resource), now);
             }
+
             let Some(entry) = self.resources.get_mut(&key) else { continue };
             entry.requeue = requeue;
             entry.failures = match requeue {
                 Requeue::Settled => 0,
                 _ => entry.failures.saturating_add(1),
             };
+
             let delay = if entry.is_triggered || is_outdated {
                 LINGER
             } else {
@@ -387,6 +402,7 @@ impl<K: Kind> WorkQueue<K> {
             };
             self.schedule(&key, now + delay);
         }
+
         if let Some(group) = self.clusters.get_mut(cluster) {
             group.is_busy = false;
             if group.names.is_empty() {

@@ -82,6 +82,7 @@ impl<K: Kind> Report<K> {
             }
             if is_released { write::set_finalizer(context, resource, false).await } else { Ok(resource) }
         };
+
         let (resource, requeue) = match written.await {
             Ok(resource) => (resource, requeue),
             Err(failed) => (failed.resource, failed.requeue),

@@ -42,6 +42,7 @@ impl BatchScope {
             Some(cluster) if cluster.client.is_none() => ClusterAvailability::Unreachable,
             Some(_) => ClusterAvailability::Reachable,
         };
+
         let ((is_deleted_in_bulk, created_at), terminating) = futures::try_join!(
             is_bulk_deletion(context, state, items),
             terminating_namespaces(context, items)
@@ -100,6 +101,7 @@ pub(super) async fn is_deleted_in_bulk<E: Env, K: InKafka>(
         clusters.get_metadata_opt(&key.name),
         crds.get_metadata_opt(&crd)
     );
+
     let namespace = visible(namespace)?;
     let cluster = visible(cluster)?;
     // An operator with only namespaced permissions cannot read the CRD.
@@ -107,6 +109,7 @@ pub(super) async fn is_deleted_in_bulk<E: Env, K: InKafka>(
     if crd.is_some_and(|crd| crd.metadata.deletion_timestamp.is_some()) {
         return Ok((true, None));
     }
+
     let is_live = |metadata: &ObjectMeta| metadata.deletion_timestamp.is_none();
     let is_deleted = !namespace.is_some_and(|namespace| is_live(&namespace.metadata))
         || !cluster.as_ref().is_some_and(|cluster| is_live(&cluster.metadata));
@@ -131,12 +134,14 @@ async fn terminating_namespaces<E: Env, K: InKafka>(
     if !K::SURVIVES_BULK_DELETION {
         return Ok(BTreeSet::new());
     }
+
     let foreign = |item: &Item<K>| {
         let namespace = &item.resource.key.namespace;
         (item.resource.cluster().namespace != *namespace).then(|| namespace.clone())
     };
     let foreign: BTreeSet<String> = items.iter().filter(is_finalizing).filter_map(foreign).collect();
     let namespaces: Api<Namespace> = Api::all(context.kube.clone());
+
     let mut terminating = BTreeSet::new();
     for name in foreign {
         let found = visible(namespaces.get_metadata_opt(&name).await)?;

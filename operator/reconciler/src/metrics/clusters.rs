@@ -90,16 +90,19 @@ impl ClusterSeries {
             let labels = [("condition", &*one.kind), ("status", &*one.status), ("reason", &*one.reason)];
             export(&self.conditions, &labels, 1);
         }
+
         export(&self.nodes, &[], status.pools.iter().map(|pool| i64::from(pool.replicas)).sum());
         export(&self.ready_nodes, &[], status.pools.iter().map(|pool| i64::from(pool.ready)).sum());
         let plan = status.plan.as_ref();
         let restarts = plan.map_or(0, |plan| plan.restarts.len());
         export(&self.restarts, &[], restarts.try_into().unwrap_or(i64::MAX));
+
         let moves = plan.and_then(|plan| plan.moves.as_ref()).map_or(0, |moves| moves.partitions);
         export(&self.reassignments, &[], moves.try_into().unwrap_or(i64::MAX));
         if let Some(balancing) = status.balancing.as_ref().filter(|it| it.traffic.is_some()) {
             export(&self.balancing_warnings, &[], balancing.warnings.len() as i64);
         }
+
         for volume in &status.failed_volumes {
             export(
                 &self.failed_volumes,
@@ -107,6 +110,7 @@ impl ClusterSeries {
                 1,
             );
         }
+
         for volume in &status.lost_volumes {
             export(
                 &self.lost_volumes,
@@ -114,6 +118,7 @@ impl ClusterSeries {
                 1,
             );
         }
+
         for listener in &status.listeners {
             if let Some(Ok(time)) =
                 listener.certificate_not_after.as_deref().map(str::parse::<jiff::Timestamp>)
@@ -121,6 +126,7 @@ impl ClusterSeries {
                 export(&self.listener_certificates, &[("listener", &listener.name)], time.as_second());
             }
         }
+
         self.exported.lock().insert(key.clone(), exported);
     }
 
@@ -155,6 +161,7 @@ mod tests {
         let key = Key { namespace: "shop".into(), name: "main".into() };
         metrics.cluster_status(&key, &status("Starting"));
         metrics.cluster_status(&key, &status("Restarting"));
+
         let text = metrics.text().replace(r#"cluster_namespace="shop",cluster="main""#, "@");
         for line in [
             r#"cluster_condition{@,condition="Ready",status="False",reason="Restarting"} 1"#,
@@ -166,6 +173,7 @@ mod tests {
         ] {
             assert!(text.contains(&format!("ottla_operator_{line}\n")), "{line} is not in\n{text}");
         }
+
         assert!(!text.contains("Starting"), "{text}");
         metrics.forget(&key);
         assert!(!metrics.text().contains("shop"));

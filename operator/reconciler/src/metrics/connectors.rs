@@ -30,6 +30,7 @@ impl ConnectorSeries {
             "Tasks of a connector, by state; absent while unknown",
             series.tasks.clone(),
         );
+
         let help = "Automatic restarts of a connector since its config changed or it ran for 10 minutes";
         registry.register("connector_restarts", help, series.restarts.clone());
         series
@@ -51,9 +52,11 @@ impl ConnectorSeries {
             ("connect", connect.to_owned()),
             ("connector", key.name.clone()),
         ];
+
         let running = connector.filter(|connector| connector.spec.state == ConnectorState::Running);
         set(&self.ready, &labels, running.map(|connector| connector.is_ready().into()));
         set(&self.restarts, &labels, connector.map(|it| it.status.restarts.unwrap_or_default().into()));
+
         let status =
             connector.map(|connector| &connector.status).filter(|status| status.task_count.is_some());
         for state in TASK_STATES {

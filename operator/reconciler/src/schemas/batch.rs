@@ -53,6 +53,7 @@ async fn update<E: Env>(
     if let Some(denial) = resource.object.reference_denial(&batch.cluster.grants) {
         return Ok(Report::with_verdict(Arc::clone(resource), denial, Requeue::Settled));
     }
+
     let status = resource.object.status_before_update();
     if status.owns_compatibility {
         match set_status(batch.context, Arc::clone(resource), &status).await {
@@ -60,6 +61,7 @@ async fn update<E: Env>(
             Err(report) => return Ok(*report),
         }
     }
+
     let registered = registrar.update(&resource.object).await?;
     if resource.object.deletes_subject() {
         match add_finalizer(batch.context, Arc::clone(resource)).await {
@@ -67,6 +69,7 @@ async fn update<E: Env>(
             Err(report) => return Ok(*report),
         }
     }
+
     let schema = &resource.object;
     let version = schema.check_version(registered, batch.cluster.cluster_id.as_deref());
     let verdict = schema.verdict(&version);
@@ -83,6 +86,7 @@ fn failed(resource: Arc<Resource>, failure: &SchemaError) -> Report {
     if let Some(event) = schema.abandoned_deletion(failure).filter(|_| schema.is_deleting) {
         return Report { event: Some(event), ..Report::released(resource) };
     }
+
     let verdict = schema.failed(failure);
     // No watch reports a change in the registry, which can also end a stall.
     let requeue = match failure {

@@ -46,6 +46,7 @@ async fn standby_link<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Option<
             && makes_standby(link, grants)
             && mirror::selects_topic(&link.spec.settings, TOPIC)
     };
+
     let granted = grants.mirror_namespaces.iter().map(|grant| &grant.namespace);
     let namespaces: BTreeSet<&String> = granted.chain([&key.namespace]).collect();
     for namespace in namespaces {

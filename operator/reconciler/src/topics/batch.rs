@@ -45,6 +45,7 @@ pub(super) async fn delete<E: Env>(
     if resources.is_empty() {
         return;
     }
+
     let desired: Vec<Topic> = resources.iter().map(|resource| Topic::from(&resource.object.spec)).collect();
     let topics: Vec<kafka::DesiredTopic<'_>> = resources
         .iter()
@@ -52,6 +53,7 @@ pub(super) async fn delete<E: Env>(
         .map(|(resource, desired)| (resource.object.topic_name(), desired))
         .collect();
     resize(context, &resources, &[]);
+
     let mut failures = kafka::delete(client, &topics).await;
     for resource in resources {
         match failures.remove(resource.object.topic_name()) {
@@ -223,6 +225,7 @@ async fn validate<E: Env>(
         });
         failures.extend(too_many);
     }
+
     without_failed(tasks, failures, brokers, reports)
 }
 
@@ -312,6 +315,7 @@ fn report_found<E: Env>(
     if !found.has_leaders && !resource.object.is_ready() {
         return Report { event, ..leaderless(resource, Some(found.live)) };
     }
+
     let mut verdict = verdict.unwrap_or_else(topics::ready);
     resource.object.explain_restore(&mut verdict);
     let replicas = found.live.topic.replication_factor.and_then(|count| usize::try_from(count).ok());

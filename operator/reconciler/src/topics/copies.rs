@@ -26,6 +26,7 @@ pub(super) async fn find<E: Env>(
         !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-".contains(&byte))
     };
     let ids: Vec<(&str, &str)> = traces.links().into_iter().filter_map(|id| id.split_once('.')).collect();
+
     for (namespace, name) in ids {
         if !is_name(namespace) || !is_name(name) || name.starts_with('.') {
             continue;
@@ -42,6 +43,7 @@ pub(super) async fn find<E: Env>(
             }
         }
     }
+
     let target = Some((key.namespace.as_str(), key.name.as_str()));
     let links: Vec<&KafkaMirrorLink> =
         links.iter().filter(|link| link.cluster_of(Side::Target) == target).collect();

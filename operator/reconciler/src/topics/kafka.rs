@@ -84,6 +84,7 @@ pub(super) async fn describe_risk_configs<E: Env>(
             found.risk_configs = risk_configs(&entries);
         }
     }
+
     for (name, topic) in target {
         let desired = keys.iter().filter_map(|key| Some((key.clone(), topic.configs.get(key)?.clone())));
         if let Some(found) = found.get_mut(*name) {
@@ -156,6 +157,7 @@ pub(super) async fn wait_for_leaders<E: Env>(
                 done.insert(name, found);
             }
         }
+
         if env.now() >= deadline {
             break;
         }
@@ -178,6 +180,7 @@ pub(super) async fn create<E: Env>(
     } else {
         1
     };
+
     let mut rest = desired;
     while !rest.is_empty() {
         let mut partitions = 0;
@@ -185,9 +188,11 @@ pub(super) async fn create<E: Env>(
             partitions += i64::from(topic.requested_partitions().unwrap_or(default_count));
             partitions <= CREATED_PARTITIONS_MAX
         });
+
         // A topic that is too large for any request is sent alone, and Kafka rejects it.
         let (now, later) = rest.split_at(fits.count().max(1));
         rest = later;
+
         let creation = |(name, topic): &DesiredTopic<'_>| CreateTopic {
             name: (*name).to_owned(),
             partition_count: topic.requested_partitions(),
@@ -232,11 +237,13 @@ pub(super) async fn change<E: Env>(
             alterations.insert(ConfigResource::topic(*name), configs);
         }
     }
+
     let topics: Vec<DesiredTopic<'_>> = desired.iter().map(|(desired, _)| *desired).collect();
     let mut failures = BTreeMap::new();
     if !growths.is_empty() {
         record_failures(&mut failures, &topics, client.create_partitions(&growths, false).await);
     }
+
     if !alterations.is_empty() {
         let outcomes = client.incremental_alter_configs(&alterations, false).await;
         let outcomes = outcomes.into_iter().map(|(resource, outcome)| (resource.name, outcome));

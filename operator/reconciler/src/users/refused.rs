@@ -41,6 +41,7 @@ pub(super) async fn revoke<E: Env>(context: &Context<E>, reports: &mut [Report])
     let Some(cluster) = revoking.first().map(|report| report.resource.cluster()) else { return };
     let outcome = write(context, &cluster, &revoking).await;
     let config_map = format!("{}/{}", cluster.namespace, refused_certificates(&cluster.name));
+
     for (index, report) in revoking.iter_mut().enumerate() {
         let failure = match &outcome {
             Ok(added) if added[index] => {
@@ -87,6 +88,7 @@ async fn write<E: Env>(
         let tenant = report.resource.object.tenant();
         added.push(revoked(report).all(|certificate| refused.add(&principal, tenant, certificate)));
     }
+
     let field_manager = Some(FIELD_MANAGER.to_owned());
     let settings = context.clusters.workload_settings(cluster);
     match live {

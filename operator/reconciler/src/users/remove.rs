@@ -55,6 +55,7 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
             denial.is_some().then_some(ResourceEvent { is_warning: true, reason: Reason::Revoked, note });
         return Report { verdict: denial, event, ..Report::released(resource) };
     }
+
     if let Some(denial) = denial {
         return Report::with_verdict(resource, denial, Requeue::Blocked);
     }
@@ -62,6 +63,7 @@ fn deleted<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, is_complete: b
         let verdict = user.without_authorizer(&batch.cluster.users);
         return Report::with_verdict(resource, verdict, Requeue::InProgress);
     }
+
     let note = format!(
         "the ACLs of User:{name} cannot be deleted while authorization is off: delete them with 'ottla acls' if you \
          turn it on again"
@@ -80,6 +82,7 @@ pub(super) async fn release<E: Env>(context: &Context<E>, resources: Vec<Arc<Res
     let Some(cluster) = reports.iter().find(has_certificates).map(|report| report.resource.cluster()) else {
         return reports;
     };
+
     let secrets = objects(context, &cluster.namespace, &for_kind(plan::Kind::Secret));
     if let Ok(None) = visible(secrets.get_metadata_opt(&clients_ca(&cluster.name)).await) {
         return reports;
@@ -87,6 +90,7 @@ pub(super) async fn release<E: Env>(context: &Context<E>, resources: Vec<Arc<Res
     for report in &mut reports {
         report.observed = Some(report.resource.object.revoked(Vec::new(), context.timestamp()));
     }
+
     refused::revoke(context, &mut reports).await;
     // A retry starts from the same status.
     reports.iter_mut().for_each(|report| report.observed = None);

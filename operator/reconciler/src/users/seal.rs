@@ -51,6 +51,7 @@ impl Sealer {
         let Some(cluster) = foreign.map(|resource| resource.cluster()) else {
             return (Self(None), Vec::new());
         };
+
         let error = match read_or_create(context, &cluster).await {
             Ok(key) => return (Self(Some(key)), Vec::new()),
             Err(error) => error,

@@ -36,6 +36,7 @@ pub(super) async fn own<E: Env>(context: &Context<E>, resource: &Resource) -> ku
     if !user.uses_secret() {
         return Ok(None);
     }
+
     // A restored Secret has the operator's label, and no owner.
     let may_use = |secret: &Secret| {
         secret.owners.contains(&resource.uid) || is_generated(secret) && !belongs_to_cluster(secret)

@@ -108,6 +108,7 @@ fn a_namespace_that_cannot_be_listed_stops_only_what_depends_on_it() {
             managed::run::<_, users::Users>(Arc::clone(&context)),
             managed::run::<_, links::Links>(Arc::clone(&context)),
         );
+
         let stopped = || -> Vec<String> {
             let is_stopped = |line: &&str| line.contains("controller_running{") && line.ends_with(" 0");
             context.metrics.text().lines().filter(is_stopped).map(str::to_owned).collect()

@@ -126,6 +126,7 @@ fn an_assigned_address_takes_precedence_and_needs_a_newer_reader() {
     for address in ["kafka", "a,B://b:1", "a\nb=c:1", "0.0.0.0:1"] {
         assert!(matches!(assigned(address), Err(PlacementError::Address { .. })), "{address}");
     }
+
     let mut unchanged = placement();
     unchanged.update_version();
     assert_eq!(unchanged.to_json(), JSON);

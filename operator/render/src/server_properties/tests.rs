@@ -86,6 +86,7 @@ fn user_config_overrides_recommendations_but_not_derived_keys() {
     let mut spec = spec(
         r#"{offsets.topic.replication.factor: 7, num.partitions: 3, auto.create.topics.enable: "false"}"#,
     );
+
     // Validation rejects this key in a resource, but a spec from another source may still have it.
     spec.config.insert("node.id".to_owned(), "9".to_owned());
     let text = server_properties(&spec, &LocalFacts { http: None, ..facts() }).unwrap();
@@ -131,9 +132,11 @@ fn larger_clusters_get_more_replicas_and_roles_can_be_separate() {
     expect(3, 3, 2);
     expect(100, 3, 2);
     spec.roles = [NodeRole::Controller].into();
+
     let text = server_properties(&spec, &facts()).unwrap();
     assert!(text.contains("\nlisteners=CONTROLLER://127.0.0.1:9093\n"), "{text}");
     assert!(!text.contains("inter.broker.listener.name"), "{text}");
+
     spec.roles = [NodeRole::Broker].into();
     let text = server_properties(&spec, &facts()).unwrap();
     assert!(text.contains("\nlisteners=EXTERNAL://127.0.0.1:9094,INTERNAL://127.0.0.1:9092\n"), "{text}");
@@ -186,6 +189,7 @@ fn secured_listeners_and_the_authorizer() {
     let protocols = "=SCRAM:SASL_SSL,SCRAM256:SASL_PLAINTEXT,PLAIN:SASL_SSL,MUTUAL:SSL,OAUTH:SASL_SSL,REPLICATION:SSL,CONTROLLER:SSL\n";
     assert!(text.contains(protocols), "{text}");
     assert!(text.contains("\nottla.internal.listeners=REPLICATION,CONTROLLER\n"), "{text}");
+
     let expected = "
 listener.name.mutual.ssl.keystore.type=PEM
 listener.name.mutual.ssl.keystore.location=/etc/ottla-listeners/mutual.pem

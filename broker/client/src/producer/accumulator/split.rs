@@ -63,6 +63,7 @@ impl Batch {
             }
             half.record_count += 1;
         }
+
         halves[0].reserved_bytes = self.reserved_bytes / 2;
         halves[1].reserved_bytes = self.reserved_bytes - halves[0].reserved_bytes;
         let results = halves.each_ref().map(|half| half.result.subscribe());

@@ -56,9 +56,11 @@ impl AsyncRead for Socket {
             ready!(pin!(stream.read_buf(&mut received)).poll(context))?;
             *buffer = received;
         }
+
         let count = buffer.len().min(out.remaining());
         out.put_slice(&buffer[..count]);
         position.advance(&buffer[..count], low_water);
+
         if count == buffer.len() {
             *buffer = BytesMut::new()
         } else {

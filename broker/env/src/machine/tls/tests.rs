@@ -250,6 +250,7 @@ fn a_trusted_intermediate_ca_does_not_make_its_siblings_or_expired_certificates_
         let valid = with(issue(Some(&our_issuer), |_| {}).0.keystore);
         let port = echo(&valid).await;
         greet(&valid, port).await.unwrap();
+
         let expired = issue(Some(&our_issuer), |params| params.not_after = rcgen::date_time_ymd(2001, 1, 1));
         for other in
             [issue(Some(&sibling_issuer), |_| {}).0.keystore + &sibling.truststore, expired.0.keystore]
@@ -303,6 +304,7 @@ fn only_the_enabled_versions_and_cipher_suites_are_negotiated() {
                 TlsAlgorithms::default().with_versions(versions).unwrap().with_suites(suites).unwrap();
             machine.with_tls(Arc::new(Tls::with_algorithms(MUTUAL, algorithms, pem.identity()).unwrap()))
         };
+
         let old = with(&["TLSv1.2"], &[]);
         let new = with(&["TLSv1.3"], &[]);
         let [short, long] =

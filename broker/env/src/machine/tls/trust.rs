@@ -88,6 +88,7 @@ impl TrustStore {
         if self.entries.contains(der) {
             return Ok(());
         }
+
         // `webpki` looks neither at the key usage of CAs nor at the common name, which makes the principal.
         let check_issuers = |path: &VerifiedPath<'_>| {
             path.intermediate_certificates().try_for_each(|issuer| match parse(&issuer.der()) {
@@ -98,6 +99,7 @@ impl TrustStore {
                 _ => Err(webpki::Error::EndEntityUsedAsCa),
             })
         };
+
         let verified = EndEntityCert::try_from(der).and_then(|certificate| {
             let anchors = &self.anchors.roots;
             let check = Some(&check_issuers as &dyn Fn(&VerifiedPath<'_>) -> _);
@@ -153,6 +155,7 @@ impl TrustStore {
                 it.as_raw() != name.as_raw() && it.to_string().eq_ignore_ascii_case(&name.to_string())
             })
         };
+
         let reason = match error {
             Pki::UnknownIssuer if entries.iter().chain(&sent).any(is_spelled_otherwise) => {
                 "has its issuer's name in another case or encoding than the CA's own certificate; reissue it with \
@@ -216,6 +219,7 @@ impl ExtendedKeyUsageValidator for Purpose {
         if listed.is_empty() || listed.contains(&KeyPurposeId::new(oid)) || listed.contains(&ANY_PURPOSE) {
             return Ok(());
         }
+
         let present = listed.iter().map(KeyPurposeId::to_decoded_oid).collect();
         Err(webpki::Error::RequiredEkuNotFoundContext(webpki::RequiredEkuNotFoundContext {
             required,

@@ -52,6 +52,7 @@ impl<E: Env> Groups<E> {
             if !offsets.iter().all(|it| is_own(&it.group) && is_restored(&it.topic)) {
                 return Err(ErrorCode::InvalidRequest);
             }
+
             let requests = Vec::from_iter(
                 offsets
                     .chunk_by(|a, b| a.group == b.group)
@@ -83,6 +84,7 @@ impl<E: Env> Groups<E> {
                     is_share: true,
                 }
             };
+
             let committed =
                 state.offsets_after(last, &topics).filter(|(key, _)| is_own(key.0)).map(|(key, it)| {
                     GroupOffset {
@@ -93,6 +95,7 @@ impl<E: Env> Groups<E> {
                         ..start_offset(key)
                     }
                 });
+
             let shared = state.share_groups_from(last.0).filter(|(id, ..)| is_own(id)).flat_map(
                 |(id, _, partitions)| {
                     BTreeSet::from_iter(partitions.iter().filter_map(|(topic, index)| {
@@ -100,6 +103,7 @@ impl<E: Env> Groups<E> {
                     }))
                 },
             );
+
             let mut both =
                 [first_page(committed), first_page(shared.filter(|key| *key > last).map(start_offset))]
                     .concat();

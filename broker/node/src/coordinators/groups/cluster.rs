@@ -50,6 +50,7 @@ impl ClusterMetadata for ImageCluster<'_> {
         else {
             unreachable!("the recovery lag is a long with a default");
         };
+
         StreamsSettings {
             location_tags,
             acceptable_recovery_lag,

@@ -67,12 +67,14 @@ impl<E: Env> OffsetMover<E> {
             let Some(count) = image.topic(OFFSETS_TOPIC).map(|topic| topic.partitions.len() as i32) else {
                 return;
             };
+
             let is_own = |group_id: &str| group_partition(group_id, count) == partition.partition;
             let group_ids = match self.runtime.read(&shard, |state| state.misplaced_groups(is_own)).await {
                 Ok(group_ids) if !group_ids.is_empty() => group_ids,
                 Err(ErrorCode::CoordinatorNotAvailable) => BTreeSet::new(),
                 _ => return,
             };
+
             for group_id in group_ids {
                 if let Err(error) = self.move_group(&shard, &group_id, &image).await
                     && backoff == BACKOFF_MAX
@@ -84,6 +86,7 @@ impl<E: Env> OffsetMover<E> {
                         must be allowed to read the group and its topics");
                 }
             }
+
             self.connections.clear();
             self.node.env.sleep(backoff).await;
             backoff = BACKOFF_MAX.min(backoff * 2);
@@ -108,6 +111,7 @@ impl<E: Env> OffsetMover<E> {
             if offsets.is_empty() {
                 break;
             }
+
             let coordinator = coordinator_of(group_id, image);
             let coordinator = coordinator.ok_or_else(|| unavailable("its new partition has no leader"))?;
             let connection = self.connection(coordinator).await?;
@@ -117,6 +121,7 @@ impl<E: Env> OffsetMover<E> {
             let deleted = self.runtime.write(shard, |state, _, _| state.on_offsets_moved(group_id, &offsets));
             deleted.await.map_err(|_| unavailable("the old offsets cannot be deleted"))?;
         }
+
         tracing::info!(partition = %shard.partition().topic_partition, group_id, moved_count,
             "moved the offsets that a group's new coordinator lacked, after partitions were added to {OFFSETS_TOPIC}");
         Ok(())
@@ -156,9 +161,11 @@ async fn missing_offsets<'a, E: Env>(
         require_stable: true,
         ..OffsetFetchRequest::default()
     };
+
     let response = connection.request_at(&request, OFFSET_FETCH_VERSION, limit).await?;
     let check = |code| ClientError::check(|| "fetch the group's offsets".to_owned(), code, None);
     check(response.error_code)?;
+
     let mut known = BTreeSet::new();
     for topic in &response.topics {
         for partition in &topic.partitions {
@@ -168,6 +175,7 @@ async fn missing_offsets<'a, E: Env>(
             );
         }
     }
+
     missing.retain(|offset| !known.contains(&(&*offset.topic, offset.partition)));
     Ok(missing)
 }
@@ -181,12 +189,14 @@ async fn commit<E: Env>(
     if offsets.is_empty() {
         return Ok(());
     }
+
     let partition = |offset: &&MisplacedOffset| OffsetCommitRequestPartition {
         partition_index: offset.partition,
         committed_offset: offset.committed.offset,
         committed_leader_epoch: offset.committed.leader_epoch,
         committed_metadata: Some(offset.committed.metadata.to_string()),
     };
+
     let topics = offsets.chunk_by(|a, b| a.topic == b.topic).map(|offsets| OffsetCommitRequestTopic {
         name: offsets[0].topic.to_string(),
         partitions: offsets.iter().map(partition).collect(),

@@ -42,6 +42,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
                     "failed to store a change of the group or transactional id in `key`, which is discarded; {remedy}");
             }
         };
+
         let records = S::encode(decision).map_err(|error| {
             warn(&error, "use shorter ids and names");
             ErrorCode::UnknownServerError
@@ -49,6 +50,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if records.is_empty() {
             return Ok(None);
         }
+
         let now = self.node.env.wall_clock();
         let size_bytes = || {
             records
@@ -56,6 +58,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
                 .map(|(key, value)| key.len() + value.as_ref().map_or(0, |it| it.len()))
                 .sum::<usize>()
         };
+
         let compression = if S::TOPIC == OFFSETS_TOPIC && size_bytes() <= COMPRESSED_BYTES_MAX {
             self.node.config.offsets_topic_compression
         } else {
@@ -68,12 +71,14 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         for (key, value) in records {
             builder.push(now, Some(&key), value.as_deref(), &[]);
         }
+
         let bytes = builder.build();
         let mut config = partition.with(|log| Arc::clone(log.config()));
         if bytes.len() > config.max_message_bytes as usize && !S::is_client_data(decision) {
             let max_message_bytes = config.max_message_bytes.max(self.state_batch_bytes_max());
             config = Arc::new(LogConfig { max_message_bytes, ..LogConfig::clone(&config) });
         }
+
         let mut batch = ProducedBatch::validate(&bytes, PRODUCE_VERSION, &config, now).map_err(|error| {
             let remedy = match error {
                 AppendError::MessageTooLarge { .. } => "raise max.message.bytes of the partition's topic",

@@ -26,10 +26,12 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if partition.topic_partition.topic != S::TOPIC {
             return;
         }
+
         let (state, deadlines_changed, listed_end) = Default::default();
         let shard =
             Arc::new(Shard { partition: Arc::clone(partition), state, deadlines_changed, listed_end });
         self.shards.write().insert(partition.topic_partition.partition, Arc::clone(&shard));
+
         let load = Arc::clone(self).load(Arc::clone(&shard));
         let after_load = after_load(shard);
         self.node.spawn("load-coordinator", async move {
@@ -95,6 +97,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             let load_ms = self.node.env.now().saturating_since(started).as_millis() as u64;
             tracing::info!(partition = %shard.partition.topic_partition, record_count, load_ms, "loaded the coordinator's state");
         }
+
         // Do not serve state that other replicas may still lack.
         let end = shard.partition.with(|log| log.log_end_offset());
         while !shard.partition.is_committed(end) {
@@ -105,6 +108,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             let _ = self.logs.flush(&shard.partition, end).await;
             self.node.env.sleep(LOAD_RETRY).await;
         }
+
         state.on_loaded(self.now());
         *shard.state.lock().await = Some(state);
         self.node.spawn("coordinator-timers", Arc::clone(&self).run_timers(shard));
@@ -135,6 +139,7 @@ fn apply_batch<E: Env>(partition: &Partition<E>, batch: &bytes::Bytes, state: &m
             return 0;
         }
     };
+
     let header = *records.header();
     let producer_id =
         if header.attributes.is_transactional() { header.producer_id } else { model::ProducerId::NONE };
@@ -149,6 +154,7 @@ fn apply_batch<E: Env>(partition: &Partition<E>, batch: &bytes::Bytes, state: &m
         };
         mistakes::inject!(OneRecordOfEachBatchIsLoaded if record_count > 0 => break);
         record_count += 1;
+
         let key = record.key.unwrap_or_default();
         if header.attributes.is_control() {
             if let Ok(kind @ (ControlRecordType::Commit | ControlRecordType::Abort)) =

@@ -32,6 +32,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if self.node.is_restoring(image) && S::TOPIC != crate::coordinators::SHARE_TOPIC {
             return Err(ErrorCode::CoordinatorLoadInProgress);
         }
+
         let newer = match image.topic(S::TOPIC) {
             Some(_) => None,
             None => self.wait_for_topic().await,
@@ -57,6 +58,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         if env.now() < *self.next_topic_wait.lock() {
             return None;
         }
+
         let deadline = env.now() + TOPIC_WAIT_MAX;
         while env.now() < deadline {
             let image = self.metadata.image();
@@ -65,6 +67,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             }
             env.sleep(TOPIC_WAIT_STEP).await;
         }
+
         *self.next_topic_wait.lock() = env.now() + TOPIC_WAIT_PAUSE;
         None
     }

@@ -194,6 +194,7 @@ fn unwritten(
         errors
             .extend(results.map(|result| ((topic.name.as_str(), result.partition_index), result.error_code)));
     }
+
     let mut reason = None;
     for (topic, indexes) in &mut topics {
         let topic = topic.as_str();
@@ -215,6 +216,7 @@ fn unwritten(
             }
         });
     }
+
     topics.retain(|(_, indexes)| !indexes.is_empty());
     reason.map_or(Ok(()), |reason| Err((topics, reason)))
 }

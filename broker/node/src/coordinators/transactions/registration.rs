@@ -34,6 +34,7 @@ impl<E: Env> Transactions<E> {
         let exists = |partition: &TopicPartition| {
             registration_of(&image, &partition.topic, partition.partition).is_some()
         };
+
         if !partitions.iter().all(exists) {
             let error = |partition| {
                 if exists(partition) {
@@ -44,6 +45,7 @@ impl<E: Env> Transactions<E> {
             };
             return partitions.iter().map(error).collect();
         }
+
         let request = if verify_only {
             Request::VerifyPartitions { producer, partitions }
         } else {
@@ -88,6 +90,7 @@ impl<E: Env> Transactions<E> {
             }
             node.env.sleep(node.config.transactions.add_partitions_backoff).await;
         };
+
         let for_producer = |error| match error {
             ErrorCode::ProducerFenced => ErrorCode::InvalidProducerEpoch,
             ErrorCode::ClusterAuthorizationFailed => ErrorCode::InvalidTxnState,
@@ -115,6 +118,7 @@ impl<E: Env> Transactions<E> {
                 return for_all(ErrorCode::NetworkException);
             }
         };
+
         match ErrorCode::from_code(response.error_code) {
             ErrorCode::None => {}
             error => {
@@ -123,6 +127,7 @@ impl<E: Env> Transactions<E> {
                 return for_all(error);
             }
         }
+
         let mut errors = HashMap::new();
         let results = response.results_by_transaction.iter();
         let own = results.filter(|result| result.transactional_id == registration.transactional_id);
@@ -131,6 +136,7 @@ impl<E: Env> Transactions<E> {
                 errors.insert((topic.name.as_str(), result.partition_index), result.partition_error_code);
             }
         }
+
         let error = |partition: &TopicPartition| {
             errors.get(&(partition.topic.as_str(), partition.partition.0)).copied()
         };
@@ -161,6 +167,7 @@ fn entry(registration: TransactionPartitions<'_>) -> AddPartitionsToTxnTransacti
     for partition in registration.partitions {
         topics.entry(&partition.topic).or_default().push(partition.partition.0);
     }
+
     let topics = topics
         .into_iter()
         .map(|(name, partitions)| AddPartitionsToTxnTopic { name: name.to_owned(), partitions });

@@ -121,6 +121,7 @@ impl Access {
             }
             Decision::NoMatchingAcl => "no ALLOW ACL matches",
         };
+
         let is_enforced = !self.control.config.only_logs_denials;
         self.control.metrics.authorization_denials.add(1);
         tracing::info!(

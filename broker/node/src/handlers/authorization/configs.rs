@@ -28,6 +28,7 @@ fn denial(
         }
         _ => operation,
     };
+
     let (resource_type, name) = match config_type {
         ConfigResourceType::Topic => (ResourceType::Topic, name),
         ConfigResourceType::Group => (ResourceType::Group, name),

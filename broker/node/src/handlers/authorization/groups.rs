@@ -77,6 +77,7 @@ impl RequiredRights for wire::FindCoordinatorRequest {
             let denied = remove_denied(&mut self.coordinator_keys, denial);
             return Verdict::append(denied, |response: &mut Self::Response| &mut response.coordinators);
         }
+
         denial(&self.key).map_or(
             Verdict::Allow,
             |Coordinator { node_id, port, error_code, error_message, .. }| {
@@ -122,6 +123,7 @@ impl RequiredRights for wire::ConsumerGroupHeartbeatRequest {
         } else {
             return Verdict::Allow;
         };
+
         let (error_code, error_message) = denial.fields();
         Verdict::Deny(wire::ConsumerGroupHeartbeatResponse {
             error_code,
@@ -259,6 +261,7 @@ impl RequiredRights for wire::OffsetFetchRequest {
         if groups.is_empty() {
             return Verdict::Deny(offset_fetch::response(denied_groups, version));
         }
+
         // The handler responds for the groups in this order.
         let denied_topics: Vec<_> =
             groups.iter_mut().map(|group| remove_denied_topics(group, access)).collect();
@@ -267,6 +270,7 @@ impl RequiredRights for wire::OffsetFetchRequest {
         } else if let Some(topics) = &mut self.topics {
             topics.retain(|topic| access.reveals(Describe, Topic, &topic.name));
         }
+
         Verdict::amend(move |response: &mut Self::Response, access| {
             let is_visible = |name: &str| access.reveals(Describe, Topic, name);
             let denied = offset_fetch::response(denied_topics, version);
@@ -274,6 +278,7 @@ impl RequiredRights for wire::OffsetFetchRequest {
             if response.error_code == 0 {
                 response.topics.extend(denied.topics);
             }
+
             for (group, denied) in response.groups.iter_mut().zip(denied.groups) {
                 group.topics.retain(|topic| match version {
                     TOPIC_ID_VERSION.. => access.topic_name(topic.topic_id).is_some_and(is_visible),

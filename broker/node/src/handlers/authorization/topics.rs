@@ -33,6 +33,7 @@ impl RequiredRights for wire::MetadataRequest {
                 })
             })
         });
+
         // In version 0 an empty list asks for all topics.
         let is_emptied = !denied.is_empty() && self.topics.as_ref().is_some_and(Vec::is_empty);
         Verdict::amend(move |response: &mut Self::Response, access| {
@@ -105,6 +106,7 @@ impl RequiredRights for wire::DeleteTopicsRequest {
         if access.has_on_cluster(Delete) {
             return Verdict::Allow;
         }
+
         let mut denied = remove_denied(&mut self.topic_names, |name| deny_deletion_by_name(access, name));
         denied.extend(remove_denied(&mut self.topics, |topic| {
             let by_name = topic.name.as_ref().and_then(|name| deny_deletion_by_name(access, name));
@@ -113,6 +115,7 @@ impl RequiredRights for wire::DeleteTopicsRequest {
         if self.topics.is_empty() && self.topic_names.is_empty() {
             return Verdict::Deny(wire::DeleteTopicsResponse { responses: denied, ..Default::default() });
         }
+
         Verdict::append(denied, |response: &mut Self::Response| &mut response.responses)
     }
 }

@@ -23,6 +23,7 @@ impl RequiredRights for wire::AddPartitionsToTxnRequest {
                 }
             });
         }
+
         let is_id_allowed = access.check(Write, TransactionalId, &self.v3_and_below_transactional_id);
         let names = self.v3_and_below_topics.iter().map(|topic| topic.name.as_str());
         let denied: BTreeSet<_> =

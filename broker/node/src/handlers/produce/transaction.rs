@@ -41,6 +41,7 @@ impl<E: Env> Transaction<E> {
         if producers.any(|other| other != producer) {
             return Err(ErrorCode::InvalidProducerIdMapping);
         }
+
         let write = TransactionalWrite {
             transactional_id: transactional_id.clone(),
             producer,
@@ -66,9 +67,11 @@ impl<E: Env> Transaction<E> {
                 waiting.push(appended);
             }
         }
+
         if waiting.is_empty() {
             return;
         }
+
         let errors = self.coordinators.verify(&self.write, &partitions).await;
         for (appended, cause) in waiting.into_iter().zip(errors) {
             let Appended::ToVerify(partition, batch, index) = appended else { continue };

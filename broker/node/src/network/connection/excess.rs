@@ -68,6 +68,7 @@ impl<E: Env> Connection<E> {
                 }
             }
         }
+
         let is_admitted = self.peer.is_node.load(Ordering::Relaxed)
             || wait_for_admission(&self.server, self.peer.address, excess).await;
         if let Some(frame) = unhandled.filter(|_| is_admitted) {

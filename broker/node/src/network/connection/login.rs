@@ -87,6 +87,7 @@ impl Session {
                 Err(FailedLogin { failure, .. }) => Admission::Fail(Vec::new(), failure.reason),
             });
         }
+
         let (head, body) = frame::decode_request(frame.clone())
             .map_err(|error| format!("before the SASL login: {error}"))?;
         match (stage, head.api_key) {
@@ -160,6 +161,7 @@ impl Session {
                 &SaslHandshakeResponse { error_code: error.code(), mechanisms },
             )
         };
+
         let Some(mechanism) = enabled.iter().find(|mechanism| mechanism.name() == request.mechanism) else {
             let name: String = request.mechanism.chars().take(64).collect();
             return Admission::Fail(
@@ -167,6 +169,7 @@ impl Session {
                 format!("the SASL mechanism {name:?} is not enabled"),
             );
         };
+
         self.stage = Some(Stage::AwaitsToken {
             exchange: ServerExchange::new(*mechanism),
             is_bare: head.api_version == 0,
@@ -232,6 +235,7 @@ impl Session {
                     .to_owned();
             return Err(LoginError { reason: message.clone(), message });
         }
+
         // 0 would tell the client that the session never expires.
         let remaining_ms =
             login.expires_at.map(|time| time.0.saturating_sub(server.node.env.wall_clock().0).max(1));

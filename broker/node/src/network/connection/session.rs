@@ -82,6 +82,7 @@ impl Session {
             refused.mark_changed();
             serial = Some((identity.serial, refused));
         }
+
         let requester = Arc::new(Requester::new(principal, peer.address.ip()));
         let stage = has_sasl.then_some(Stage::AwaitsHandshake { has_api_versions: false });
         let mut session =
@@ -100,6 +101,7 @@ impl Session {
         if let Err(reason) = checked.and_then(|()| self.check_token(server)) {
             return Admission::Close(reason);
         }
+
         if let (None, Some(ActiveLogin { expires_at: Some(expires_at), renewed_at, .. })) =
             (&self.stage, &self.login)
         {
@@ -116,6 +118,7 @@ impl Session {
                 ));
             }
         }
+
         match self.stage.take() {
             None => Admission::Dispatch(frame),
             Some(stage) => self.advance_login(server, stage, frame),
@@ -141,11 +144,13 @@ impl Session {
         else {
             return Ok(());
         };
+
         let version = server.credentials.version();
         let env = &server.node.env;
         if std::mem::replace(seen, version) == version {
             return Ok(());
         }
+
         let expiry = server.credentials.token_expiry(id).ok_or_else(|| {
             format!("the delegation token {id} of {} has expired", self.requester.principal())
         })?;
@@ -158,12 +163,14 @@ impl Session {
         let Some((mechanism, seen)) = self.login.as_mut().and_then(|login| login.credential.as_mut()) else {
             return Ok(());
         };
+
         let version = server.credentials.version();
         let principal = self.requester.principal();
         let seen = std::mem::replace(seen, version);
         if seen == version || server.credentials.exists_since(*mechanism, principal.name(), seen) {
             return Ok(());
         }
+
         Err(format!(
             "the {mechanism} credential of {principal} was deleted, or this node verified the login against an outdated \
              one while it was starting; the client must log in again"

@@ -36,12 +36,14 @@ impl ReadAhead {
         if arrived < buffer.capacity() {
             return true;
         }
+
         let limit = QUICK_START + Duration::from_secs_f64(arrived as f64 / QUICK_BYTES_PER_SECOND);
         let kept_bytes = if now.saturating_since(self.started) > limit { pool.size_bytes() / 2 } else { 0 };
         let more_bytes = (arrived / 2).min(4 + frame_size - arrived);
         if frame_size > pool.size_bytes() / 2 || pool.free_bytes() < kept_bytes + more_bytes {
             return false;
         }
+
         let Some(share) = pool.try_take(more_bytes) else { return false };
         self.shares.push(share);
         let old = std::mem::replace(buffer, BytesMut::with_capacity(arrived + more_bytes));

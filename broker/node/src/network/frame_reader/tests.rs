@@ -113,6 +113,7 @@ fn slow_senders_delay_no_quick_frame_and_all_complete() {
                 async { assert!(peer.frames.next_frame().await.unwrap().unwrap().bytes == bytes[4..]) };
             futures::join!(sending, reading);
         });
+
         let quick = async {
             let mut peer = Peer::new(&env, &memory);
             for frame_size in [100_000, 1 << 20].repeat(15) {
@@ -148,6 +149,7 @@ fn frames_of_all_sizes_in_pieces_of_all_sizes() {
             bytes.extend_from_slice(&frame);
             sent.push(frame.split_off(4));
         }
+
         let mut rest = &bytes[..];
         while !rest.is_empty() {
             let piece_max = [7, 500, 40_000, 1 << 20][draw(4)];
@@ -155,6 +157,7 @@ fn frames_of_all_sizes_in_pieces_of_all_sizes() {
             peer.send(piece);
             rest = behind;
         }
+
         drop(peer.wire);
         world.block_on(async {
             for (index, expected) in sent.iter().enumerate() {
@@ -180,6 +183,7 @@ fn large_frames_that_arrive_together_do_not_wait_for_each_other() {
                 taken += usize::from(peer.try_next().is_some());
             }
         }
+
         // Each completed frame admits the next.
         for _ in 0..peers.len() {
             taken += peers.iter_mut().filter_map(Peer::try_next).count();
@@ -245,9 +249,11 @@ fn a_frame_at_the_minimum_rate_does_not_fail() {
         let mut slow = Peer::new(&env, &memory);
         slow.announce(LARGE, BUFFER_BYTES_MAX);
         slow.waits();
+
         let mut other = Peer::new(&env, &memory);
         other.send(&frame(LARGE));
         other.waits();
+
         let wire = slow.wire.clone();
         let sending = async {
             for _ in 0..20 {
@@ -266,9 +272,11 @@ fn a_queue_of_stalled_frames_is_cleared_soon() {
         let peers: Vec<Peer> = (0..12).map(|_| Peer::new(&env, &memory)).collect();
         let (stalled, sending) = peers.split_at(10);
         stalled.iter().for_each(|peer| peer.announce(LARGE, 2 * BUFFER_BYTES_MAX));
+
         // This one has only filled its socket's buffer, and needs time for the rest.
         sending[0].announce(LARGE, 3 * BUFFER_BYTES_MAX);
         sending[1].send(&frame(LARGE));
+
         let wire = sending[0].wire.clone();
         let started = env.now();
         let rest = async {
@@ -318,11 +326,13 @@ fn a_stalled_frame_fails_while_reading_is_paused() {
         let mut unread = Peer::new(&env, &memory);
         unread.announce(LARGE, BUFFER_BYTES_MAX);
         unread.waits();
+
         let ended = env::timeout(&env, Duration::from_secs(60), unread.frames.stalled()).await;
         assert!(ended.is_none(), "nobody waits: {ended:?}");
         let mut other = Peer::new(&env, &memory);
         other.send(&frame(LARGE));
         other.waits();
+
         let ended = env::timeout(&env, 3 * STALL_MAX, unread.frames.stalled()).await;
         assert!(matches!(ended, Some(FrameError::TooSlow { .. })), "{ended:?}");
         drop(unread);
@@ -342,9 +352,11 @@ fn a_paused_connection_releases_its_reservation() {
             peer.send(&frame(LARGE));
             peer.waits();
         }
+
         drop(held);
         let ended = env::timeout(&env, 3 * STALL_MAX, unread.frames.stalled()).await;
         assert!(ended.is_none(), "{ended:?}");
+
         let held = other.takes(LARGE);
         unread.waits();
         drop(held);
@@ -369,9 +381,11 @@ fn holders_are_notified_of_contention_one_at_a_time() {
         for requested in &mut requested {
             assert!(futures::poll!(requested).is_pending());
         }
+
         let mut other = Peer::new(&env, &memory);
         other.send(&frame(2 * frame_size));
         other.waits();
+
         // Clones are one share, and the first holder releases it before the second is notified.
         for (index, share) in held.iter().enumerate() {
             let is_needed = futures::poll!(&mut requested[index]).is_ready();
@@ -396,10 +410,12 @@ fn a_waiting_frame_keeps_its_queue_position() {
             peer.send(&frame(LARGE));
             peer.waits();
         }
+
         // Interrupting the wait, as a ready response does, keeps the connection's position in the queue.
         peers[0].waits();
         drop(held);
         peers[1].waits();
+
         let held = peers[0].takes(LARGE);
         drop(held);
         peers[1].takes(LARGE);
@@ -420,12 +436,14 @@ fn requests_count_by_what_they_hold() {
         let frame_size = 20 << 10;
         let mut request = frame(frame_size);
         request[4..6].copy_from_slice(&ApiKey::Fetch.key().to_be_bytes());
+
         let mut peer = Peer::new(&env, &memory);
         let mut held = Vec::new();
         while memory.for_frame(Budget::Clients, frame_size).free_bytes() > held_bytes(frame_size, 1) {
             peer.send(&request);
             held.push(peer.takes(frame_size));
         }
+
         assert!((30..60).contains(&held.len()), "{}", held.len());
         peer.send(&request);
         peer.waits();

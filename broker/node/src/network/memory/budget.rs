@@ -144,6 +144,7 @@ mod tests {
         ] {
             assert_eq!(budget(key, version, client_id, listener, kind), expected, "{key} from {kind:?}");
         }
+
         assert!(Budget::ALL.iter().enumerate().all(|(index, budget)| *budget as usize == index));
     }
 }

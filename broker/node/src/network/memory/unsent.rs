@@ -86,6 +86,7 @@ impl UnsentResponses {
             state.exempt_bytes = size_bytes;
             return UnsentCharge { all: Arc::clone(self), number: None, size_bytes };
         }
+
         let number = state.next_number;
         state.next_number += 1;
         state.size_bytes += size_bytes;

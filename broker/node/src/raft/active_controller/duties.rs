@@ -36,6 +36,7 @@ impl<E: Env> ActiveController<E> {
                         continue;
                     }
                 };
+
                 // Brokers may have exited together with the previous controller.
                 for broker in self.metadata.image().cluster.brokers.values() {
                     let this = Arc::clone(&self);
@@ -45,6 +46,7 @@ impl<E: Env> ActiveController<E> {
                         this.probe_liveness(node, epoch).await
                     });
                 }
+
                 while env::timeout(&self.node.env, self.next_check_delay(), led.changed()).await.is_none() {
                     if let Err(error) = self.fence_stale_brokers().await {
                         tracing::warn!(%error, "failed to fence brokers that missed their heartbeats; retrying");
@@ -74,10 +76,12 @@ impl<E: Env> ActiveController<E> {
             if last_end.replace(end) != Some(end) || !is_followed {
                 continue;
             }
+
             let written = self.raft.decide(|_, _| (vec![no_op_record()], ()));
             if let Err(error) = written {
                 tracing::debug!(%error, "failed to write a no-op metadata record");
             }
+
             last_end = Some(self.raft.with(|log| log.log_end_offset()));
         }
     }
@@ -123,12 +127,14 @@ impl<E: Env> ActiveController<E> {
             decision
         };
         self.activate(decide).await?;
+
         let register = |context: &controller::Context<'_>| {
             let decision = decide_register_controller(context, registration);
             let response = (decision.response, PeriodicElections::at_leadership(context));
             controller::Decision { records: decision.records, response }
         };
         let (response, upkeep) = self.decide(register).await?;
+
         if response.error_code != 0 {
             tracing::error!(
                 reason = response.error_message,

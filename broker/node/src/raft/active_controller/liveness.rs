@@ -70,6 +70,7 @@ impl<E: Env> ActiveController<E> {
         let mut commits = self.raft.publications();
         // The first image may have been published before this task started.
         commits.mark_changed();
+
         while commits.changed().await.is_ok() {
             for other in self.metadata.image().cluster.brokers.values() {
                 let node = other.id;
@@ -98,6 +99,7 @@ impl<E: Env> ActiveController<E> {
                 });
                 futures::future::join_all(probes).await;
             }
+
             self.node.env.sleep(PROBE_INTERVAL).await;
         }
         self.reachable_brokers.forget((node, epoch));
@@ -125,6 +127,7 @@ impl<E: Env> ActiveController<E> {
             if addresses.is_empty() || !self.raft.is_active() {
                 return;
             }
+
             if let Some(address) = self.first_refusing(addresses).await {
                 tracing::debug!(node = node.0, %address, "broker stopped accepting connections; ending its session");
                 self.heartbeats.lock().process_exited(node, epoch);
@@ -145,6 +148,7 @@ impl<E: Env> ActiveController<E> {
             matches!(connected, Some(Err(error)) if error.kind() == ErrorKind::ConnectionRefused)
                 .then_some(address)
         };
+
         let mut probes: FuturesUnordered<_> = addresses.into_iter().map(probe).collect();
         while let Some(refusing) = probes.next().await {
             if refusing.is_some() {

@@ -62,6 +62,7 @@ impl Identity {
                 log_end: LogEnd::default(),
                 is_pre_vote: true,
             };
+
             let (reply, _) = messages::send_request(
                 connection,
                 &self.cluster_id,

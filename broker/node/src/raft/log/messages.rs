@@ -44,18 +44,21 @@ pub(super) async fn send_request<E: Env>(
                 pre_vote: *is_pre_vote,
                 ..Default::default()
             };
+
             let topics = vec![vote_request::TopicData {
                 topic_name: METADATA_TOPIC.to_owned(),
                 partitions: vec![partition],
             }];
             let request = VoteRequest { cluster_id, voter_id: voter.id.0, topics };
             let response = connection.request(&request, timeout).await?;
+
             for endpoint in response.node_endpoints {
                 learn(
                     NodeId(endpoint.node_id),
                     ControllerAddress { host: endpoint.host, port: endpoint.port },
                 );
             }
+
             let partition = single_partition(
                 response.error_code,
                 response.topics.into_iter().flat_map(|topic| topic.partitions),
@@ -82,6 +85,7 @@ pub(super) async fn send_request<E: Env>(
                 host: own.host.clone(),
                 port: own.port,
             };
+
             let leader_endpoints = own_endpoints.iter().map(endpoint).collect();
             let request =
                 BeginQuorumEpochRequest { cluster_id, topics, leader_endpoints, ..Default::default() };
@@ -110,6 +114,7 @@ pub(super) async fn send_request<E: Env>(
                     .collect(),
                 ..Default::default()
             };
+
             let topics = vec![end_quorum_epoch_request::TopicData {
                 topic_name: METADATA_TOPIC.to_owned(),
                 partitions: vec![partition],
@@ -119,6 +124,7 @@ pub(super) async fn send_request<E: Env>(
                 host: own.host.clone(),
                 port: own.port,
             };
+
             let leader_endpoints = own_endpoints.iter().map(endpoint).collect();
             let request = EndQuorumEpochRequest { cluster_id, topics, leader_endpoints };
             let response = connection.request(&request, timeout).await?;
@@ -142,6 +148,7 @@ pub(super) async fn send_request<E: Env>(
                 high_watermark: high_watermark.map_or(i64::MAX, |offset| offset.0),
                 ..Default::default()
             };
+
             let request = FetchRequest {
                 cluster_id,
                 replica_state: fetch_request::ReplicaState { replica_id: replica.id.0, ..Default::default() },
@@ -154,11 +161,13 @@ pub(super) async fn send_request<E: Env>(
                 }],
                 ..Default::default()
             };
+
             let response = connection.request(&request, timeout).await?;
             for endpoint in response.node_endpoints {
                 let port = u16::try_from(endpoint.port).unwrap_or(0);
                 learn(NodeId(endpoint.node_id), ControllerAddress { host: endpoint.host, port });
             }
+
             let partition = single_partition(
                 response.error_code,
                 response.responses.into_iter().flat_map(|topic| topic.partitions),

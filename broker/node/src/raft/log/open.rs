@@ -146,13 +146,16 @@ impl<E: Env> OpenMetadataLog<E> {
             high_watermark: Offset(0),
             first_dirty_offset: Offset(0),
         };
+
         let log = Mutex::new(log.open().await?);
         storage::create(&log).await?;
         self.repair(&log).await?;
+
         let (end, last_epoch) = log.with(|log| (log.log_end_offset(), log.leader_epochs().latest()));
         if snapshot.is_some_and(|id| replaces(id, end, last_epoch)) {
             storage::truncate_fully_and_start_at(&log, start, || true).await.map_err(ReadError::from)?;
         }
+
         let end = log.lock().log_end_offset();
         mistakes::inject!(RecordBehindTheSnapshotIsSkipped => let start = start.plus(1));
         replayed.read_log(&self.dir, &log, start, end).await?;
@@ -198,11 +201,13 @@ impl<E: Env> OpenMetadataLog<E> {
         if is_voter && self.endpoints.is_empty() {
             return Err(MetadataLogError::NotAController(self.node_id));
         }
+
         let is_only_node =
             !voters.current().is_empty() && voters.current().iter().all(|voter| voter.key.id == self.node_id);
         if !is_voter && is_only_node {
             return Err(MetadataLogError::NotAVoter(replica));
         }
+
         // Bootstrap servers get negative IDs, as in Kafka.
         let servers: BTreeMap<NodeId, ControllerAddress> =
             (2..).map(|number| NodeId(-number)).zip(self.bootstrap_controllers).collect();
@@ -218,6 +223,7 @@ impl<E: Env> OpenMetadataLog<E> {
             bytes_since_snapshot: log.size_bytes(),
             seed: self.env.random_u64(),
         };
+
         let config = QuorumConfig {
             replica,
             endpoints: self.endpoints,
@@ -226,10 +232,12 @@ impl<E: Env> OpenMetadataLog<E> {
             timeouts: self.cluster.quorum_timeouts,
             snapshot: self.snapshot,
         };
+
         let quorum = Quorum::open(config, boot, self.env.now())?;
         let mut pending = CommitQueue::default();
         // The quorum determines later how much of the log is committed.
         pending.push(end, replayed.image.clone());
+
         let base_end = snapshot.map_or(Offset(0), |id| id.end_offset);
         let state = State {
             log,
@@ -246,6 +254,7 @@ impl<E: Env> OpenMetadataLog<E> {
             last_append_time: replayed.last_append_time,
             failure: None,
         };
+
         let (inputs, receiver) = mpsc::channel(INPUT_COUNT_MAX);
         Ok(Arc::new(MetadataLog {
             peers: Peers::new(

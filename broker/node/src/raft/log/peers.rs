@@ -167,6 +167,7 @@ impl<E: Env> Peers<E> {
         if let Some(connection) = self.existing(node, kind, &addresses) {
             return Ok(connection);
         }
+
         let is_ambiguous = addresses.len() > 1;
         let must_verify = is_ambiguous || kind != ConnectionKind::Quorum;
         let mut attempts: FuturesUnordered<_> =
@@ -187,6 +188,7 @@ impl<E: Env> Peers<E> {
                 Err(error) => failure = Some(error),
             }
         }
+
         Err(failure
             .unwrap_or_else(|| ClientError::Invalid(format!("the address of controller {node} is unknown"))))
     }
@@ -208,6 +210,7 @@ impl<E: Env> Peers<E> {
             // It is rarely used, so the controller closes it as idle.
             return None;
         }
+
         if connection.is_closed() {
             // The peer may have exited, and a long poll on the quorum's connection may never notice.
             if let Some(quorum) = connections.remove(&(node, ConnectionKind::Quorum)) {
@@ -218,9 +221,11 @@ impl<E: Env> Peers<E> {
             connections.remove(&(node, ConnectionKind::TopicCreation));
             return None;
         }
+
         if addresses.contains(address) && (*is_verified || addresses.len() == 1) {
             return Some(connection.clone());
         }
+
         connections.remove(&(node, kind));
         None
     }

@@ -73,6 +73,7 @@ impl Replayed {
                 replayed.image.apply(&decode(value, id.end_offset)?);
             }
         }
+
         let head = reader.head();
         replayed.last_append_time = head.last_contained_log_timestamp;
         let voters = head.voters.as_ref().map(VoterSet::from_record).transpose();
@@ -98,6 +99,7 @@ impl Replayed {
             if bytes.is_empty() {
                 break;
             }
+
             for batch in Batches::new(&bytes) {
                 let batch = batch.map_err(|error| record_error(next, error))?;
                 if batch.header.next_offset() > start {
@@ -178,12 +180,14 @@ pub(super) fn read_batch(batch: &Bytes, start: Offset) -> Result<BatchContent, M
         if record.offset < start {
             continue;
         }
+
         content.last_append_time = record.timestamp;
         let value = record.value.unwrap_or_default();
         if !is_control {
             content.records.push(decode(value, record.offset)?);
             continue;
         }
+
         let fault = |error| record_error(record.offset, error);
         let key = record.key.unwrap_or_default();
         let kind = ControlRecordType::from_key(&key).map_err(|error| record_error(record.offset, error))?;

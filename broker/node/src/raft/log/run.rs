@@ -71,12 +71,14 @@ impl<E: Env> MetadataLog<E> {
                 self.publication.end.send_replace(end);
             }
         };
+
         let log = Arc::clone(&self);
         self.spawn("quorum-wait", async move { log.report_waiting().await });
         for (server, address) in self.peers.bootstrap_servers() {
             let log = Arc::clone(&self);
             self.spawn("quorum-discovery", async move { log.discover(server, address).await });
         }
+
         let log = Arc::clone(&self);
         self.env
             .spawn("quorum", async move { log.run_quorum(&mut *log.receiver.lock().await, commits).await });
@@ -109,11 +111,13 @@ impl<E: Env> MetadataLog<E> {
             flushed: None,
             retry_count: 0,
         };
+
         match driver.drive(receiver).await {
             Err(error) if !*self.stopped.borrow() => self.fail(&mut self.state.lock(), error),
             // During a shutdown, the final flush reports write failures.
             Ok(()) | Err(_) => {}
         }
+
         // Fail the queued requests immediately.
         receiver.close();
         while receiver.recv().await.is_some() {}
@@ -158,6 +162,7 @@ impl<E: Env> Driver<E> {
         let log = Arc::clone(&self.log);
         let mut stopped = log.stopped.subscribe();
         self.step(Event::Start).await?;
+
         loop {
             self.flush().await?;
             let deadline = log.state.lock().quorum.next_deadline();
@@ -167,6 +172,7 @@ impl<E: Env> Driver<E> {
                     None => std::future::pending().await,
                 }
             };
+
             let event = tokio::select! {
                 biased;
                 _ = stopped.wait_for(|stopped| *stopped) => break,
@@ -177,12 +183,14 @@ impl<E: Env> Driver<E> {
                 },
                 () = tick => Event::Tick,
             };
+
             let is_snapshot_done = matches!(event, Event::SnapshotWritten(_) | Event::SnapshotFailed(_));
             self.step(event).await?;
             if is_snapshot_done {
                 self.step(Event::Tick).await?;
             }
         }
+
         self.step(Event::Shutdown).await?;
         let resignation = async {
             while !log.state.lock().quorum.has_announced_resignation() {
@@ -231,6 +239,7 @@ impl<E: Env> Driver<E> {
                 let step = state.quorum.step(event, self.log.env.now())?;
                 (step, Leader { epoch: state.quorum.election().epoch, node: state.quorum.leader() })
             };
+
             let actions = match step {
                 Step::Act(actions) => actions,
                 Step::Persist(persist) => {
@@ -240,11 +249,13 @@ impl<E: Env> Driver<E> {
             };
             self.log.env.expose(&self.log.state.lock().quorum);
             self.log.leader.send_if_modified(|known| std::mem::replace(known, leader) != leader);
+
             let has_leader = self.log.state.lock().quorum.has_working_leader();
             self.log.has_leader.send_if_modified(|known| std::mem::replace(known, has_leader) != has_leader);
             for action in actions {
                 self.act(action, &mut events).await?;
             }
+
             let end = self.log.with(|log| log.log_end_offset());
             self.log.log_end.send_if_modified(|known| std::mem::replace(known, end) != end);
             // Leadership is published only after the epoch's first batch is in the log.
@@ -358,6 +369,7 @@ impl<E: Env> Driver<E> {
                     if let Err(ClientError::Authentication { .. }) = response {
                         log.env.sleep(AUTHENTICATION_BACKOFF).await;
                     }
+
                     log.enqueue(QuorumInput::Response { from: to, id, response: response.ok() }).await;
                     // Injects a delayed duplicate. A duplicate fetch would block later requests on the connection.
                     if !matches!(request, Request::Fetch { .. } | Request::ChangeVoters { .. })
@@ -430,11 +442,13 @@ impl<E: Env> Driver<E> {
                 // The sender is in a newer epoch, and its log may have changed.
                 return Ok(nothing);
             }
+
             let content = read_batch(&records.slice_ref(batch.bytes), start)?;
             batches.push((batch.header.leader_epoch, batch.header.base_offset));
             voters.extend(content.voters);
             contents.push((records.slice_ref(batch.bytes), content.records, content.last_append_time));
         }
+
         let mut size_bytes = 0;
         for (bytes, records, last_append_time) in contents {
             loop {
@@ -449,11 +463,13 @@ impl<E: Env> Driver<E> {
                     }
                 }
             }
+
             size_bytes += bytes.len() as u64;
             let mut state = self.log.state.lock();
             state.apply_speculatively(&records);
             state.last_append_time = last_append_time;
         }
+
         let end = self.log.with(|log| log.log_end_offset());
         Ok(Event::Replicated { batches, end, size_bytes, voters })
     }
@@ -463,14 +479,17 @@ impl<E: Env> Driver<E> {
         tracing::info!(end = end.0, "truncating uncommitted records of the metadata log");
         storage::truncate_to(&*self.log, end, || true).await?;
         self.flushed = self.flushed.min(Some(end));
+
         let (at, image) = {
             let mut state = self.log.state.lock();
             let kept = state.pending.truncate(end).cloned();
             kept.unwrap_or_else(|| (state.committed.0, MetadataImage::clone(&state.committed.1)))
         };
+
         // There is an image for the end of each batch, except for batches that were replayed at startup.
         let mut replayed = Replayed { image, ..Replayed::empty() };
         replayed.read_log(&self.log.dir, &*self.log, at, end).await?;
+
         let mut state = self.log.state.lock();
         mistakes::inject!(CutOffMetadataStaysInTheImage => replayed.image = state.speculative.clone());
         state.speculative = replayed.image;
@@ -487,6 +506,7 @@ impl<E: Env> Driver<E> {
         let replayed = Replayed::snapshot(&self.log.env, &self.log.dir, file).await?;
         storage::truncate_fully_and_start_at(&*self.log, id.end_offset, || true).await?;
         self.flushed = Some(id.end_offset);
+
         let voters = replayed.voters.map(|voters| voters.current().clone());
         let voters = {
             let mut state = self.log.state.lock();
@@ -551,6 +571,7 @@ impl<E: Env> MetadataLog<E> {
             client_software_version: env!("CARGO_PKG_VERSION").to_owned(),
             ..ApiVersionsRequest::default()
         };
+
         let response = connection.request(&request, self.peers.request_timeout).await?;
         ClientError::check(|| format!("controller {}", voter.key.id), response.error_code, None)?;
         let mut features = response.supported_features.iter();
@@ -588,18 +609,21 @@ impl<E: Env> MetadataLog<E> {
                 self.peers.request_timeout,
                 learn,
             );
+
             let (reply, records) = self.await_response(to, &connection, std::pin::pin!(exchange)).await?;
             if matches!(request, Request::Fetch { .. }) && reply.error.is_none() && reply.leader == Some(to) {
                 self.peers.mark_verified(to, &connection);
             }
             Ok((reply, records))
         };
+
         let result: Result<(Reply, Bytes), ClientError> = result.await;
         self.peers.record_outcome(to, result.as_ref().map(|(reply, _)| reply.error).map_err(Clone::clone));
         // Without a leader, `report_waiting` names the failures of all controllers.
         if result.is_ok() || *self.has_leader.borrow() {
             self.peers.failures.record(to, &result, self.env.now());
         }
+
         result.inspect_err(|error| tracing::debug!(to = to.0, %error, "request to another controller failed"))
     }
 }

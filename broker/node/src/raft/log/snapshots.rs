@@ -44,6 +44,7 @@ impl<E: Env> MetadataLog<E> {
                 Event::SnapshotFailed(id)
             }
         };
+
         let is_written = matches!(event, Event::SnapshotWritten(_));
         self.enqueue(QuorumInput::Event(event)).await;
         if is_written && let Err(error) = self.apply_retention().await {
@@ -85,6 +86,7 @@ impl<E: Env> MetadataLog<E> {
         for id in list_snapshots(&self.env, &self.dir).await? {
             snapshots.push(self.describe_snapshot(id).await?);
         }
+
         let now = self.env.wall_clock();
         let (extent, high_watermark) = self.with(|log| (extent(log), log.high_watermark()));
         let cleanup = quorum::cleanup(self.retention, now, high_watermark, &extent, &snapshots);
@@ -92,6 +94,7 @@ impl<E: Env> MetadataLog<E> {
             let oldest = SnapshotId { end_offset: kept.id.end_offset, epoch: kept.id.epoch };
             remove_snapshots_before(&self.env, &self.dir, oldest).await?;
         }
+
         if let Some(start) = cleanup.log_start {
             self.remove_log_before(start, now).await?;
             // Every start is the end of a snapshot.
@@ -128,6 +131,7 @@ impl<E: Env> MetadataLog<E> {
                 replica_directory_id: self.state.lock().quorum.replica().directory_id,
                 ..Default::default()
             };
+
             let request = FetchSnapshotRequest {
                 cluster_id: Some(self.cluster_id.clone()),
                 replica_id: self.peers.node_id().0,
@@ -137,6 +141,7 @@ impl<E: Env> MetadataLog<E> {
                     partitions: vec![partition],
                 }],
             };
+
             let exchange = std::pin::pin!(connection.request(&request, self.peers.request_timeout));
             let response =
                 self.await_response(from, &connection, exchange).await.map_err(|error| error.to_string())?;
@@ -147,6 +152,7 @@ impl<E: Env> MetadataLog<E> {
             let Some(Records::Bytes(bytes)) = part.unaligned_records else {
                 return Err("the FetchSnapshot response has no records".to_owned());
             };
+
             file.append(&bytes).await.map_err(|error| error.to_string())?;
             self.enqueue(QuorumInput::Event(Event::SnapshotPartFetched)).await;
             if file.size_bytes() as i64 >= part.size {
@@ -171,6 +177,7 @@ impl<E: Env> MetadataLog<E> {
         if id.end_offset == Offset(0) {
             return Err(ErrorCode::SnapshotNotFound);
         }
+
         let file = self.env.disk().open(&id.path(&self.dir), OpenMode::Read).map_err(not_found)?;
         let size_bytes = file.size_bytes().map_err(not_found)?;
         let position = u64::try_from(position).ok().filter(|position| *position < size_bytes);

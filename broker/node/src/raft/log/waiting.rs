@@ -31,6 +31,7 @@ impl<E: Env> MetadataLog<E> {
                 interval = (interval * 2).min(WARNING_INTERVAL_MAX);
                 has_warned = true;
             }
+
             if has_warned {
                 let leader = self.leader.borrow().node.map(|leader| leader.0);
                 tracing::info!(leader, waited_s = waited_s(), "the metadata quorum has a leader");
@@ -44,11 +45,13 @@ impl<E: Env> MetadataLog<E> {
             let voters: Vec<NodeId> = quorum.voters().iter().map(|voter| voter.key.id).collect();
             (quorum.replica().id, quorum.election().epoch, voters)
         };
+
         // A broker may have been given the leader's address before it has read the voter set.
         let leader = self.leader.borrow().node;
         if let Some(leader) = leader.filter(|leader| !nodes.contains(leader)) {
             nodes.push(leader);
         }
+
         let voters = nodes.into_iter().map(|node| {
             if node == own {
                 format!("{node} (this node)")
@@ -56,6 +59,7 @@ impl<E: Env> MetadataLog<E> {
                 format!("{node} at {}", self.describe_peer(node, self.address_of(node)))
             }
         });
+
         let servers = self.peers.bootstrap_servers().into_iter();
         let servers = servers.map(|(server, address)| self.describe_peer(server, Some(address)));
         tracing::warn!(

@@ -37,6 +37,7 @@ impl<E: Env> Assigner<E> {
         if others.is_empty() {
             return;
         }
+
         let one = others.swap_remove((node.env.random_u64() % others.len() as u64) as usize);
         for batch in [vec![one], others] {
             let (tasks, applying) = tokio::sync::watch::channel(());
@@ -49,6 +50,7 @@ impl<E: Env> Assigner<E> {
                     .for_each(|partition| self.assign(&mut changes, partition));
                 self.start_disk_work(changes);
             }
+
             tasks.closed().await;
             self.replicas.truncations.retry().await;
             if batch.iter().any(|partition| unopened.contains(partition)) {
@@ -67,6 +69,7 @@ impl<E: Env> Assigner<E> {
         if !removals.is_empty() {
             node.env.spawn("remove-logs", Arc::clone(self).remove_logs(removals, applying.clone()));
         }
+
         let task_count = node.dynamic.borrow().recovery_concurrency.min(openings.len());
         let queue = Mutex::new(openings.into_iter());
         let placement = LogPlacement::new();
@@ -90,6 +93,7 @@ impl<E: Env> Assigner<E> {
                 logs.failures.queue_corrupt_segments(&*partition);
             }
         }
+
         if logs.dirs.all.len() > 1 {
             logs.dirs.report_due.notify_one();
             logs.dirs.move_due.notify_one();
@@ -113,11 +117,13 @@ impl<E: Env> Assigner<E> {
             }
             Arc::new(Partition::new(topic_partition.clone(), topic_id, log, &logs.changed))
         });
+
         if self.assigned(&changes.image, &topic_partition).is_none_or(|(topic, _)| topic.id != topic_id) {
             logs.unopened.remove(&topic_partition);
             changes.removals.push((topic_partition, partition));
             return None;
         }
+
         logs.unopened.set_busy(&topic_partition, false);
         let partition = partition?;
         logs.table.insert(topic_partition.clone(), topic_id, Arc::clone(&partition));
@@ -146,6 +152,7 @@ impl<E: Env> Assigner<E> {
             let sender = sender.clone();
             node.env.spawn("retire-log", async move { drop(sender.send(retiring.await)) });
         }
+
         drop(sender);
         let mut group = Vec::new();
         while retired.recv_many(&mut group, REMOVAL_COUNT_MAX).await > 0 {

@@ -35,12 +35,14 @@ impl<E: Env> Assigner<E> {
         if partition.check_replica(-1).is_ok_and(|epoch| epoch >= truncation.epoch) {
             return true;
         }
+
         // Without a role, nothing is appended after the log was found to be short enough.
         if self.truncating.lock().contains(&partition.key())
             || !self.stop_leading(partition, || partition.resign())
         {
             return false;
         }
+
         let is_due = partition.try_with(|log| {
             log.log_end_offset() > truncation.offset
                 && log.leader_epochs().latest().is_some_and(|epoch| epoch < truncation.epoch)

@@ -93,6 +93,7 @@ fn sessions_hold_a_bounded_count_of_bytes() {
         topic: TopicKey::Name(format!("{index:032767}").into()),
         ..fetch(0, 0)
     };
+
     let mut opened = Vec::new();
     for id in 1..=10 {
         let partitions: Vec<_> = (0..400).map(long).collect();
@@ -101,7 +102,9 @@ fn sessions_hold_a_bounded_count_of_bytes() {
         opened.push(sessions.finish(&context, false, &CONSUMER, &results, now, || id).0);
         assert!(sessions.size_bytes.load(Relaxed) <= SIZE_BYTES_MAX);
     }
+
     assert_eq!(opened, [1, 2, 3, 4, 5, 0, 0, 0, 0, 0]);
+
     // A session that grows beyond the limit is closed, and its memory is freed.
     let more: Vec<_> = (400..800).map(long).collect();
     assert!(matches!(
@@ -109,15 +112,18 @@ fn sessions_hold_a_bounded_count_of_bytes() {
         Ok(FetchContext { kind: FetchKind::Sessionless, .. })
     ));
     assert_eq!(sessions.len(), 4);
+
     // Updating and forgetting partitions keeps the accounting right.
     let again = sessions.begin(request(2, 1, (0..400).map(long).collect()), now);
     assert!(matches!(again, Ok(FetchContext { kind: FetchKind::Incremental(_), .. })));
+
     let mut forget = request(2, 2, vec![]);
     forget.forgotten = (0..400).map(|index| long(index).key()).collect();
     sessions.begin(forget, now).unwrap();
     for id in 3..=5 {
         sessions.begin(request(id, -1, vec![]), now).unwrap();
     }
+
     assert_eq!((sessions.len(), sessions.size_bytes.load(Relaxed)), (0, 0));
 }
 
@@ -163,6 +169,7 @@ fn an_idle_partition_is_read_again_only_if_it_is_named_or_the_conditions_change(
         (vec![], &with_acls, vec![0, 1, 2]),
         (vec![], &with_acls, vec![]),
     ];
+
     for (epoch, (named, conditions, expected)) in (1..).zip(rounds) {
         let context =
             sessions.begin(SessionRequest { conditions, ..request(id, epoch, named) }, now).unwrap();
@@ -180,6 +187,7 @@ fn a_follower_gets_the_memory_of_consumers_and_of_its_previous_process() {
         [open(&sessions, 6, now, 1), open(&sessions, 3, now, 2), open(&sessions, 3, now, 3)],
         [1, 2, 0]
     );
+
     for (count, epoch, expected) in [(11, 1, (0, 2)), (5, 1, (4, 2)), (9, 1, (0, 2)), (9, 2, (4, 1))] {
         let follower = ReadConditions { follower: Some((NodeId(2), BrokerEpoch(epoch))), ..CONSUMER.clone() };
         let context =
@@ -206,6 +214,7 @@ fn the_limits_hold_across_shards_and_threads() {
         }
     });
     assert_eq!((sessions.len(), sessions.size_bytes.load(Relaxed)), (100, 300 * fetch(0, 0).size_bytes()));
+
     (1..=320).for_each(|id| sessions.forget(id));
     assert_eq!((sessions.len(), sessions.size_bytes.load(Relaxed)), (0, 0));
 }

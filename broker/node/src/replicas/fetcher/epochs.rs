@@ -51,10 +51,12 @@ pub(crate) async fn epochs_in_gaps<E: Env>(
                 }
                 next = before.epoch;
             }
+
             for (epoch, start) in starts.into_iter().rev() {
                 found.assign(epoch, start);
             }
         }
+
         end = header.next_offset();
         latest = latest.max(header.leader_epoch);
     }
@@ -81,6 +83,7 @@ async fn leader_epoch_end<E: Env>(
             partitions: vec![requested],
         }],
     };
+
     let response = connection.request(&request, node.config.request_timeout).await?;
     let response = response.topics.iter().flat_map(|topic| &topic.partitions).next();
     let response = response.ok_or_else(|| {
@@ -125,6 +128,7 @@ pub(super) async fn list_offset<E: Env>(
         }],
         ..ListOffsetsRequest::default()
     };
+
     let response = connection.request(&request, node.config.request_timeout).await?;
     let response = response.topics.iter().flat_map(|topic| &topic.partitions).next();
     let response = response.ok_or_else(|| {

@@ -30,6 +30,7 @@ pub(super) fn must_restart<E: Env>(
         partition.first_copy_source.store(source.0, Ordering::Relaxed);
         return false;
     }
+
     let source = NodeId(partition.first_copy_source.load(Ordering::Relaxed));
     let image = manager.metadata.image();
     let own_id = manager.node.config.node_id;

@@ -94,6 +94,7 @@ impl<E: Env> Followed<E> {
         let now = manager.node.env.now();
         let backoff_max = manager.node.config.cluster.replica_fetch_backoff;
         self.backoff.retain(|_, (until, _)| *until + backoff_max > now);
+
         // First, so that it covers a flush that ends during this call.
         let flush_check = lanes.flush_check_interval();
         for (key, has_failed) in lanes.take_ended() {
@@ -104,18 +105,21 @@ impl<E: Env> Followed<E> {
                 self.backoff.insert(key, (now + delay, delay));
             }
         }
+
         let mut paused = Paused {
             backoff_end: self.backoff.values().map(|(until, _)| *until).filter(|until| *until > now).min(),
             throttled_until: manager.throttle.throttled_until().filter(|_| !self.out_of_sync.is_empty()),
             flush_check,
             ..Paused::default()
         };
+
         let mut due = std::mem::take(&mut self.due);
         due.extend(self.changes.take().into_iter().map(|(key, _)| key));
         due.extend(self.out_of_sync.iter().take_while(|_| paused.throttled_until.is_some()));
         if manager.logs.dirs.is_any_full() {
             due.extend(self.partitions.keys());
         }
+
         due.retain(|key| {
             let fetch = self.visit(manager, lanes, *key, now, &mut paused);
             let stays_due = self.partitions.get(key).is_some_and(|requested| {
@@ -143,11 +147,13 @@ impl<E: Env> Followed<E> {
             paused.has_stalled = true;
             return None;
         };
+
         let Some(following) = locked.following().filter(|following| following.leader == self.leader) else {
             self.partitions.remove(&key);
             self.out_of_sync.remove(&key);
             return None;
         };
+
         let log = locked.log();
         requested.following = following;
         requested.dir = manager.logs.dirs.containing(log).index;
@@ -157,18 +163,21 @@ impl<E: Env> Followed<E> {
             paused.has_stalled = true;
             return None;
         }
+
         if self.backoff.get(&key).is_some_and(|(until, _)| *until > now)
             || paused.throttled_until.is_some()
                 && manager.throttle.applies_to(&partition, manager.node.config.node_id)
         {
             return None;
         }
+
         // A checkpoint that fails on a full disk must not stop the fetches, which may free space.
         let has_failed_recently = self.backoff.contains_key(&key);
         if log.needs_flush() || !has_failed_recently && locked.needs_start_checkpoint() {
             paused.unflushed.push(key);
             return None;
         }
+
         let bytes_max = if requested.is_full {
             FULL_FOLLOWER_BYTES_MAX
         } else {

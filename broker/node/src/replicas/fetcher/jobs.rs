@@ -65,6 +65,7 @@ pub(super) fn from_response<E: Env>(
                 diverged.entry(requested.dir).or_default().push((partition, requested.following, data));
                 continue;
             }
+
             let size_bytes = data.records.as_ref().and_then(Records::as_bytes).map_or(0, |bytes| bytes.len());
             if size_bytes > 0 {
                 session.on_records(key);
@@ -73,9 +74,11 @@ pub(super) fn from_response<E: Env>(
                     without_files.entry(requested.dir).or_default().push(partition);
                 }
             }
+
             appends.push(append(manager, connection, requested, data));
         }
     }
+
     let creations = without_files.into_iter().map(|(dir, partitions)| {
         let manager = Arc::clone(manager);
         let work = async move { manager.logs.create_logs(partitions).map(|()| Vec::new()).await };
@@ -129,6 +132,7 @@ async fn truncate<E: Env>(
         manager.logs.failures.queue_corrupt_segments(&*partition);
         truncations.push(truncation);
     }
+
     manager.truncations.checkpoint(truncations).await;
     failures
 }

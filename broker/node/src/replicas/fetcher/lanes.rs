@@ -181,6 +181,7 @@ impl<E: Env> Lanes<E> {
             if lane.awaited_since().is_some() {
                 continue;
             }
+
             lane.is_stalled = lane.tasks.len() >= STALLED_CALL_COUNT_MAX;
             if !lane.is_stalled && !lane.queue.is_empty() {
                 *next_task += 1;
@@ -191,6 +192,7 @@ impl<E: Env> Lanes<E> {
                 );
             }
         }
+
         lanes.iter().filter_map(Lane::awaited_since).min()
     }
 }
@@ -237,12 +239,14 @@ mod tests {
                 NodeConfig::new(NodeId(1), "/data".into()),
                 String::new(),
             ));
+
             let mut lanes = Lanes::new(&node, 2, watch::channel(()).1);
             let job = |dir, index: i32, seconds| {
                 let env = env.clone();
                 let work = async move { env.sleep(Duration::from_secs(seconds)).map(|()| Vec::new()).await };
                 Job { kind: JobKind::Write { dir }, keys: vec![(Uuid::ZERO, index)], work: work.boxed() }
             };
+
             let ended = |lanes: &Lanes<_>| {
                 let ended =
                     lanes.take_ended().into_iter().map(|((_, index), has_failed)| (index, has_failed));
@@ -250,10 +254,12 @@ mod tests {
             };
             lanes.run(vec![job(0, 0, 6), job(0, 1, 0)]).await;
             assert_eq!((ended(&lanes), lanes.is_stalled(0)), (vec![(1, false)], false));
+
             lanes.run(vec![job(0, 2, 6), job(0, 3, 6), job(0, 4, 0), job(1, 5, 0)]).await;
             assert_eq!((ended(&lanes), lanes.is_stalled(0)), (vec![(5, false)], true));
             lanes.run(vec![job(0, 6, 0), job(1, 7, 0)]).await;
             assert_eq!(ended(&lanes), [(6, true), (7, false)]);
+
             env.sleep(Duration::from_secs(7)).await;
             assert_eq!(
                 (ended(&lanes), lanes.is_stalled(0)),

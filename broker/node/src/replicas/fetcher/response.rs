@@ -40,6 +40,7 @@ fn check_epochs<E: Env>(
     if records.is_empty() {
         return Ok(());
     }
+
     let last = partition.with(|log| log.leader_epochs().epoch_of(log.log_end_offset().plus(-1)));
     let mut last = last.unwrap_or(LeaderEpoch::NONE);
     for header in Batches::new(records).flatten().map(|batch| batch.header) {
@@ -87,6 +88,7 @@ pub(super) async fn process_partition<E: Env>(
             };
             let high_watermark = Offset(data.high_watermark);
             let log_start = Offset(data.log_start_offset);
+
             if first_copy::must_restart(manager, partition, following.leader, (&records, high_watermark)) {
                 let Some(truncation) = Truncation::begin_as_follower(partition, following) else {
                     return Ok(());
@@ -99,6 +101,7 @@ pub(super) async fn process_partition<E: Env>(
                 manager.truncations.checkpoint(vec![truncation]).await;
                 return truncated.map_err(storage_failed);
             }
+
             // The leader's log may start within a batch. If this log was truncated to that offset, because the leader
             // knows no earlier end of its old epoch, the leader has deleted all records that remain here.
             let (start, end) = partition.with(|log| (log.log_start_offset(), log.log_end_offset()));
@@ -115,10 +118,12 @@ pub(super) async fn process_partition<E: Env>(
                 manager.truncations.checkpoint(vec![truncation]).await;
                 truncated.map_err(storage_failed)?;
             }
+
             if let Err(reason) = check_epochs(partition, following, &records) {
                 report_stall(partition, following, &reason);
                 return Err(reason);
             }
+
             let epochs = epochs_in_gaps(&manager.node, connection, partition, following, &records).await;
             let epochs = epochs.map_err(|error| error.to_string())?;
             let replicated = partition
@@ -131,11 +136,13 @@ pub(super) async fn process_partition<E: Env>(
                 manager.logs.failures.append_failed(&partition.topic_partition, &error);
                 error.to_string()
             })?;
+
             let Some(info) = info else { return Ok(()) };
             partition.stalled_fetch_count.store(0, Ordering::Relaxed);
             if info.has_rolled {
                 manager.logs.flush_soon(partition);
             }
+
             // Epoch starts in offset gaps cannot be recovered from the batches, so they need a flush. The fetcher starts
             // those that the topic requires.
             if epochs.latest().is_some() {

@@ -54,21 +54,25 @@ impl<E: Env> Rounds<E> {
         let backoff = node.config.cluster.replica_fetch_backoff;
         // Fetches must carry the broker epoch, because a restarted follower may have lost records.
         node.registered().await;
+
         loop {
             let added = std::mem::take(&mut *self.fetcher.added.lock());
             for (key, (partition, is_in_sync)) in added {
                 self.followed.insert(key, partition, is_in_sync);
             }
+
             let paused = self.followed.update(&self.manager, &self.lanes, &mut self.session);
             if !paused.unflushed.is_empty() {
                 self.run_jobs(jobs::flushes(&self.manager, &self.followed, &paused.unflushed)).await;
                 continue;
             }
+
             if self.session.is_empty() {
                 self.manager.failures.forget_requests(self.fetcher.leader);
                 self.wait_for_partitions(&paused).await;
                 continue;
             }
+
             match self.fetch_once(&paused).await {
                 Ok(()) if node.env.buggify(200) => self.connection = None,
                 Ok(()) if node.env.buggify(50) => node.env.sleep(backoff / 8).await,
@@ -96,6 +100,7 @@ impl<E: Env> Rounds<E> {
                 None => std::future::pending().await,
             }
         };
+
         tokio::select! {
             biased;
             () = self.fetcher.changed.notified() => {}
@@ -143,6 +148,7 @@ impl<E: Env> Rounds<E> {
         let node = &self.manager.node;
         let config = &node.config.cluster;
         let left = |until: Instant| until.saturating_since(node.env.now());
+
         // The request must not outlast the pause of a partition that it lacks.
         let throttled = paused.throttled_until.map(left);
         mistakes::inject!(ThrottledFetchSleepsOn => let throttled = None);
@@ -157,6 +163,7 @@ impl<E: Env> Rounds<E> {
             max_bytes: node.config.memory.replica_fetch_bytes(self.manager.fetcher_count()),
             ..FetchRequest::default()
         });
+
         tokio::select! {
             biased;
             () = self.fetcher.restarted.notified() => {

@@ -60,6 +60,7 @@ impl FollowerSession {
         if self.epoch == 0 {
             keys = self.partitions.keys().copied().collect();
         }
+
         let first = keys.partition_point(|key| Some(*key) <= self.last);
         keys.rotate_left(first);
         for key in keys {
@@ -125,6 +126,7 @@ mod tests {
         for key in [0, 1].map(|partition| (Uuid([1; 16]), partition)) {
             session.set(key, fetch.get(&key).cloned());
         }
+
         let request = session.build_request(FetchRequest::default());
         let sent = request.topics.iter().flat_map(|topic| &topic.partitions);
         let sent = sent.map(|partition| (partition.partition, partition.fetch_offset)).collect();

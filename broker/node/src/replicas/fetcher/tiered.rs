@@ -31,6 +31,7 @@ pub(super) async fn skip_uploaded<E: Env>(
         Err(TryRecvError::Empty) => return Err(WAITING.to_owned()),
         _ => {}
     }
+
     let remote = manager.remote.clone().ok_or("the topic is tiered, and this broker has no bucket")?;
     let listed = list_offset(&manager.node, connection, partition, following, LATEST_TIERED).await;
     let (last, epoch) = listed.map_err(|error| error.to_string())?;
@@ -70,6 +71,7 @@ async fn restart<E: Env>(
     let Some(truncation) = Truncation::begin_as_follower(partition, following) else { return Ok(()) };
     tracing::info!(partition = %partition.topic_partition, leader = following.leader.0, offset = history.offsets.end.0,
         "starting the replica after the records that are in the bucket");
+
     let own = Arc::clone(partition);
     let restart = async move { storage::restart_after(&*own, history, || own.follows(following)).await };
     let restarted = spawn_detached(&manager.node.env, "truncate", restart).await;

@@ -115,6 +115,7 @@ impl<E: Env> Locked<'_, E> {
         let Role::Leader(view) = &mut self.state.role else { return None };
         let has_start_changed = view.on_fetch(follower, log, leader_end, now)?;
         view.set_follower_full(follower.0, is_full);
+
         let joins = view.add_to_maximal_isr(follower.0, high_watermark, may_join);
         self.commit();
         if has_start_changed {
@@ -199,6 +200,7 @@ impl<E: Env> Locked<'_, E> {
         // A truncation may have lowered the start.
         *checkpointed_start = log.log_start_offset().min(*checkpointed_start);
         change_entry.update(self.partition.key(), log, *role_version);
+
         let log = &self.state.log;
         let now = Position {
             role_version: self.state.role_version,
@@ -209,14 +211,17 @@ impl<E: Env> Locked<'_, E> {
             is_isr_settled: self.is_isr_settled(),
             announces_commits: !self.state.announced.is_empty(),
         };
+
         let before = std::mem::replace(&mut self.state.position, now);
         if before == now {
             return;
         }
+
         // In the opposite order of the reads, so that a reader never sees one offset pass the next.
         let published =
             self.partition.published.0.iter().zip([now.log_start, now.last_stable, now.high_watermark]);
         published.rev().for_each(|(published, offset)| published.store(offset.0, Ordering::Release));
+
         let must_announce = now.announces_commits && before.high_watermark != now.high_watermark;
         if must_announce {
             self.partition.followers.wake_all();
@@ -224,6 +229,7 @@ impl<E: Env> Locked<'_, E> {
         if must_announce || (before.log_end, before.role_version) != (now.log_end, now.role_version) {
             self.count_idle_fetches();
         }
+
         self.state.watches.report(self.partition.key(), &before, &now);
     }
 }

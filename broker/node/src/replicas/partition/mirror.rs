@@ -36,11 +36,13 @@ impl<E: Env> Partition<E> {
         let epoch = self.with(|log| self.appending_epoch(log))?;
         self.lock().check_replicas()?;
         create_files(env, self).await.map_err(AppendError::from)?;
+
         let admit = |log: &Log<E>| {
             let epoch = self.leader_epoch().filter(|now| *now == epoch).ok_or(AppendError::NotLeader)?;
             log.check_mirror(link, Some(expected_end)).map(|()| epoch)
         };
         let appended = storage::append_mirrored(&**self, batches, admit).await;
+
         // Also after an error: the batches before a failed write are in the log.
         self.lock().commit();
         self.followers.wake_all();

@@ -31,12 +31,14 @@ impl<E: Env> Partition<E> {
         if self.leader_epoch().is_none() {
             self.led_since.store(epoch.0, Ordering::Release);
         }
+
         match &mut state.role {
             Role::Leader(view) if self.leader_epoch() == Some(epoch) => {
                 view.reassign(assignment, log_end, now)
             }
             role => *role = Role::Leader(LeaderView::new(own_id, assignment, log_end, now)),
         }
+
         state.isr_min = isr_min;
         state.on_role_changed();
         state.log.assign_leader_epoch(epoch);

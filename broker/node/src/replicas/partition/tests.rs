@@ -30,6 +30,7 @@ async fn partition(env: &SimEnv, config: &Arc<LogConfig>) -> Partition<SimEnv> {
         high_watermark: Offset(0),
         first_dirty_offset: Offset(0),
     };
+
     let topic_partition = TopicPartition::new("t", PartitionIndex(0));
     let partition =
         Partition::new(topic_partition, Uuid::default(), log.open().await.unwrap(), &Arc::default());
@@ -65,12 +66,14 @@ fn a_write_is_acknowledged_in_a_later_epoch_of_the_same_leader() {
         let config = Arc::new(LogConfig::default());
         let partition = partition(&env, &config).await;
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 1, env.now());
+
         let written = partition.append_inline(&batch(&config), true).unwrap();
         partition.lead(NodeId(1), &registration(&[1, 2], 6), 1, env.now());
         partition
             .lock()
             .on_follower_fetch((NodeId(2), BrokerEpoch(1)), (Offset(0)..Offset(1), false), env.now(), || true)
             .unwrap();
+
         let committed = || partition.wait_for_commit(&env, written.epoch, Offset(1), env.now());
         assert_eq!(committed().await, Ok(()));
         partition.follow(NodeId(2), LeaderEpoch(7));
@@ -147,11 +150,13 @@ fn an_acks_all_write_fails_if_the_isr_shrinks_after_the_append() {
         let config = Arc::new(LogConfig::default());
         let partition = partition(&env, &config).await;
         partition.lead(NodeId(1), &registration(&[1, 2], 5), 2, env.now());
+
         let written = partition.append_inline(&batch(&config), true).unwrap();
         partition
             .lock()
             .on_follower_fetch((NodeId(2), BrokerEpoch(1)), (Offset(0)..Offset(1), false), env.now(), || true)
             .unwrap();
+
         let shrunk =
             PartitionRegistration { isr: vec![NodeId(1)], partition_epoch: 6, ..registration(&[1, 2], 5) };
         partition.lead(NodeId(1), &shrunk, 2, env.now());
@@ -174,6 +179,7 @@ fn an_append_that_exposes_earlier_batches_wakes_their_fetches() {
         partition.append_inline(&batch(&config), true).unwrap();
         partition.append_inline(&batch(&config), true).unwrap();
         assert_eq!(partition.with(|log| log.high_watermark()), Offset(1), "the second waits for a flush");
+
         let waiter = FetchWaiter::new(2 * batch(&config).size_bytes() as i64);
         partition.waiters.add(&waiter);
         storage::flush_all(&partition).await.unwrap();

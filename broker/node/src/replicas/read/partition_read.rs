@@ -114,6 +114,7 @@ impl<E: Env> PartitionQuery<'_, E> {
             let unknown = PartitionRead::failed(self.replicas.unknown_partition(topic, index));
             return PartitionRead { aborted: Some(Vec::new()), ..unknown };
         };
+
         let read = match self.attempt(&partition) {
             Attempt::Done(read) => read,
             Attempt::Read(request) => {
@@ -127,6 +128,7 @@ impl<E: Env> PartitionQuery<'_, E> {
                         partition.read(&request).await.map(|slice| (slice, None))
                     }
                 });
+
                 let read = read.await;
                 read.map_or_else(
                     |error| failed_read(self.replicas, &partition, &error),
@@ -146,6 +148,7 @@ impl<E: Env> PartitionQuery<'_, E> {
         } else {
             partition.check_leader(self.fetch.current_leader_epoch)
         };
+
         let mut locked = match (checked, locked) {
             (Err(error), _) => return Attempt::Done(PartitionRead::failed(error)),
             (Ok(_), None) => return Attempt::Done(self.stalled(partition)),
@@ -160,6 +163,7 @@ impl<E: Env> PartitionQuery<'_, E> {
         {
             return Attempt::Done(self.read_remote(partition, locked, &request));
         }
+
         let read = if self.conditions.reads_committed {
             locked.log().read_committed(&request, &Pages::default()).map(|(slice, all)| (slice, Some(all)))
         } else {
@@ -195,6 +199,7 @@ impl<E: Env> PartitionQuery<'_, E> {
         let local_start = (remote.lineage(partition, log), log.local_start_offset());
         let nothing = self.nothing([log.log_start_offset(), log.last_stable_offset(), log.high_watermark()]);
         drop(locked);
+
         let read = if self.peeks {
             remote.peek(partition, local_start, request)
         } else {
@@ -279,17 +284,20 @@ impl<E: Env> PartitionQuery<'_, E> {
         {
             return Attempt::Done(PartitionRead { preferred_replica, ..self.nothing(offsets) });
         }
+
         match diverging {
             Err(_) => return Attempt::Done(PartitionRead::failed(ErrorCode::OffsetOutOfRange)),
             Ok(None) => {}
             Ok(diverging) => return Attempt::Done(PartitionRead { diverging, ..self.nothing(offsets) }),
         }
+
         let limits = match conditions.follower {
             // A fetch offset outside this log gets an error from the read, and does not count as progress.
             Some(follower) if (offsets[0]..=upper_bound).contains(&offset) => {
                 if self.skips_uploaded(locked, follower.0) {
                     return Attempt::Done(PartitionRead::failed(ErrorCode::OffsetMovedToTieredStorage));
                 }
+
                 let limits = self.admit_follower(locked, follower, upper_bound);
                 let throttle = self.replicas.leader_throttle(partition);
                 let throttled_until =
@@ -305,6 +313,7 @@ impl<E: Env> PartitionQuery<'_, E> {
             }
             _ => Ok(Some((upper_bound, self.fetch.max_bytes))),
         };
+
         match limits {
             Err(error) => Attempt::Done(PartitionRead::failed(error)),
             Ok(None) => Attempt::Done(PartitionRead { ends_wait: false, ..self.nothing(offsets) }),
@@ -331,6 +340,7 @@ impl<E: Env> PartitionQuery<'_, E> {
         if joins.ok_or(ErrorCode::NotLeaderOrFollower)? {
             replicas.isr.due.notify_one();
         }
+
         // A full follower only learns the offsets that its retention needs, unless the topic may use its reserve or a
         // transaction marker waits for it.
         if is_full && !locked.log().may_use_reserve() {
@@ -339,6 +349,7 @@ impl<E: Env> PartitionQuery<'_, E> {
                 _ => return Ok(None),
             }
         }
+
         let bytes_max = if is_full { replicas.node.config.replica_fetch_bytes_max } else { fetch.max_bytes };
         Ok(Some((upper_bound, bytes_max)))
     }

@@ -25,10 +25,12 @@ async fn keys_on(client: &Client<SimEnv>, node: i32) -> Vec<(String, bool)> {
         let mut response = connection.request_at(&request, 12, Duration::from_secs(20)).await.unwrap();
         let data = response.responses.remove(0).partitions.remove(0);
         assert_eq!(data.error_code, 0);
+
         let bytes = data.records.and_then(|records| records.as_bytes().cloned()).unwrap_or_default();
         if bytes.is_empty() {
             return keys;
         }
+
         for batch in records::Batches::new(&bytes).map(Result::unwrap) {
             offset = batch.header.next_offset().0;
             let records = records::RecordIter::new(&bytes.slice_ref(batch.bytes), 1 << 20).unwrap();
@@ -90,11 +92,13 @@ fn a_tombstone_outlives_its_retention_until_an_offline_replica_has_it() {
         for _ in 0..4 {
             write_and_clean(&world, &client, "other").await;
         }
+
         // The follower keeps it too, because it may lead when the replica returns.
         for node in [1, 2] {
             let keys = keys_on(&client, node).await;
             assert_eq!((&keys[0], has(&keys, "other")), (&("deleted".to_owned(), false), 2), "{keys:?}");
         }
+
         start(&hosts[2], 3);
         for _ in 0..4 {
             write_and_clean(&world, &client, "other").await;
@@ -118,6 +122,7 @@ fn a_replica_that_is_added_again_does_not_keep_a_deleted_key() {
         for _ in 0..4 {
             write_and_clean(&world, &client, "other").await;
         }
+
         assert_eq!(has(&keys_on(&client, 1).await, "deleted"), 0);
         let targets = [(partition(), Some(NODES.map(NodeId).to_vec()))].into();
         client

@@ -42,6 +42,7 @@ fn the_active_controller_handles_an_envelope() {
             replication_factor: 3,
             ..CreatableTopic::default()
         };
+
         let create = CreateTopicsRequest { topics: vec![topic], timeout_ms: 1000, validate_only: false };
         let mut created_count = 0;
         for node in NODES {
@@ -65,6 +66,7 @@ fn the_active_controller_handles_an_envelope() {
                 assert_eq!(ErrorCode::from_code(response.error_code), expected);
             }
         }
+
         assert_eq!(created_count, 1);
         assert!(client.all_topics().await.unwrap().topics.contains_key(TOPIC));
     });
@@ -79,10 +81,12 @@ fn a_killed_leader_is_replaced_at_once() {
             let client = start_all(&world, &hosts).await;
             create(&client, TOPIC, 3).await;
             write(&client, TOPIC, 0..60).await;
+
             let active = client.describe_quorum().await.unwrap().leader;
             // In half of the runs, kill the active controller, which also leads partitions.
             let killed = NODES.into_iter().find(|node| (NodeId(*node) == active) == (seed % 2 == 0)).unwrap();
             hosts[killed as usize - 1].kill();
+
             let killed_at = world.now();
             let is_led_by = |metadata: &client::Metadata, node: i32| {
                 metadata.topics[TOPIC].partitions.iter().any(|partition| partition.leader.0 == node)
@@ -90,6 +94,7 @@ fn a_killed_leader_is_replaced_at_once() {
             while !client.all_topics().await.is_ok_and(|metadata| !is_led_by(&metadata, killed)) {
                 world.sleep(Duration::from_millis(10)).await;
             }
+
             let took = world.now().saturating_since(killed_at);
             assert!(took < Duration::from_secs(1), "seed {seed}: {took:?}");
         });
@@ -113,20 +118,24 @@ fn leadership_returns_to_a_restarted_node() {
             format(host, NODES[index]).await;
             start(index);
         }
+
         let client = client_of(&world, &NODES);
         while client.refresh().await.map_or(0, |metadata| metadata.brokers.len()) < NODES.len() {
             world.sleep(Duration::from_millis(100)).await;
         }
+
         create(&client, TOPIC, 3).await;
         hosts[1].kill();
         // Wait until it is fenced.
         world.sleep(Duration::from_secs(12)).await;
+
         let led = async || {
             let metadata = client.all_topics().await.unwrap();
             let partitions = &metadata.topics[TOPIC].partitions;
             partitions.iter().filter(|partition| partition.leader == NodeId(2)).count()
         };
         assert_eq!(led().await, 0);
+
         start(1);
         while led().await < 2 {
             world.sleep(Duration::from_millis(500)).await;
@@ -162,10 +171,12 @@ fn a_controller_with_a_full_disk_resigns() {
                 format(host, node).await;
                 start_with(host, NodeConfig { log_dir_reserve_bytes: Some(0), ..config(node) });
             }
+
             let client = client_of_all(&world, &NODES).await;
             let leader = client.describe_quorum().await.unwrap().leader;
             let host = &hosts[leader.0 as usize - 1];
             host.set_disk_capacity(host.disk_used_bytes());
+
             let mut names = (0..).map(|number| format!("topic-{number}"));
             while client.describe_quorum().await.is_ok_and(|quorum| quorum.leader == leader) {
                 create(&client, &names.next().unwrap(), 1).await;
@@ -186,6 +197,7 @@ fn fetch_snapshot_responses_name_the_leader() {
         let config = ConnectionConfig::default();
         let leader = name(quorum.leader.0);
         let connection = Connection::connect(client.env(), &leader, 9093, &config).await.unwrap();
+
         for (epoch, expected) in [
             (quorum.leader_epoch.0, ErrorCode::SnapshotNotFound),
             (quorum.leader_epoch.0 - 1, ErrorCode::FencedLeaderEpoch),
@@ -214,12 +226,14 @@ fn clients_get_retriable_errors_without_an_active_controller() {
             let connection = client.broker(NodeId(1), Lane::Shared).await.unwrap();
             hosts[1..].iter().for_each(Host::kill);
             world.sleep(Duration::from_secs(5)).await;
+
             let id = InitProducerIdRequest {
                 transactional_id: None,
                 producer_id: -1,
                 producer_epoch: -1,
                 ..Default::default()
             };
+
             let response = connection.send(&id, 4).unwrap().wait().await.unwrap();
             assert_eq!(ErrorCode::from_code(response.error_code), ErrorCode::CoordinatorLoadInProgress);
             let topic = MetadataRequestTopic { name: Some("new".to_owned()), ..Default::default() };
@@ -228,6 +242,7 @@ fn clients_get_retriable_errors_without_an_active_controller() {
                 allow_auto_topic_creation: true,
                 ..Default::default()
             };
+
             let response = connection.send(&metadata, 12).unwrap().wait().await.unwrap();
             assert_eq!(
                 ErrorCode::from_code(response.topics[0].error_code),
@@ -249,9 +264,11 @@ fn a_cordoned_broker_gets_no_new_partitions() {
             let change = vec![AlterConfig { name, op: AlterConfigOp::Set, value }];
             let changes = [(ConfigResource::broker(Some(NodeId(3))), change)].into();
             client.incremental_alter_configs(&changes, false).await.remove(0).1.unwrap();
+
             // The broker reports it to the controller long before its next regular heartbeat.
             world.sleep(Duration::from_millis(100)).await;
             create(&client, topic, 2).await;
+
             let topic = client.topic(topic).await.unwrap();
             let is_spared = topic.partitions.iter().all(|partition| !partition.replicas.contains(&NodeId(3)));
             let dirs = client.describe_log_dirs(&[NodeId(3)]).await.remove(0).1.unwrap();

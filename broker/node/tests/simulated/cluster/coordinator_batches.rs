@@ -35,6 +35,7 @@ async fn sync_alone(client: &Client<SimEnv>, size_bytes: usize) -> ErrorCode {
         protocols: vec![JoinGroupRequestProtocol { name: "default".to_owned(), ..Default::default() }],
         ..Default::default()
     };
+
     let joined = send(client, &join, 3).await;
     let assignment = SyncGroupRequestAssignment {
         member_id: joined.member_id.clone(),
@@ -67,6 +68,7 @@ fn a_consumer_group_is_assigned_beyond_the_limit() {
             .await
             .unwrap();
         world.sleep(Duration::from_secs(1)).await;
+
         let join = ConsumerGroupHeartbeatRequest {
             group_id: GROUP.to_owned(),
             member_id: "member".to_owned(),
@@ -76,6 +78,7 @@ fn a_consumer_group_is_assigned_beyond_the_limit() {
             topic_partitions: Some(Vec::new()),
             ..Default::default()
         };
+
         let member_epoch = send(&client, &join, 1).await.member_epoch;
         world.sleep(Duration::from_secs(2)).await;
         let assigned = send(&client, &ConsumerGroupHeartbeatRequest { member_epoch, ..join }, 1).await;
@@ -119,9 +122,11 @@ fn a_batch_that_is_too_large_gets_an_error_and_a_warning() {
             let refused = client.commit_offsets("committer", &offsets).await.remove(0).1.unwrap_err();
             assert_eq!(refused.code(), Some(ErrorCode::InvalidCommitOffsetSize));
         }
+
         assert_eq!(sync_alone(&client, 17 << 20).await, ErrorCode::UnknownServerError);
         let lines = log.take();
         assert_eq!(lines.len(), 2, "{lines:?}");
+
         for (line, key) in lines.iter().zip(["committer", GROUP]) {
             assert!(line.starts_with("WARN") && line.contains("raise max.message.bytes"), "{line}");
             assert!(line.contains(&format!("key={key:?}")), "{line}");

@@ -39,6 +39,7 @@ fn the_coordinator_that_was_just_named_does_not_deny_it() {
             let client = start_all(&world, &hosts).await;
             create(&client, TOPIC, 3).await;
             hosts.iter().for_each(|host| host.slow_disk(5));
+
             let commit_first = async |node| {
                 let coordinator = loop {
                     if let Some(coordinator) = find(&client, node).await {
@@ -51,6 +52,7 @@ fn the_coordinator_that_was_just_named_does_not_deny_it() {
                 let expected = [ErrorCode::None, ErrorCode::CoordinatorLoadInProgress];
                 assert!(expected.contains(&error), "seed {seed}: {error}");
             }
+
             let other = find(&client, 1).await.unwrap() % 3 + 1;
             assert_eq!(commit_at(&client, other).await, ErrorCode::NotCoordinator);
         });

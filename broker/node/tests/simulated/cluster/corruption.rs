@@ -64,10 +64,12 @@ fn corrupt_records_are_repaired_once_another_replica_is_back() {
             for (_, created) in client.create_topics(&[topic], false).await {
                 created.unwrap();
             }
+
             write(&client, TOPIC, 0..300).await;
             // Beyond the recovery point, corruption would be treated as a write that the crash tore.
             world.sleep(config(1).recovery_point_checkpoint_interval * 2).await;
             hosts[2].kill();
+
             let alone = |metadata: &client::Metadata| {
                 metadata.topics[TOPIC].partitions.iter().position(|partition| partition.isr == [NodeId(1)])
             };
@@ -78,13 +80,16 @@ fn corrupt_records_are_repaired_once_another_replica_is_back() {
                 }
             };
             hosts[0].kill();
+
             let path = Path::new(DIR).join(format!("{TOPIC}-{index}/00000000000000000000.log"));
             let file = hosts[0].boot().disk().open(&path, OpenMode::Create).unwrap();
             file.write_at(&mut [IoSlice::new(b"other")], BATCH_HEADER_SIZE_BYTES as u64).unwrap();
             start(&hosts[0], 1);
+
             let early =
                 env::timeout(client.env(), Duration::from_secs(10), read(&client, TOPIC, 0..300)).await;
             assert!(early.is_none(), "seed {seed}: the consumer received corrupt records");
+
             start(&hosts[2], 3);
             let late =
                 env::timeout(client.env(), Duration::from_secs(30), read(&client, TOPIC, 0..300)).await;

@@ -12,11 +12,13 @@ fn a_broker_that_does_not_lead_names_the_leader() {
         create(&client, TOPIC, 2).await;
         write(&client, TOPIC, 0..60).await;
         world.sleep(Duration::from_secs(2)).await;
+
         let topic = client.topic(TOPIC).await.unwrap();
         let leader = topic.partitions[0].leader.0;
         let epoch = topic.partitions[0].leader_epoch.0;
         let mut fetch = crate::fetch(0);
         fetch.topics[0].topic_id = topic.id;
+
         // One is a follower, and the other has no replica.
         for other in NODES.into_iter().filter(|node| *node != leader) {
             let connection = client.broker(NodeId(other), Lane::Shared).await.unwrap();

@@ -18,6 +18,7 @@ fn a_broker_leads_again_with_another_disk() {
                 format(host, node).await;
                 start_with(host, config_with(node, &[ListenerRole::Controller]));
             }
+
             format_with(&broker, 4, &[]).await;
             start_with(&broker, config_with(4, &ROLES));
             let client = client_of_all(&world, &[4]).await;
@@ -97,19 +98,23 @@ fn a_start_without_a_directory_is_not_a_clean_one() {
                 format(host, node).await;
                 start_with(host, config_with(node, &[ListenerRole::Controller]));
             }
+
             format_at(&[DIR, "/second"], &broker, 4, &[]).await;
             start_with_into(&broker, with(4, &[DIR, "/second"]), &nodes);
             format_with(&other, 5, &[]).await;
             start_with(&other, with(5, &[DIR]));
+
             let client = client_of_all(&world, &[4, 5]).await;
             create(&client, TOPIC, 2).await;
             write(&client, TOPIC, 0..60).await;
+
             let node = nodes.lock().unwrap().remove(0);
             assert!(node.stop().await);
             broker.kill();
             other.kill();
             start_with(&broker, with(4, dirs));
             world.sleep(Duration::from_secs(30)).await;
+
             let metadata = client.all_topics().await.unwrap();
             let led = metadata.topics[TOPIC].partitions.iter().filter(|one| one.leader == NodeId(4));
             assert_eq!(led.count(), led_count, "with {dirs:?}");
@@ -141,14 +146,17 @@ fn logs_wait_until_new_metadata_has_caught_up() {
                 };
                 start_with(host, config);
             }
+
             format_at(&[DIR, "/second"], &broker, 4, &[]).await;
             start_with(&broker, with(DIR));
             let client = client_of_all(&world, &[4]).await;
+
             // Cause snapshots, at a different distance from the following records for each seed.
             for _ in 0..20 + seed {
                 create(&client, "earlier", 1).await;
                 client.delete_topics(&["earlier".to_owned()]).await.remove(0).1.unwrap();
             }
+
             create(&client, TOPIC, 1).await;
             write(&client, TOPIC, 0..60).await;
             let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
@@ -162,6 +170,7 @@ fn logs_wait_until_new_metadata_has_caught_up() {
             format_at(&["/new"], &broker, 4, &[]).await;
             start_with(&broker, with("/new"));
             world.sleep(Duration::from_secs(20)).await;
+
             let expected = [(partition, OffsetSpec::Earliest)].into();
             let start = client.list_offsets(&expected, IsolationLevel::ReadUncommitted).await.remove(0).1;
             assert_eq!(start.unwrap().offset, Some(Offset(1)), "seed {seed}");

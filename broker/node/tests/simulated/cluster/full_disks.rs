@@ -76,6 +76,7 @@ impl Scene {
         if let Some(sequence) = sequence {
             batch = batch.producer(ProducerId(1 << 40), ProducerEpoch(0), sequence);
         }
+
         batch.push(self.client.env().wall_clock(), Some(b"key"), Some(&vec![7; size_bytes]), &[]);
         let data = PartitionProduceData { index, records: Some(wire::Records::Bytes(batch.build())) };
         let topic =
@@ -167,11 +168,13 @@ fn a_full_broker_hands_over_until_a_deletion_frees_it() {
         scene.fill_one().await;
         scene.within(REACTION_LIMIT, "node 1 has left", async || scene.has_left(1).await).await;
         assert!(scene.hosts[0].disk_used_bytes() < CAPACITY_BYTES - (1 << 20), "the reserve is free");
+
         // The partitions are idle, so node 1 lacks no record.
         scene.world.sleep(Duration::from_secs(2)).await;
         for (_, elected) in scene.client.elect_leaders(ElectionType::Preferred, None).await.unwrap() {
             assert_eq!(elected.unwrap_err().code(), Some(ErrorCode::PreferredLeaderNotAvailable));
         }
+
         scene.expect_no_changes().await;
         write(&scene.client, TOPIC, 60..120).await;
         commit(&scene.client, 2).await;
@@ -269,19 +272,24 @@ fn batches_behind_a_refused_one_get_its_retriable_error() {
             for sequence in 0..first {
                 assert_eq!(send(sequence).await, ErrorCode::None);
             }
+
             scene.fill(1).await;
             assert_eq!(send(first).await, ErrorCode::KafkaStorageError);
             assert_eq!(send(first + 1).await, ErrorCode::KafkaStorageError);
+
             if first > 0 {
                 assert_eq!(send(first - 1).await, ErrorCode::None, "a retry of a batch in the log");
             }
+
             scene.hosts[0].set_disk_capacity(4 * CAPACITY_BYTES);
             scene.within(REACTION_LIMIT, "space returns", async || scene.usable_bytes().await[0] > 0).await;
             scene.world.sleep(Duration::from_secs(2)).await;
             assert_eq!(send(first + 2).await, ErrorCode::KafkaStorageError);
+
             for sequence in first..first + 3 {
                 assert_eq!(send(sequence).await, ErrorCode::None);
             }
+
             scene.world.sleep(REACTION_LIMIT).await;
             assert_eq!(send(first + 9).await, ErrorCode::OutOfOrderSequenceNumber);
         });

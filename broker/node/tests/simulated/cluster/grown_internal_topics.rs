@@ -17,6 +17,7 @@ async fn grow(world: &World, hosts: &[Host; 3], client: &Client<SimEnv>) {
     let metadata = client.all_topics().await.unwrap();
     let path = Path::new(DIR).join("__cluster_metadata-0");
     hosts.iter().for_each(Host::kill);
+
     // The longest log wins the election, and the others copy it.
     let mut ends = Vec::new();
     for host in hosts {
@@ -27,6 +28,7 @@ async fn grow(world: &World, hosts: &[Host; 3], client: &Client<SimEnv>) {
         let last = Batches::new(&bytes).last().map(|batch| batch.unwrap().header);
         ends.push((last, env.disk().open(&active, OpenMode::Write).unwrap()));
     }
+
     let end_of =
         |last: &Option<records::BatchHeader>| last.map(|last| (last.leader_epoch, last.next_offset()));
     let (epoch, end) = ends.iter().filter_map(|(last, _)| end_of(last)).max().unwrap();
@@ -48,6 +50,7 @@ async fn grow(world: &World, hosts: &[Host; 3], client: &Client<SimEnv>) {
             batch.push(client.env().wall_clock(), None, Some(&value), &[]);
         }
     }
+
     let batch = batch.build();
     for (_, file) in ends.iter().filter(|(last, _)| end_of(last) == Some((epoch, end))) {
         file.write_at(&mut [IoSlice::new(&batch)], file.size_bytes().unwrap()).unwrap();
@@ -56,6 +59,7 @@ async fn grow(world: &World, hosts: &[Host; 3], client: &Client<SimEnv>) {
         host.kill();
         start(host, node);
     }
+
     world.sleep(Duration::from_secs(15)).await;
     let metadata = client.all_topics().await.unwrap();
     assert_eq!(metadata.topics["__consumer_offsets"].partitions.len(), COUNT_AFTER as usize);

@@ -41,6 +41,7 @@ fn fetches_of_followers_and_consumers_do_not_visit_idle_partitions() {
                 .clone()
                 .into_iter()
                 .filter(|it| it.leader.0 == node);
+
             let fetch = |it: client::Partition| wire::fetch_request::FetchPartition {
                 partition: it.index.0,
                 partition_max_bytes: 1 << 20,
@@ -51,6 +52,7 @@ fn fetches_of_followers_and_consumers_do_not_visit_idle_partitions() {
                 partitions: led.map(fetch).collect(),
                 ..Default::default()
             };
+
             let request = wire::FetchRequest {
                 replica_id: -1,
                 max_bytes: 1 << 20,
@@ -58,6 +60,7 @@ fn fetches_of_followers_and_consumers_do_not_visit_idle_partitions() {
                 session_epoch: 0,
                 ..Default::default()
             };
+
             let full = wire::FetchRequest { topics: vec![topic], ..request.clone() };
             let session_id = connection.send(&full, 12).unwrap().wait().await.unwrap().session_id;
             let request = wire::FetchRequest { session_id, session_epoch: 1, ..request };
@@ -127,6 +130,7 @@ fn the_number_of_fetchers_changes_while_records_are_replicated() {
         let (nodes, client) = start_all_into(&world, &hosts).await;
         create_idle(&client).await;
         create(&client, TOPIC, 3).await;
+
         for (round, count) in (0..).zip([2, 4, 2]) {
             let set = AlterConfig {
                 name: "num.replica.fetchers".to_owned(),
@@ -141,9 +145,11 @@ fn the_number_of_fetchers_changes_while_records_are_replicated() {
             );
             altered.into_iter().for_each(|(_, outcome)| outcome.unwrap());
             world.sleep(Duration::from_secs(2)).await;
+
             // Each broker follows two others. The sessions of retired fetchers stay until they are evicted.
             assert!(sum(&nodes, |node| node.view().fetch_session_count as u64) >= before + 3 * 2 * count);
         }
+
         read(&client, TOPIC, 0..1500).await;
         assert_eq!(sum(&nodes, |node| node.metrics().isr_shrinks.get()), 0);
     });
@@ -157,12 +163,14 @@ fn after_all_nodes_were_killed_no_broker_waits_for_its_old_session() {
         create(&client, TOPIC, 3).await;
         write(&client, TOPIC, 0..30).await;
         hosts.iter().for_each(Host::kill);
+
         let nodes = Nodes::default();
         let began = world.now();
         hosts.iter().zip(NODES).for_each(|(host, node)| start_into(host, node, &nodes));
         while nodes.lock().unwrap().len() < NODES.len() {
             world.sleep(Duration::from_millis(50)).await;
         }
+
         assert!(world.now().saturating_since(began) < config(1).cluster.broker_session_timeout);
         read(&client, TOPIC, 0..30).await;
     });

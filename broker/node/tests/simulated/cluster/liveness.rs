@@ -38,6 +38,7 @@ fn dedicated_controllers_fence_a_killed_broker_at_once() {
                 format(host, node).await;
                 start_with(host, dedicated_controller(node));
             }
+
             for (host, node) in brokers.iter().zip(BROKERS) {
                 format_with(host, node, &[]).await;
                 let mut config = config_with(node, &[ListenerRole::Broker]);
@@ -50,25 +51,30 @@ fn dedicated_controllers_fence_a_killed_broker_at_once() {
                 config.listeners.insert(0, external);
                 start_with(host, config);
             }
+
             let client = client_of_all(&world, &BROKERS).await;
             create(&client, TOPIC, 2).await;
             world.sleep(Duration::from_secs(seed)).await;
+
             let is_fenced = watch_fencing(&controllers, BROKERS[1]);
             let active = client.describe_quorum().await.unwrap().leader;
             if seed % 3 > 0 {
                 controllers[active.0 as usize - 1].kill();
             }
+
             if seed % 3 == 2 {
                 while !client.describe_quorum().await.is_ok_and(|quorum| quorum.observers.len() == 2) {
                     world.sleep(Duration::from_millis(10)).await;
                 }
             }
+
             assert!(!is_fenced(), "seed {seed}");
             brokers[1].kill();
             let killed_at = world.now();
             while !is_fenced() {
                 world.sleep(Duration::from_millis(10)).await;
             }
+
             let took = world.now().saturating_since(killed_at);
             assert!(took < Duration::from_secs(1), "seed {seed}: {took:?}");
         });

@@ -128,6 +128,7 @@ fn gaps_of_any_size_survive_crashes_and_are_not_taken_for_corruption() {
     let b = FAR + 23 + 2 * MAX;
     let c = 3 * FAR + 900;
     let written = [FAR + 1, FAR + 2, FAR + 7, FAR + 20, a, b, c];
+
     for seed in 0..6 {
         let (world, hosts) = new_world(seed, 900);
         if seed % 2 == 1 {
@@ -149,6 +150,7 @@ fn gaps_of_any_size_survive_crashes_and_are_not_taken_for_corruption() {
                 start_into(host, node, &nodes);
                 wait_until_in_sync(&world, &client).await;
                 assert_eq!(probe(&client, LINK).await, Ok(end));
+
                 end = append(&client, end, batches(&[&[next]])).await;
             }
             end = append(&client, end, empty_batch(end..end + 5)).await;
@@ -229,6 +231,7 @@ fn the_end_that_a_probe_returns_is_final_whoever_leads_later() {
             let client = start_all(&world, &hosts).await;
             create_mirror(&world, &client, &[]).await;
             change(&world, &client, mark(LINK, ""), MirrorMark::default()).await;
+
             let producer = Producer::new(client.clone(), ProducerConfig::default());
             let writing = async {
                 let mut acknowledged = 0;
@@ -242,6 +245,7 @@ fn the_end_that_a_probe_returns_is_final_whoever_leads_later() {
                     world.sleep(Duration::from_millis(5)).await;
                 }
             };
+
             let fencing = async {
                 world.sleep(Duration::from_millis(200)).await;
                 change(&world, &client, MirrorMark::default(), mark(LINK, "")).await;
@@ -249,6 +253,7 @@ fn the_end_that_a_probe_returns_is_final_whoever_leads_later() {
             };
             let (written, end) = futures::join!(writing, fencing);
             assert_eq!(written, (end, Some(ErrorCode::PolicyViolation)), "seed {seed}");
+
             hosts[partitions(&client).await[0].leader.0 as usize - 1].kill();
             assert_eq!(probe(&client, LINK).await, Ok(end));
             let produced = leader(&client).await.request_at(&crate::produce(), 9, SECOND).await.unwrap();
@@ -323,6 +328,7 @@ fn the_cleaner_compacts_across_gaps_and_a_new_replica_starts_beyond_them() {
         create_mirror(&world, &client, &configs).await;
         reassign(&world, &client, &at(), &[1, 2]).await;
         world.sleep(SECOND).await;
+
         // The first segment begins with a gap, which must not keep it from rolling by time.
         let mut end = 0;
         let compacted = [FAR + 1, FAR + 1500, FAR + 1900];
@@ -334,6 +340,7 @@ fn the_cleaner_compacts_across_gaps_and_a_new_replica_starts_beyond_them() {
                 world.sleep(5 * SECOND).await;
             }
         }
+
         assert_eq!(send(&client, &request(end, None, FAR + 1)).await, (ErrorCode::None, end));
         reassign(&world, &client, &at(), &[3]).await;
         assert_eq!(consume(&client, FAR + 1..end).await, compacted);

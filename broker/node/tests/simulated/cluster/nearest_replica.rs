@@ -26,6 +26,7 @@ async fn fetch(client: &Client<SimEnv>, node: NodeId, rack: i32, offset: i64) ->
         partition_max_bytes: 1 << 20,
         ..FetchPartition::default()
     };
+
     let topic = FetchTopic { topic_id: topic.id, partitions: vec![partition], ..FetchTopic::default() };
     let request = FetchRequest {
         rack_id: format!("rack-{rack}"),
@@ -84,6 +85,7 @@ fn a_consumer_waits_at_a_follower() {
         let client = start_in_racks(&world, &hosts).await;
         create(&client, TOPIC, 3).await;
         write(&client, TOPIC, 0..60).await;
+
         let leader = client.topic(TOPIC).await.unwrap().partitions[0].leader;
         let near = NODES.into_iter().find(|node| NodeId(*node) != leader).unwrap();
         let end = fetch(&client, leader, leader.0, 0).await.high_watermark;
@@ -94,6 +96,7 @@ fn a_consumer_waits_at_a_follower() {
         };
         let (fetched, acknowledged_at) = futures::join!(fetch(&client, NodeId(near), near, end), writing);
         assert!(has_records(&fetched), "{fetched:?}");
+
         let delay = world.now().saturating_since(acknowledged_at);
         assert!(delay < Duration::from_millis(50), "{delay:?}");
     });

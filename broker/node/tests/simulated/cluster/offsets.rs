@@ -25,11 +25,13 @@ fn offsets_are_returned_only_once_replicated() {
         let client = start_all(&world, &hosts).await;
         create(&client, TOPIC, 3).await;
         commit(&client, 1).await;
+
         let coordinator = coordinator_of(&client, "group").await;
         // The lagging replicas stay in the ISR for a while, so the commit stays pending.
         for other in (0..hosts.len()).filter(|other| *other != coordinator) {
             world.partition(&hosts[coordinator], &hosts[other]);
         }
+
         let timeout = Duration::from_millis(200);
         let config = ClientConfig {
             bootstrap: vec![format!("{}:9092", hosts[coordinator].name())],
@@ -38,10 +40,12 @@ fn offsets_are_returned_only_once_replicated() {
             retry_backoff_min: timeout,
             ..ClientConfig::default()
         };
+
         let impatient = Client::new(world.host("client").boot(), config).unwrap();
         let offsets = [(TopicPartition::new(TOPIC, PartitionIndex(0)), OffsetCommit::from(Offset(2)))].into();
         let committed = impatient.commit_offsets("group", &offsets).await;
         assert!(committed.into_iter().all(|(_, committed)| committed.is_err()));
+
         let fetched = client.fetch_offsets("group", None).await.unwrap();
         assert_eq!(fetched.into_values().map(|commit| commit.offset).collect::<Vec<_>>(), [Offset(1)]);
     });
@@ -105,9 +109,11 @@ fn a_coordinator_knows_the_ends_of_the_partitions_that_others_lead() {
         let (nodes, client) = start_all_into(&world, &hosts).await;
         create(&client, TOPIC, 1).await;
         write(&client, TOPIC, 0..60).await;
+
         let start =
             |index| (TopicPartition::new(TOPIC, PartitionIndex(index)), OffsetCommit::from(Offset(0)));
         client.commit_offsets("group", &(0..PARTITION_COUNT).map(start).collect()).await;
+
         let mut lags = Vec::new();
         for index in 0..NODES.len() {
             let positions = nodes.lock().unwrap()[index].group_positions();

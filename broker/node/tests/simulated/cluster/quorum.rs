@@ -146,6 +146,7 @@ fn the_response_of_a_leader_that_removes_itself_is_forwarded() {
                 format(host, node).await;
                 start_with(host, config_with(node, &[ListenerRole::Broker, ListenerRole::Controller]));
             }
+
             let client = client_of_all(&world, &NODES).await;
             let quorum = client.describe_quorum().await.unwrap();
             let leader = quorum.voters.iter().find(|voter| voter.id == quorum.leader).unwrap();
@@ -191,6 +192,7 @@ fn a_lost_follower_does_not_disturb_the_quorum() {
                 config.cluster.broker_session_timeout = Duration::from_secs(2);
                 start_with(host, config);
             }
+
             let client = client_of_all(&world, &NODES).await;
             let before = client.describe_quorum().await.unwrap();
             let leader = before.leader.0 as usize - 1;
@@ -198,6 +200,7 @@ fn a_lost_follower_does_not_disturb_the_quorum() {
             for other in (0..hosts.len()).filter(|other| *other != lost) {
                 world.partition(&hosts[lost], &hosts[other]);
             }
+
             world.sleep(Duration::from_secs(10)).await;
             let client = client_of(&world, &[before.leader.0]);
             let after = client.describe_quorum().await.unwrap();
@@ -219,10 +222,12 @@ fn a_voter_finds_a_leader_that_is_new_to_it() {
                 format(host, node).await;
                 start_with(host, config_with(node, &ROLES));
             }
+
             format_with(&new, NEW, &[]).await;
             start_with(&new, config_with(NEW, &ROLES));
             let client = client_of_all(&world, &[1, 2, 3, NEW]).await;
             hosts[2].kill();
+
             let knows = |quorum: &Quorum| {
                 quorum.listeners.contains_key(&NodeId(NEW))
                     && quorum.observers.iter().any(|observer| observer.id.0 == NEW)
@@ -231,6 +236,7 @@ fn a_voter_finds_a_leader_that_is_new_to_it() {
             let observer = quorum.observers.iter().find(|observer| observer.id.0 == NEW).unwrap();
             let listeners = &quorum.listeners[&observer.id];
             client.add_voter(observer.id, observer.directory_id, listeners).await.unwrap();
+
             loop {
                 let leader = wait_for_quorum(&world, &client, |_| true).await.leader.0;
                 if leader == NEW {
@@ -241,6 +247,7 @@ fn a_voter_finds_a_leader_that_is_new_to_it() {
                 start_with(host, config_with(leader, &ROLES));
                 world.sleep(Duration::from_secs(5)).await;
             }
+
             start_with(&hosts[2], config_with(3, &ROLES));
             let follows = |quorum: &Quorum| {
                 let third = quorum.voters.iter().find(|voter| voter.id.0 == 3);
@@ -280,9 +287,11 @@ fn a_controller_power_loss_gets_no_broker_fenced() {
                 format_with(host, node, &[]).await;
                 start_with(host, config(node, ListenerRole::Broker));
             }
+
             let client = client_of_all(&world, &BROKERS).await;
             create(&client, TOPIC, 2).await;
             world.sleep(Duration::from_secs(2)).await;
+
             let epochs = async || {
                 let metadata = client.all_topics().await.unwrap();
                 let partitions = metadata.topics[TOPIC].partitions.iter();
@@ -294,6 +303,7 @@ fn a_controller_power_loss_gets_no_broker_fenced() {
             host.lose_power();
             start_with(host, config(active.0, ListenerRole::Controller));
             world.sleep(Duration::from_secs(10)).await;
+
             // Fencing a broker would bump the leader epochs of its partitions.
             assert_eq!(epochs().await, before, "seed {seed}");
         });

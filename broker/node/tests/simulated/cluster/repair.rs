@@ -86,9 +86,11 @@ fn an_unreadable_segment_is_repaired_without_a_restart() {
                     _ => start(host, node),
                 }
             }
+
             let client = client_of_all(&world, &NODES).await;
             create_on(&client, &NODES).await;
             write_batches(&client, 0..10).await;
+
             if !is_fetched {
                 // The scrub reads what an earlier process wrote.
                 let node = nodes.lock().unwrap().remove(0);
@@ -96,15 +98,18 @@ fn an_unreadable_segment_is_repaired_without_a_restart() {
                 hosts[0].kill();
                 start_with_into(&hosts[0], scrubbing(1), &nodes);
             }
+
             hosts[0].make_unreadable(&segment(), 0..u64::MAX);
             if is_fetched {
                 expect(&client, 0..10).await;
             }
+
             let repaired =
                 || nodes.lock().unwrap().iter().any(|node| node.metrics().repaired_segments.get() == 1);
             until(&world, repaired).await;
             write_batches(&client, 10..12).await;
             expect(&client, 0..12).await;
+
             for node in nodes.lock().unwrap().iter() {
                 assert_eq!(
                     (node.metrics().offline_log_dirs.get(), node.metrics().corrupt_segments.get()),
@@ -192,6 +197,7 @@ fn a_corrupt_header_of_the_leader_truncates_no_replica() {
             hosts[2].kill();
             write_batches(&client, 8..10).await;
             hosts[0].kill();
+
             let whole = hosts[0].file_contents(&segment());
             hosts[0].flip_bits(&segment(), position_of(&hosts[0], &segment(), 1) + byte, 0x20);
             start(&hosts[0], 1);
@@ -212,11 +218,13 @@ fn a_single_replica_rejects_writes_until_the_loss_is_accepted() {
         write_batches(&client, 0..10).await;
         host.kill();
         host.flip_bits(&segment(), position_of(&host, &segment(), 1) + CRC_BYTE, 1);
+
         let corrupt = host.file_contents(&segment());
         start(&host, 1);
         client_of_all(&world, &[1]).await;
         create(&client, "other", 1).await;
         write(&client, "other", 0..10).await;
+
         let accept = async {
             world.sleep(Duration::from_secs(20)).await;
             let latest = [(partition(), OffsetSpec::Latest)].into();
@@ -244,6 +252,7 @@ fn a_single_unreadable_replica_is_offline_until_the_file_is_moved() {
         write_batches(&client, 0..10).await;
         host.kill();
         host.make_unreadable(&segment(), 0..u64::MAX);
+
         let whole = host.file_contents(&segment()).unwrap();
         start(&host, 1);
         client_of_all(&world, &[1]).await;
@@ -251,6 +260,7 @@ fn a_single_unreadable_replica_is_offline_until_the_file_is_moved() {
         write(&client, "other", 0..10).await;
         world.sleep(Duration::from_secs(30)).await;
         assert_eq!(host.file_contents(&segment()).unwrap(), whole);
+
         host.kill();
         host.boot().disk().rename(&segment(), Path::new("/unreadable.log")).await.unwrap();
         start(&host, 1);
@@ -318,11 +328,13 @@ fn corrupt_metadata_records_prevent_the_start_until_the_truncation_is_allowed() 
         create_on(&client, &NODES).await;
         write_batches(&client, 0..3).await;
         hosts[0].kill();
+
         let path = metadata_file("00000000000000000000.log");
         hosts[0].flip_bits(&path, position_of(&hosts[0], &path, 2) + RECORD_BYTE, 1);
         let env = hosts[0].boot();
         let error = Node::start(env.clone(), config(1)).await.err().unwrap().to_string();
         assert!(error.contains("is corrupt") && error.contains("delete the file flushed-offset"), "{error}");
+
         env.disk().remove_file(&metadata_file("flushed-offset")).await.unwrap();
         start(&hosts[0], 1);
         write_batches(&client, 3..5).await;

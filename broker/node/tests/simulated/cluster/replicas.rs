@@ -69,12 +69,15 @@ fn truncation_lowers_the_recovery_point() {
                 let flushes = [("log.flush.interval.messages".to_owned(), "1".to_owned())];
                 start_with(host, NodeConfig { static_config: flushes.into(), ..config(node) });
             }
+
             let client = client_of_all(&world, &NODES).await;
             create(&client, TOPIC, 3).await;
             write(&client, TOPIC, 0..60).await;
+
             let partition = TopicPartition::new(TOPIC, PartitionIndex(0));
             let leader = partitions(&client).await[0].leader.0;
             let host = write_to_isolated_leader(&world, &hosts, leader, &partition).await;
+
             // The recovery point is checkpointed once a minute.
             world.sleep(Duration::from_secs(70)).await;
             let flushed = async || {
@@ -164,11 +167,13 @@ fn a_follower_flushes_everything_below_its_fetch_offset() {
         let client = start_all(&world, &hosts).await;
         create(&client, TOPIC, 3).await;
         write(&client, TOPIC, 0..60).await;
+
         let name = "flush.messages".to_owned();
         let value = Some("1".to_owned());
         let changes =
             [(ConfigResource::topic(TOPIC), vec![AlterConfig { name, op: AlterConfigOp::Set, value }])];
         client.incremental_alter_configs(&changes.into(), false).await;
+
         // The recovery point is checkpointed once a minute.
         world.sleep(Duration::from_secs(70)).await;
         let follower = &hosts[partitions(&client).await[0].leader.0 as usize % hosts.len()];

@@ -75,11 +75,13 @@ fn a_slow_deletion_fences_nobody_and_the_next_topic_of_its_name_is_empty() {
         };
         client.create_topics(&[topic], false).await.remove(0).1.unwrap();
         write(&client, TOPIC, 0..2000).await;
+
         let controller = client.describe_quorum().await.unwrap().leader;
         hosts[controller.0 as usize - 1].slow_disk(30);
         client.delete_topics(&[TOPIC.to_owned()]).await.remove(0).1.unwrap();
         create(&client, TOPIC, 3).await;
         assert_others_go_on(&world, &client).await;
+
         client.all_topics().await.unwrap();
         write(&client, TOPIC, 0..60).await;
         let expected = (0..PARTITION_COUNT)
@@ -98,16 +100,19 @@ fn a_group_is_listed_while_its_commit_waits_for_a_paused_follower() {
         create(&client, TOPIC, 3).await;
         commit(&client, 1).await;
         world.sleep(SECOND).await;
+
         let list = async |node: i32| {
             let connection = client.broker(NodeId(node), Lane::Fetch).await.unwrap();
             let response =
                 connection.request(&wire::ListGroupsRequest::default(), 30 * SECOND).await.unwrap();
             (ErrorCode::from_code(response.error_code), response.groups.len())
         };
+
         let listed = futures::future::join_all(NODES.map(&list)).await;
         let coordinator = listed.iter().position(|it| *it == (ErrorCode::None, 1)).unwrap();
         let follower = &hosts[(coordinator + 1) % NODES.len()];
         follower.pause();
+
         let listing = async {
             world.sleep(SECOND / 10).await;
             assert_eq!(list(NODES[coordinator]).await, (ErrorCode::None, 1));
@@ -124,6 +129,7 @@ fn a_partition_whose_log_is_being_created_is_not_unknown() {
         let client = start_all(&world, &hosts).await;
         let node = client.describe_quorum().await.unwrap().leader.0 % 3 + 1;
         hosts[node as usize - 1].slow_disk(30);
+
         let connection = client.broker(NodeId(node), Lane::Fetch).await.unwrap();
         let topic = wire::describe_producers_request::TopicRequest {
             name: TOPIC.into(),

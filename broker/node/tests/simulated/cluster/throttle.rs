@@ -12,6 +12,7 @@ fn move_topic(side: &str, bytes_per_second: &str) -> Duration {
         let client = start_all(&world, &hosts).await;
         create(&client, TOPIC, 1).await;
         write(&client, TOPIC, 0..600).await;
+
         let set = |name: &str, value: &str| AlterConfig {
             name: name.to_owned(),
             op: AlterConfigOp::Set,
@@ -27,10 +28,12 @@ fn move_topic(side: &str, bytes_per_second: &str) -> Duration {
         for (_, altered) in client.incremental_alter_configs(&configs.into(), false).await {
             altered.unwrap();
         }
+
         let started = world.now();
         for index in 0..PARTITION_COUNT {
             reassign(&world, &client, &TopicPartition::new(TOPIC, PartitionIndex(index)), &[3]).await;
         }
+
         read(&client, TOPIC, 0..600).await;
         world.now().saturating_since(started)
     })

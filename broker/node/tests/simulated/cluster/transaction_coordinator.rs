@@ -38,6 +38,7 @@ fn the_next_coordinator_writes_the_markers_of_a_prepared_transaction() {
         let leader = coordinator % 3 + 1;
         reassign(&world, &writer.client, &TopicPartition::new(TOPIC, PartitionIndex(0)), &[leader]).await;
         assert_eq!(writer.produce(12, 0, 0).await, ErrorCode::None);
+
         hosts[leader as usize - 1].kill();
         let observer = Writer { client: writer.client.clone(), ..writer };
         let replace_coordinator = async {
@@ -112,6 +113,7 @@ fn markers_that_wait_for_a_partition_do_not_hold_up_other_transactions() {
                 transaction_timeout_ms: 60_000,
                 ..Default::default()
             };
+
             let wire::InitProducerIdResponse { producer_id, producer_epoch, .. } =
                 connection.send(&init, 4).unwrap().wait().await.unwrap();
             let topic = wire::add_partitions_to_txn_request::AddPartitionsToTxnTopic {
@@ -126,6 +128,7 @@ fn markers_that_wait_for_a_partition_do_not_hold_up_other_transactions() {
                 ..Default::default()
             };
             connection.send(&add, 3).unwrap().wait().await.unwrap();
+
             let end = wire::EndTxnRequest { transactional_id, producer_id, producer_epoch, committed: true };
             assert_eq!(connection.send(&end, 3).unwrap().wait().await.unwrap().error_code, 0);
             world.sleep(Duration::from_millis(200)).await;

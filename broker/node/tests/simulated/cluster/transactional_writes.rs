@@ -41,12 +41,14 @@ impl Writer {
             let static_config = configs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned()));
             start_with(host, NodeConfig { static_config: static_config.collect(), ..config(node) });
         }
+
         let client = client_of_all(world, &NODES).await;
         client
             .update_features(&[("transaction.version".to_owned(), (2, UpgradeType::Upgrade))].into())
             .await
             .unwrap();
         create(&client, TOPIC, 3).await;
+
         let mut writer = Writer { client, id: -1, epoch: -1 };
         writer.init(600_000).await;
         writer
@@ -105,6 +107,7 @@ impl Writer {
             .producer(ProducerId(self.id), ProducerEpoch(self.epoch), sequence)
             .transactional(true);
         batch.push(TimestampMs(1), None, Some(&[7; 1000]), &[]);
+
         let records = Some(wire::Records::Bytes(batch.build()));
         let partition_data = vec![PartitionProduceData { index, records }];
         let request = ProduceRequest {
@@ -164,13 +167,16 @@ impl Writer {
             producer_epoch: self.epoch,
             committed,
         };
+
         let (error, response) =
             self.ask(Target::TransactionCoordinator, &request, version, |response| response.error_code).await;
         assert_eq!(error, ErrorCode::None);
+
         if version >= 5 {
             self.id = response.producer_id;
             self.epoch = response.producer_epoch;
         }
+
         while !self
             .client
             .describe_transaction(ID)
@@ -189,6 +195,7 @@ impl Writer {
             require_stable: true,
             ..Default::default()
         };
+
         let code = |response: &wire::OffsetFetchResponse| match response.error_code {
             0 => response.topics[0].partitions[0].error_code,
             code => code,
@@ -222,11 +229,13 @@ fn a_partition_must_be_added_before_an_old_client_writes_to_it() {
         assert_eq!(writer.produce(11, 0, 0).await, ErrorCode::TransactionAbortable);
         assert_eq!(writer.commit_offset(3, 5).await, ErrorCode::InvalidTxnState);
         assert_eq!(writer.commit_offset(4, 5).await, ErrorCode::TransactionAbortable);
+
         // The partitions have different leaders, so the coordinator is local for some and remote for others.
         for index in 0..PARTITION_COUNT {
             writer.add_partition(index).await;
             assert_eq!(writer.produce(11, index, 0).await, ErrorCode::None);
         }
+
         assert_eq!(summary(&writer.read().await), (0, 1, vec![]));
         writer.end(3, false).await;
         assert_eq!(writer.produce(11, 0, 1).await, ErrorCode::TransactionAbortable, "a late batch");
@@ -271,6 +280,7 @@ fn a_marker_ends_the_wait_of_a_read_committed_fetch() {
         let leader = writer.find(Target::Leader(0)).await.unwrap();
         reassign(&world, &writer.client, &partition, &[leader.0]).await;
         assert_eq!(writer.produce(12, 0, 0).await, ErrorCode::None);
+
         let waiting =
             FetchRequest { isolation_level: 1, min_bytes: 500, max_wait_ms: 600_000, ..crate::fetch(0) };
         let consumer = writer.client.broker(leader, Lane::Fetch).await.unwrap();

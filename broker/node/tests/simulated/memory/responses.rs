@@ -52,6 +52,7 @@ impl Fixture {
             NodeConfig { memory, auto_create_topics: false, offsets_topic_partition_count: 1, ..config() };
         config.security.authorizer =
             Some(AuthorizerConfig { allows_resources_without_acls: !denies, ..Default::default() });
+
         let topic_id = world.block_on(async {
             format(&host).await;
             start_with(&host, config);
@@ -80,6 +81,7 @@ impl Fixture {
             ..Default::default()
         };
         client.create_topics(&[topic], false).await.remove(0).1.unwrap();
+
         let commit = |index| {
             let commit =
                 OffsetCommit { metadata: "m".repeat(METADATA_BYTES), ..OffsetCommit::from(Offset(5)) };
@@ -87,6 +89,7 @@ impl Fixture {
         };
         let commits: BTreeMap<_, _> = (0..PARTITION_COUNT).map(commit).collect();
         client.commit_offsets(GROUP, &commits).await.into_iter().for_each(|(_, done)| done.unwrap());
+
         let acl = Acl {
             resource_type: ResourceType::Group,
             resource_name: "a".repeat(20_000),
@@ -122,6 +125,7 @@ impl Fixture {
                     "{peak_bytes} bytes: {name} v{version}, {count} {names:?} {path:?}, port {port}"
                 ));
             }
+
             if is_accepted {
                 return true;
             }
@@ -181,9 +185,11 @@ fn every_api_stays_within_the_limit() {
                 }
             }
         }
+
         assert!(excesses.is_empty(), "{excesses:#?}");
         accepted_count
     };
+
     // This is the longest test. Allocations are counted for each thread.
     let accepted_count: usize = std::thread::scope(|scope| {
         let runs = [(9092, false), (9092, true), (9093, false)]
@@ -221,6 +227,7 @@ fn large_requests_are_served_under_a_small_limit() {
         .map(|partition| wire::fetch_request::FetchPartition { partition, ..read[0].clone() })
         .collect();
     *written = (0..COUNT).map(|index| PartitionProduceData { index, ..written[0].clone() }).collect();
+
     let counts = fixture.world.block_on(async {
         futures::join!(
             async {
@@ -247,10 +254,12 @@ fn a_response_names_a_bounded_number_of_invalid_records() {
     for _ in 0..900 {
         batch.push(model::TimestampMs(1), None, None, &[]);
     }
+
     let mut request = produce();
     request.topic_data[0].name = "compacted".to_owned();
     let keyless = PartitionProduceData { index: 0, records: Some(batch.build().into()) };
     request.topic_data[0].partition_data = vec![keyless; 4];
+
     let response = fixture.world.block_on(async {
         let configs = [("cleanup.policy".to_owned(), "compact".to_owned())].into();
         let topic = CreateTopic { name: "compacted".to_owned(), configs, ..Default::default() };
@@ -272,6 +281,7 @@ fn the_markers_of_a_large_request_have_one_result_each() {
         }],
         ..Default::default()
     };
+
     let request = WriteTxnMarkersRequest { markers: vec![marker(1), marker(2)] };
     let response = fixture.world.block_on(async { fixture.connect(9092).await.request(&request, 1).await });
     let markers = response.unwrap().markers;
@@ -279,6 +289,7 @@ fn the_markers_of_a_large_request_have_one_result_each() {
         markers.iter().map(|marker| (marker.producer_id, marker.topics.len())).collect::<Vec<_>>(),
         [(1, 1), (2, 1)]
     );
+
     for marker in markers {
         let results =
             marker.topics[0].partitions.iter().map(|result| (result.partition_index, result.error_code == 0));
@@ -298,15 +309,18 @@ fn clients_that_never_read_lose_their_responses_and_delay_others_briefly() {
             client.send(frame_of(&request, 1)).await;
             clients.push(client);
         }
+
         let started = fixture.world.now();
         let response = fixture.connect(9092).await.request(&request, 1).await.unwrap();
         assert_eq!(response.topics[0].partitions[0].metadata.as_ref().unwrap().len(), METADATA_BYTES);
+
         let took = fixture.world.now().saturating_since(started);
         assert!(took < Duration::from_secs(2), "{took:?}");
         let mut kept_count = 0;
         for client in &mut clients {
             kept_count += usize::from(client.skip_response().await.is_some());
         }
+
         assert!((1..=5).contains(&kept_count), "the node kept {kept_count} responses");
     });
 }

@@ -18,6 +18,7 @@ fn describe_access_reports_another_users_rights_and_grants_none() {
                     response.topic_operations.iter().map(|all| all & 1 << Operation::Read.code() != 0);
                 (ErrorCode::from_code(response.error_code), response.principal, reads.collect::<Vec<_>>())
             };
+
             let login = |user: &str, password: &str| DescribeAccessRequest {
                 user: Some(user.to_owned()),
                 password: Some(password.to_owned()),
@@ -26,6 +27,7 @@ fn describe_access_reports_another_users_rights_and_grants_none() {
             let named =
                 |name: &str| DescribeAccessRequest { principal: Some(name.to_owned()), ..Default::default() };
             assert_eq!(describe(login("shop", "shop")).await.0, ErrorCode::ClusterAuthorizationFailed);
+
             let on_cluster = allow(Operation::Describe, ResourceType::Cluster, "kafka-cluster");
             cluster.grant(&[on_cluster, allow(Operation::Read, ResourceType::Topic, TOPIC)]).await;
             for (request, principal, reads) in [
@@ -36,6 +38,7 @@ fn describe_access_reports_another_users_rights_and_grants_none() {
             ] {
                 assert_eq!(describe(request).await, (ErrorCode::None, principal.to_owned(), reads.into()));
             }
+
             assert_eq!(produce(&shop).await, Ok(ErrorCode::TopicAuthorizationFailed));
             for (request, error) in [
                 (login("shop", "admin"), ErrorCode::SaslAuthenticationFailed),

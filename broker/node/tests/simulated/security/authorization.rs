@@ -90,6 +90,7 @@ fn a_client_on_the_controllers_listener_cannot_forge_an_envelope() {
                 client_host_address: vec![127, 0, 0, 1].into(),
                 ..Default::default()
             };
+
             let denied = ErrorCode::ClusterAuthorizationFailed.code();
             assert_eq!(controller.request(&envelope, LIMIT).await.unwrap().error_code, denied);
             assert_eq!(
@@ -135,12 +136,14 @@ fn a_broker_names_its_privileged_users_to_those_who_may_delete_them() {
                 node_logins: [(Mechanism::Scram(MECHANISM), "admin".to_owned())].into(),
             };
             let shop = client(&cluster.env, Some(scram("shop")));
+
             for (operation, expected) in
                 [(Operation::DescribeConfigs, Default::default()), (Operation::Alter, expected)]
             {
                 cluster.grant(&[allow(operation, ResourceType::Cluster, security::acl::CLUSTER_NAME)]).await;
                 assert_eq!(shop.describe_privileged_users(NodeId(3)).await, Ok(expected));
             }
+
             let all = shop.describe_configs(&[ConfigResource::broker(Some(NodeId(3)))], None, false).await;
             assert!(!format!("{all:?}").contains("ottla.node.logins"), "it is no key of server.properties");
         },

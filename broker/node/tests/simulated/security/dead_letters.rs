@@ -23,6 +23,7 @@ fn naming_a_queue_needs_write_on_its_topic_in_both_apis() {
                         value: Some(topic.to_owned()),
                     }],
                 };
+
                 let request = AlterConfigsRequest { resources: vec![resource], validate_only: false };
                 let replaced = connection.request(&request, LIMIT).await.unwrap().responses[0].error_code;
                 let altered = shop.set(group, TOPIC_KEY, topic).await;

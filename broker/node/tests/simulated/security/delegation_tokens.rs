@@ -139,14 +139,17 @@ fn a_rolling_restart_brings_the_key() {
                 start_with(&host, config);
                 cluster.world.sleep(20 * SECOND).await;
             };
+
             let disabled = Some(ErrorCode::DelegationTokenAuthDisabled);
             assert_eq!(code(cluster.admin.describe_delegation_tokens(None).await), disabled);
             restart(3).await;
             assert_eq!(code(cluster.admin.create_delegation_token(None, &[], None).await), disabled);
+
             restart(1).await;
             let token = create(&cluster.admin, None).await;
             let refusal = cluster.connect(login(&token)).await.err().unwrap();
             assert!(refusal.to_string().contains("not enabled on this node"), "{refusal}");
+
             restart(2).await;
             assert!(is_served(&cluster.connect(login(&token)).await.unwrap()).await);
         },
@@ -161,11 +164,13 @@ fn tokens_survive_failovers_and_a_restart_from_snapshots() {
             config.metadata_snapshot.record_bytes_max = 1;
         };
         quorum.start_changed(&[1, 2, 3], "admin", configure).await;
+
         let admin = quorum.admin("admin");
         let kept = create(&admin, None).await;
         let removed = create(&admin, None).await;
         create(&admin, Some(30 * SECOND)).await;
         admin.expire_delegation_token(&removed.hmac, None).await.unwrap();
+
         let mut expiry = kept.expires;
         // One of them is the active controller when it is killed.
         for nodes in [&[1][..], &[2], &[3], &[1, 2, 3]] {
@@ -179,6 +184,7 @@ fn tokens_survive_failovers_and_a_restart_from_snapshots() {
                 assert_eq!(Connection::connect(&quorum.env, "node-1", 9092, &config).await.is_ok(), is_valid);
             }
         }
+
         quorum.world.sleep(SWEEP_INTERVAL).await;
         assert_eq!(ids(&admin).await, [kept.id]);
     });

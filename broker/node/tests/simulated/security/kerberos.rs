@@ -29,12 +29,14 @@ fn enable(config: &mut NodeConfig) {
         AcceptorSettings { service: "kafka".into(), principal: None, rules, conf: Default::default() };
     let acceptor = Acceptor::new(settings, Default::default());
     acceptor.set_keytab(Keytab::parse(&Issuer::keytab(&[&issuer()])).unwrap()).unwrap();
+
     let listener = Arc::get_mut(config.security.listeners.values_mut().next().unwrap()).unwrap();
     listener.sasl.mechanisms.push(Mechanism::Gssapi);
     listener.sasl.kerberos = Some(Arc::new(acceptor));
     listener.session_lifetimes.insert(Mechanism::Gssapi, 5 * SECOND);
     config.security.broker_login = Some(Sasl::Gssapi(Arc::new(ticket("Admin", 0))));
     config.security.controller_login = config.security.broker_login.clone();
+
     // The share of a broker with 64 MiB.
     config.memory.login_request_bytes = 512 << 10;
 }
@@ -67,10 +69,12 @@ fn a_replay_is_closed_without_an_error_and_clock_skew_is_named() {
             assert!(socket.request(&MetadataRequest::default(), 4).await.is_none());
             response
         };
+
         let now = cluster.env.wall_clock();
         let first = token(now);
         assert_eq!(present(&first).await.unwrap().error_code, 0);
         assert!(present(&first).await.is_none());
+
         let late = present(&token(TimestampMs(now.0 - 600_000))).await.unwrap();
         assert!(late.error_message.unwrap().contains("clock skew"));
     });

@@ -179,9 +179,11 @@ fn a_session_ends_unless_the_same_principal_renews_it() {
                 .unwrap();
             let [mut silent, mut changing] = [Socket::open(cluster).await, Socket::open(cluster).await];
             assert_eq!(silent.plain("shop").await.session_lifetime_ms, PLAIN_LIFETIME.as_millis() as i64);
+
             changing.plain("shop").await;
             assert_eq!(changing.plain("admin").await.error_code, ErrorCode::SaslAuthenticationFailed.code());
             assert!(silent.is_served().await);
+
             for _ in 0..35 {
                 cluster.world.sleep(SECOND).await;
                 assert_eq!(produce(&renewing).await, Ok(ErrorCode::None));
@@ -200,12 +202,14 @@ fn a_token_ends_its_session_even_if_the_client_got_no_session_lifetime() {
             let token = security::oauth::unsecured_token(claims, cluster.env.wall_clock(), 20 * SECOND);
             let mut socket = Socket::open(cluster).await;
             socket.handshake("OAUTHBEARER", 1).await;
+
             let auth_bytes = ClientExchange::bearer(&token, &Default::default()).1.into();
             assert_eq!(
                 socket.request(&SaslAuthenticateRequest { auth_bytes }, 0).await.unwrap().error_code,
                 0
             );
             assert!(socket.is_served().await);
+
             cluster.world.sleep(21 * SECOND).await;
             assert!(!socket.is_served().await);
         },
@@ -231,6 +235,7 @@ fn a_new_password_keeps_a_users_sessions_and_its_deletion_ends_them() {
                 cluster.connect(Some(scram("shop"))).await,
                 Err(ClientError::Authentication { .. })
             ));
+
             cluster.change_user(ScramChange::Delete(MECHANISM)).await;
             assert!(matches!(produce(&shop).await, Err(ClientError::Closed { .. })));
             cluster

@@ -75,9 +75,11 @@ fn a_write_that_waits_for_a_follower_holds_no_request_memory() {
                 (0..4).map(|_| producer.send(&request, PRODUCE_VERSION).unwrap()).collect();
             waiting.push((producer, responses));
         }
+
         cluster.world.sleep(SECOND / 2).await;
         cluster.assert_writes_at_once(1, FRAME_BYTES).await;
         cluster.world.host(FOLLOWER).resume();
+
         for (_producer, responses) in waiting {
             for response in responses {
                 assert_eq!(response.wait().await.unwrap().responses[0].partition_responses[0].error_code, 0);
@@ -94,6 +96,7 @@ fn a_follower_reconnects_while_stalled_clients_hold_all_their_memory() {
         let wide = CreateTopic { name: "wide".to_owned(), assignments, ..Default::default() };
         cluster.admin.create_topics(&[wide], false).await.remove(0).1.unwrap();
         cluster.world.sleep(SECOND).await;
+
         let mut clients = Vec::new();
         for _ in 0..30 {
             let mut client = Socket::open(cluster).await;
@@ -101,6 +104,7 @@ fn a_follower_reconnects_while_stalled_clients_hold_all_their_memory() {
             client.send(stalled_frame(ApiKey::Fetch, "broker-3-fetcher-0")).await.unwrap();
             clients.push(client);
         }
+
         cluster.world.host(FOLLOWER).reset_connections();
         cluster.world.sleep(SECOND).await;
         cluster.assert_writes_at_once(-1, 1).await;

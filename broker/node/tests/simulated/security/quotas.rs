@@ -24,6 +24,7 @@ fn a_client_that_ignores_its_throttle_time_still_gets_only_its_byte_rate() {
             let request = produce_of(TimestampMs(1), &[0; 10_000]);
             let shop = cluster.shop().await;
             let admin = cluster.connect(Some(scram("admin"))).await.unwrap();
+
             // 400 kB, of which the first 100 kB are the burst.
             for (connection, seconds) in [(&shop, 28..32), (&admin, 0..2)] {
                 let started = cluster.env.now();
@@ -38,6 +39,7 @@ fn a_client_that_ignores_its_throttle_time_still_gets_only_its_byte_rate() {
                 assert!(seconds.contains(&cluster.env.now().saturating_since(started).as_secs()));
                 assert_eq!(throttle > 900, seconds.start > 0, "{throttle}");
             }
+
             let started = cluster.env.now();
             let mut bytes = 0;
             while bytes < 400_000 {
@@ -45,6 +47,7 @@ fn a_client_that_ignores_its_throttle_time_still_gets_only_its_byte_rate() {
                 bytes +=
                     response.responses[0].partitions[0].records.as_ref().unwrap().as_bytes().unwrap().len();
             }
+
             assert!((28..33).contains(&cluster.env.now().saturating_since(started).as_secs()));
         },
     );
@@ -62,6 +65,7 @@ fn the_controller_limits_the_mutations_of_a_forwarded_request() {
                 replication_factor: 1,
                 ..Default::default()
             };
+
             let request = wire::CreateTopicsRequest {
                 topics: vec![topic("a"), topic("b")],
                 timeout_ms: 1000,
@@ -90,10 +94,12 @@ fn connections_beyond_an_addresss_rate_are_delayed_or_closed() {
                 1.0,
             )
             .await;
+
             let started = cluster.env.now();
             for _ in 0..20 {
                 cluster.connect(None).await.unwrap();
             }
+
             assert!((9..=11).contains(&cluster.env.now().saturating_since(started).as_secs()));
             let at_once = futures::future::join_all((0..5).map(|_| cluster.connect(None))).await;
             assert_eq!(at_once.iter().filter(|connected| connected.is_ok()).count(), 1);
@@ -194,6 +200,7 @@ fn only_a_request_of_a_node_exempts_a_connection_and_never_from_the_produce_quot
         for connection in [&broker, &producer] {
             connection.request_at(&replica_fetch(), FETCH_VERSION, LIMIT).await.unwrap();
         }
+
         let request = produce_of(TimestampMs(1), &[0; 50_000]);
         assert!(producer.request_at(&request, PRODUCE_VERSION, LIMIT).await.unwrap().throttle_time_ms > 0);
         assert_eq!([is_throttled(&client).await, is_throttled(&broker).await], [true, false]);
@@ -228,6 +235,7 @@ fn neither_a_replica_fetch_nor_a_new_connection_evades_the_consumer_quota() {
         let request = produce_of(TimestampMs(1), &[0; 50_000]);
         cluster.shop().await.request_at(&request, PRODUCE_VERSION, LIMIT).await.unwrap();
         set_default_quota(cluster, "user", "consumer_byte_rate", 1000.0).await;
+
         let mut batch_count = 0;
         for _ in 0..10 {
             let connection = connect_as(cluster, BROKER, 9092, "consumer").await;
@@ -235,6 +243,7 @@ fn neither_a_replica_fetch_nor_a_new_connection_evades_the_consumer_quota() {
             if batch_count == 0 {
                 connection.request_at(&failing, FETCH_VERSION, LIMIT).await.unwrap();
             }
+
             let response = connection.request_at(&fetch(0), FETCH_VERSION, LIMIT).await.unwrap();
             assert!(response.throttle_time_ms > 0);
             let records = response

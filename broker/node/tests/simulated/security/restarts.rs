@@ -59,10 +59,12 @@ impl Quorum<'_> {
                 config.listeners.extend(broker.listeners);
                 config.security.listeners.extend(broker.security.listeners);
             }
+
             config
                 .listeners
                 .iter_mut()
                 .for_each(|listener| listener.advertised_host = format!("node-{node}"));
+
             let voter = |id| (NodeId(id), ControllerAddress { host: format!("node-{id}"), port: 9093 });
             config.static_voters = (1..=3).map(voter).collect();
             config.bootstrap_controllers.clear();

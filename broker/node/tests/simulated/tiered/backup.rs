@@ -113,6 +113,7 @@ impl Cluster {
         let mut table = BTreeMap::new();
         let number = |bytes: Bytes| str::from_utf8(&bytes).unwrap().parse::<i64>().unwrap();
         fetcher.assign(partition(), Offset(0));
+
         while fetcher.position(&partition()) < self.offset(OffsetSpec::Latest).await.map(Offset) {
             for record in
                 fetcher.poll(SECOND).await.partitions.iter().flat_map(|it| it.records()).map(Result::unwrap)
@@ -163,6 +164,7 @@ fn a_tombstone_that_is_cleaned_during_an_outage_still_deletes_its_key() {
         for key in 0..100 {
             cluster.put(key, Some(key)).await;
         }
+
         cluster.point().await;
         cluster.bucket.set_mode(DOWN);
         cluster.put(0, None).await;
@@ -170,6 +172,7 @@ fn a_tombstone_that_is_cleaned_during_an_outage_still_deletes_its_key() {
             cluster.put(key, Some(key)).await;
             cluster.world.sleep(SECOND / 2).await;
         }
+
         let backup = cluster.status().await.backup.unwrap();
         assert!(backup.age_ms > 50_000 && backup.reason == "BucketUnreachable", "{backup:?}");
         cluster.bucket.set_mode(BucketMode::Healthy);
@@ -202,6 +205,7 @@ fn an_empty_disk_downloads_the_backup_and_never_serves_a_part() {
         cluster.point().await;
         cluster.host(1).kill();
         cluster.host(1).lose_dirs(DIR.as_ref(), |name| name.starts_with(TOPIC));
+
         let (key, bytes) = cluster.objects(".data").remove(4);
         cluster.bucket.with_objects(|objects| objects.remove(&key));
         cluster.boot(1);
@@ -210,6 +214,7 @@ fn an_empty_disk_downloads_the_backup_and_never_serves_a_part() {
         cluster.world.sleep(30 * SECOND).await;
         assert_eq!(cluster.fetch(0).await.0, ErrorCode::NotLeaderOrFollower);
         assert!(cluster.status().await.partition_detail.contains(&key));
+
         cluster.bucket.with_objects(|objects| objects.insert(key, bytes));
         cluster.write(100..101).await;
         assert_eq!(cluster.read().await, Vec::from_iter(0..101));

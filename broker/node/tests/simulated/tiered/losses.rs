@@ -65,6 +65,7 @@ fn an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes() {
                 id
             );
         }
+
         // The third stays open, so that these markers are not uploaded.
         for (producer_id, transaction_result) in [(20, false), (21, true)] {
             let topics = vec![WritableTxnMarkerTopic { name: TOPIC.into(), partition_indexes: vec![0] }];
@@ -72,6 +73,7 @@ fn an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes() {
                 vec![WritableTxnMarker { producer_id, transaction_result, topics, ..Default::default() }];
             cluster.request(&WriteTxnMarkersRequest { markers }, 1).await;
         }
+
         cluster.until(async || cluster.offset(OffsetSpec::LatestTiered).await == Some(21)).await;
         cluster.host(1).kill();
         cluster.host(1).lose_dirs(DIR.as_ref(), |name| name.starts_with(TOPIC));
@@ -79,6 +81,7 @@ fn an_empty_disk_waits_for_the_bucket_and_gets_its_records_and_outcomes() {
         cluster.boot(1);
         cluster.world.sleep(30 * SECOND).await;
         assert_eq!(cluster.fetch(0).await.0, ErrorCode::NotLeaderOrFollower);
+
         cluster.bucket.set_mode(BucketMode::Healthy);
         cluster.write_remote(24..25).await;
         assert_eq!(cluster.read().await, Vec::from_iter((0..20).chain([21, 24])));
@@ -112,6 +115,7 @@ fn a_failback_truncates_the_bucket_and_no_leader_brings_the_records_back() {
             cluster.host(1).kill();
             cluster.world.sleep(15 * SECOND).await;
             assert_eq!(cluster.read().await, Vec::from_iter(0..truncation));
+
             cluster.change_link("back", "").await;
             cluster.configure(&[("local.retention.bytes", "0")]).await;
             cluster.write_remote(truncation..truncation + 10).await;

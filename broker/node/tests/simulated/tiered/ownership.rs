@@ -54,6 +54,7 @@ fn a_time_with_the_wrong_bucket_skips_and_deletes_nothing() {
         cluster.write(50..80).await;
         cluster.world.sleep(30 * SECOND).await;
         assert_eq!(cluster.fetch(0).await, (ErrorCode::KafkaStorageError, false));
+
         cluster.remote.bucket = Arc::new(cluster.bucket.clone());
         cluster.host(1).kill();
         cluster.boot(1);
@@ -70,6 +71,7 @@ fn a_head_with_other_records_in_the_same_epoch_stops_uploads_until_a_takeover() 
         cluster.write(50..70).await;
         cluster.until(async || cluster.head().unwrap().end() == Offset(70)).await;
         cluster.host(1).kill();
+
         let key = cluster.objects("/head").remove(0).0;
         let mut head = cluster.head().unwrap();
         head.objects.last_mut().unwrap().last_crc ^= 1;
@@ -79,6 +81,7 @@ fn a_head_with_other_records_in_the_same_epoch_stops_uploads_until_a_takeover() 
         cluster.configure(&[("local.retention.bytes", "0")]).await;
         cluster.world.sleep(30 * SECOND).await;
         assert_eq!((cluster.head(), cluster.offset(OffsetSpec::EarliestLocal).await), (Some(head), Some(50)));
+
         cluster.remote.takeover_generation = 2;
         cluster.host(1).kill();
         cluster.boot(1);
@@ -112,6 +115,7 @@ fn a_conflict_outlasts_its_leader_and_a_takeover_keeps_no_unproven_batch() {
         cluster.configure(&[("local.retention.bytes", "-2")]).await;
         cluster.write(50..53).await;
         cluster.until(async || cluster.head().unwrap().end() == Offset(53)).await;
+
         // As if the lost volumes had uploaded other and more records in this epoch, in an object that must not be used.
         let key = cluster.objects("/head").remove(0).0;
         let mut head = cluster.head().unwrap();
@@ -130,6 +134,7 @@ fn a_conflict_outlasts_its_leader_and_a_takeover_keeps_no_unproven_batch() {
         cluster.configure(&[("local.retention.bytes", "0")]).await;
         cluster.world.sleep(10 * SECOND).await;
         assert_eq!(cluster.head(), Some(head));
+
         cluster.remote.takeover_generation = 2;
         cluster.restart().await;
         cluster.write_remote(56..57).await;

@@ -13,6 +13,7 @@ fn lookups_by_time_are_the_same_before_and_after_the_records_leave_the_disk() {
         for offset in 0..150 {
             cluster.append(BatchBuilder::new(), offset, 1000 + offset.min(70) * 3 + offset * 37 % 50).await;
         }
+
         cluster.client.delete_records(&[(partition(), Some(Offset(7)))].into()).await;
         let lookups = async || {
             let mut found = vec![
@@ -24,6 +25,7 @@ fn lookups_by_time_are_the_same_before_and_after_the_records_leave_the_disk() {
             }
             found
         };
+
         let local = lookups().await;
         assert_eq!((local[0], local[2], local.last()), (Some(77), Some(7), Some(&None)));
         for (limit, start) in [("14000", 40), ("7000", 90), ("0", 150)] {
@@ -32,6 +34,7 @@ fn lookups_by_time_are_the_same_before_and_after_the_records_leave_the_disk() {
             assert_eq!(lookups().await, local);
             assert_eq!(cluster.read().await, Vec::from_iter(7..150));
         }
+
         assert_eq!(cluster.offset(OffsetSpec::LatestTiered).await, Some(149));
     });
 }
@@ -48,12 +51,14 @@ fn an_outage_delays_only_remote_reads_and_sends_nobody_past_a_record() {
                 [cluster.fetch(3).await, cluster.fetch(50).await],
                 [(ErrorCode::None, false), (ErrorCode::None, true)]
             );
+
             let partitions = vec![ListOffsetsPartition { timestamp: 1, ..Default::default() }];
             let topics = vec![ListOffsetsTopic { name: TOPIC.into(), partitions }];
             let listed = cluster
                 .request(&ListOffsetsRequest { replica_id: -1, topics, ..Default::default() }, 7)
                 .await;
             assert_eq!(listed.topics[0].partitions[0].error_code, ErrorCode::KafkaStorageError.code());
+
             cluster.bucket.set_mode(BucketMode::Healthy);
             cluster.write_remote(100..101).await;
             assert_eq!(cluster.read().await, Vec::from_iter(0..101));
@@ -111,20 +116,24 @@ fn partitions_that_exceed_the_memory_take_turns_and_idle_ones_cost_no_request() 
                 .incremental_alter_configs(&[(ConfigResource::topic("wide"), vec![limit])].into(), false)
                 .await;
             cluster.world.sleep(SECOND).await;
+
             let written = cluster
                 .client
                 .produce_batches(&all.iter().map(|it| (it.clone(), batch.clone())).collect())
                 .await;
             written.into_iter().for_each(|(_, it)| _ = it.unwrap());
         }
+
         let specs = all.iter().map(|it| (it.clone(), OffsetSpec::EarliestLocal)).collect();
         let starts = async || cluster.client.list_offsets(&specs, IsolationLevel::ReadUncommitted).await;
         cluster
             .until(async || starts().await.into_iter().all(|(_, it)| it.unwrap().offset == Some(Offset(3))))
             .await;
+
         let mut fetcher =
             Fetcher::new(cluster.client.clone(), FetcherConfig { reset: None, ..Default::default() });
         all.iter().for_each(|it| fetcher.assign(it.clone(), Offset(0)));
+
         loop {
             fetcher.poll(SECOND).await;
             let positions: Vec<_> = all.iter().map(|it| fetcher.position(it).unwrap().0).collect();
@@ -133,6 +142,7 @@ fn partitions_that_exceed_the_memory_take_turns_and_idle_ones_cost_no_request() 
                 break;
             }
         }
+
         // One sweep each, and the brokers' own checks. Both also look for a query to the owner twice a second.
         let before = cluster.bucket.request_count();
         cluster.world.sleep(19 * SECOND).await;

@@ -72,25 +72,30 @@ fn a_drill_has_the_records_defaults_and_offsets_and_writes_nothing() {
         for offset in 0..60 {
             first.append(BatchBuilder::new(), offset, 1).await;
         }
+
         first.client.delete_records(&[(partition(), Some(Offset(5)))].into()).await;
         // Several pages and parts.
         let metadata = "m".repeat(4000);
         for number in 0..200 {
             first.commit(&number.to_string(), number, &metadata).await;
         }
+
         first.point().await;
         first.destroy().await;
         first.bucket.with_objects(|objects| objects.remove("owner"));
+
         let stored = first.bucket.with_objects(|it| it.clone());
         let second = first.restored("b", |_| {}).await;
         second.back_up("true").await;
         second.write(60..70).await;
         second.world.sleep(60 * SECOND).await;
         assert_eq!(second.read().await, Vec::from_iter(5..70));
+
         for number in 0..200 {
             let found = &second.client.fetch_offsets(&number.to_string(), None).await.unwrap()[&partition()];
             assert_eq!((found.offset.0, &found.metadata), (number.min(60), &metadata));
         }
+
         assert!(
             second.status().await.restore.unwrap().is_drill && first.bucket.with_objects(|it| *it == stored)
         );
@@ -107,17 +112,21 @@ fn a_drill_of_a_tiered_topic_gets_replicas_and_takes_over_while_the_original_wri
         first.back_up("true").await;
         first.write(0..3).await;
         first.point().await;
+
         let mut second = first.restored("b", |_| {}).await;
         first.write(3..6).await;
         first.point().await;
         assert_eq!(first.head().unwrap().objects.len(), 1, "the drill's log starts within this object");
+
         for node in [1, 2, 1] {
             second.reassign(&[node]).await;
         }
+
         assert_eq!(
             (second.read().await, second.offset(OffsetSpec::EarliestLocal).await),
             (vec![0, 1, 2], Some(3))
         );
+
         second.remote.restore.as_mut().unwrap().takes_over = true;
         second.restart().await;
         second.write(3..4).await;
@@ -143,6 +152,7 @@ fn a_deleted_topic_comes_back_from_an_older_point_until_the_delay_ends() {
             first.restored("c", |it| it.point = PointChoice::Named(point.clone())).await.read().await.len(),
             50
         );
+
         first.until(async || first.objects("").is_empty()).await;
         let late = first
             .restoring("d", |it| {
@@ -187,6 +197,7 @@ fn each_missing_or_corrupt_object_is_named_and_nothing_is_served_until_it_is_bac
                 first.commit("group", 3, "").await;
                 first.point().await;
                 first.destroy().await;
+
                 let stored = first.bucket.with_objects(|it| it.clone());
                 let (key, bytes) = stored.iter().rfind(|(key, _)| key.ends_with(suffix)).unwrap();
                 let mut corrupt = bytes.to_vec();
@@ -194,6 +205,7 @@ fn each_missing_or_corrupt_object_is_named_and_nothing_is_served_until_it_is_bac
                 first.bucket.with_objects(|it| {
                     if is_missing { it.remove(key) } else { it.insert(key.clone(), corrupt.into()) }
                 });
+
                 let second = first.restoring("b", |it| it.takes_over = true).await;
                 second.world.sleep(20 * SECOND).await;
                 let restore = second.status().await.restore.unwrap();
@@ -204,6 +216,7 @@ fn each_missing_or_corrupt_object_is_named_and_nothing_is_served_until_it_is_bac
                 assert!(
                     !second.fetch(0).await.1 && second.client.fetch_offsets("group", None).await.is_err()
                 );
+
                 first.bucket.with_objects(|it| it.insert(key.clone(), bytes.clone()));
                 second.await_restore().await;
                 assert_eq!(second.read().await.len(), 80);
@@ -222,6 +235,7 @@ fn at_level_1_an_older_version_of_a_head_is_refused_unless_its_topic_is_excluded
         first.point().await;
         first.destroy().await;
         first.bucket.with_objects(|objects| objects.extend(older));
+
         let second = first.restoring("b", |_| {}).await;
         second
             .until(async || {

@@ -13,10 +13,12 @@ fn deleted_and_expired_records_leave_the_bucket_and_stay_deleted() {
         cluster.until(async || cluster.offset(OffsetSpec::Earliest).await == Some(55)).await;
         assert_eq!(cluster.fetch(54).await.0, ErrorCode::OffsetOutOfRange);
         assert_eq!(cluster.read().await, Vec::from_iter(55..200));
+
         cluster.configure(&[("retention.bytes", "10000")]).await;
         cluster.until(async || (10_000..12_100).contains(&cluster.head().unwrap().size_bytes())).await;
         cluster.configure(&[("retention.ms", "40000")]).await;
         assert!(cluster.read().await.len() > 50);
+
         cluster.until(async || cluster.objects("").len() == 1).await;
         cluster.write_remote(200..210).await;
         assert_eq!(cluster.read().await, Vec::from_iter(200..210));
@@ -77,11 +79,13 @@ fn copying_can_be_frozen_disabled_and_enabled_again() {
         cluster.write(60..100).await;
         cluster.world.sleep(5 * SECOND).await;
         assert_eq!((cluster.head().unwrap().end(), cluster.read().await.len()), (Offset(60), 100));
+
         cluster
             .configure(&[("remote.storage.enable", "false"), ("remote.log.delete.on.disable", "true")])
             .await;
         cluster.until(async || cluster.objects("").len() == 1).await;
         assert_eq!(cluster.read().await, Vec::from_iter(50..100));
+
         let again = [
             ("remote.storage.enable", "true"),
             ("remote.log.copy.disable", "false"),

@@ -82,6 +82,7 @@ async fn describe(
     if matches!(result, Err(ClientError::Unsupported { .. })) {
         client.refresh().await.map_err(failed)?;
     }
+
     for id in client.metadata().brokers.keys() {
         if !matches!(result, Err(ClientError::Unsupported { .. })) {
             break;
@@ -90,11 +91,13 @@ async fn describe(
             result = broker.request(request, client.config().request_timeout).await;
         }
     }
+
     let response = match result {
         Err(ClientError::Unsupported { .. }) => return Ok(None),
         result => result.map_err(failed)?,
     };
     let message = response.error_message.as_deref().unwrap_or_default();
+
     match ErrorCode::from_code(response.error_code) {
         ErrorCode::None => Ok(Some(response)),
         ErrorCode::SaslAuthenticationFailed
@@ -156,6 +159,7 @@ impl Identity {
                     include_topic_authorized_operations: true,
                     ..Default::default()
                 };
+
                 let described = send(client, &request).await.map_err(failed_as_caller)?.topics.into_iter();
                 Ok(described
                     .filter(|topic| topic.error_code != ErrorCode::TopicAuthorizationFailed.code())

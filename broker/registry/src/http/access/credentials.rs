@@ -31,12 +31,14 @@ impl Credentials {
             let chain = request.extensions.get::<ClientChain>().filter(|chain| !chain.0.is_empty());
             return chain.cloned().map(Self::Certificate);
         };
+
         // A string of Kafka's protocol holds no more.
         let header = header.to_str().ok().filter(|text| i16::try_from(text.len()).is_ok())?;
         let (scheme, value) = header.trim().split_once(' ')?;
         if scheme.eq_ignore_ascii_case("bearer") {
             return Some(Self::Token(value.trim().into()));
         }
+
         let pair = String::from_utf8(BASE64_STANDARD.decode(value.trim()).ok()?).ok()?;
         let (user, password) = pair.split_once(':').filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
         (!user.is_empty() && !password.is_empty() && !pair.contains('\0'))

@@ -64,10 +64,12 @@ impl Logins {
         if let Some(identity) = self.session(&key) {
             return Ok(identity);
         }
+
         let permit = self.in_progress.clone().acquire_owned().await;
         if let Some(identity) = self.session(&key) {
             return Ok(identity);
         }
+
         // The delay also holds for a caller who disconnects.
         let delay = tokio::spawn(async move {
             tokio::time::sleep(REFUSAL_DELAY).await;
@@ -75,6 +77,7 @@ impl Logins {
         });
         let (identity, lifetime) = self.check(&credentials).await?;
         delay.abort();
+
         let count_max =
             if matches!(identity, Identity::LoggedIn(_)) { CONNECTED_SESSIONS_MAX } else { SESSIONS_MAX };
         let mut sessions = self.sessions.lock();

@@ -10,6 +10,7 @@ pub(super) fn number(rules: &Rules<'_>, nth: usize, is_integer: bool) -> Option<
     let bounds = |keyword: &'static str| rules.all(keyword).filter_map(Json::number::<f64>);
     let low = bounds("minimum").chain(bounds("exclusiveMinimum")).fold(f64::NEG_INFINITY, f64::max);
     let high = bounds("maximum").chain(bounds("exclusiveMaximum")).fold(f64::INFINITY, f64::min);
+
     // In draft 4, the keyword is a flag beside the bound.
     let excludes = |keyword, bound: f64| {
         rules.all(keyword).any(|it| *it == Json::Bool(true) || it.number() == Some(bound))
@@ -20,6 +21,7 @@ pub(super) fn number(rules: &Rules<'_>, nth: usize, is_integer: bool) -> Option<
             && (*value > low || (*value >= low && !excludes("exclusiveMinimum", low)))
             && (*value < high || (*value <= high && !excludes("exclusiveMaximum", high)))
     };
+
     let step = bounds("multipleOf").next().unwrap_or(1.0);
     let nearest = (0.0_f64.max(low).min(high) / step).round();
     let multiples = [0.0, 1.0, -1.0].map(|steps| (nearest + steps) * step);
@@ -31,6 +33,7 @@ pub(super) fn string(rules: &Rules<'_>, nth: usize, walk: &mut Path) -> Option<S
     let [pattern, format] = ["pattern", "format"].map(|keyword| rules.first(keyword).and_then(Json::as_str));
     let least = rules.counts("minLength").max().unwrap_or(0);
     walk.spend(least.saturating_add(pattern.map_or(0, str::len)))?;
+
     let mut text = match format.unwrap_or_default() {
         "date-time" => "1970-01-01T00:00:00Z".into(),
         "date" => "1970-01-01".into(),
@@ -57,6 +60,7 @@ fn matching(pattern: &str) -> Option<String> {
         's' | 'W' => ' ',
         other => other,
     };
+
     // `groups` and `operand` are positions in `out`.
     let mut rest = pattern.chars();
     let mut out = String::new();

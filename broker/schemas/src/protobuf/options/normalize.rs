@@ -37,6 +37,7 @@ impl<'a> Normalizer<'a> {
             else {
                 continue;
             };
+
             let id = symbols.resolve_extension(scope, &first.name_part).filter(|_| first.is_extension);
             let head = match id {
                 Some(id) => format!("({})", symbols.full_name(id)),
@@ -49,6 +50,7 @@ impl<'a> Normalizer<'a> {
             let path = path.iter().map(|part| self.key(&part.name_part, part.is_extension, scope));
             entries.push((head, value.nested_in(path.collect()), id.and_then(|id| symbols.extension(id))));
         }
+
         entries.sort_by(|a, b| sort_key(&a.0).cmp(sort_key(&b.0)));
         let mut merged: Vec<(String, Value, Option<Shape>)> = Vec::new();
         for (name, value, shape) in entries {
@@ -61,6 +63,7 @@ impl<'a> Normalizer<'a> {
                 (_, value) => merged.push((name, value, shape)),
             }
         }
+
         merged.into_iter().map(|(name, value, shape)| (name, self.value(value, shape, scope))).collect()
     }
 
@@ -87,6 +90,7 @@ impl<'a> Normalizer<'a> {
             let key = self.key(name.trim_matches(['[', ']']), name.starts_with('['), scope);
             by_name.entry(key).or_default().extend(value.into_items());
         }
+
         let fields = by_name.into_iter().filter_map(|(name, items)| {
             let shape = if name.starts_with('[') {
                 self.extension(name.trim_matches(['[', ']']), scope)
@@ -102,6 +106,7 @@ impl<'a> Normalizer<'a> {
                     (_, item, _) => values.push(item),
                 }
             }
+
             let mut values: Vec<_> =
                 values.into_iter().map(|value| self.value(value, shape, scope)).collect();
             Some((name, if values.len() > 1 { Value::List(values) } else { values.pop()? }))

@@ -89,6 +89,7 @@ impl Value {
             Self::List(items) => (['[', ']'], items.iter().map(|item| (None, item)).collect()),
         };
         out.push(brackets[0]);
+
         for (index, (name, value)) in members.into_iter().enumerate() {
             out.push_str(if index == 0 { "\n" } else { ",\n" });
             out.push_str(&"  ".repeat(depth + 1));
@@ -97,6 +98,7 @@ impl Value {
             }
             value.write(depth + 1, out);
         }
+
         _ = write!(out, "\n{}{}", "  ".repeat(depth), brackets[1]);
     }
 }
@@ -162,6 +164,7 @@ impl<'a> Tokens<'a> {
             }
             return Some(parts.join("."));
         }
+
         let mut name = format!("[{}", self.word()?);
         while !self.take("]") {
             let is_part = |token: &&str| {
@@ -171,6 +174,7 @@ impl<'a> Tokens<'a> {
             let token = Some(self.next()).filter(is_part)?;
             (name.ends_with(['.', '/']) != token.starts_with(['.', '/'])).then(|| name.push_str(token))?;
         }
+
         (!name.ends_with(['.', '/'])).then(|| name + "]")
     }
 

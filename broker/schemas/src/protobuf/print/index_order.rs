@@ -35,9 +35,11 @@ impl Printer<'_> {
                 None => early.extend(Some(field).filter(|field| !declares(field))),
             }
         }
+
         self.fields(owner, early, &inlined, &mut Default::default(), scope);
         let plain: Vec<_> = extensions.iter().filter(|field| !declares(field)).cloned().collect();
         self.extensions(&plain, &inlined, scope);
+
         for message in messages {
             match declaring.get(message.name()) {
                 None => self.types(&[message], &[], scope),
@@ -52,6 +54,7 @@ impl Printer<'_> {
                 }
             }
         }
+
         let rest = late.iter().filter_map(|index| oneofs.remove(index)).flatten().collect();
         self.fields(owner, rest, &inlined, &mut Default::default(), scope);
     }

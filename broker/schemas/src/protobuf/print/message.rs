@@ -127,6 +127,7 @@ impl Printer<'_> {
                 == Some(symbols.inner(scope, simple_type_name(field)))
         });
         let names: HashSet<_> = maps.map(simple_type_name).collect();
+
         for nested in message.nested_type.iter().rev() {
             let has_entry_fields = nested
                 .field
@@ -169,6 +170,7 @@ impl Printer<'_> {
         if self.normalizes {
             fields.sort_by_key(|field| field.number());
         }
+
         let mut plain = Vec::new();
         let mut oneofs: BTreeMap<usize, Vec<_>> = BTreeMap::new();
         for field in fields {
@@ -176,16 +178,19 @@ impl Printer<'_> {
                 .map_or(&mut plain, |index| oneofs.entry(index).or_default())
                 .push(field);
         }
+
         let mut oneofs: Vec<_> =
             oneofs.into_iter().map(|(index, fields)| (&message.oneof_decl[index], fields)).collect();
         if self.normalizes {
             oneofs.sort_by_key(|(_, fields)| fields[0].number());
         }
+
         self.section(!plain.is_empty());
         for field in plain {
             self.before_groups(&[field], nested, scope);
             self.field(field, false, inlined, scope);
         }
+
         self.section(!oneofs.is_empty());
         for (oneof, fields) in oneofs {
             self.before_groups(&fields, nested, scope);
@@ -216,6 +221,7 @@ impl Printer<'_> {
             }
             blocks[position].1.push(field);
         }
+
         self.section(!blocks.is_empty());
         for (extendee, mut fields) in blocks {
             if self.normalizes {
@@ -245,6 +251,7 @@ impl Printer<'_> {
             }
             Label::Optional => "",
         };
+
         let options = self.field_options(field, scope);
         let name = field.name();
         let number = field.number();
@@ -289,6 +296,7 @@ impl Printer<'_> {
             };
             options.push(("default".to_owned(), Value::Scalar(text)));
         }
+
         // Some compilers write the implied JSON name into the descriptor.
         if let Some(name) = field
             .json_name
@@ -297,6 +305,7 @@ impl Printer<'_> {
         {
             options.push(("json_name".to_owned(), Value::Scalar(quote(name.as_bytes()))));
         }
+
         if self.normalizes {
             options.sort_by(|a, b| sort_key(&a.0).cmp(sort_key(&b.0)));
         }

@@ -26,6 +26,7 @@ impl Printer<'_> {
         // A group is also a nested message, so moving it would change the indexes of the others.
         let last = if statements.iter().any(Statement::has_group) { Kind::Field } else { Kind::Rpc };
         statements.sort_by_key(|statement| statement.kind.min(last));
+
         let options = statements.iter().filter(|statement| statement.kind == Kind::Option);
         let mut options = self.readable_options(options.map(|option| &option.head[1..]), scope);
         let mut previous = Kind::Syntax;
@@ -97,6 +98,7 @@ impl Printer<'_> {
                 (_, value) => list.push((first.replace('[', "(").replace(']', ")"), value)),
             }
         }
+
         let list = list.into_iter().map(|(name, value)| {
             let is_merged = merged.contains(&self.option_path(&name, scope)[0]);
             let value =

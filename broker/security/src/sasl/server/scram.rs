@@ -37,6 +37,7 @@ pub(super) fn challenge(
     if bare.len() > 3 * FIELD_BYTES_MAX || !client_nonce.bytes().all(|byte| byte.is_ascii_graphic()) {
         return Err(malformed());
     }
+
     let is_token = attributes.any(|extension| extension.eq_ignore_ascii_case(TOKEN_EXTENSION));
     check_authorization_id(header.authorization_id.as_deref(), &user)?;
     let (decoy, stored) = match is_token.then(|| (context.delegation_token)(mechanism, &user)) {
@@ -54,6 +55,7 @@ pub(super) fn challenge(
             ));
         }
     };
+
     let is_known = stored.is_some();
     let credential = stored.unwrap_or(decoy);
     let nonce = format!("{client_nonce}{}", messages::nonce(context.random));
@@ -84,11 +86,13 @@ pub(super) fn verify(
     let channel_binding = attribute(&mut attributes, "c=").ok_or_else(malformed)?;
     let nonce = attribute(&mut attributes, "r=").ok_or_else(malformed)?;
     let proof = messages::decode(proof).ok_or_else(malformed)?;
+
     // librdkafka before 2.6.1 puts its own nonce in front of the combined one.
     let is_our_nonce = nonce == state.nonce || nonce.strip_prefix(&state.client_nonce) == Some(&state.nonce);
     if !is_our_nonce || channel_binding != state.channel_binding {
         return Err(LoginError::public("the nonce or the GS2 header changed during the SCRAM exchange"));
     }
+
     let transcript = format!("{},{without_proof}", state.transcript);
     let signature = mechanism.hmac(&state.credential.stored_key, transcript.as_bytes());
     let is_valid = is_same(&mechanism.hash(&messages::xor(&proof, &signature)), &state.credential.stored_key);
@@ -96,6 +100,7 @@ pub(super) fn verify(
         let failure = if state.is_token { invalid_token } else { LoginError::invalid_credentials };
         return Err(failure(&state.user, state.is_known));
     }
+
     let verifier = messages::encode(mechanism.hmac(&state.credential.server_key, transcript.as_bytes()));
     let login = if state.is_token {
         token_login(mechanism, state.user, context)?

@@ -55,6 +55,7 @@ fn bind_addresses() {
         &["PLAINTEXT a_b.c-d:0 -> a_b.c-d:0", "(CONTROLLER) ::1:9093 -> ::1:9093"],
         "PLAINTEXT",
     );
+
     // A controller listener on all interfaces advertises this machine's name.
     check(
         "listeners=PLAINTEXT://h:9092,CONTROLLER://0.0.0.0:9093",
@@ -67,6 +68,7 @@ fn bind_addresses() {
         "listeners has no broker listener; add one that is not in controller.listener.names",
     );
     assert_rejected("", "none of controller.listener.names is in listeners");
+
     for invalid in
         ["PLAINTEXT:9092", "PLAINTEXT://h", "PLAINTEXT://h:", "PLAINTEXT://h:x", "PLAINTEXT://h:-1"]
     {
@@ -75,6 +77,7 @@ fn bind_addresses() {
             &format!("listeners: '{invalid}' is not of the form NAME://host:port"),
         );
     }
+
     for invalid in
         ["://h:1", "PLAINTEXT://h h:1", "PLAINTEXT://[::1:1", "PLAINTEXT://h:65536", "PLAINTEXT://h/:1"]
     {
@@ -115,6 +118,7 @@ fn names_and_ports_must_be_unique() {
         "listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.2:9092",
         "listeners PLAINTEXT and CONTROLLER have the same port 9092",
     );
+
     // An IPv4 and an IPv6 listener may share a port, but not with a third listener.
     check(
         "listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://[::1]:9092",
@@ -141,12 +145,14 @@ fn advertised_addresses() {
         &["PLAINTEXT 0.0.0.0:9092 -> node-1.example:0", "(CONTROLLER) :9093 -> c:1"],
         "PLAINTEXT",
     );
+
     // Behind a load balancer, several listeners may advertise the same port.
     check(
         &format!("{listeners}advertised.listeners=PLAINTEXT://a:1,CONTROLLER://a:1"),
         &["PLAINTEXT 0.0.0.0:9092 -> a:1", "(CONTROLLER) :9093 -> a:1"],
         "PLAINTEXT",
     );
+
     let advice = "clients cannot connect to 0.0.0.0; set advertised.listeners of PLAINTEXT to an address that they can reach";
     assert_rejected(listeners, &format!("listeners: {advice}"));
     assert_rejected(
@@ -175,6 +181,7 @@ fn security_protocols_of_listeners() {
         &["IN h:1 -> h:1", "OUT h:2 -> h:2", "(CONTROLLER) h:3 -> h:3"],
         "IN",
     );
+
     // Without a map, only controller listeners and listeners named after a protocol have a protocol.
     assert_rejected(named, "listener IN has no entry in listener.security.protocol.map");
     assert_rejected(
@@ -203,6 +210,7 @@ fn the_inter_broker_listener() {
         lines,
         "no listener is named PLAINTEXT; set inter.broker.listener.name, for example to A",
     );
+
     let is_b = read_lines(&format!("{lines}inter.broker.listener.name=B")).unwrap().inter_broker;
     assert_eq!(is_b, "B");
     assert_rejected(
@@ -226,6 +234,7 @@ fn controller_listeners() {
         "listeners=PLAINTEXT://:1\ncontroller.listener.names=OTHER",
         "none of controller.listener.names is in listeners",
     );
+
     let properties = properties::parse(listeners.as_bytes()).unwrap();
     let error = read(&Entries::new(&properties), None, String::new).unwrap_err();
     assert_eq!(error.message, "controller.listener.names is missing");

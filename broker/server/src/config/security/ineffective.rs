@@ -48,6 +48,7 @@ impl Setup<'_> {
                 format!("{name} has no effect, and everything is allowed, because authorizer.class.name is not set")
             });
         }
+
         let key = broker_key_of_name(name).map(|key| key.name).or_else(|| Some(own::own_key(name)?.name))?;
         if ["max.connections", "max.connection.creation.rate"].contains(&key) {
             let listener = name.strip_suffix(key)?.strip_prefix(LISTENER_PREFIX)?.strip_suffix('.')?;
@@ -55,9 +56,11 @@ impl Setup<'_> {
             return is_unknown
                 .then(|| format!("{name} has no effect, because there is no listener {listener}"));
         }
+
         if !(key.contains("ssl.") || key.contains("sasl.") || key == REAUTHENTICATION) {
             return None;
         }
+
         let asks_for_nothing = matches!(
             (key, value),
             (_, "") | (CLIENT_AUTH, "none") | (MAPPING_RULES, "DEFAULT") | (REAUTHENTICATION, "0")
@@ -82,6 +85,7 @@ impl Setup<'_> {
                 keys.full_name(CLIENT_AUTH)
             ));
         }
+
         let names_a_version = keys.given("ssl.protocol").is_some_and(|version| version == "TLSv1.3");
         if protocol.has_tls() && names_a_version && keys.given("ssl.enabled.protocols").is_none() {
             warnings.push(format!(
@@ -101,11 +105,13 @@ impl Setup<'_> {
         if !is_known(listener) {
             return Some(format!("there is no listener {listener}"));
         }
+
         if mechanism.is_some() && (key.contains("ssl.") || key == MECHANISMS) {
             return Some(format!(
                 "a SASL mechanism has no such key; write {LISTENER_PREFIX}{listener}.{key}"
             ));
         }
+
         // A file that brokers and controllers share also has keys of listeners that this node does not use.
         let (name, protocol) = self.listeners.protocols.get_key_value(&listener.to_uppercase())?;
         self.why_not_on(name, *protocol, key).or_else(|| {
@@ -122,12 +128,14 @@ impl Setup<'_> {
             [CLIENT_AUTH, MAPPING_RULES, own::REFUSED_SERIALS, MECHANISMS, REAUTHENTICATION, JWKS_URL];
         let encrypts =
             ["ssl.keystore.location", "ssl.keystore.key", "ssl.enabled.protocols", "ssl.cipher.suites"];
+
         // A controller's file often has the brokers' keys too, without their listeners.
         let is_shared =
             self.listeners.inter_broker.is_empty() && ![CLIENT_AUTH, own::REFUSED_SERIALS].contains(&key);
         if is_shared || ![&protects[..], &encrypts, &EXPECTED_CLAIMS].iter().any(|keys| keys.contains(&key)) {
             return None;
         }
+
         let reasons =
             self.listeners.protocols.iter().map(|(name, protocol)| self.why_not_on(name, *protocol, key));
         Some(reasons.collect::<Option<Vec<_>>>()?.join(", and "))

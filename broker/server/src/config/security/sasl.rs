@@ -49,6 +49,7 @@ pub(super) fn configure(
             Mechanism::Scram(_) => Ok(JaasEntry::default()),
             _ => file.listener_entry(sections, mechanism),
         })?;
+
         if let Some(reason) = file_error {
             let needs_entry = match mechanism {
                 Mechanism::Plain => !keys.is_true(own::PLAIN_USES_SCRAM)?,
@@ -61,12 +62,14 @@ pub(super) fn configure(
             }
             remarks.push(Remark::Warning(message));
         }
+
         let is_kafkas = |class: &String| {
             class.starts_with("org.apache.kafka.") && HANDLERS.iter().any(|handler| class.ends_with(handler))
         };
         if keys.text(HANDLER).is_some_and(|class| !is_kafkas(&class)) {
             return Err(keys.error(HANDLER, "Java classes cannot be loaded, and logins would not be verified as it verifies them; remove it"));
         }
+
         match mechanism {
             Mechanism::Scram(_) => {
                 security.sasl.scram_takes_only_tokens |= keys.is_true(own::SCRAM_TOKENS_ONLY)?
@@ -84,6 +87,7 @@ pub(super) fn configure(
                     .map(|(user, password)| (user.to_owned(), password.clone()))
                     .collect();
                 sasl.plain_uses_scram = keys.is_true(own::PLAIN_USES_SCRAM)?;
+
                 if sasl.plain_users.is_empty() && !sasl.plain_uses_scram {
                     let reason = format!(
                         "PLAIN has no users; add user_<name>=\"<password>\" options to {} or to the JAAS file, or set {}=true",
@@ -102,6 +106,7 @@ pub(super) fn configure(
                 });
             }
         }
+
         security.sasl.mechanisms.push(mechanism);
         let lifetime = keys.duration("connections.max.reauth.ms", Duration::from_millis);
         security.session_lifetimes.extend((!lifetime.is_zero()).then_some((mechanism, lifetime)));
@@ -148,6 +153,7 @@ fn jwks_settings(keys: &ListenerKeys<'_>, entry: &JaasEntry) -> Result<Option<Jw
         None => TlsSettings::read(&|key| entry.option(key).map(str::to_owned), ClientAuth::None)
             .map_err(|error| keys.error(JAAS, format_args!("{}: {}", error.key, error.reason)))?,
     };
+
     let millis = |key| keys.duration(key, Duration::from_millis);
     Ok(Some(JwksSettings {
         endpoint: Endpoint::parse(&url, tls).map_err(|reason| keys.error(JWKS_URL, reason))?,
@@ -162,6 +168,7 @@ fn validator(keys: &ListenerKeys<'_>) -> Result<Validator, ConfigError> {
     if keys.text(key).is_some_and(|class| !class.starts_with("org.apache.kafka.")) {
         return Err(keys.error(key, "Java classes cannot be loaded; remove it"));
     }
+
     let expected = |key: &str, waiver: &str| {
         match keys.text(key).filter(|value| split(value, ',').next().is_some()) {
         None if !keys.is_true(waiver)? => {
@@ -170,6 +177,7 @@ fn validator(keys: &ListenerKeys<'_>) -> Result<Validator, ConfigError> {
         value => Ok(value),
     }
     };
+
     let issuer = expected("sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.allow.unverified.issuer")?;
     let audiences =
         expected("sasl.oauthbearer.expected.audience", "sasl.oauthbearer.allow.unverified.audience")?
@@ -201,10 +209,12 @@ fn unsecured_validator(
         );
         return Err(keys.error(MECHANISMS, reason));
     }
+
     remarks.push(Remark::Warning(format!(
         "listener {} accepts unsigned OAUTHBEARER tokens: anyone can log in as any user",
         keys.listener
     )));
+
     let option = |name: &str, default: &'static str| {
         entry.option(&format!("unsecuredValidator{name}")).unwrap_or(default).to_owned()
     };
@@ -236,12 +246,14 @@ pub(super) fn node_login(
             format!("is not set, but nodes connect to each other on the SASL listener {listener}"),
         )
     })?;
+
     let mechanism: Mechanism = name.parse().map_err(|reason: String| keys.error(mechanism_key, reason))?;
     if own.is_some_and(|own| !own.sasl.mechanisms.contains(&mechanism)) {
         return Err(
             keys.error(mechanism_key, format!("{mechanism} is not in {MECHANISMS} of listener {listener}"))
         );
     }
+
     let keys = keys.for_mechanism(mechanism);
     let (entry, file_error) = jaas_entry(&keys, |file, sections| file.login_entry(sections, mechanism))?;
     let login = credentials::client_login(mechanism, &entry, &|key| keys.given(key))
@@ -252,6 +264,7 @@ pub(super) fn node_login(
             "a node cannot log in with a delegation token, which expires; use a SCRAM password",
         ));
     }
+
     if login.is_none() {
         remarks.push(Remark::Warning(format!(
             "{} has no credentials, so this node cannot connect to others on listener {listener}{}",

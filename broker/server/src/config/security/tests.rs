@@ -89,6 +89,7 @@ fn unsigned_tokens_need_an_explicit_request() {
     };
     let error = read("SASL_PLAINTEXT", &jaas("unsecuredLoginStringClaim_sub=\"a\"")).unwrap_err();
     assert!(error.contains("OAUTHBEARER needs sasl.oauthbearer.jwks.endpoint.url"), "{error}");
+
     let is_unsecured = |lines: &str| {
         read("SASL_PLAINTEXT", lines).unwrap().node.security.listeners["APPS"]
             .sasl
@@ -97,6 +98,7 @@ fn unsigned_tokens_need_an_explicit_request() {
             .unwrap()
             .is_unsecured
     };
+
     let explicit = jaas("unsecuredValidatorPrincipalClaimName=\"sub\"");
     assert!(is_unsecured(&explicit));
     assert!(!is_unsecured(&format!(
@@ -250,6 +252,7 @@ fn a_jaas_file_counts_only_where_sasl_has_no_entry() {
         let users = settings.node.security.listeners["APPS"].sasl.plain_users.keys().cloned();
         Ok::<String, String>(users.collect())
     };
+
     let general = "KafkaServer { PlainLoginModule required user_a=x; };";
     let both = format!("{general} apps.KafkaServer {{ PlainLoginModule required user_b=x; }};");
     let inline = "PLAIN\nlistener.name.apps.plain.sasl.jaas.config=PlainLoginModule required user_c=x;";

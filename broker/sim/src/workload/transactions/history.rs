@@ -113,6 +113,7 @@ impl TransactionHistory {
             let first = *inner.outputs.entry(input).or_insert(*value);
             assert!(first == *value, "exactly once: input {input} has the output {first}, and {}", seen());
         }
+
         let written =
             inner.acknowledged.get(partition).into_iter().flat_map(|all| all.range(offsets.clone()));
         for (offset, value) in written.filter(|(offset, _)| !records.contains_key(offset)) {

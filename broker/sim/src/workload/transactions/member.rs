@@ -114,6 +114,7 @@ impl ConsumerMember {
             server_assignor: rng.choose(&[None, Some("uniform"), Some("range")]).map(str::to_owned),
             ..Default::default()
         };
+
         Self {
             shared: shared.clone(),
             coordinator: Coordinator::for_group(&shared.context, &client, GROUP),
@@ -136,6 +137,7 @@ impl ConsumerMember {
                 self.on_error(&error);
             }
         }
+
         let partition = |index: &i32| TopicPartition::new(&self.shared.input.name, PartitionIndex(*index));
         (self.request.member_epoch != JOIN_EPOCH).then(|| Membership {
             member_id: self.request.member_id.clone(),
@@ -156,12 +158,14 @@ impl ConsumerMember {
             let owned = TopicPartitions { topic_id, partitions: self.owned.iter().copied().collect() };
             request.topic_partitions = Some(if self.owned.is_empty() { Vec::new() } else { vec![owned] });
         }
+
         let response = self.coordinator.call_once(&request, HEARTBEAT_VERSION, |it| it.error_code).await;
         let now = self.shared.context.env.now();
         self.unanswered.retain(|(time, _)| now < *time + DELAY_MAX);
         if std::mem::take(&mut self.coordinator.has_unanswered) {
             self.unanswered.push((now, self.owned.clone()));
         }
+
         let response = response?;
         self.coordinator.check_is_current()?;
         self.shared.context.succeeded("consumer-heartbeat");
@@ -169,6 +173,7 @@ impl ConsumerMember {
             self.assigned =
                 assignment.topic_partitions.into_iter().flat_map(|topic| topic.partitions).collect();
         }
+
         let has_same_epoch = self.request.member_epoch == response.member_epoch;
         self.request.member_epoch = response.member_epoch;
         if self.owned.is_subset(&self.assigned) {
@@ -178,6 +183,7 @@ impl ConsumerMember {
             self.is_acknowledged = true;
             return Ok(());
         }
+
         self.is_acknowledged = has_same_epoch && self.owned == self.assigned;
         self.own(self.assigned.clone());
         Ok(())
@@ -212,6 +218,7 @@ impl ConsumerMember {
             self.own(BTreeSet::new());
             self.request.member_epoch = JOIN_EPOCH;
         }
+
         // The epochs of a group that has been empty may start again, so an old id could make a stale commit valid.
         if is_unknown {
             self.request.member_id = new_member_id(&mut self.rng);

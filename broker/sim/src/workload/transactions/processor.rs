@@ -60,6 +60,7 @@ pub(super) async fn process(shared: Transactions, writer: u32) {
     let client = context.client();
     let mut rng = context.rng();
     let protocol = Protocol::any(&shared, &mut rng);
+
     let mut processor = Processor {
         coordinator: Coordinator::for_group(&context, &client, GROUP),
         member: Member::new(&shared, &name, &mut rng),
@@ -70,6 +71,7 @@ pub(super) async fn process(shared: Transactions, writer: u32) {
         rng,
         client,
     };
+
     while context.is_running() {
         if let Err(error) = processor.step().await {
             tracing::debug!(processor = processor.name, %error, "rewinding to the committed offsets");
@@ -104,6 +106,7 @@ impl Processor {
             inputs.extend(check_committed(&self.shared, &fetched).into_values());
             offsets.insert(fetched.partition, fetched.next_offset);
         }
+
         if !inputs.is_empty() {
             self.producer.begin().await;
             let transformed = self.transform(&membership, &inputs, &offsets).await;
@@ -116,6 +119,7 @@ impl Processor {
             let context = &self.shared.context;
             context.history.succeeded("transform", inputs.len() as u64, context.env.now());
         }
+
         self.consumer = Some((fetcher, membership));
         Ok(())
     }
@@ -154,11 +158,13 @@ impl Processor {
                 env.sleep(BACKOFF).await;
             }
         }
+
         for part in inputs.chunks(inputs.len().div_ceil(self.rng.range(1..3) as usize)) {
             let outputs: Vec<Value> =
                 part.iter().map(|input| self.producer.new_value(Some(*input))).collect();
             self.producer.write(&self.shared.output.any_partition(&mut self.rng), &outputs).await?;
         }
+
         self.producer.send_offsets(membership, offsets).await?;
         if self.misbehaves() {
             // The next owner must wait for these offsets.
@@ -198,12 +204,14 @@ async fn stable_offsets(
             ..Default::default()
         }]),
     };
+
     let request = OffsetFetchRequest { groups: vec![group], require_stable: true, ..Default::default() };
     let error_code = |response: &OffsetFetchResponse| {
         let topics = response.groups.iter().flat_map(|group| &group.topics);
         let for_partitions = topics.flat_map(|topic| &topic.partitions).map(|partition| partition.error_code);
         first_error(response.groups.iter().map(|group| group.error_code).chain(for_partitions))
     };
+
     let response = coordinator.call_once(&request, OFFSET_FETCH_VERSION, error_code).await?;
     coordinator.check_is_current()?;
     let found = response.groups.into_iter().flat_map(|group| group.topics).flat_map(|topic| topic.partitions);

@@ -126,9 +126,11 @@ impl TransactionalProducer {
                 self.producer_id = -1;
                 self.epoch = -1;
             }
+
             if !self.shared.is_healed() {
                 deadline = env.now() + OPEN_LIMIT;
             }
+
             assert!(
                 env.now() < deadline,
                 "hanging transaction: InitProducerId keeps failing in a healthy cluster: {error}"
@@ -217,6 +219,7 @@ impl TransactionalProducer {
             .producer(ProducerId(self.producer_id), ProducerEpoch(self.epoch), *sequence)
             .transactional(true);
         *sequence += values.len() as i32;
+
         for value in values {
             let (key, value) = if partition.topic == LEDGER_TOPIC {
                 Some(ledger_entry(*value)).unzip()
@@ -226,6 +229,7 @@ impl TransactionalProducer {
             let value = value.flatten().map(Value::encode);
             batch.push(context.env.wall_clock(), key.as_deref().map(str::as_bytes), value.as_deref(), &[]);
         }
+
         let batch = batch.build();
         let deadline = context.env.now() + DEADLINE;
         let options = ProduceOptions {
@@ -234,6 +238,7 @@ impl TransactionalProducer {
             transactional_id: Some(&self.transactional_id),
             version_max: self.protocol.produce,
         };
+
         let base = loop {
             let error = match produce_with(&self.client, partition, batch.clone(), options).await {
                 Ok(base) => break base,
@@ -244,6 +249,7 @@ impl TransactionalProducer {
             if !is_retriable(&error) || context.env.now() >= deadline {
                 return Err(error);
             }
+
             context.env.sleep(BACKOFF).await;
             if error.code() != Some(ErrorCode::ConcurrentTransactions) {
                 self.client.all_topics().await?;
@@ -270,6 +276,7 @@ impl TransactionalProducer {
             };
             self.coordinator.call(&request, ADD_OFFSETS_VERSION, |it| it.error_code).await?;
         }
+
         let partitions = offsets.iter().map(|(partition, offset)| TxnOffsetCommitRequestPartition {
             partition_index: partition.partition.0,
             committed_offset: offset.0,
@@ -326,11 +333,13 @@ impl TransactionalProducer {
             committed: is_commit,
         };
         self.needs_init = true;
+
         let response = self.coordinator.call(&request, self.protocol.end_txn, |it| it.error_code).await?;
         if self.protocol == Protocol::V2 {
             self.start_epoch(response.producer_id, response.producer_epoch);
             return Ok(());
         }
+
         // To a deposed coordinator, this request looks like a retry for an earlier transaction of the same epoch.
         self.coordinator.check_is_current()?;
         self.needs_init =

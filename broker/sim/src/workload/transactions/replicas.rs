@@ -32,6 +32,7 @@ pub(super) async fn compare_committed(shared: &Transactions, partition: &TopicPa
         }
         env.sleep(CHECK_INTERVAL).await;
     };
+
     for [(first, expected), (second, found)] in replicas.array_windows() {
         let mut keys = expected.keys().chain(found.keys());
         if let Some(key) = keys.find(|key| expected.get(*key) != found.get(*key)) {
@@ -41,6 +42,7 @@ pub(super) async fn compare_committed(shared: &Transactions, partition: &TopicPa
             );
         }
     }
+
     shared.context.succeeded("compare-replicas");
 }
 
@@ -64,6 +66,7 @@ async fn read_replicas(
             let (next, records) = committed_records(data);
             offset =
                 next.ok_or_else(|| format!("ends at {end}, but is stable up to {stable} on node {node}"))?;
+
             for record in records.into_iter().filter(|record| record.offset < end) {
                 if let Some(value) = record.value.as_deref().and_then(Value::decode) {
                     shared.history.read_on_replica(partition, *node, record.offset, value);
@@ -71,6 +74,7 @@ async fn read_replicas(
                 contents.insert(record.key.unwrap_or_else(|| record.offset.to_string().into()), record.value);
             }
         }
+
         contents.retain(|_, value| value.is_some() || partition.topic != LEDGER_TOPIC);
         replicas.push((*node, contents));
     }
@@ -109,6 +113,7 @@ fn committed_records(data: PartitionData) -> (Option<Offset>, Vec<Record>) {
         let header = *records.header();
         let mut records = records.map(|record| record.unwrap_or_else(|error| panic!("changed: {error}")));
         next = Some(header.next_offset());
+
         let begun = aborted.extract_if(.., |transaction| transaction.first_offset <= header.last_offset().0);
         aborting.extend(begun.map(|transaction| ProducerId(transaction.producer_id)));
         if header.attributes.is_control() {

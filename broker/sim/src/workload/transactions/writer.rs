@@ -38,6 +38,7 @@ pub(super) async fn write_transactions(shared: Transactions, id: u32) {
         } else {
             writer.transact(&mut producer).await;
         }
+
         producer.recover().await;
         // Otherwise the next transaction begins while the markers of this one are being written.
         if writer.rng.one_in(2) {
@@ -70,9 +71,11 @@ impl Writer {
                 return producer.abort(true).await;
             }
         }
+
         if self.misbehaves() {
             self.shared.sleep_up_to(&mut self.rng, 2 * TIMEOUT).await;
         }
+
         if self.rng.one_in(5) {
             producer.abort(false).await;
         } else if producer.commit().await.is_ok() {
@@ -96,14 +99,17 @@ impl Writer {
         if self.rng.one_in(2) {
             let _ = self.write_batch(&mut zombie).await;
         }
+
         let mut successor = self.new_instance();
         successor.recover().await;
         if self.rng.one_in(3) {
             self.transact(&mut successor).await;
         }
+
         let id = self.id;
         assert!(self.write_batch(&mut zombie).await.is_err(), "fencing: a zombie of writer-{id} could write");
         assert!(zombie.end(true).await.is_err(), "fencing: a zombie of writer-{id} could commit");
+
         self.shared.context.succeeded("fence-zombie");
         successor
     }
@@ -117,6 +123,7 @@ impl Writer {
         let mut producer =
             TransactionalProducer::new(&self.shared, &transactional_id, self.id, protocol, TIMEOUT);
         producer.begin().await;
+
         let partition = self.shared.input.any_partition(&mut self.rng);
         let values = [producer.new_value(None)];
         // Whatever the response, the last stable offset must advance.

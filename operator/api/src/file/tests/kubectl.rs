@@ -49,6 +49,7 @@ fn lists_are_flattened() {
             assert_eq!(resources(&text), resources(GOOD), "{text}");
         }
     }
+
     assert_eq!(resources(&format!("{cluster:#}\n{topic}\n")), resources(GOOD));
     assert_refused(&errors_of(&list(topic.clone()).to_string()), "f.yaml:1: items: ", "expected a list");
     assert_refused(&errors_of(&json!([topic]).to_string()), "f.yaml:1: ", "'kind: List'");
@@ -85,6 +86,7 @@ fn status_and_server_metadata_are_ignored() {
   uid: 11111111-2222-4333-8444-555555555555
 status: {conditions: [{type: Ready, status: 'True'}], ofANewerOperator: 1}";
     assert_eq!(resources(&GOOD.replace("metadata: {name: orders}", live)), resources(GOOD));
+
     let typo = edited("{name: orders}", "{name: orders, lables: {}}");
     assert_refused(&typo, "f.yaml:14: metadata.lables: ", "'labels'");
     assert_refused(&errors_of(&format!("{GOOD}config: {{}}\n")), "f.yaml:18: config: ", "unknown field");
@@ -122,6 +124,7 @@ fn a_mistyped_resource_is_refused_and_not_skipped() {
             "use ottla.dev/v1alpha1",
         );
     }
+
     assert_refused(
         &edited("KafkaTopic", "Topic"),
         "f.yaml:13: kind: ",
@@ -146,6 +149,7 @@ fn null_is_the_same_as_leaving_a_field_out() {
     for metadata in ["{name: }", "{}", ""] {
         assert_refused(&edited("{name: orders}", metadata), "f.yaml:14: metadata.name: ", "is missing");
     }
+
     assert_refused(
         &edited("  listeners:\n", "  listeners:\n  -\n"),
         "f.yaml:9: spec.listeners[0]: ",
@@ -168,6 +172,7 @@ fn a_topic_takes_config_values_in_every_form() {
     ] {
         assert_eq!(topic_config(&format!(" {{key: {written}}}"))["key"], expected);
     }
+
     let nested = errors_of(&format!("{GOOD}  config:\n    retention:\n      ms: 1\n"));
     assert_refused(&nested, "f.yaml:19: spec.config.retention: ", "'retention.ms: 1000'");
     let latin1 = parse([GOOD.as_bytes(), b"  config: {a: gr\xf6\xdfe}"].concat()).unwrap_err();

@@ -14,6 +14,7 @@ pub(super) fn check(cluster: &KafkaCluster, violations: &mut Vec<Violation>) {
         let ids = (0..pool.replicas.min(1000)).map(|index| pool.first_node_id.saturating_add_unsigned(index));
         ids.map(|id| (id, format!("{}-{}-{id}", cluster.metadata.name, pool.name)))
     });
+
     let brokers: Vec<(i32, String)> = brokers.collect();
     let mut node_ports = BTreeMap::new();
     for (index, listener) in cluster.spec.listeners.iter().enumerate() {
@@ -40,6 +41,7 @@ fn addresses(listener: &Listener, brokers: &[(i32, String)]) -> Result<(), Strin
                 "broker {id} has no host: set advertised.host, or add the broker to brokers"
             ));
         }
+
         if listener.given_port(*id).is_none() {
             if base_port.is_some() {
                 return Err(format!(
@@ -52,8 +54,10 @@ fn addresses(listener: &Listener, brokers: &[(i32, String)]) -> Result<(), Strin
                 ));
             }
         }
+
         all.push((format!("broker {id}"), host, listener.broker_port(*id)));
     }
+
     let mut taken = BTreeMap::new();
     for (index, (owner, host, port)) in all.iter().enumerate() {
         if let Some(host) = host {
@@ -69,6 +73,7 @@ fn addresses(listener: &Listener, brokers: &[(i32, String)]) -> Result<(), Strin
                 ));
             }
         }
+
         let is_allocated = |(id, _): &(i32, String)| {
             listener.kind == ListenerType::NodePort && listener.given_port(*id).is_none()
         };
@@ -109,6 +114,7 @@ fn fixed_node_ports(
         }
         all.push((format!("broker {id}"), port));
     }
+
     for (owner, port) in all {
         let Some(port) = port else { continue };
         if let Some(other) = taken.insert(port, format!("{owner} of listener {}", listener.name)) {
@@ -126,6 +132,7 @@ fn metadata(listener: &Listener) -> Result<(), String> {
     maps.extend(listener.gateway.iter().flat_map(|it| [&it.labels, &it.annotations]));
     maps.extend(listener.ingress.iter().flat_map(|it| [&it.labels, &it.annotations]));
     maps.extend(listener.route.iter().flat_map(|it| [&it.labels, &it.annotations]));
+
     let own = ["app.kubernetes.io/name", "app.kubernetes.io/instance", "app.kubernetes.io/managed-by"];
     match maps
         .into_iter()

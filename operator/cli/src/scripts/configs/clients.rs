@@ -55,10 +55,12 @@ pub async fn describe(client: &Client<Machine>, entities: &[Entity]) -> Result<(
         let values = values.into_iter().map(|(key, value)| format!("{key}={}", decimal(*value)));
         print_line(&format!("Quota configs for {} are {}", joined(parts, ", "), joined(values, ", ")));
     }
+
     let [(EntityType::Users, desired)] = entities else { return Ok(()) };
     if desired.as_deref() == Some("") {
         return Ok(());
     }
+
     for (user, credentials) in client.describe_scram_credentials().await? {
         if desired.as_ref().is_none_or(|desired| *desired == user) {
             let credentials = credentials
@@ -96,6 +98,7 @@ async fn alter_quotas(client: &Client<Machine>, entities: &[Entity], changes: &C
         })?;
         values.insert(key.clone(), Some(value));
     }
+
     if !changes.deleted.is_empty() {
         let current = quotas(client, entities).await?.into_values().next().unwrap_or_default();
         if let Some(key) = changes.deleted.iter().find(|key| !current.contains_key(*key)) {
@@ -105,6 +108,7 @@ async fn alter_quotas(client: &Client<Machine>, entities: &[Entity], changes: &C
         }
         values.extend(changes.deleted.iter().map(|key| (key.clone(), None)));
     }
+
     let parts = entities
         .iter()
         .map(|(kind, name)| (protocol_name(*kind).to_owned(), name.clone().filter(|name| !name.is_empty())));
@@ -129,9 +133,11 @@ async fn alter_passwords(client: &Client<Machine>, user: &str, changes: &Changes
         let mechanism = ScramMechanism::from_name(key).ok_or_else(invalid)?;
         steps.push(ScramChange::Set { mechanism, password: password.to_owned().into(), iterations });
     }
+
     steps.extend(
         changes.deleted.iter().filter_map(|key| ScramMechanism::from_name(key)).map(ScramChange::Delete),
     );
+
     // A request may change only one credential of a user.
     for step in steps {
         let outcomes = client.alter_scram_credentials(&[(user.to_owned(), step)].into()).await;

@@ -89,6 +89,7 @@ impl Args for Entities {
                     .action(ArgAction::Append)
                     .help("The default entity of that type"),
             );
+
         for (_, plural, own, default) in TYPES {
             command = command.arg(
                 flag(own)
@@ -138,6 +139,7 @@ impl Entities {
                 "use either --entity-type with --entity-name, or a flag such as --topic, but not both",
             ));
         }
+
         for (index, name) in self.types.iter().enumerate() {
             let Some((kind, ..)) = TYPES.iter().find(|(_, plural, ..)| plural == name) else {
                 let known = joined(TYPES.map(|(_, plural, ..)| plural), ", ");
@@ -145,15 +147,18 @@ impl Entities {
             };
             entities.push((*kind, self.names.get(index).cloned()));
         }
+
         use EntityType::{BrokerLoggers, Brokers, Clients, Ips, Users};
         match entities.as_slice() {
             [] => return Err(Error::usage("--entity-type is missing")),
             [_] | [(Users, _), (Clients, _)] | [(Clients, _), (Users, _)] => {}
             _ => return Err(Error::usage("only the entity types users and clients can be combined")),
         }
+
         if self.names.len() > self.types.len() {
             return Err(Error::usage("each --entity-name or --entity-default needs an --entity-type"));
         }
+
         for (kind, name) in &entities {
             let problem = match (kind, name.as_deref()) {
                 (_, None) if is_alter || *kind == BrokerLoggers => "--entity-name is missing",

@@ -53,6 +53,7 @@ pub async fn describe(
         model::validate_topic_name(name)
             .map_err(|error| Error::failed(format!("topic '{name}': {error}")))?;
     }
+
     let names = match name {
         None => existing(client, kind).await?,
         Some(name) if shows_all || existing(client, kind).await?.iter().any(|known| known == name) => {
@@ -66,6 +67,7 @@ pub async fn describe(
             return Ok(());
         }
     };
+
     let resources: Vec<ConfigResource> =
         names.into_iter().map(|name| ConfigResource { kind, name }).collect();
     for (resource, configs) in client.describe_configs(&resources, None, false).await {
@@ -74,6 +76,7 @@ pub async fn describe(
             (name, true) => format!("All configs for {} {name} are:", entity_type.singular()),
             (name, false) => format!("Dynamic configs for {} {name} are:", entity_type.singular()),
         });
+
         let mut configs = configs?;
         configs.retain(|config| {
             let is_default_broker =

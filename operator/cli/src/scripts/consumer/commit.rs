@@ -19,10 +19,12 @@ impl Commit {
         let Some(key) = &record.key else { return Ok(None) };
         let mut decoder = Decoder::new(key.clone(), Limits::RECORD);
         let key_type = decoder.i16()?;
+
         // Both types of key have the same fields.
         if !matches!(key_type, 0 | 1) {
             return Ok(None);
         }
+
         let key = OffsetCommitKey::decode(&mut decoder, 0)?;
         let value = record.value.clone().map(|value| {
             let mut decoder = Decoder::new(value, Limits::RECORD);
@@ -41,6 +43,7 @@ impl Commit {
             json!(group),
             json!(topic)
         );
+
         let value = self.value.as_ref().map_or("null".to_owned(), |(version, value)| {
             let fields = [
                 ("offset", json!(value.offset), true),

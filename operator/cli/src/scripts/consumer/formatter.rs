@@ -112,6 +112,7 @@ impl Fields {
             "org.apache.kafka.common.serialization.ByteArrayDeserializer" => Some(None),
             _ => deserializer(class).map(Some),
         };
+
         let [key, value, headers] = ["key", "value", "headers"]
             .map(|part| settings.parsed(&format!("{part}.deserializer"), form, read).map(Option::flatten));
         let printed = FIELDS
@@ -143,6 +144,7 @@ impl Fields {
                 .map(String::into_bytes)
                 .ok_or(format!("the deserializer cannot read data of size {}", bytes.len())),
         };
+
         let field = |name: &&str| match *name {
             "timestamp" => Ok(format!("{timestamp_type:?}:{}", record.timestamp.0).into_bytes()),
             "partition" => Ok(format!("Partition:{}", partition.partition).into_bytes()),
@@ -163,6 +165,7 @@ impl Fields {
             "key" => bytes(&record.key, keys),
             _ => bytes(&record.value, values),
         };
+
         let mut line =
             self.printed.iter().map(field).collect::<Result<Vec<_>, _>>()?.join(self.separator.as_bytes());
         if !self.printed.is_empty() {

@@ -119,6 +119,7 @@ impl Options {
         let pairs: Vec<String> = self.command_property.iter().cloned().chain(level).collect();
         let mut settings = Settings::read(self.command_config.as_deref(), &pairs)?;
         settings.refuse("interceptor.classes", "Java classes cannot be loaded")?;
+
         let config = self.consumer_config(&mut settings, env.wall_clock())?;
         let group = self.group_id(&mut settings)?.map(|id| group_config(id, &mut settings)).transpose()?;
         let commits = settings.boolean("enable.auto.commit")?.unwrap_or(true) && group.is_some();
@@ -141,6 +142,7 @@ impl Options {
             }
             _ => Selection::Topic(topic),
         };
+
         let creates_topics = settings.boolean("allow.auto.create.topics")?;
         let has_id = settings.text("client.id").is_some();
         let client = settings.client(env, &self.bootstrap_server, |config| {
@@ -149,6 +151,7 @@ impl Options {
                 config.connection.client_id = "console-consumer".to_owned();
             }
         })?;
+
         settings.warn_of_unused(if group.is_some() {
             "this consumer does not have it"
         } else {
@@ -168,6 +171,7 @@ impl Options {
                 joined(ids, ", ")
             )));
         }
+
         if !ids.is_empty() && self.partition.is_some() {
             return Err(Error::usage("--partition cannot be used with a group; omit --group and group.id"));
         }
@@ -189,6 +193,7 @@ impl Options {
                     }
                 },
             )?;
+
         let start = match (start, self.from_beginning) {
             (None | Some(OffsetSpec::Earliest), true) => OffsetSpec::Earliest,
             (_, true) => {
@@ -198,12 +203,14 @@ impl Options {
             }
             (start, false) => start.unwrap_or(OffsetSpec::Latest),
         };
+
         let isolation =
             settings.parsed("isolation.level", "read_uncommitted or read_committed", |text| match text {
                 "read_uncommitted" => Some(IsolationLevel::ReadUncommitted),
                 "read_committed" => Some(IsolationLevel::ReadCommitted),
                 _ => None,
             })?;
+
         let default = FetcherConfig::default();
         let fetcher = FetcherConfig {
             isolation: isolation.unwrap_or_default(),
@@ -231,6 +238,7 @@ fn group_config(id: String, settings: &mut Settings) -> Result<GroupConfig, Erro
             "this consumer joins with the classic protocol, which both kinds of group accept",
         );
     }
+
     let mut assignors = Vec::new();
     for class in settings.text("partition.assignment.strategy").iter().flat_map(|list| list.split(',')) {
         match class.trim().rsplit('.').next() {
@@ -241,6 +249,7 @@ fn group_config(id: String, settings: &mut Settings) -> Result<GroupConfig, Erro
             }
         }
     }
+
     Ok(GroupConfig {
         instance_id: settings.text("group.instance.id").map(|id| id.trim().to_owned()),
         session_timeout: settings.millis("session.timeout.ms")?.unwrap_or(default.session_timeout),

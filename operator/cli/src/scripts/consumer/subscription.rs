@@ -91,6 +91,7 @@ impl Subscription {
                 )?
             }
         };
+
         let mut partitions = BTreeSet::new();
         for name in names {
             match self.client.topic(&name).await {
@@ -101,6 +102,7 @@ impl Subscription {
                 ),
             }
         }
+
         if let Selection::Partition(desired, _) = &self.desired {
             partitions.retain(|partition| partition == desired);
         }
@@ -113,6 +115,7 @@ impl Subscription {
         if let Err(error) = self.close().await {
             note(&format!("warning: the last offsets may not be committed: {error}"));
         }
+
         let client = self.client.clone();
         let mut config = self.config.clone();
         // All records of a partition that appeared later were written after the start.
@@ -123,6 +126,7 @@ impl Subscription {
             _ if is_later && !self.partitions.contains(partition) => StartAt::Spec(OffsetSpec::Earliest),
             _ => StartAt::Spec(self.config.start),
         };
+
         self.consumer = match self.group.clone() {
             _ if partitions.is_empty() => None,
             Some(group) => {

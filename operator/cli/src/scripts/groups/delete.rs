@@ -15,12 +15,14 @@ pub async fn groups(client: &Client<Machine>, ids: Vec<String>) {
     if outcomes.iter().all(|(_, outcome)| outcome.is_ok()) {
         return print_line(&format!("Deletion of requested consumer groups ({deleted}) was successful."));
     }
+
     print_error("Deletion of some consumer groups failed:");
     for (id, outcome) in &outcomes {
         if let Err(error) = outcome {
             print_line(&format!("* Group '{id}' could not be deleted due to: {}", exception(error)));
         }
     }
+
     if !deleted.is_empty() {
         print_line(&format!("\nThese consumer groups were deleted successfully: {deleted}"));
     }
@@ -49,6 +51,7 @@ pub async fn offsets(client: &Client<Machine>, group: &str, topics: &[String]) -
             },
         }
     }
+
     partitions.sort();
     partitions.dedup();
     let mut outcomes = client.delete_offsets(group, &partitions).await;
@@ -72,6 +75,7 @@ pub async fn offsets(client: &Client<Machine>, group: &str, topics: &[String]) -
             ),
         }),
     }
+
     outcomes.extend(unknown);
     outcomes.sort_by_cached_key(|(partition, _)| format!("{}{}", partition.topic, partition.partition));
     let width = width_of(outcomes.iter().map(|(partition, _)| partition.topic.as_str()), NAME_WIDTH);
@@ -80,6 +84,7 @@ pub async fn offsets(client: &Client<Machine>, group: &str, topics: &[String]) -
     };
     print_line("");
     line("TOPIC", "PARTITION", "STATUS");
+
     for (partition, outcome) in &outcomes {
         let index = if partition.partition.0 < 0 { "-".to_owned() } else { partition.partition.to_string() };
         let status = outcome

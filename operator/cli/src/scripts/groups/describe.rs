@@ -37,6 +37,7 @@ fn table<const N: usize>(columns: [Column; N], rows: &[[String; N]], end: &str) 
         }
         Hidden => None,
     });
+
     let shown: Vec<(usize, &str, usize)> = shown.collect();
     let line = |row: Option<&[String; N]>| {
         let cells = shown
@@ -86,12 +87,14 @@ async fn offsets(
     let committed = client.fetch_offsets(&group.id, None).await?;
     let mut members: Vec<&DescribedMember> = group.members.iter().collect();
     members.sort_by_key(|member| Reverse(assigned(member).len()));
+
     let mut owners: Vec<(&TopicPartition, Option<&DescribedMember>)> = Vec::new();
     for member in members {
         owners.extend(
             BTreeSet::from_iter(assigned(member)).into_iter().map(|partition| (partition, Some(member))),
         );
     }
+
     let owned: BTreeSet<&TopicPartition> = owners.iter().map(|(partition, _)| *partition).collect();
     owners.extend(
         committed.keys().filter(|partition| !owned.contains(partition)).map(|partition| (partition, None)),
@@ -99,6 +102,7 @@ async fn offsets(
     if owners.is_empty() {
         return Ok(String::new());
     }
+
     let ends = end_offsets(client, owners.iter().map(|(partition, _)| *partition).collect()).await?;
     let rows = owners.into_iter().map(|(partition, member)| {
         let commit = committed.get(partition);
@@ -116,6 +120,7 @@ async fn offsets(
             cell(member.map(|member| &member.client_id)),
         ]
     });
+
     let columns = [
         Growing("GROUP", NAME_WIDTH),
         Growing("TOPIC", NAME_WIDTH),
@@ -146,6 +151,7 @@ async fn end_offsets(
                 .map(|partition| (partition, OffsetSpec::Latest)),
         );
     }
+
     let mut ends = BTreeMap::new();
     for (partition, listed) in client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await {
         ends.extend(listed?.offset.map(|end| (partition, end)));
@@ -182,6 +188,7 @@ fn members(group: &DescribedGroup, is_verbose: bool) -> String {
         only_if(is_verbose, Growing("TARGET-ASSIGNMENT", 20)),
         only_if(is_verbose && has(true) && has(false), Fixed("UPGRADED", 0)),
     ];
+
     let rows = group.members.iter().map(|member| {
         [
             group.id.clone(),
@@ -213,6 +220,7 @@ async fn state(client: &Client<Machine>, group: &DescribedGroup, is_verbose: boo
         only_if(is_verbose, Fixed("TARGET-ASSIGNMENT-EPOCH", 25)),
         Fixed("#MEMBERS", 0),
     ];
+
     let row = [
         group.id.clone(),
         format!("{}  ({})", cell(address), group.coordinator),

@@ -31,6 +31,7 @@ pub fn parse(text: &str, only_group: Option<&str>) -> Result<Plan, String> {
         if fields.iter().all(String::is_empty) {
             continue;
         }
+
         let entry = |group: &str, topic: &String, partition: &String, offset: &String| {
             let partition = TopicPartition::new(topic, PartitionIndex(partition.parse().ok()?));
             Some((group.to_owned(), partition, Offset(offset.parse().ok().filter(|offset| *offset >= 0)?)))
@@ -40,11 +41,13 @@ pub fn parse(text: &str, only_group: Option<&str>) -> Result<Plan, String> {
             ([group, topic, partition, offset], _) => entry(group, topic, partition, offset),
             _ => None,
         };
+
         let number = index + 1;
         let form = if only_group.is_some() { "" } else { "GROUP," };
         let (group, partition, offset) = parsed.ok_or_else(|| {
             format!("line {number} is not {form}TOPIC,PARTITION,OFFSET with commas and plain numbers; the file has no header")
         })?;
+
         if plan
             .entry(group)
             .or_default()

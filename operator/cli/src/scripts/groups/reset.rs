@@ -97,6 +97,7 @@ impl Reset {
             };
             return parse_datetime(text).map(at).ok_or_else(invalid);
         }
+
         if let Some(text) = &self.by_duration {
             let invalid =
                 || Error::failed(format!("--by-duration {text} is not a duration such as PT1H or P2DT30M"));
@@ -104,6 +105,7 @@ impl Reset {
                 .map(|millis| at(TimestampMs(now.0.saturating_sub(millis).max(0))))
                 .ok_or_else(invalid);
         }
+
         if let Some(path) = &self.from_file {
             let plan =
                 crate::reassign::file::read_text(path).and_then(|text| plan_file::parse(&text, only_group));
@@ -111,6 +113,7 @@ impl Reset {
                 .map(Target::File)
                 .map_err(|reason| Error::failed(format!("{}: {reason}", path.display())));
         }
+
         match (self.to_offset, self.shift_by) {
             (Some(offset), _) => Ok(Target::Offset(Offset(offset))),
             (_, Some(count)) => Ok(Target::ShiftBy(count)),
@@ -143,6 +146,7 @@ pub async fn run(client: &Client<Machine>, options: &Options, groups: Vec<String
         let other = if reset.from_file.is_some() { "--from-file" } else { "--all-topics" };
         crate::scripts::warn_of_no_effect("--topic", &format!("{other} selects the partitions"));
     }
+
     let target = reset.target(client.env().wall_clock(), only_group)?;
     let groups = name_order(groups, String::as_str);
     let mut rows: Vec<(&String, TopicPartition, Offset)> = Vec::new();
@@ -158,16 +162,19 @@ pub async fn run(client: &Client<Machine>, options: &Options, groups: Vec<String
             }
             _ => {}
         }
+
         let offsets = new_offsets(client, options, group, &target).await?;
         if reset.execute && !offsets.is_empty() {
             let commits =
                 offsets.iter().map(|(partition, offset)| (partition.clone(), (*offset).into())).collect();
             client.commit_offsets(group, &commits).await.into_iter().try_for_each(|(_, outcome)| outcome)?;
         }
+
         rows.extend(
             partition_order(offsets).into_iter().map(|(partition, offset)| (group, partition, offset)),
         );
     }
+
     if reset.export {
         let line = |(group, partition, offset): &(&String, TopicPartition, Offset)| {
             plan_file::line(only_group.is_none().then_some(group.as_str()), partition, *offset)
@@ -176,6 +183,7 @@ pub async fn run(client: &Client<Machine>, options: &Options, groups: Vec<String
     } else {
         print_line(&table(&groups, &rows));
     }
+
     if !reset.execute && !reset.dry_run {
         note("nothing was changed; add --execute to reset the offsets");
     }
@@ -186,6 +194,7 @@ fn table(groups: &[String], rows: &[(&String, TopicPartition, Offset)]) -> Strin
     if groups.is_empty() {
         return String::new();
     }
+
     let group_width = width_of(groups.iter().map(String::as_str), NAME_WIDTH);
     let topic_width = width_of(rows.iter().map(|(_, partition, _)| partition.topic.as_str()), NAME_WIDTH);
     let line = |group: &str, topic: &str, index: &str, offset: &str| {
@@ -227,6 +236,7 @@ async fn new_offsets(
             }
         }
     }
+
     require_leaders(client, &partitions).await?;
     let starts = look_up(client, &partitions, OffsetSpec::Earliest).await?;
     let ends = look_up(client, &partitions, OffsetSpec::Latest).await?;
@@ -234,6 +244,7 @@ async fn new_offsets(
         Target::Spec(spec) => look_up(client, &partitions, *spec).await?,
         _ => Offsets::new(),
     };
+
     let mut offsets = Offsets::new();
     for (partition, end) in partition_order(ends) {
         let current = committed.get(&partition).map(|commit| commit.offset);
@@ -244,6 +255,7 @@ async fn new_offsets(
             }
             offset
         };
+
         let offset = match target {
             Target::Current => current.unwrap_or(end),
             Target::Offset(offset) => within_log(*offset),
@@ -276,6 +288,7 @@ async fn require_leaders(
             Some(_) => {}
         }
     }
+
     for (partitions, problem) in [(missing, "do not exist"), (leaderless, "have no leader")] {
         if !partitions.is_empty() {
             return Err(Error::failed(format!("The partitions \"{}\" {problem}", joined(partitions, ","))));

@@ -30,6 +30,7 @@ impl LineFormat {
             ("headers.separator", ","),
             ("headers.key.separator", ":"),
         ];
+
         let texts = keys.map(|(key, default)| settings.text(key).unwrap_or_else(|| default.to_owned()));
         let null_marker = settings.text("null.marker");
         for (index, text) in texts.iter().enumerate() {
@@ -40,6 +41,7 @@ impl LineFormat {
                 return Err(Error::usage(format!("{} and {other} must differ", keys[index].0)));
             }
         }
+
         let [key_separator, headers_delimiter, headers_separator, header_key_separator] = texts;
         let invalid =
             |_| Error::usage(format!("headers.separator={headers_separator} is not a regular expression"));
@@ -64,6 +66,7 @@ impl LineFormat {
         if is_first && line.starts_with("\u{feff}".as_bytes()) {
             note("warning: the input starts with a byte order mark, which stays in the first record");
         }
+
         let mut rest = Bytes::from(line);
         let headers = self.take(&mut rest, self.headers_delimiter.as_deref(), "headers.delimiter")?;
         let key = self.take(&mut rest, self.key_separator.as_deref(), "key.separator")?;

@@ -126,6 +126,7 @@ impl Options {
         let mut settings = self.settings()?;
         settings.refuse("transactional.id", "the script does not write in transactions")?;
         settings.refuse("interceptor.classes", "Java classes cannot be loaded")?;
+
         let config = producer_config(&mut settings)?;
         let partitioner = settings.parsed(
             "partitioner.class",
@@ -136,6 +137,7 @@ impl Options {
                 _ => None,
             },
         )?;
+
         let ignores_keys = settings.boolean("partitioner.ignore.keys")? == Some(true);
         let partitioner =
             partitioner.unwrap_or(if ignores_keys { Partitioner::RoundRobin } else { Partitioner::ByKey });
@@ -154,6 +156,7 @@ impl Options {
         if self.socket_buffer_size.is_some() {
             warn_of_no_effect("--socket-buffer-size", "the operating system sizes the buffer");
         }
+
         settings.warn_of_unused("this producer does not have it");
         Ok((client, config, partitioner))
     }
@@ -168,6 +171,7 @@ fn producer_config(settings: &mut Settings) -> Result<ProducerConfig, Error> {
             "0" => Some(Acks::None),
             _ => None,
         })?;
+
     let acks = acks.unwrap_or(default.acks);
     match (settings.boolean("enable.idempotence")?, acks) {
         (Some(false), Acks::All) => {
@@ -178,6 +182,7 @@ fn producer_config(settings: &mut Settings) -> Result<ProducerConfig, Error> {
         }
         _ => {}
     }
+
     let compression =
         settings.parsed("compression.type", "none, gzip, snappy, lz4 or zstd", Compression::from_name)?;
     let linger = settings.millis("linger.ms")?.unwrap_or(default.linger);

@@ -23,6 +23,7 @@ pub fn status(cluster_id: &str, quorum: &Quorum) -> Result<String, Error> {
         (TimestampMs::NONE, _) | (_, TimestampMs::NONE) => -1,
         (for_leader, of_slowest) => for_leader.0 - of_slowest.0,
     };
+
     let list = |replicas: &[QuorumReplica]| {
         format!("[{}]", joined(replicas.iter().map(|replica| json(quorum, replica)), ", "))
     };
@@ -68,11 +69,13 @@ pub fn replication(quorum: &Quorum, now: Option<TimestampMs>) -> Result<String, 
             status.to_owned(),
         ]
     };
+
     let mut rows = vec![COLUMNS.map(str::to_owned), row(leader, "Leader")];
     rows.extend(
         quorum.voters.iter().filter(|voter| voter.id != leader.id).map(|voter| row(voter, "Follower")),
     );
     rows.extend(quorum.observers.iter().map(|observer| row(observer, "Observer")));
+
     let widths: [usize; COLUMNS.len()] =
         std::array::from_fn(|column| rows.iter().map(|row| row[column].len()).max().unwrap_or(0));
     let lines = rows

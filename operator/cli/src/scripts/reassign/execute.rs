@@ -21,6 +21,7 @@ pub async fn start(client: &Client<Machine>, options: &Options, target: &Target)
     if target.replicas.is_empty() {
         return Err(Error::failed("Partition reassignment list cannot be empty"));
     }
+
     let running = client.list_partition_reassignments().await?;
     if !options.additional && !running.is_empty() {
         return Err(terse(
@@ -29,25 +30,30 @@ pub async fn start(client: &Client<Machine>, options: &Options, target: &Target)
              change the throttle by resubmitting the current reassignment.",
         ));
     }
+
     let metadata = client.refresh().await?;
     if let Some(id) = target.replicas.values().flatten().filter(|id| !metadata.brokers.contains_key(id)).min()
     {
         return Err(Error::failed(format!("Unknown broker id {id}")));
     }
+
     let mut current =
         existing_assignment(client, target.replicas.keys().map(|partition| &partition.topic).collect())
             .await?;
     current.retain(|partition, _| target.replicas.contains_key(partition));
+
     let missing = joined(target.replicas.keys().filter(|partition| !current.contains_key(partition)), ", ");
     if !missing.is_empty() {
         return Err(Error::failed(format!(
             "org.apache.kafka.common.errors.UnknownTopicOrPartitionException: Unable to find partition: {missing}"
         )));
     }
+
     print_line(&format!(
         "Current partition replica assignment\n\n{}\n\nSave this to use as the --reassignment-json-file option during rollback",
         current_json(client, &current).await?
     ));
+
     let [between_brokers, between_dirs] = [options.throttle, options.replica_alter_log_dirs_throttle]
         .map(|rate| rate.filter(|rate| *rate >= 0));
     if between_brokers.or(between_dirs).is_some() {
@@ -55,12 +61,14 @@ pub async fn start(client: &Client<Machine>, options: &Options, target: &Target)
             "Warning: You must run --verify periodically, until the reassignment completes, to ensure the throttle is removed.",
         );
     }
+
     if let Some(rate) = between_brokers {
         throttles::limit_copies(client, &running, &current, &target.replicas, rate).await?;
     }
     if let Some(rate) = between_dirs {
         throttles::limit_relocations(client, &target.log_dirs, rate).await?;
     }
+
     let desired = target
         .replicas
         .iter()
@@ -72,6 +80,7 @@ pub async fn start(client: &Client<Machine>, options: &Options, target: &Target)
     if !errors.is_empty() {
         return Err(terse(&format!("Error reassigning partition(s):\n{}", errors.join("\n"))));
     }
+
     print_line(&format!(
         "Successfully started partition reassignment{} for {}",
         plural(desired.len()),
@@ -87,6 +96,7 @@ pub async fn cancel(client: &Client<Machine>, options: &Options, target: &Target
         .map(|partition| (partition, None))
         .collect();
     let errors = errors(client.alter_partition_reassignments(&cancelled, true).await);
+
     if !errors.is_empty() {
         return Err(terse(&format!(
             "Error cancelling partition reassignment{} for:\n{}",
@@ -94,6 +104,7 @@ pub async fn cancel(client: &Client<Machine>, options: &Options, target: &Target
             errors.join("\n")
         )));
     }
+
     print_line(&match cancelled.len() {
         0 => "None of the specified partition reassignments are active.".to_owned(),
         count => format!(
@@ -102,10 +113,12 @@ pub async fn cancel(client: &Client<Machine>, options: &Options, target: &Target
             joined(cancelled.keys(), ",")
         ),
     });
+
     let origins = Placement::describe(client, &target.log_dirs).await?.origins_of_moving(&target.log_dirs);
     if origins.is_empty() {
         print("None of the specified partition moves are active.");
     }
+
     relocate(client, options, origins).await?;
     if options.preserve_throttles { Ok(()) } else { throttles::clear(client, &target.replicas).await }
 }
@@ -141,10 +154,12 @@ async fn relocate(client: &Client<Machine>, options: &Options, mut pending: LogD
                 }
             }
         }
+
         pending.retain(|_, paths| !paths.is_empty());
         if pending.is_empty() {
             return Ok(());
         }
+
         if env.now() >= deadline {
             let replicas = pending.iter().flat_map(|(broker, paths)| {
                 paths.keys().map(move |partition| format!("{partition}-{broker}"))

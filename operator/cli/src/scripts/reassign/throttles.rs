@@ -66,6 +66,7 @@ pub async fn limit_copies(
         if let Some(replicas) = desired.get(partition) {
             destinations = replicas.iter().copied().filter(|id| !sources.contains(id)).collect();
         }
+
         for (listed, ids) in
             topics.entry(&partition.topic).or_default().iter_mut().zip([sources, destinations])
         {
@@ -73,6 +74,7 @@ pub async fn limit_copies(
             brokers.extend(ids);
         }
     }
+
     let topics = topics.into_iter().map(|(topic, lists)| {
         let changes =
             THROTTLED_REPLICAS.iter().zip(lists).map(|(key, list)| change(key, Some(joined(list, ","))));
@@ -100,6 +102,7 @@ pub async fn clear(client: &Client<Machine>, plan: &Assignment) -> Result<(), Er
         joined(&brokers, ",")
     ));
     alter(client, on_brokers(brokers, &[COPY_RATES[0], COPY_RATES[1], RELOCATION_RATE], None)).await?;
+
     let topics =
         name_order(plan.keys().map(|partition| partition.topic.as_str()).collect::<BTreeSet<_>>(), |topic| {
             topic
@@ -109,6 +112,7 @@ pub async fn clear(client: &Client<Machine>, plan: &Assignment) -> Result<(), Er
         plural(topics.len()),
         topics.join(",")
     ));
+
     let removals = THROTTLED_REPLICAS.map(|key| change(key, None));
     alter(client, topics.into_iter().map(|topic| (ConfigResource::topic(topic), removals.to_vec())).collect())
         .await

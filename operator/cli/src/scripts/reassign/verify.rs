@@ -13,6 +13,7 @@ pub async fn run(client: &Client<Machine>, options: &Options, target: &Target) -
     let (current, _) =
         assignment_of(client, target.replicas.keys().map(|partition| &partition.topic).collect()).await?;
     print_line("Status of partition reassignment:");
+
     for (partition, desired) in &target.replicas {
         let replicas = current.get(partition).map_or(&[][..], Vec::as_slice);
         print_line(&if running.contains_key(partition) {
@@ -27,6 +28,7 @@ pub async fn run(client: &Client<Machine>, options: &Options, target: &Target) -
             )
         });
     }
+
     let placement = Placement::describe(client, &target.log_dirs).await?;
     let mut is_running = !running.is_empty();
     let mut lines = Vec::new();
@@ -44,6 +46,7 @@ pub async fn run(client: &Client<Machine>, options: &Options, target: &Target) -
             });
         }
     }
+
     print_line(&lines.join("\n"));
     if is_running || options.preserve_throttles {
         Ok(())

@@ -43,6 +43,7 @@ pub async fn run(client: &Client<Machine>, options: &Options) -> Result<(), Erro
     if names.is_empty() {
         return Ok(());
     }
+
     let count = names.len();
     let names = hash_order(name_order(names, String::as_str), count, |name| java_string_hash(name));
     let resources: Vec<ConfigResource> = names.iter().map(ConfigResource::topic).collect();
@@ -67,6 +68,7 @@ async fn selected(client: &Client<Machine>, options: &Options) -> Result<Vec<Str
             "Only topic id will be used when both --topic and --topic-id are specified and topicId is not Uuid.ZERO_UUID",
         );
     }
+
     let id = options
         .topic_id
         .as_ref()
@@ -75,6 +77,7 @@ async fn selected(client: &Client<Machine>, options: &Options) -> Result<Vec<Str
         let names = options.matching_topics(client).await?;
         return options.require_match(&names).map(|()| names);
     };
+
     let metadata = client.all_topics().await?;
     match metadata
         .topics
@@ -105,10 +108,12 @@ impl Only {
                 .filter(is_changing)
                 .map_or(partition.replicas.len(), |moving| moving.replicas.len() - moving.adding.len())
         };
+
         let min_isr = configs.iter().find(|config| config.name == "min.insync.replicas");
         let min_isr: usize = min_isr.and_then(|config| config.value.as_ref()?.parse().ok()).unwrap_or(1);
         let mut overrides = name_order(configs, |config| &config.name);
         overrides.retain(|config| config.source != ConfigSource::Default);
+
         let shows_all = !(self.under_replicated_partitions
             || self.unavailable_partitions
             || self.under_min_isr_partitions
@@ -127,6 +132,7 @@ impl Only {
                 joined(overrides, ",")
             );
         }
+
         for partition in topic.partitions.iter().filter(|_| !self.topics_with_overrides) {
             let is_offline = partition.leader == NodeId::NONE;
             let isr = partition.isr.len();

@@ -30,6 +30,7 @@ impl Source {
             Kind::Invalid.error(format!("The offset to copy must be a whole number, not {:?}.", self.offset))
         })?;
         let partition = TopicPartition::new(&self.topic, PartitionIndex(self.partition));
+
         let mut record = crate::records::fetch_one(call, &partition, Offset(offset)).await?;
         if self
             .timestamp
@@ -39,6 +40,7 @@ impl Source {
                 "Partition {partition} now has another record at offset {offset}. Nothing was written; reload the page."
             )));
         }
+
         let headers =
             record.headers.iter().enumerate().filter(|(index, _)| !self.omitted_headers.contains(index));
         record.headers = headers.map(|(_, header)| header.clone()).collect();

@@ -35,6 +35,7 @@ impl Field {
         let start = input.0.trim_start();
         let mut steps = Vec::new();
         input.0 = start.strip_prefix('$').filter(|rest| rest.starts_with(['.', '['])).unwrap_or(start);
+
         loop {
             if input.take("[") {
                 steps.push(bracketed(input)?);
@@ -47,9 +48,11 @@ impl Field {
                 break;
             }
         }
+
         if steps.len() > NESTING_MAX {
             return Err(format!("a field is more than {NESTING_MAX} levels deep"));
         }
+
         let names: Vec<&str> = steps
             .iter()
             .map_while(|step| if let Step::Member(name) = step { Some(name.as_str()) } else { None })

@@ -92,10 +92,12 @@ fn term(input: &mut Input<'_>, depth: usize) -> Result<Condition, String> {
         let inner = any(input, depth + 1)?;
         return if input.take(")") { Ok(inner) } else { Err(input.expected("“)”")) };
     }
+
     let field = Field::parse(input)?;
     let Some(&(_, operator)) = OPERATORS.iter().find(|(sign, _)| input.take(sign)) else {
         return Err(input.expected("==, !=, <, <=, >, >= or “contains”"));
     };
+
     match literal(input)? {
         Literal::Null if !matches!(operator, Operator::Equal | Operator::Unequal) => {
             Err("null can be compared only with == and !=".to_owned())

@@ -21,6 +21,7 @@ fn fetch(log: &[Stored], lane: &Lane<()>, from: Offset, matches_max: usize) -> C
         Direction::Forward => matches.truncate(matches_max),
         Direction::Backward => drop(matches.drain(..excess)),
     }
+
     Chunk {
         matches: matches
             .into_iter()
@@ -50,6 +51,7 @@ fn search(log: &[Stored], direction: Direction, step: usize, count: usize) -> (V
             }
             found.extend(lane.pending.pop_front().map(|first| first.offset.0));
         }
+
         if lane.remaining() == 0 || found.len() >= count {
             return (found, fetches);
         }

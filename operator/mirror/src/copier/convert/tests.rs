@@ -39,9 +39,11 @@ fn kept_batches_are_trimmed_lose_their_producer_and_end_where_the_fetch_did() {
     let (bytes, contents) = &converted.pieces[0];
     assert_eq!(records_of(bytes), [(11, 11), (12, 12), (20, 20), (23, 23)]);
     assert_eq!((converted.next, contents.next, contents.record_count), (30, 30, 4));
+
     let batches: Vec<Batch<'_>> = Batches::new(bytes).map(Result::unwrap).collect();
     assert_eq!(batches[1].body(), Batch::parse(&whole).unwrap().body());
     assert_eq!(batches[2].header.next_offset(), Offset(30));
+
     for batch in batches {
         batch.verify_crc().unwrap();
         assert!(!batch.header.has_producer_id() && !batch.header.attributes.is_transactional());

@@ -158,6 +158,7 @@ fn a_stored_problem_outlasts_its_symptom() {
         (Reason::RecordsLost, false, 10, Comparison::Unknown, OnGap::Skip, true),
         (Reason::RecordsLost, false, 20, Comparison::Unknown, OnGap::Stop, true),
     ];
+
     for case @ (reason, is_final, next, last_record, on_gap, expected) in cases {
         assert_eq!(
             is_resolved(&problem(reason, is_final), next, &grown(last_record, on_gap)),

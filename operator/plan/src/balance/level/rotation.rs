@@ -21,16 +21,19 @@ impl Draft<'_> {
         if !is_overloaded(self) {
             return;
         }
+
         let hosted = self.brokers[broker]
             .hosted
             .iter()
             .map(|(_, index)| (self.partitions[*index].burden.leadership, *index));
+
         // A rotation takes several moves, so the partition must be well above the average.
         let busy_min = 10 * self.amount_min(Measure::LeaderTraffic, broker);
         let mut busy = Vec::from_iter(
             hosted.filter(|it| it.0 >= busy_min && self.partitions[it.1].replicas[0] == broker),
         );
         busy.sort_unstable();
+
         while is_overloaded(self)
             && let Some((_, partition)) = busy.pop()
         {
@@ -49,10 +52,12 @@ impl Draft<'_> {
         if !is_free(&busy) || topic.len() > CHAINED_PARTITIONS_MAX {
             return None;
         }
+
         let mut led = vec![Vec::new(); self.brokers.len()];
         for quiet in topic.filter(|it| weight(*it) * 4 <= weight(busy) * 3).filter(is_free) {
             led[self.partitions[quiet].replicas[0]].push(quiet);
         }
+
         let mut paths =
             VecDeque::from_iter(self.partitions[busy].replicas[1..].iter().map(|to| vec![(busy, *to)]));
         while let Some(path) = paths.pop_front().filter(|it| it.len() < LENGTH_MAX) {

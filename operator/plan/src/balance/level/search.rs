@@ -113,6 +113,7 @@ impl Draft<'_> {
                 || given.is_none_or(|it| self.keeps_topic(it, role, from, to))
                     && returned.is_none_or(|it| self.keeps_topic(it, role, to, from))
         };
+
         let keeps_leaders = || {
             let led = |partition: Option<usize>, broker| {
                 partition.filter(|it| self.partitions[*it].replicas[0] == broker)
@@ -123,6 +124,7 @@ impl Draft<'_> {
             donor.leaders.cost_of_giving(count, receiver.leaders) <= 0
                 && keeps_topics(Role::Leader, given, returned)
         };
+
         match measure {
             Measure::Bytes | Measure::Replicas => keeps_topics(Role::Replica, Some(given), returned),
             Measure::LeaderTraffic => keeps_leaders(),

@@ -19,6 +19,7 @@ pub(super) fn bytes_min(partitions: &Partitions, brokers: &Brokers, shares: &[(u
     for placed in partitions.values() {
         *sizes.entry(placed.replicas.iter().copied().collect()).or_default() += placed.bytes;
     }
+
     let racks: BTreeSet<&Option<String>> = brokers.values().collect();
     let mut network = Network { arcs: Vec::new(), from: vec![Vec::new(); 2 + brokers.len()] };
     let mut copies = Vec::new();
@@ -26,6 +27,7 @@ pub(super) fn bytes_min(partitions: &Partitions, brokers: &Brokers, shares: &[(u
         network.connect(broker, SINK, *least, -GAIN);
         network.connect(broker, SINK, most - least, 0);
     }
+
     for (replicas, bytes) in sizes {
         let partition = network.add_successor(SOURCE, bytes * replicas.len() as u64);
         for rack in &racks {
@@ -38,11 +40,13 @@ pub(super) fn bytes_min(partitions: &Partitions, brokers: &Brokers, shares: &[(u
             }
         }
     }
+
     while network.augment() {}
     assert!(
         network.from[SOURCE].iter().all(|arc| network.arcs[*arc].capacity == 0),
         "the shares are too small"
     );
+
     copies.into_iter().map(|arc| network.arcs[arc ^ 1].capacity).sum()
 }
 
@@ -79,6 +83,7 @@ impl Network {
         let mut costs = vec![i64::MAX; self.from.len()];
         let mut by = vec![None; self.from.len()];
         costs[SOURCE] = 0;
+
         let mut open = VecDeque::from([SOURCE]);
         while let Some(vertex) = open.pop_front() {
             for arc in &self.from[vertex] {
@@ -90,6 +95,7 @@ impl Network {
                 }
             }
         }
+
         let path: Vec<usize> = std::iter::successors(by[SINK], |arc| by[self.arcs[arc ^ 1].to]).collect();
         let Some(flow) = path.iter().map(|arc| self.arcs[*arc].capacity).min() else { return false };
         for arc in path {

@@ -71,6 +71,7 @@ fn topics_are_spread_although_the_totals_are_even() {
             .flat_map(|id| topic(&format!("t{id}"), 10, &[&[id, (id + 1) % 3, (id + 2) % 3][..factor]; 6]));
         let mut partitions = Partitions::from_iter(one_each);
         assert_eq!(balance(&partitions, &all).unwrap(), Moves::default());
+
         let (moves, _) = settle(&mut partitions, &all, &by_load());
         assert_eq!((causes(&moves), moves.bytes), (vec![(cause.to_owned(), 12)], bytes));
         for (name, placed) in &partitions {
@@ -122,6 +123,7 @@ fn a_full_volume_is_relieved_unless_all_are_full() {
             warning
         );
     }
+
     let (moves, after) = settle(&mut partitions, &all, &with_others([550, 0, 0]));
     assert_eq!((causes(&moves), after[0].volume_percent), (vec![("VolumeFull".to_owned(), 10)], Some(75)));
 }

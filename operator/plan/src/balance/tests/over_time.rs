@@ -73,12 +73,14 @@ impl Cluster {
             self.step += 1;
             self.observed.now = self.observed.now + Duration::from_secs(STEP_SECONDS);
             self.counters.values_mut().for_each(|it| it.elapsed += Duration::from_secs(STEP_SECONDS));
+
             for (index, (name, placed)) in self.observed.partitions.iter().enumerate() {
                 let bytes = (rate(self.step, index) * (MIB * STEP_SECONDS) as f64) as u64;
                 let counted =
                     self.counters.get_mut(&placed.replicas[0]).unwrap().led.entry(name.clone()).or_default();
                 *counted = [counted[0] + bytes / 4, counted[1] + bytes];
             }
+
             self.balancer.record(self.observed.now, Some(self.counters.clone()));
             let moves = self.moves();
             self.carry_out(&moves);
@@ -114,9 +116,11 @@ fn noisy_and_daily_traffic_causes_no_move_after_the_first_plan() {
                 * (1.2 + (TAU * step as f64 / 288.0).cos())
         };
         assert!(cluster.peak(skewed) > 1.9);
+
         // The seventh sample completes the window.
         assert_eq!(cluster.run(24 * HOUR, rate), [6]);
         assert!(cluster.peak(skewed) < 1.2 && cluster.copied_bytes == 0);
+
         cluster.balancer = Balancer::default();
         assert_eq!(cluster.run(2 * HOUR, rate), [0; 0], "after a restart of the operator");
     }
@@ -225,14 +229,17 @@ fn a_plan_waits_for_a_calm_cluster_and_is_frozen_once_it_begins() {
         cluster.balancer.moves(&cluster.observed, cluster.policy.clone(), false, true).unwrap(),
         Moves::default()
     );
+
     cluster.observed.lagging.insert(NodeId(1));
     assert_eq!(cluster.moves(), Moves::default());
     cluster.observed.lagging.clear();
+
     let mut rest = cluster.moves().targets;
     let explanation = cluster.balancer.explanation();
     cluster.carry_out(&Moves { targets: rest.pop_first().into_iter().collect(), ..Moves::default() });
     cluster.observed.partitions.values_mut().step_by(5).for_each(|it| it.bytes *= 50);
     assert_eq!((cluster.moves().targets, cluster.balancer.explanation()), (rest, explanation));
+
     cluster.policy.brokers = brokers(0..6, 3);
     assert!(cluster.moves().targets.values().flatten().all(|id| id.0 < 6));
 }

@@ -24,12 +24,14 @@ pub(in crate::cluster) fn budgets(facts: &Facts) -> Vec<PodDisruptionBudget> {
     if !has_separate_roles(cluster) {
         return Vec::from_iter(shared);
     }
+
     let no_broker = LabelSelectorRequirement {
         key: SERVES_CLIENTS.into(),
         operator: "DoesNotExist".into(),
         values: None,
     };
     let no_brokers = LabelSelector { match_expressions: Some(vec![no_broker]), ..all_pods(cluster) };
+
     // The controllers stay in the main PDB until they have their own, whose name may be taken.
     let is_new = !facts.objects.contains_key(&main) && !facts.objects.contains_key(&controllers);
     let first = if is_new || facts.own(&controllers).is_some() {

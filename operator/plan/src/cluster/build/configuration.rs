@@ -57,6 +57,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
             defaults.insert(MIN_ISR.to_owned(), desired.get(MIN_ISR).cloned().unwrap_or_else(by_count));
         }
     }
+
     defaults.extend(log_level(facts, configs));
     let keys: BTreeSet<&String> = defaults.keys().chain(configs.defaults.keys()).collect();
     keys.into_iter()

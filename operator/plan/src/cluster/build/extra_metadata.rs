@@ -58,9 +58,11 @@ pub(in crate::cluster) fn pvc_changes(facts: &Facts) -> Vec<ObjectChange> {
             let Some(pvc) = pvc.filter(|pvc| pvc.label(CLUSTER).is_some() && !pvc.is_terminating()) else {
                 continue;
             };
+
             let keys = pvc.annotation(KEYS).and_then(|keys| serde_json::from_str(keys).ok());
             let mut before: Keys = keys.unwrap_or_default();
             before.annotations.push(KEYS.to_owned());
+
             let labels = difference(pvc.metadata.labels.as_ref(), before.labels, &desired.labels);
             let annotations =
                 difference(pvc.metadata.annotations.as_ref(), before.annotations, &desired.annotations);

@@ -50,6 +50,7 @@ pub fn certificate_ids(facts: &Facts) -> Vec<ObjectId> {
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(cluster)) {
         ids.extend([role.private_secret(name), role.public_secret(name)].map(secret_id));
     }
+
     for listener in &cluster.spec.listeners {
         let certificate = listener.certificate.as_ref();
         ids.extend(certificate.and_then(|it| it.secret_name.clone()).map(secret_id));
@@ -61,6 +62,7 @@ pub fn certificate_ids(facts: &Facts) -> Vec<ObjectId> {
         ids.extend(ca.map(|ca| secret_id(&ca.secret_name)));
         ids.extend(listener.keytab().map(|keytab| secret_id(&keytab.secret_name)));
     }
+
     ids.extend(token_key::id(facts));
     ids.sort();
     ids.dedup();
@@ -74,24 +76,28 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
     let mut objects = cert_manager::certificates(facts, &mut step);
     let stored = Files::stored(facts);
     let files = stored.updated(facts, now, &mut step.problems);
+
     if files != stored || facts.own(&Files::id(facts)).is_some() {
         match writable::<Secret>(facts, &Files::id(facts)) {
             Ok(_) => objects.push(files.to_secret(facts).into()),
             Err(problem) => step.problems.push(problem),
         }
     }
+
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(&facts.cluster)) {
         match ca_secrets(facts, role, now, &stored) {
             Ok(secrets) => objects.extend(secrets.into_iter().map(Object::from)),
             Err(problem) => step.problems.push(problem),
         }
     }
+
     if let Some(id) = token_key::id(facts) {
         match token_key::desired(facts, &id, &stored) {
             Ok(secret) => objects.push(secret.into()),
             Err(problem) => step.problems.push(problem),
         }
     }
+
     step.objects = objects.into_iter().map(|object| (object.id(), owned(facts, object))).collect();
     step.problems.iter_mut().for_each(|problem| problem.concern = Concern::Certificates);
     step
@@ -195,6 +201,7 @@ fn with_bootstrap(facts: &Facts, listener: &Listener, bootstrap: String) -> List
     let certificate = file(ListenerFile::Keystore).and_then(|keystore| CertificateInfo::parse(keystore).ok());
     let mut missing_names = hosts::advertised(facts, listener);
     missing_names.retain(|host| certificate.as_ref().is_some_and(|certificate| !certificate.covers(host)));
+
     let principals = keytabs::principals(facts, &files, listener);
     ListenerStatus {
         name: listener.name.clone(),

@@ -25,6 +25,7 @@ pub(in crate::cluster) fn changes(facts: &Facts, identity: Option<&Identity>) ->
             if found.zip(identity).is_some_and(|(found, identity)| found != identity.cluster_id) {
                 continue;
             }
+
             // The data is known to be this cluster's once a broker is ready on the volume.
             let is_pod_ready = find(facts, &names.pod(pool, node_id)).is_some_and(is_ready);
             let is_labelled = pvc.label(CLUSTER).is_some();
@@ -42,6 +43,7 @@ pub(in crate::cluster) fn changes(facts: &Facts, identity: Option<&Identity>) ->
                     labels = pool_selector(&facts.cluster, pool);
                 }
             }
+
             // The remaining PVCs of a node that starts empty must not keep its new volume from being formatted.
             if !is_pod_ready
                 && facts.starting_empty.contains(&node_id)
@@ -49,10 +51,12 @@ pub(in crate::cluster) fn changes(facts: &Facts, identity: Option<&Identity>) ->
             {
                 annotations.insert(FORMED.into(), "false".into());
             }
+
             if !labels.is_empty() || !annotations.is_empty() {
                 let patch = Patch::Metadata { uid: None, labels, annotations };
                 changes.push(ObjectChange { id: id.clone(), patch });
             }
+
             // These cannot be undone, so an unmarked PVC waits until a broker has accepted it.
             if is_labelled || found.is_some() {
                 let size = growth(pool, pvc).map(|size| Patch::Storage(size.to_string()));

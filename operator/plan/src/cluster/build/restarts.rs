@@ -171,6 +171,7 @@ pub(in crate::cluster) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Res
             .get(&id)
             .and_then(template)
             .is_some_and(|live| restart_inputs(live) == restart_inputs(planned));
+
         for node_id in node_ids(pool) {
             let name = names.pod(pool, node_id);
             let Some(pod) = find(facts, &name) else { continue };
@@ -179,6 +180,7 @@ pub(in crate::cluster) fn restarts(facts: &Facts, planned: &[Object]) -> Vec<Res
                 facts.cluster.spec.state == ClusterState::Stopped || facts.leaving.contains(&node_id);
             let is_stopping = pod.is_terminating() || (leaves && is_broker_running(pod));
             let reasons = if is_stopping { Vec::new() } else { reasons(facts, node_id, &name, pod, planned) };
+
             if !reasons.is_empty() {
                 restarts.push(Restart {
                     pod: name.clone(),
@@ -241,6 +243,7 @@ pub(in crate::cluster) fn reasons(
     if running.image != desired.image {
         reasons.push(RestartReason::Image { to: desired.image.unwrap_or_default() });
     }
+
     // Admission adds the ServiceAccount's pull Secrets.
     let has = pull_secrets(pod.spec.as_ref());
     let wants = pull_secrets(template.spec.as_ref());
@@ -250,20 +253,24 @@ pub(in crate::cluster) fn reasons(
     if running.resources != desired.resources {
         reasons.push(RestartReason::Resources);
     }
+
     let parts: BTreeSet<&String> = running.template.keys().chain(desired.template.keys()).collect();
     let parts = parts.into_iter().filter(|part| running.template.get(*part) != desired.template.get(*part));
     let parts: Vec<String> = parts.cloned().collect();
     if !parts.is_empty() {
         reasons.push(RestartReason::Template { parts });
     }
+
     let is_requested = desired.restart.is_some() && running.restart != desired.restart;
     if is_requested || pod.annotation(RESTART).is_some() {
         reasons.push(RestartReason::Requested);
     }
+
     let mut pools = facts.cluster.spec.pools.iter().filter(|pool| node_ids(pool).any(|id| id == node_id));
     if pools.any(|pool| rollout::is_due(facts, pool, pod)) {
         reasons.push(RestartReason::Rollout);
     }
+
     match (is_fenced(pod, node_id), is_fenced(template, node_id)) {
         (false, true) => reasons.push(RestartReason::Fence),
         (true, false) => reasons.push(RestartReason::Unfence),
@@ -273,6 +280,7 @@ pub(in crate::cluster) fn reasons(
         }
         _ => {}
     }
+
     let placed = |text: Option<&str>| Placement::from_json(text?).ok();
     let spec = template.annotation(NODE_SPEC).and_then(|text| NodeSpec::from_json(text).ok());
     // Annotations that this version cannot parse come from a newer operator, and cause no restart.
@@ -289,6 +297,7 @@ pub(in crate::cluster) fn reasons(
         {
             reasons.push(RestartReason::Listeners);
         }
+
         let mut common = running.listeners.iter().filter(|name| desired.listeners.contains(name));
         if common.any(|name| running.security.listeners.get(name) != desired.security.listeners.get(name)) {
             reasons.push(RestartReason::ListenerSecurity);
@@ -299,11 +308,13 @@ pub(in crate::cluster) fn reasons(
         if running.security.delegation_tokens != desired.security.delegation_tokens {
             reasons.push(RestartReason::DelegationTokens);
         }
+
         // Controllers apply the default replication factor, and reject one that exceeds the number of brokers.
         let replicas = |spec: &NodeSpec| {
             let is_controller = spec.roles.contains(&NodeRole::Controller);
             is_controller.then_some(spec.broker_count.clamp(1, 3))
         };
+
         // A changed list of controllers needs no restart, because the initial controllers are never removed.
         if (&running.roles, replicas(&running)) != (&desired.roles, replicas(&desired)) {
             reasons.push(RestartReason::Pools);
@@ -320,6 +331,7 @@ pub(in crate::cluster) fn reasons(
         if running.rack != desired.rack {
             reasons.push(RestartReason::Rack);
         }
+
         let keys = running.config.keys().chain(desired.config.keys());
         let differing = keys.filter(|key| running.config.get(*key) != desired.config.get(*key));
         // A ready but unreachable broker may be able to apply the value dynamically.
@@ -328,6 +340,7 @@ pub(in crate::cluster) fn reasons(
             differing.filter(|key| is_known && !is_live_in(facts, pod, key, desired.config.get(*key)));
         reasons.extend(waiting.map(|key| RestartReason::Configuration { key: key.clone() }));
     }
+
     reasons.sort();
     reasons.dedup();
     reasons

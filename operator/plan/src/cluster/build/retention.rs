@@ -38,6 +38,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ObjectChange> {
         if owners != object.owners() {
             changes.push(ObjectChange { id: id.clone(), patch: Patch::Owners(owners) });
         }
+
         if pvc.is_some() && is_labelled(facts, object) && !is_being_deleted(facts, object) {
             let annotations = missing_annotations(object);
             if !annotations.is_empty() {
@@ -92,6 +93,7 @@ fn owners(facts: &Facts, pvc: &PersistentVolumeClaim, is_owned: bool) -> Vec<Own
     };
     let mut owners = pvc.owners().to_vec();
     owners.retain(|owner| owner.uid != facts.uid && !is_obsolete(owner));
+
     if is_owned {
         let mut reference = owner_reference(facts);
         // An object has at most one controller.
@@ -106,6 +108,7 @@ fn missing_annotations(pvc: &PersistentVolumeClaim) -> StringMap {
     fn key(option: &str) -> &str {
         option.split_once('=').map_or(option, |(key, _)| key).trim()
     }
+
     let mut annotations = StringMap::new();
     for (name, desired) in NO_PRUNE {
         let found = pvc.annotation(name).filter(|found| !found.trim().is_empty());

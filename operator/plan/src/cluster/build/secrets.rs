@@ -41,14 +41,17 @@ pub(in crate::cluster) fn for_certificates(facts: &Facts) -> Option<Secret> {
     let certificates = facts.certificates.as_ref()?;
     let truststore = certificates.truststore();
     let mut data = vec![(KEYSTORE, &certificates.keystore), (TRUSTSTORE, &truststore)];
+
     // The nodes' key store stands in until a rotation brings the registry's own, which its pods load without a restart.
     data.push((REGISTRY_KEYSTORE, certificates.registry_keystore.as_ref().unwrap_or(&certificates.keystore)));
     data.extend(certificates.next_registry_keystore.as_ref().map(|next| (NEXT_REGISTRY_KEYSTORE, next)));
+
     let mut annotations = vec![(VALID_UNTIL, certificates.valid_until.as_str())];
     if let Some((next, valid_until)) = &certificates.next {
         data.push((NEXT_KEYSTORE, next));
         annotations.push((NEXT_VALID_UNTIL, valid_until));
     }
+
     annotations.extend(certificates.renewal_request.as_deref().map(|asked| (RENEW_CERTIFICATES, asked)));
     let mut secret = opaque_secret(cluster, Names(cluster).certificates(), data);
     secret.metadata.annotations = Some(string_map(annotations));

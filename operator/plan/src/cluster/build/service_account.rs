@@ -16,6 +16,7 @@ pub(in crate::cluster) fn avoid_conflict(facts: &Facts, objects: &mut [Object]) 
     if live.is_none_or(|live| owner(facts, live) != Owner::Other) && facts.own(&fallback).is_none() {
         return;
     }
+
     for object in objects {
         let name = match object {
             Object::ServiceAccount(account) => account.metadata.name.as_mut(),

@@ -197,6 +197,7 @@ fn claim_template(
         volume_attributes_class_name: pool.storage.volume_attributes_class_name.clone(),
         ..Default::default()
     };
+
     let mut metadata = ObjectMeta {
         annotations: Some(annotations),
         ..metadata(volume_name(volume), pool_labels(cluster, pool))
@@ -236,12 +237,14 @@ pub fn stopped_sets(facts: &Facts) -> Vec<(ObjectId, Object)> {
     if spec.state == ClusterState::Running {
         return Vec::new();
     }
+
     let is_broker_only = |pool: &&Pool| !pool.roles.contains(&Role::Controller);
     let mut broker_pods = spec
         .pools
         .iter()
         .filter(is_broker_only)
         .flat_map(|pool| node_ids(pool).map(|id| names.pod(pool, id)));
+
     let has_broker_pods = broker_pods.any(|pod| pods::find(facts, &pod).is_some());
     let pools = spec.pools.iter().filter(|pool| !has_broker_pods || is_broker_only(pool));
     let sets = pools.map(|pool| ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)));

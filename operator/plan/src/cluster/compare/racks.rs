@@ -61,6 +61,7 @@ pub(in crate::cluster) fn changes(facts: &Facts, problems: &mut Vec<Problem>) ->
             None => drop(missing.entry(label).or_default().insert(node)),
         }
     }
+
     for (label, nodes) in missing {
         let nodes: Vec<&str> = nodes.into_iter().collect();
         let message = format!(

@@ -17,10 +17,12 @@ pub(super) fn add(facts: &Facts, objects: Vec<Object>, allowed: &Allowed, plan: 
         let remaining = ids(cluster).into_iter().rev().find(|id| facts.own(id).is_some());
         return plan.deletions.extend(remaining.filter(is_due));
     }
+
     // A registry that has been deployed gets its missing objects back even while changes are held.
     if !allowed.updates && facts.status.schema_registry.is_none() {
         return;
     }
+
     let has_policy = objects.iter().any(|object| object.kind() == Kind::NetworkPolicy);
     plan.deletions.extend(Some(id(cluster, Kind::NetworkPolicy)).filter(|id| !has_policy && is_due(id)));
     objects.into_iter().for_each(|object| add_object(facts, object, allowed, plan));

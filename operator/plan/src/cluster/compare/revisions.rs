@@ -29,6 +29,7 @@ pub fn revised_pods(facts: &Facts) -> Vec<ObjectChange> {
         else {
             continue;
         };
+
         for node_id in node_ids(pool) {
             let name = names.pod(pool, node_id);
             let Some(pod) = pods::find(facts, &name) else { continue };
@@ -38,6 +39,7 @@ pub fn revised_pods(facts: &Facts) -> Vec<ObjectChange> {
             {
                 continue;
             }
+
             // The pods of an earlier release lack this annotation.
             let evictable =
                 template.annotation(SAFE_TO_EVICT).filter(|_| pod.annotation(SAFE_TO_EVICT).is_none());

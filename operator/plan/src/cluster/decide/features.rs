@@ -115,6 +115,7 @@ fn stranded_groups_of(facts: &Facts, Protocol { name, feature, remedy }: &Protoc
             )));
         }
     };
+
     let named: Vec<String> =
         groups.iter().take(NAMED_MAX).map(|id| format!("'{}'", &id[..id.floor_char_boundary(100)])).collect();
     let more =
@@ -133,6 +134,7 @@ pub(in crate::cluster) fn due(facts: &Facts, has_restarts: bool) -> Result<Vec<F
     let is_settled = !has_restarts && facts.leaving.is_empty() && pods::are_all_ready(facts);
     let mut due = changes(facts);
     due.retain(|change| is_settled || change.to < change.from);
+
     let descriptions: Vec<String> = due.iter().map(ToString::to_string).collect();
     let announced = facts.status.plan.as_ref().map_or(&[][..], |plan| &plan.without_restart);
     if facts.features.is_none() && !due.is_empty() {

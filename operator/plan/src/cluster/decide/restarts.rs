@@ -20,6 +20,7 @@ pub(in crate::cluster) fn listed(
     let mut restarts = desired.restarts.clone();
     let mut problems = Vec::new();
     restarts.retain(|restart| allowed == Pods::All || allowed == Pods::Failing && restart.is_failing);
+
     for (index, pool) in facts.cluster.spec.pools.iter().enumerate() {
         let id = set_id(facts, pool);
         let set = desired.objects.iter().find(|object| object.id() == id).and_then(StatefulSet::from_object);
@@ -31,6 +32,7 @@ pub(in crate::cluster) fn listed(
         if restarts.len() == count {
             continue;
         }
+
         let field = match container.as_str() {
             "broker" => format!("spec.pools[{index}].resources.limits.{resource}"),
             _ => format!("the limit in spec.pools[{index}].template"),

@@ -121,6 +121,7 @@ fn decide(facts: &Facts) -> Result<Adoption, Problem> {
     if ids.len() > 1 || !volumes.iter().all(Volume::is_usable) {
         return Err(disagreement(&volumes));
     }
+
     let confirmed = facts.cluster.metadata.annotations.get(ADOPT_VOLUMES);
     let identity = match (ids.first(), confirmed) {
         (None, None) => identity::for_new_cluster(facts),
@@ -185,6 +186,7 @@ fn disagreement(volumes: &[Volume<'_>]) -> Problem {
     };
     let mut used: Vec<&Volume<'_>> =
         volumes.iter().filter(|volume| volume.contents != VolumeContents::Empty).collect();
+
     // The exceptions come first, so that a truncated list has them.
     used.sort_by_cached_key(|volume| (volume.is_usable(), count(volume)));
     let message = format!(
@@ -226,11 +228,13 @@ fn unconfirmed(facts: &Facts, volumes: &[Volume<'_>], cluster_id: &str, warning:
     if let Some(other) = metadata.annotations.get(ADOPT_VOLUMES) {
         message += &format!("; the annotation {ADOPT_VOLUMES} names another cluster, {other}");
     }
+
     let empty = volumes.iter().filter(|volume| volume.contents == VolumeContents::Empty);
     let empty: Vec<String> = empty.map(|volume| volume.pvc.name.clone()).collect();
     if !empty.is_empty() {
         message += &format!("; these are empty and will be filled from other replicas: {}", listed(empty));
     }
+
     message += warning;
     message += &match image(volumes) {
         _ if facts.cluster.spec.image.is_some() || facts.follows_operator() => String::new(),
@@ -274,6 +278,7 @@ fn mark(facts: &Facts, volume: &Volume<'_>, cluster_id: &str, image: Option<&str
     } else if pvc.annotation(CLUSTER_ID).is_some() {
         annotations = string_map([(CLUSTER_ID, cluster_id)]);
     }
+
     annotations.retain(|key, value| pvc.annotation(key) != Some(value.as_str()));
     (!labels.is_empty() || !annotations.is_empty()).then(|| ObjectChange {
         id: volume.pvc.clone(),

@@ -16,6 +16,7 @@ pub(in crate::cluster) fn hold(facts: &Facts) -> Option<Problem> {
         let message = "spec.paused is true; status.plan lists the pending changes";
         return Some(Problem::transient(Reason::Paused, message));
     }
+
     let hash = hash(facts);
     let is_approved =
         metadata.annotations.get(APPROVED).map_or_else(|| has_begun(facts), |value| *value == hash);
@@ -24,6 +25,7 @@ pub(in crate::cluster) fn hold(facts: &Facts) -> Option<Problem> {
         let message = format!("status.plan waits for the maintenance window that opens at {opening}");
         return Some(Problem::transient(Reason::WaitingForWindow, message));
     }
+
     let namespace = metadata.namespace.as_deref().unwrap_or("default");
     let message = format!(
         "status.plan waits for approval: kubectl annotate --overwrite -n {namespace} kafkaclusters.ottla.dev {} \
@@ -56,6 +58,7 @@ pub(in crate::cluster) fn hash(facts: &Facts) -> String {
         fields.remove("mirrorNamespaces");
         fields.remove("certificateAuthorities");
     }
+
     let restart = restart_request::value(facts).unwrap_or_default();
     let rollouts: String =
         facts.cluster.spec.pools.iter().filter_map(|pool| rollout::requested(facts, pool)).collect();

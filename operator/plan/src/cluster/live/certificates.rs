@@ -97,17 +97,20 @@ impl Certificates {
         let data = |key: &str| {
             String::from_utf8(secret_bytes(secret, key)?.to_vec()).ok().filter(|text| !text.is_empty())
         };
+
         /// Begins each certificate of a file.
         const BEGIN: &str = "-----BEGIN";
         let authorities = data(TRUSTSTORE)?;
         let authorities = authorities.split(BEGIN).skip(1).map(|rest| format!("{BEGIN}{rest}"));
         let keystore = data(KEYSTORE)?;
+
         // A copied certificate is dropped at once, unless this cluster's nodes already depend on it.
         let is_copied = belongs_to_other_cluster(facts, &keystore);
         if is_copied && !pods::all(facts).any(|(_, pod)| pods::is_ready(pod) && !stale::is_copied(facts, pod))
         {
             return None;
         }
+
         Some(Self {
             registry_keystore: data(REGISTRY_KEYSTORE).filter(|own| *own != keystore),
             next_registry_keystore: data(NEXT_REGISTRY_KEYSTORE),
@@ -144,6 +147,7 @@ impl Certificates {
         if let [_, .., newest] = &self.authorities[..] {
             return Step::Probe { keystore: self.keystore.clone(), truststore: newest.clone() };
         }
+
         let is_due = left.is_none_or(|left| left <= RENEWED_BEFORE);
         let is_requested = asked.is_some() && asked != self.renewal_request.as_ref();
         if is_due || is_requested { Step::Renew } else { Step::None }

@@ -43,15 +43,18 @@ pub(in crate::cluster) fn for_pool(facts: &Facts, pool: &Pool) -> Vec<Correction
     if facts.cluster.spec.paused || facts.desired_replicas(pool) == 0 {
         return Vec::new();
     }
+
     let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
     if !facts.objects.contains_key(&id) {
         let stale =
             pvcs_of(facts, pool).filter(|pvc| is_replaceable(facts, pvc.object) && differs(pool, pvc.object));
         return stale.map(|pvc| Correction { id: pvc.id.clone(), keeps_pods: false }).collect();
     }
+
     let set = facts.own_as::<StatefulSet>(&id);
     let set = set.filter(|set| !set.is_terminating() && pvcs::retains_pvcs(set));
     let Some(template) = set.and_then(|set| set.claim_templates().first()) else { return Vec::new() };
+
     // The previous StatefulSet may have recreated a PVC just before it was deleted. A newer PVC with another class was
     // changed by an admission webhook, which would change its replacement too.
     let created = |metadata: &ObjectMeta| metadata.creation_timestamp.as_ref().map(|time| time.0);
@@ -64,13 +67,16 @@ pub(in crate::cluster) fn for_pool(facts: &Facts, pool: &Pool) -> Vec<Correction
     if !differs(pool, template) && !has_leftover {
         return Vec::new();
     }
+
     let is_running =
         |id| pods::find(facts, &Names(&facts.cluster).pod(pool, id)).is_some_and(pods::is_broker_running);
     let keeps_pods = used_pvcs(facts, pool).next().is_some() || node_ids(pool).any(is_running);
+
     // A smaller template does no harm, because a new PVC is expanded once it is bound.
     let is_harmful = class(template) != pool.storage.class.as_deref()
         || has_other_class(pool, template)
         || requested(template).is_some_and(|size| size.bytes() > pool.storage.size.bytes());
+
     // The new StatefulSet has the whole current spec, so no other change may be waiting.
     let may_replace =
         || approval::hold(facts).is_none() && facts.leaving.is_empty() && !is_reassigning(facts);

@@ -99,15 +99,18 @@ pub(in crate::cluster) fn problems(facts: &Facts) -> Vec<Problem> {
             found.push(problem);
             continue;
         }
+
         found.extend(refused(facts, &node));
         found.extend(out_of_memory(facts, &node));
         found.extend(not_mounted(facts, &node));
+
         for (id, pvc) in node.pvcs(facts) {
             found.extend(not_provisioned(facts, &node, &id, pvc));
             found.extend(not_resized(facts, &node, &id, pvc));
             found.extend(volume_attributes::problem(node.pool, &id, pvc));
         }
     }
+
     found.extend(budgets::conflict(facts));
     let mut problems: Vec<Problem> = Vec::new();
     for problem in found {
@@ -144,6 +147,7 @@ fn refused(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
     if node.pod.is_some() {
         return None;
     }
+
     let set = node.set(facts);
     let subject = format!("Pod {} ", node.name);
     let last = events(facts, &set).find(|event| event.note.contains(&subject))?;
@@ -166,6 +170,7 @@ fn out_of_memory(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
         last.reason.as_deref() == Some("OOMKilled")
             && (!is_running || is_recent && (container.restart_count > 1 || !pods::is_ready(pod)))
     };
+
     let name = &pod.init_container_statuses().iter().chain(pod.container_statuses()).find(is_killed)?.name;
     let spec = pod.spec.as_ref();
     let mut containers =
@@ -187,6 +192,7 @@ fn out_of_memory(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
             )
         }
     };
+
     let message = format!(
         "container {name} of pod {} was OOMKilled {cause}; see docs/runbooks/out-of-memory.md",
         node.name
@@ -199,6 +205,7 @@ fn not_mounted(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
     let pod = node.mounting_pod()?;
     let id = ObjectId::new(Kind::Pod, &node.name);
     let last = |reasons: &[&str]| events(facts, &id).find(|event| reasons.contains(&event.reason.as_str()));
+
     // A volume that is not attached also fails to mount, with a message that says less.
     let attach = last(&["FailedAttachVolume", "SuccessfulAttachVolume"])
         .filter(|last| last.reason.starts_with("Failed"));
@@ -209,6 +216,7 @@ fn not_mounted(facts: &Facts, node: &Node<'_>) -> Option<Problem> {
         pod.node_name().unwrap_or_default(),
         event.note.trim()
     );
+
     let scheduled = pod.condition("PodScheduled", "True").and_then(|one| one.last_transition_time.as_ref());
     let is_stalled = is_older(facts, scheduled.map(|time| time.0).or(created_at(pod)), VOLUME_RETRY_MAX);
     Some(Problem {

@@ -34,6 +34,7 @@ pub(in crate::cluster) fn problem(facts: &Facts) -> Option<Problem> {
         );
         return Some(Problem::stalled(Reason::NotFenced, message));
     }
+
     let message = format!(
         "the broker in pod {name} is fenced; restarts and reassignments wait until spec.fencedBroker is removed"
     );

@@ -312,12 +312,14 @@ impl Assessment {
         if !self.is_confirmed || !is_true(AVAILABLE) {
             return None;
         }
+
         let Finding { reason, message, .. } = &self.available;
         let mut corrected = if is_true("Ready") {
             conditions(previous, Health::Reconciling, reason.as_str(), message, generation, now)
         } else {
             Vec::new()
         };
+
         let is_replaced = |one: &Condition| is_true("Ready") && one.kind == "Ready";
         corrected.extend(previous.iter().filter(|one| !is_replaced(one)).map(
             |one| match one.kind.as_str() {
@@ -334,6 +336,7 @@ pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 4] {
     let previous = &facts.status.conditions;
     let generation = facts.generation;
     let topology = Topology::from_facts(facts);
+
     // Without a running broker there is nothing to probe.
     let unprobed =
         (!topology.has_running_broker()).then(|| topology.assess(&Probe::default(), Duration::ZERO));
@@ -345,6 +348,7 @@ pub(in crate::cluster) fn health_conditions(facts: &Facts) -> [Condition; 4] {
             _ => finding.unwrap_or(&unknown).condition(kind, previous, generation, &facts.now),
         }
     };
+
     let restoring = restore::unfinished(facts)
         .filter(|_| topology.has_running_broker())
         .map(|_| Finding::new(false, Reason::Restoring, "clients are refused until the restore is complete"));

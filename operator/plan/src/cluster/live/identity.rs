@@ -58,9 +58,11 @@ pub(in crate::cluster) fn identity(facts: &Facts) -> Result<Identity, Problem> {
             );
             return Err(Problem::stalled(Reason::IdentityLost, message));
         };
+
         if cluster_id == UNKNOWN_CLUSTER_ID {
             return Ok(adoption::next_identity(facts));
         }
+
         // A node that was removed and is added again starts empty, like one that has lost its volume.
         let listed = |key| {
             let ids = decoded(secret, key)?;
@@ -68,10 +70,12 @@ pub(in crate::cluster) fn identity(facts: &Facts) -> Result<Identity, Problem> {
             Some(ids.split(',').filter_map(|id| id.parse().ok()).filter(counts).collect())
         };
         formed_nodes.extend(listed("formedNodes").unwrap_or(BTreeSet::new()));
+
         // The PVCs of a new cluster were bound to volumes with data.
         if formed_nodes.is_empty() && adoption::has_rejected_volume(facts) {
             return Ok(adoption::unknown(facts));
         }
+
         let initial_controllers = listed("initialControllers");
         let initial_controllers =
             initial_controllers.unwrap_or_else(|| initial_controllers_of(facts, &formed_nodes));
@@ -131,6 +135,7 @@ pub fn nodes_with_new_volumes(facts: &Facts) -> BTreeSet<i32> {
     if adoption::is_pending(facts) {
         return BTreeSet::new();
     }
+
     let names = Names(&facts.cluster);
     let listed = secret(facts).and_then(|(_, secret)| decoded(secret, "formedNodes")).unwrap_or_default();
     let listed: BTreeSet<i32> = listed.split(',').filter_map(|id| id.parse().ok()).collect();

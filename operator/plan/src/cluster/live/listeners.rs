@@ -87,6 +87,7 @@ pub(in crate::cluster) fn address_source(listener: &Listener) -> Option<String> 
     let mut of_brokers: Vec<_> =
         listener.brokers.iter().filter_map(|it| Some((it.node_id, fields(&it.endpoint)?))).collect();
     of_brokers.sort_by_key(|(id, _)| *id);
+
     let given = json!([
         listener.advertised.as_ref().filter(|advertised| **advertised != Default::default()),
         listener.bootstrap.as_ref().and_then(fields),

@@ -183,6 +183,7 @@ pub(crate) fn state(pod: &Pod) -> PodState {
         let node = pod.node_name().unwrap_or_default();
         return PodState::Starting(format!("its Kubernetes node {node} is not ready"));
     }
+
     if let Some(scheduled) = pod.condition("PodScheduled", "False") {
         let reason = match scheduled.reason.as_deref().unwrap_or_default() {
             "Unschedulable" => PodFailure::Unschedulable,
@@ -190,6 +191,7 @@ pub(crate) fn state(pod: &Pod) -> PodState {
         };
         return PodState::Failing { reason, details: scheduled.message.clone().unwrap_or_default() };
     }
+
     for container in pod.init_container_statuses().iter().chain(pod.container_statuses()) {
         let Some(state) = &container.state else { continue };
         let waiting = state.waiting.as_ref().and_then(|waiting| waiting.reason.as_deref());
@@ -203,6 +205,7 @@ pub(crate) fn state(pod: &Pod) -> PodState {
             return PodState::Starting(failure_message(container));
         }
     }
+
     PodState::Starting("waiting for its containers to become ready".to_owned())
 }
 

@@ -71,6 +71,7 @@ fn is_pending(facts: &Facts) -> bool {
     {
         return false;
     }
+
     let of_sets = facts.own_stateful_sets().filter_map(|set| set.template()?.annotation(NODE_SPEC));
     let mut all = of_sets.chain(pods::all(facts).filter_map(|(_, pod)| pod.annotation(NODE_SPEC))).peekable();
     match all.peek() {

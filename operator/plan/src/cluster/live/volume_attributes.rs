@@ -42,6 +42,7 @@ pub(super) fn problem(pool: &Pool, id: &ObjectId, pvc: &PersistentVolumeClaim) -
         .iter()
         .flatten()
         .find(|one| one.type_ == "ModifyVolumeError" && one.status == "True");
+
     let what = format!("VolumeAttributesClass {desired} to PVC {}", id.name);
     let cause = match (change.status.as_str(), error.and_then(|error| error.message.as_deref())) {
         ("Pending", _) => "the class does not exist",

@@ -30,6 +30,7 @@ pub(in crate::cluster) fn next_opening(windows: &[Window], now: &str) -> Result<
         if last.checked_add(minutes.minutes()).is_ok_and(|end| end > now) {
             return Ok(None);
         }
+
         let opening = cron.find_next_occurrence(&now, false).map_err(never)?;
         next = Some(next.map_or(opening.clone(), |next| next.min(opening)));
     }
@@ -70,6 +71,7 @@ mod tests {
         assert_eq!(next(&windows, "2026-12-26T04:59:59Z"), "open");
         assert_eq!(next(&windows, "2026-12-26T05:00:00Z"), "2027-01-01T23:30:00+00:00[Europe/London]");
         assert_eq!(next(&windows, "2027-01-02T00:59:00Z"), "open");
+
         // With daylight saving time, 02:00 in Prague is an hour earlier in UTC.
         assert_eq!(next(&windows, "2026-07-04T00:00:00Z"), "open");
     }

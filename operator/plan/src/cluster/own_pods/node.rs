@@ -34,10 +34,12 @@ pub(in crate::cluster) fn pod_spec(facts: &Facts, pool: &Pool, start_seconds_max
     let mut agent = agent(pool, &image, start_seconds_max);
     let mut broker = broker(cluster, pool, &image);
     let node_spec = NodeSpec::for_pool(cluster, pool);
+
     let mut volumes = volumes(cluster, node_spec.rack.is_some());
     if let Some(remote) = &node_spec.remote {
         add_bucket(remote, &mut volumes, &mut broker);
     }
+
     if cluster.spec.is_secured() && pool.roles.contains(&Role::Broker) {
         add_security(cluster, &mut volumes, &mut agent, &mut broker);
     } else if cluster.spec.has_delegation_tokens() {
@@ -48,6 +50,7 @@ pub(in crate::cluster) fn pod_spec(facts: &Facts, pool: &Pool, start_seconds_max
         volumes.push(Volume { secret: Some(source), ..volume("listeners") });
         agent.volume_mounts.get_or_insert_default().push(mount("listeners", ListenerPaths::POD_DIR));
     }
+
     // Only a preference: a pod whose volume is bound to a Kubernetes node must be able to start there.
     let zone = cluster.spec.rack.as_ref().map_or("topology.kubernetes.io/zone", |rack| &rack.topology_key);
     let affinity =
@@ -81,11 +84,13 @@ fn agent(pool: &Pool, image: &str, start_seconds_max: i32) -> Container {
         from_field("POD_NAMESPACE", "metadata.namespace"),
         from_field("OTTLA_BROKER", &format!("metadata.annotations['{BROKER}']")),
     ]);
+
     let mut mounts = data_mounts(pool);
     if mounts.len() > 1 {
         let dirs: Vec<String> = mounts.iter().map(|mount| format!("{}/data", mount.mount_path)).collect();
         env.push(variable("OTTLA_DATA_DIR", &dirs.join(",")));
     }
+
     mounts.extend([run_mount(), mount("told", "/etc/ottla"), certificates_mount()]);
     let requests = quantities([("cpu", "10m"), ("memory", "16Mi")]);
     Container {
@@ -110,6 +115,7 @@ fn broker(cluster: &KafkaCluster, pool: &Pool, image: &str) -> Container {
         container_port("replication", REPLICATION_PORT),
         container_port("ottla-metrics", HTTP_PORT),
     ]);
+
     let mut mounts = data_mounts(pool);
     mounts.extend([run_mount(), certificates_mount()]);
     let exec = ExecAction { command: Some(strings(["ottla-agent", "pre-stop"])) };
@@ -138,6 +144,7 @@ fn volumes(cluster: &KafkaCluster, has_rack: bool) -> Vec<Volume> {
             ..Default::default()
         }
     });
+
     let annotations = DownwardAPIVolumeSource { items: Some(files.collect()), default_mode: None };
     // Pods do not see the next key store of a rotation.
     let items =
@@ -166,6 +173,7 @@ fn add_security(
             container.volume_mounts.get_or_insert_default().push(mount("listeners", ListenerPaths::POD_DIR));
         }
     }
+
     if security.files().any(|(_, file)| file == ListenerFile::ClientCas) {
         let source = ConfigMapVolumeSource {
             name: refused_certificates(name),
@@ -176,6 +184,7 @@ fn add_security(
         let mount = mount("refused-certificates", ListenerPaths::POD_REFUSED_DIR);
         broker.volume_mounts.get_or_insert_default().push(mount);
     }
+
     broker.env = Some(vec![variable("OTTLA_COMMAND_CONFIG", "/run/ottla/client.properties")]);
 }
 
@@ -195,6 +204,7 @@ fn add_bucket(
             Some(vec![KeyToPath { key, path: NodeRemote::CA_FILE.into(), mode: None }]),
         )
     });
+
     for (part, secret, items) in credentials.into_iter().chain(ca).chain(proxy) {
         let name = format!("remote-{part}");
         let source = SecretVolumeSource { items, optional: Some(true), ..secret_source(secret.to_owned()) };

@@ -46,6 +46,7 @@ pub(in crate::cluster) fn pod_spec(
             (volume, mount)
         })
         .unzip();
+
     let probe = |path, period, failures| Probe {
         timeout_seconds: Some(5),
         ..http_probe(path, HTTP_PORT, period, failures)
@@ -67,6 +68,7 @@ pub(in crate::cluster) fn pod_spec(
         volume_mounts: Some(mounts),
         ..container(CONTAINER, image)
     };
+
     let zone = cluster.spec.rack.as_ref().map_or("topology.kubernetes.io/zone", |rack| &rack.topology_key);
     PodSpec {
         automount_service_account_token: Some(false),
@@ -94,6 +96,7 @@ fn volumes(facts: &Facts, identity: Identity) -> Vec<(&'static str, Volume)> {
             ..volume(name)
         }
     };
+
     let config = DownwardAPIVolumeFile {
         path: CONFIG_FILE.into(),
         field_ref: Some(field(&format!("metadata.annotations['{CONFIG}']"))),
@@ -101,6 +104,7 @@ fn volumes(facts: &Facts, identity: Identity) -> Vec<(&'static str, Volume)> {
     };
     let config = DownwardAPIVolumeSource { items: Some(vec![config]), default_mode: None };
     let certificates = strings([identity.keystore(), CertificateFiles::TRUSTSTORE]);
+
     let mut volumes = vec![
         (CONFIG_DIR, Volume { downward_api: Some(config), ..volume("config") }),
         (CERTIFICATES_DIR, of_secret("certificates", Names(cluster).certificates(), certificates)),

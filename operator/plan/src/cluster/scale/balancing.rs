@@ -129,6 +129,7 @@ pub fn moves(
         };
         brokers.insert(id, rack.clone());
     }
+
     let policy = Policy {
         brokers,
         trigger: trigger(facts, &observed.partitions),
@@ -141,6 +142,7 @@ pub fn moves(
             .as_ref()
             .map_or(0, |it| it.bytes()),
     };
+
     let moves = balancer.moves(observed, policy, has_begun(facts), is_rolling);
     let moves = moves.map_err(|TooFewBrokers { partition, replication_factor, brokers }| {
         let message = format!(

@@ -56,6 +56,7 @@ pub fn reassignment_batch(
             }
             continue;
         }
+
         let added = target.iter().filter(|id| !partition.origin.contains(id)).count();
         bytes += added as u64 * partition.bytes;
         if count == 0 || (bytes <= bytes_max && count < BATCH_COUNT_MAX) {

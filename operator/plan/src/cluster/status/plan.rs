@@ -29,10 +29,12 @@ pub(in crate::cluster) fn plan_status(facts: &Facts, plan: &Plan, progress: &Pro
         .chain(features)
         .chain(expansions)
         .collect();
+
     let moves = progress.moves.clone();
     if restarts.is_empty() && without_restart.is_empty() && moves.is_none() {
         return None;
     }
+
     let unavailable = if restarts.is_empty() { Vec::new() } else { progress.unavailable.clone() };
     Some(PlanStatus {
         hash: hash(facts),
@@ -96,6 +98,7 @@ fn without_restart(facts: &Facts, held: &Held) -> impl Iterator<Item = String> {
             WAIT_MAX.as_mins()
         )
     });
+
     let stops = held.stops.then(|| "all pods are deleted; the PVCs are kept".to_owned());
     held.configs
         .iter()

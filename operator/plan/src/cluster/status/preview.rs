@@ -34,9 +34,11 @@ pub fn preview_request(facts: &Facts) -> Option<(String, Result<Facts, String>)>
         let mut proposed =
             Facts { leaving: BTreeSet::new(), refused_configs: BTreeMap::new(), ..facts.clone() };
         proposed.cluster.spec = spec;
+
         // Pausing makes the plan list every change as held, regardless of approval and windows.
         proposed.cluster.spec.paused = true;
         proposed.retain_running_nodes();
+
         // StatefulSets are planned only once their Services have node ports, so use placeholders.
         for mut service in services::all(&proposed) {
             if service.spec.as_ref().and_then(|spec| spec.type_.as_deref()) != Some("NodePort") {
@@ -67,6 +69,7 @@ pub fn preview(
         observed.brokers.entry(id).or_default();
     });
     plan.problems.retain(|problem| !matches!(problem.reason, Reason::Paused | Reason::Fenced));
+
     let mut progress = Progress { unavailable, ..Progress::default() };
     if rebalances(proposed, &observed.partitions) {
         let moves = moves(proposed, &observed, &mut balancer, false);
@@ -97,6 +100,7 @@ pub fn preview(
             Err(problem) => plan.problems.push(problem),
         }
     }
+
     let problems = plan.problems.iter().map(|problem| problem.message.clone()).collect();
     PreviewStatus { of, plan: plan::plan_status(proposed, &plan, &progress), problems }
 }

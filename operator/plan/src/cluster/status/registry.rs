@@ -29,6 +29,7 @@ pub(in crate::cluster) fn status(facts: &Facts) -> Option<SchemaRegistryStatus> 
     let stored = Files::stored(facts);
     let stored =
         stored.get(REGISTRY_LISTENER, ListenerFile::ServerCas).and_then(|cas| pki::certificates(cas).ok());
+
     // The Secret is not read once the spec has no security settings.
     let published = || Some(facts.status.schema_registry.as_ref()?.certificates.clone());
     let scheme = if tls { "https" } else { "http" };
@@ -106,6 +107,7 @@ pub(in crate::cluster) fn condition(facts: &Facts) -> Option<Condition> {
         }
         (None, ClusterState::Running) => (Reason::Ready, "all schema registry pods are ready".to_owned()),
     };
+
     let previous = &facts.status.conditions;
     let is_ready = reason == Reason::Ready;
     Some(crate::condition(

@@ -76,6 +76,7 @@ fn served(facts: &Facts, brokers: &[Settings]) -> Vec<Listener> {
             .find(|variant| variant != listener)
             .or_else(|| is_everywhere.then(|| listener.clone()))
     });
+
     let removed =
         facts.status.listeners.iter().filter(|status| desired.iter().all(|it| it.name != status.name));
     current
@@ -91,6 +92,7 @@ pub(super) fn statuses(facts: &Facts) -> Vec<ListenerStatus> {
         let (Some(published), true) = (published, desired != Some(listener)) else {
             return listeners::status(facts, listener);
         };
+
         // The Services and the Secret with the files may have changed already.
         let mut status =
             desired.and_then(|_| listeners::status(facts, listener)).unwrap_or_else(|| published.clone());
@@ -126,6 +128,7 @@ pub fn grants(facts: &Facts) -> Grants {
     let mut grants = Grants::from(&facts.cluster.spec);
     grants.workloads = facts.workload_settings();
     grants.tiering = crate::topics::Tiering::from_spec(&facts.cluster.spec, remote::level(facts));
+
     let restore = restore::status(facts);
     let allows_workers = facts.cluster.metadata.annotations.get(ALLOW_WORKERS).is_some_and(|it| it == "true");
     grants.recovery = Recovery {
@@ -137,6 +140,7 @@ pub fn grants(facts: &Facts) -> Grants {
         awaits_bucket: bucket_wait::status(facts).is_some(),
         holds_workers: restore.is_some_and(|it| it.drill) && !allows_workers,
     };
+
     let running =
         pods::all(facts).filter_map(|(_, pod)| NodeSpec::from_json(pod.annotation(NODE_SPEC)?).ok());
     for name in running.filter_map(|spec| spec.security.authorization).flat_map(|it| it.super_users) {

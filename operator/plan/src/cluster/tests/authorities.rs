@@ -66,14 +66,17 @@ fn the_old_clients_ca_stops_being_trusted() {
     let trusted = |world: &World| world.entry("demo-listeners", "apps-clients.crt");
     world.annotate("ottla.dev/replace-clients-ca", "1");
     world.after_minutes(0);
+
     let both = trusted(&world);
     assert_eq!(
         (clients_ca(&world.facts).as_ref(), world.phases()),
         (Some(&old), vec!["Steady", "PublishingNew"])
     );
+
     world.after_minutes(5);
     let new = clients_ca(&world.facts).unwrap();
     assert_eq!(both, old.certificate.clone() + &new.certificate);
+
     world.after_minutes(59);
     assert!(trusted(&world).contains(&old.certificate));
     world.after_minutes(1);

@@ -69,10 +69,12 @@ fn a_backup_says_when_it_is_too_old_and_why_once() {
     );
     assert_eq!(observe(&mut world, Some(true), "BucketUnreachable", "request 1"), "False BucketUnreachable");
     assert!(world.condition("BackupReady").unwrap().message.ends_with("since noon: request 1"));
+
     let before = (world.facts.status.clone(), world.facts.health.clone());
     observe(&mut world, Some(true), "BucketUnreachable", "request 2");
     assert_eq!((world.facts.status.clone(), world.facts.health.clone()), before);
     assert_eq!(world.health(), READY);
+
     probe(&mut world, None);
     assert_eq!(
         (state(&world, "BackupReady").as_str(), world.facts.status.backup),
@@ -86,6 +88,7 @@ fn everything_waits_until_the_restore_is_known_to_be_complete() {
     world.facts.cluster.spec.schema_registry = serde_yaml::from_str("{enabled: true}").unwrap();
     let has_registry = |world: &World| world.facts.objects.keys().any(|id| id.kind == Kind::Deployment);
     assert_eq!((set_restore(&mut world, "null").len(), world.health().as_str()), (0, WAITS));
+
     for name in ["Verifying", "Records", "OfANewerBroker"] {
         assert!(!phase(&mut world, name, Some("RestoreWaiting")).may_scale);
         assert_eq!((world.health(), state(&world, AVAILABLE)), (WAITS.into(), "False Restoring".into()));
@@ -94,6 +97,7 @@ fn everything_waits_until_the_restore_is_known_to_be_complete() {
             world.health() == WAITS && grants(&world.facts).recovery.is_unfinished && !has_registry(&world)
         );
     }
+
     for name in ["Complete", "Verifying"] {
         assert!(phase(&mut world, name, None).may_scale);
         assert!(!grants(&world.facts).recovery.is_unfinished && has_registry(&world));
@@ -171,11 +175,13 @@ fn the_restored_retention_stays_until_the_pods_have_another() {
     let mut world = restoring();
     world.facts.configs.as_mut().unwrap().defaults = [("log.retention.ms".into(), "-1".into())].into();
     phase(&mut world, "Complete", None);
+
     let removals = |world: &mut World| {
         world.facts.configs.as_mut().unwrap().defaults = [("log.retention.ms".into(), "-1".into())].into();
         build::configuration::changes(&world.facts).iter().filter(|change| change.value.is_none()).count()
     };
     assert_eq!(removals(&mut world), 0);
+
     world
         .facts
         .configs
@@ -186,6 +192,7 @@ fn the_restored_retention_stays_until_the_pods_have_another() {
     world.set_config("log.retention.hours", Some("1000"));
     world.reconcile();
     assert_eq!(removals(&mut world), 0);
+
     start(&mut world, 1);
     assert_eq!(removals(&mut world), 1);
 }

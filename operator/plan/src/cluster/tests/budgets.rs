@@ -13,6 +13,7 @@ fn mixed(counts: [u32; 3]) -> KafkaCluster {
         ("quorum", 100, vec![Role::Controller]),
         ("brokers", 200, vec![Role::Broker]),
     ];
+
     for ((name, first_node_id, roles), replicas) in
         pools.into_iter().zip(counts).filter(|(_, count)| *count > 0)
     {
@@ -103,6 +104,7 @@ fn the_pdb_of_a_cluster_named_like_the_controllers_pdb_is_neither_used_nor_delet
     let mut other = World::new(other);
     other.facts.uid = "uid-other".to_owned();
     other.reconcile();
+
     let budget = other.get(Kind::PodDisruptionBudget, "demo-controllers");
     for counts in [[0, 3, 3], [2, 1, 0]] {
         let mut world = World::new(mixed(counts));
@@ -119,6 +121,7 @@ fn another_budget_stalls_the_cluster_until_its_own_are_switched_off() {
     world.reconcile();
     world.start("demo-quorum", 100);
     world.start("demo-brokers", 200);
+
     let term =
         |operator| json!({"matchExpressions": [{"key": CLUSTER, "operator": operator, "values": ["demo"]}]});
     for (selector, conflicts) in [
@@ -136,9 +139,11 @@ fn another_budget_stalls_the_cluster_until_its_own_are_switched_off() {
         assert_eq!(world.health() == "False BudgetConflict Stalled", conflicts, "{selector}");
         assert_eq!(world.message().contains("PodDisruptionBudget platform"), conflicts, "{selector}");
     }
+
     world.facts.cluster.spec.pod_disruption_budget = Some(api::BudgetSettings { enabled: Some(false) });
     world.reconcile();
     assert_eq!(world.health(), "True Ready -");
+
     let budgets = world.facts.objects.keys().filter(|id| id.kind == Kind::PodDisruptionBudget);
     assert!(budgets.map(|id| &id.name).eq(["platform"]));
 }

@@ -134,6 +134,7 @@ fn an_unvalidated_value_does_not_reach_the_template_of_a_ready_broker() {
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
+
     let before = world.get(Kind::StatefulSet, "demo-nodes");
     world.facts.configs = None;
     // Without a broker, the operator knows a key's type but not its range.
@@ -164,6 +165,7 @@ fn the_irremovable_min_isr_default_follows_the_spec() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
+
     let kept = |value: &str| BTreeMap::from([("min.insync.replicas".to_owned(), value.to_owned())]);
     for (found, desired, expected) in
         [("1", None, "1"), ("2", None, "1"), ("1", Some("2"), "2"), ("2", None, "1")]
@@ -181,11 +183,13 @@ fn keys_that_cannot_be_cluster_defaults_restart_the_pod() {
         let mut world = World::new(demo());
         world.reconcile();
         world.start_pod("demo");
+
         let configs = world.facts.configs.as_mut().unwrap();
         if !key.starts_with("rsm.") {
             configs.dynamic_keys.insert(key.to_owned());
             configs.known_keys.insert(key.to_owned(), None);
         }
+
         world.reconcile();
         world.set_config(key, Some("PLAIN"));
         assert_eq!(restarts(&world.reconcile()), [format!("demo-nodes-0: config {key}")]);
@@ -279,6 +283,7 @@ fn renews_certificates(reason: &str, hold: fn(&mut api::KafkaClusterSpec)) {
     world.start_pod("demo");
     world.reconcile();
     world.set_config("num.partitions", Some("4"));
+
     let before = world.facts.certificates.clone().unwrap();
     let issued = Issued {
         keystore: "-----BEGIN NEW KEY-----".to_owned(),
@@ -286,6 +291,7 @@ fn renews_certificates(reason: &str, hold: fn(&mut api::KafkaClusterSpec)) {
         authority: "-----BEGIN NEW CERTIFICATE-----".to_owned(),
         valid_until: "2027-12-31T00:00:00Z".to_owned(),
     };
+
     let renewed = before.renewed(issued, None);
     hold(&mut world.facts.cluster.spec);
     world.facts.certificates = Some(renewed.clone());

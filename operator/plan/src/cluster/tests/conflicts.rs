@@ -144,16 +144,19 @@ fn a_cluster_that_already_runs_on_the_pvc_of_another_keeps_its_pods_and_gives_up
     let mut world = World::new(cluster("shop-eu", &[("nodes", 0, 1)]));
     world.facts.cluster.spec.deletion_policy = DeletionPolicy::Delete;
     world.run();
+
     let uid = world.get(Kind::StatefulSet, "shop-eu-nodes")["metadata"]["uid"].clone();
     let mut pvc = world.edit(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0");
     pvc["metadata"]["labels"][CLUSTER] = json!("shop");
     pvc["metadata"]["ownerReferences"] = Value::Null;
     drop(pvc);
+
     let released = world.get(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0");
     world.edit(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0")["metadata"]["ownerReferences"] =
         json!([{"kind": "StatefulSet", "uid": uid}]);
     world.facts.cluster.spec.pools[0].storage.size = "5Gi".parse().unwrap();
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
+
     world.assert_stalled("ForeignVolume", &["data-shop-eu-nodes-0"]);
     assert_eq!(world.get(Kind::PersistentVolumeClaim, "data-shop-eu-nodes-0"), released);
     assert_eq!(world.stateful_sets(), [("shop-eu-nodes", 1)]);
@@ -220,6 +223,7 @@ fn a_cluster_that_is_recreated_without_some_of_its_nodes_stalls_and_names_their_
         assert_eq!(world.condition("StorageReady").unwrap().status, "False");
         assert_eq!(world.stateful_sets(), []);
     }
+
     // Fewer replicas are a scale-down.
     for pools in [original, [("nodes", 0, 1), ("more", 10, 1)]] {
         let mut world = old.with_new(cluster("c", &pools));
@@ -245,6 +249,7 @@ fn only_pvcs_that_may_have_data_of_this_cluster_stall_it() {
     let annotated = |formed: Value| json!({"metadata": {"annotations": {names::FORMED: formed}}});
     let mut bound = annotated(Value::Null);
     bound["spec"]["volumeName"] = json!("pv-1");
+
     for (patch, stalls) in [
         (bound, true),
         (annotated(Value::Null), false),

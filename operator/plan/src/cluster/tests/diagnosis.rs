@@ -26,10 +26,12 @@ fn unbound() -> World {
     let mut world = World::new(cluster);
     world.reconcile();
     world.start_pod("demo");
+
     let mut pod = world.edit(Kind::Pod, "demo-nodes-0");
     pod["spec"] = json!({});
     pod["status"] = json!({"phase": "Pending"});
     drop(pod);
+
     let mut pvc = world.edit(Kind::PersistentVolumeClaim, PVC);
     pvc["status"] = json!({"phase": "Pending"});
     pvc["metadata"]["labels"]["app.kubernetes.io/managed-by"] = json!("ottla-operator");
@@ -52,6 +54,7 @@ fn the_template_of_a_refused_pod_is_corrected_outside_a_window() {
     let mut world = three_nodes();
     let window = api::Window { cron: "0 2 * * sat".to_owned(), duration: "4h".to_owned(), time_zone: None };
     world.facts.cluster.spec.changes.windows = vec![window];
+
     let template = json!({"spec": {"priorityClassName": "high"}});
     world.facts.cluster.spec.pools[0].template = serde_json::from_value(template).unwrap();
     let priority = |world: &World| {
@@ -59,6 +62,7 @@ fn the_template_of_a_refused_pod_is_corrected_outside_a_window() {
     };
     world.reconcile();
     assert_eq!(priority(&world), Value::Null);
+
     refuse_last_pod(&mut world, QUOTA);
     assert_eq!(priority(&world), "high");
     assert_eq!(world.reconcile().restarts, []);
@@ -76,6 +80,7 @@ fn a_broker_that_is_killed_for_memory_stalls_the_cluster_until_it_has_run_for_a_
             json!({"terminated": {"reason": "OOMKilled", "exitCode": 137, "finishedAt": finished_at}});
         drop(pod);
         world.reconcile();
+
         if is_stalled {
             world.assert_stalled("OOMKilled", &["demo-nodes-1", "128Mi", "resources.limits.memory"])
         } else {
@@ -91,6 +96,7 @@ fn a_failed_volume_is_named_while_its_broker_is_down_and_listed_for_a_while_afte
         "stopped\nottla-broker: the node failed: log directory /var/lib/ottla/data failed: I/O error\n";
     let waiting = json!({"waiting": {"reason": "CrashLoopBackOff"}});
     let running = json!({"running": {}});
+
     for (state, finished_at, is_stalled, is_listed) in [
         (&waiting, "2025-12-31T23:00:00Z", true, true),
         (&running, "2026-01-01T00:00:00Z", false, true),
@@ -103,11 +109,13 @@ fn a_failed_volume_is_named_while_its_broker_is_down_and_listed_for_a_while_afte
             json!({"terminated": {"exitCode": 20, "message": message, "finishedAt": finished_at}});
         drop(pod);
         world.reconcile();
+
         if is_stalled {
             world.assert_stalled("VolumeFailed", &["PVC data-demo-nodes-1", "I/O error"])
         } else {
             assert_eq!(world.condition("Stalled"), None)
         }
+
         assert_eq!(world.facts.status.failed_volumes.len(), usize::from(is_listed));
     }
 }

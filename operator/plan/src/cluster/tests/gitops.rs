@@ -55,10 +55,12 @@ fn a_cancelled_restart_names_the_pods_that_are_left() {
     let mut world = running(api::ChangesMode::Automatic);
     annotate(&mut world, RESTART, "1");
     world.reconcile();
+
     let restarted = registry(&world);
     world.start_node("demo", 0);
     annotate(&mut world, RESTART, CANCEL_RESTART);
     assert!(cancelled_restart(&world.facts).unwrap().ends_with(": demo-nodes-1, demo-nodes-2"));
+
     for _ in 0..2 {
         assert_eq!((world.reconcile().restarts, cancelled_restart(&world.facts)), (Vec::new(), None));
         assert_eq!(registry(&world), restarted);

@@ -116,6 +116,7 @@ fn an_outage_is_reported_with_what_is_down_once_it_outlasts_a_failover() {
     let no_quorum = Probe { voters: None, partitions: None, ..without(&[1, 2]) };
     let mut under_min_isr = healthy();
     under_min_isr.partitions.as_mut().unwrap()[0].isr = vec![1];
+
     for (probe, expected, parts) in [
         (no_quorum, "False QuorumLost", &["machine-1", "machine-2"][..]),
         (without(&[1]), "False PartitionsWithoutLeader", &["orders-0", "demo-nodes-1"]),
@@ -198,6 +199,7 @@ fn a_filling_volume_is_named_until_it_has_clearly_recovered() {
         assert_condition(&world, "StorageHealthy", expected, &[]);
         assert_eq!(world.health(), "True Ready -");
     }
+
     observe(&mut world, &filled(100), LONG);
     world.assert_stalled("VolumeFull", &[PVC, "storage.size"]);
     // The warning does not end because its broker is down.

@@ -93,6 +93,7 @@ impl Simulation {
         world.facts.cluster = self.desired.clone();
         world.facts.leaving.clear();
         world.facts.retain_running_nodes();
+
         let mut left = writes.unwrap_or(usize::MAX);
         let plan = loop {
             let mut plan = world.plan();
@@ -103,6 +104,7 @@ impl Simulation {
             left -= plan.configs.len();
             plan.objects.truncate(left);
             left -= plan.objects.len();
+
             let has_written = world.carry_out(&plan);
             if left == 0 {
                 return ControlFlow::Break(());
@@ -111,6 +113,7 @@ impl Simulation {
                 break all;
             }
         };
+
         let now = status(&world.facts, &plan, &Progress::default());
         let before = std::mem::replace(&mut world.facts.status, now);
         let told = Facts { status: before, ..world.facts.clone() };
@@ -123,6 +126,7 @@ impl Simulation {
             world.facts.objects.remove(&ObjectId::new(Kind::Pod, &restart.pod));
             return ControlFlow::Continue(());
         }
+
         if plan.may_scale {
             let smaller = shrinks(&world.facts).into_iter().map(|Shrink { id, object, .. }| (id, object));
             let objects = stopped_sets(&world.facts).into_iter().chain(smaller).collect();

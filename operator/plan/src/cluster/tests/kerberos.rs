@@ -75,6 +75,7 @@ fn an_unusable_keytab_never_reaches_the_brokers() {
     let mut world = running(cluster(KERBEROS, ""));
     let good = test_keytab(&NEEDED, AES);
     give(&mut world, &good);
+
     let twice_encoded = BASE64_STANDARD.encode(&good);
     let weak = test_keytab(&NEEDED, RC4);
     let large = test_keytab(&[NEEDED[0]; 5000], AES);
@@ -102,6 +103,7 @@ fn a_bad_rule_or_a_token_key_in_the_config_restarts_nothing() {
     let rules = KERBEROS.replace("realm:", "principalToLocalRules: [DEFAULT, 'RULE:[one]'], realm:");
     let mut with_key = cluster(KERBEROS, "");
     with_key.spec.config = serde_json::from_value(json!({"delegation.token.secret.key": "hunter2"})).unwrap();
+
     for (bad, says) in
         [(cluster(&rules, ""), "principalToLocalRules[1]"), (with_key, "spec.delegationTokens")]
     {
@@ -133,16 +135,19 @@ fn the_token_key_is_only_in_secrets_and_outlasts_the_loss_of_one_and_being_disab
     let mut world = running(cluster(SCRAM, TOKENS));
     let key = world.entry(TOKEN_SECRET, TokenKey::FILE);
     assert!(!json!([world.template(), world.facts.status]).to_string().contains(&key));
+
     for secret in [TOKEN_SECRET, "demo-listeners"] {
         delete(&mut world, secret);
         world.after_minutes(1);
         assert_eq!(world.entry(secret, TokenKey::FILE), key);
     }
+
     for more in ["delegationTokens: {enabled: false}", TOKENS] {
         world.facts.cluster = cluster(SCRAM, more);
         assert_eq!(restarts(&world.settle()), ["demo-nodes-0: delegation tokens"]);
         restart(&mut world);
     }
+
     assert_eq!(world.entry("demo-listeners", TokenKey::FILE), key);
 }
 

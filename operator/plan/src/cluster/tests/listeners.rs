@@ -90,6 +90,7 @@ fn each_type_has_its_addresses_and_replaces_another_without_a_restart() {
             assert!(world.certifies(&render::Address::parse(address).unwrap().host), "{address}");
         }
     }
+
     assert_eq!([Kind::Service, Kind::Ingress, Kind::TcpRoute].map(|kind| world.count_of(kind)), [2, 0, 0]);
     assert!(!may_have_routes(&world.facts));
 }
@@ -126,6 +127,7 @@ fn a_changed_address_waits_for_approval_and_the_old_one_stays_in_the_certificate
     let mut world = running(&format!("type: ingress, {NAMES}"), approve);
     world.facts.cluster = cluster(&format!("type: ingress, {}", NAMES.replace(".com", ".org")), approve);
     world.after_minutes(1);
+
     let plan = world.facts.status.plan.clone().unwrap();
     assert_eq!(plan.without_restart, ["listener out advertises other addresses"]);
     assert_eq!(
@@ -134,6 +136,7 @@ fn a_changed_address_waits_for_approval_and_the_old_one_stays_in_the_certificate
     );
     assert!(world.certifies("k0.example.com") && world.certifies("k.example.com"));
     assert_eq!(world.get(Kind::Ingress, "demo-out-0")["spec"]["rules"][0]["host"], "k0.example.com");
+
     world.annotate(names::APPROVED, &plan.hash);
     world.after_minutes(1);
     assert_eq!(
@@ -152,6 +155,7 @@ fn each_port_of_a_shared_load_balancer_leads_to_its_broker_even_while_paused() {
         (world.advertised(2).as_str(), world.published_addresses()),
         ("198.51.100.1:9102", "198.51.100.1:9094")
     );
+
     let targets = |world: &World, port: &str| -> Vec<String> {
         let slice = world.get(Kind::EndpointSlice, &format!("demo-out-shared-{port}-ipv4"));
         assert_eq!(slice["ports"], json!([{"name": port, "port": 9094, "protocol": "TCP"}]));
@@ -163,11 +167,13 @@ fn each_port_of_a_shared_load_balancer_leads_to_its_broker_even_while_paused() {
             .collect()
     };
     assert_eq!(targets(&world, "broker-2"), ["10.0.0.2"]);
+
     world.facts.cluster.spec.paused = true;
     world.edit(Kind::Pod, "demo-nodes-2")["status"] = json!({"podIP": "10.0.0.9"});
     world.settle();
     assert_eq!(targets(&world, "broker-2"), ["10.0.0.9"]);
     assert_eq!(targets(&world, "bootstrap"), ["10.0.0.0", "10.0.0.1"]);
+
     world.facts.cluster = cluster("type: internal", "");
     world.settle();
     assert_eq!(world.count_of(Kind::EndpointSlice), 0);
@@ -181,12 +187,15 @@ fn routes_use_the_served_version_and_their_status_is_reported() {
         cluster(&format!("type: gateway, gateway: {{parentRefs: [{{name: g}}]}}, {NAMES}"), "");
     world.after_minutes(1);
     assert_eq!(world.health(), "False GatewayApiMissing Stalled");
+
     world.facts.exposure.missing_kinds = [Kind::TlsRoute].into();
     world.after_minutes(1);
     assert_eq!(world.health(), "False WaitingForGateway Reconciling");
+
     let backends = json!([{"backendRefs": [{"name": "demo-out-1", "port": 9094}]}]);
     let spec = json!({"parentRefs": [{"name": "g"}], "hostnames": ["k1.example.com"], "rules": backends});
     assert_eq!(world.get(Kind::AlphaTlsRoute, "demo-out-1")["spec"], spec);
+
     for (accepted, health) in [("False", "False RouteNotAccepted Stalled"), ("True", "True Ready -")] {
         for name in ["0", "1", "2", "bootstrap"] {
             world.edit(Kind::AlphaTlsRoute, &format!("demo-out-{name}"))["status"] =
@@ -195,6 +204,7 @@ fn routes_use_the_served_version_and_their_status_is_reported() {
         world.after_minutes(1);
         assert_eq!(world.health(), health);
     }
+
     for (reason, health) in [
         ("BackendNotFound", "False WaitingForGateway Reconciling"),
         ("RefNotPermitted", "False RouteNotAccepted Stalled"),
@@ -229,12 +239,14 @@ fn an_old_image_keeps_its_pods_and_is_named() {
     world.facts.configs.as_mut().unwrap().known_keys.remove(render::RELOAD_ADDRESSES_KEY);
     let before = world.get(Kind::Pod, "demo-nodes-0");
     assert!(annotation(&before, names::PLACEMENT).unwrap().starts_with(r#"{"version":3,"#));
+
     world.facts.cluster = cluster("type: cluster-ip", "");
     world.after_minutes(1);
     assert_eq!(
         (world.health().as_str(), &world.get(Kind::Pod, "demo-nodes-0")),
         ("False ImageTooOld Stalled", &before)
     );
+
     world.facts.cluster.spec.image = Some("ottla:2".to_owned());
     assert_eq!(restarts(&world.settle())[0], "demo-nodes-0: image ottla:2, listeners");
     assert_eq!(world.get(Kind::Pod, "demo-nodes-0"), before);
@@ -248,6 +260,7 @@ fn peers_close_a_port_to_others_and_the_switch_deletes_the_policy() {
     let rules = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"].take();
     let open: Vec<&Value> = rules[0]["ports"].as_array().unwrap().iter().map(|port| &port["port"]).collect();
     assert_eq!(json!(open), json!([9092, 9404, 9405]));
+
     let namespaces =
         json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns", "dr"]}]);
     let own_namespace = json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns"]}]);
@@ -258,6 +271,7 @@ fn peers_close_a_port_to_others_and_the_switch_deletes_the_policy() {
         {"namespaceSelector": {"matchExpressions": own_namespace}, "podSelector": {"matchLabels": {"app.kubernetes.io/name": "ottla-connect"}}},
     ]);
     assert_eq!(rules[2], json!({"from": from, "ports": [{"port": 9094, "protocol": "TCP"}]}));
+
     world.facts.cluster = cluster("type: internal", "networkPolicy: {enabled: false}");
     world.after_minutes(1);
     assert_eq!(world.count_of(Kind::NetworkPolicy), 0);
@@ -276,10 +290,12 @@ fn metrics_peers_close_the_metrics_ports_to_all_but_the_nodes_and_the_operator()
         assert_eq!(rules[0], json!({"ports": ports([9094, 9092])}));
         assert_eq!(rules[2], json!({"from": from, "ports": ports([9404, 9405])}));
     }
+
     // A rule without peers and ports would admit everything.
     for listener in &mut world.facts.cluster.spec.listeners {
         listener.network_policy_peers = Some(vec![serde_yaml::from_str("podSelector: {}").unwrap()]);
     }
+
     world.settle();
     let rules = world.get(Kind::NetworkPolicy, "demo")["spec"]["ingress"].take();
     assert!(rules.as_array().unwrap().iter().all(|rule| rule["from"][0].is_object()), "{rules}");
@@ -297,9 +313,11 @@ fn a_node_port_that_another_service_of_the_cluster_holds_is_explained() {
     };
     assert_eq!(conflict(30040, 30041), None);
     assert_eq!(conflict(30050, 30041), None);
+
     // The brokers' Services release their ports, at once or one after the other.
     assert!(!conflict(30041, 30050).unwrap().is_stalled);
     assert!(!conflict(30041, 30042).unwrap().is_stalled);
+
     // Each Service waits for the port of the next.
     let cycle = conflict(30043, 30040).unwrap();
     assert!(cycle.is_stalled);

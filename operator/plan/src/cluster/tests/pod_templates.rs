@@ -183,6 +183,7 @@ fn metadata_reaches_existing_objects_and_is_removed_again() {
         spec.service_account = from_yaml(extra);
         spec.pools[0].storage.metadata = from_yaml(extra);
         assert_eq!(world.reconcile().restarts, []);
+
         let desired: Value = from_yaml(extra);
         for (kind, name) in [
             (Kind::Service, "demo-bootstrap"),
@@ -198,6 +199,7 @@ fn metadata_reaches_existing_objects_and_is_removed_again() {
             }
         }
     }
+
     assert_eq!(world.facts.objects, before);
 }
 
@@ -264,9 +266,11 @@ fn only_pods_that_need_no_restart_count_as_rolled_out() {
         (pods.join(" "), rolled_out_sets(&world.facts).len())
     };
     assert_eq!(revised(&mut world, 0), ("demo-nodes-0 demo-nodes-1 demo-nodes-2".to_owned(), 0));
+
     set_template(&mut world, "{spec: {nodeSelector: {a: b}}}");
     world.start_node("demo", 1);
     assert_eq!(revised(&mut world, 0), ("demo-nodes-1".to_owned(), 0));
+
     world.edit(Kind::Pod, "demo-nodes-1")["metadata"]["labels"]["controller-revision-hash"] = json!("new");
     assert_eq!(revised(&mut world, 3), (String::new(), 1));
 }

@@ -101,15 +101,18 @@ fn it_is_as_secure_as_the_cluster() {
             login
         );
         assert_eq!((&status.url, status.ready_replicas), (&format!("{scheme}://{NAME}.ns.svc:8081"), 1));
+
         let users = facts_for_users(&world.facts, &world.facts.status.listeners).registry.unwrap();
         assert_eq!(
             (users.authentication.is_some(), users.certificates.is_empty()),
             (login.is_some(), scheme == "http")
         );
     }
+
     let mut spec = cluster("tls: true, minTlsVersion: TLSv1.3", ENABLED).spec;
     spec.config
         .insert("ssl.enabled.protocols".to_owned(), api::ConfigValue::Text("TLSv1.2,TLSv1.3".to_owned()));
+
     let facts = render::RegistryFacts {
         bind: render::Address::new("", 1),
         keystore: "a\nlisteners=http://:1".to_owned(),
@@ -132,9 +135,11 @@ fn its_certificate_is_renewed_without_a_restart_and_it_sees_no_listener_key() {
     let ca = CertificateInfo::parse(&world.facts.status.schema_registry.as_ref().unwrap().certificates[0])
         .unwrap();
     assert!(first.is_issued_by(&ca) && first.covers(NAME) && first.covers(&format!("{NAME}.ns.svc")));
+
     let files: Vec<&str> =
         list(&pod, "/spec/volumes/2/secret/items").iter().map(|item| text(item, "/key")).collect();
     assert_eq!(files, ["schema-registry.pem", "apps-ca.crt"]);
+
     world.after_minutes(60 * 24 * 181);
     assert_ne!(world.registry_certificate().serial, first.serial);
     assert_eq!(world.registry_pod(), pod);
@@ -147,6 +152,7 @@ fn new_security_settings_wait_for_approval_and_then_replace_all_pods() {
     world.set_spec(SCRAM, &format!("{ENABLED}\n  changes: {{mode: Approve}}"));
     assert_eq!((world.registry_pod(), world.registry_condition().0), (before, "RegistryPending"));
     assert!(world.facts.status.schema_registry.as_ref().unwrap().url.starts_with("http://"));
+
     world.facts.configs.as_mut().unwrap().known_keys.insert("ottla.internal.listeners".to_owned(), None);
     world.set_spec(SCRAM, ENABLED);
     assert!(world.registry_config().contains("authentication.sasl.mechanism=SCRAM-SHA-512"));
@@ -219,12 +225,14 @@ fn network_policies_admit_it_to_the_brokers_and_only_their_clients_to_it() {
     let ports: Vec<&Value> =
         admitting.flat_map(|rule| list(rule, "/ports")).map(|port| &port["port"]).collect();
     assert_eq!(ports, [9091, 9093]);
+
     let rules = |world: &World| world.get(Kind::NetworkPolicy, NAME)["spec"]["ingress"].take();
     assert!(rules(&world)[0]["from"].is_null(), "listener plain is open to all");
     let spec = &mut world.facts.cluster.spec;
     spec.listeners.truncate(1);
     spec.network_policy = serde_json::from_value(json!({"metricsPeers": []})).unwrap();
     world.settle();
+
     let shop = json!({"podSelector": {"matchLabels": {"app": "shop"}}});
     let own_namespace = json!([{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["ns"]}]);
     let connect = json!({"namespaceSelector": {"matchExpressions": own_namespace}, "podSelector": {"matchLabels": {"app.kubernetes.io/name": "ottla-connect"}}});

@@ -29,6 +29,7 @@ fn released(listener: &str) -> World {
     world.facts.upgrades_clusters = false;
     world.facts.operator_image = "ottla:2".to_owned();
     world.facts.certificates.as_mut().unwrap().registry_keystore = None;
+
     let before = world.registry_pod();
     world.start_registry(&ready());
     assert_eq!((world.registry_pod(), keystore(&world).as_str()), (before, "node.pem"));
@@ -63,11 +64,13 @@ fn a_load_balancer_is_published_and_certified_once_it_has_an_address() {
     let pod = world.registry_pod();
     world.set_spec(SCRAM, "schemaRegistry: {enabled: true, service: {type: LoadBalancer}}");
     assert!(external_url(&world).is_none() && world.registry_condition().1.contains("the load balancer of"));
+
     let mut service = world.get(Kind::Service, NAME);
     service["status"] = json!({"loadBalancer": {"ingress": [{"ip": "2001:db8::1"}]}});
     world.put(Kind::Service, NAME, service);
     world.settle();
     assert_eq!(external_url(&world), Some("https://[2001:db8::1]:8081"));
+
     world.set_spec(
         SCRAM,
         "schemaRegistry: {enabled: true, service: {type: LoadBalancer}, alternativeNames: [a.test]}",
@@ -105,11 +108,13 @@ fn an_ingress_passes_tls_through_unless_it_has_a_certificate() {
             listener,
             &format!("schemaRegistry: {{enabled: true, ingress: {{host: a.test{secret}}}}}"),
         );
+
         let ingress = world.get(Kind::Ingress, NAME);
         assert_eq!(
             (external_url(&world), annotation(&ingress, "haproxy.org/ssl-passthrough")),
             (Some(url), passes)
         );
+
         world.set_spec(listener, ENABLED);
         assert!(
             external_url(&world).is_none() && world.facts.objects.keys().all(|id| id.kind != Kind::Ingress)

@@ -102,15 +102,18 @@ fn a_rollback_and_the_removal_wait_for_level_0() {
     let mut world = running(BUCKET, 1);
     let template = world.template();
     world.facts.cluster.spec.image = Some("ottla:0.2.0".to_owned());
+
     for _ in 0..2 {
         assert_eq!(world.reconcile().restarts, []);
         assert_eq!((world.health().as_str(), &world.template()), (HELD, &template));
         world.facts.cluster.spec.remote_storage = None;
         world.facts.features = None;
     }
+
     world.facts.cluster.spec.features.insert(RemoteStorage::FEATURE.to_owned(), 0);
     start(&mut world, 1);
     assert_eq!(world.reconcile().features[0].to, 0);
+
     start(&mut world, 0);
     assert_eq!(restarts(&world.reconcile()), ["demo-nodes-0: image ottla:0.2.0, remote storage"]);
 }

@@ -21,6 +21,7 @@ fn bare(replicas: u32, volumes: u8) -> World {
     cluster.spec.pools[0].replicas = replicas;
     cluster.spec.pools[0].storage.volumes = volumes;
     cluster.spec.deletion_policy = api::DeletionPolicy::Delete;
+
     let mut world = World::new(cluster);
     world.facts.upgrades_clusters = false;
     for node in 0..replicas {
@@ -32,6 +33,7 @@ fn bare(replicas: u32, volumes: u8) -> World {
             );
         }
     }
+
     assert_eq!(world.reconcile().cluster_id, None);
     assert_eq!(world.health(), "False InspectingVolumes Reconciling");
     world
@@ -91,6 +93,7 @@ fn restored(original: &World, namespace: &str, kinds: &[Kind]) -> World {
     world.facts.new_cluster_id = RESTORED.to_owned();
     world.facts.operator_image = "ottla:2".to_owned();
     world.facts.upgrades_clusters = false;
+
     for (id, object) in original.facts.objects.iter().filter(|(id, _)| kinds.contains(&id.kind)) {
         let mut object = object.clone();
         object.meta_mut().owner_references = None;
@@ -138,6 +141,7 @@ fn an_empty_volume_among_restored_ones_is_treated_as_lost() {
         "WaitingForAdoption",
         &["other replicas: data1-demo-nodes-2;", "gets ottla:1 unless"],
     );
+
     confirm(&mut world, RESTORED);
     assert_eq!((placed(&world).formed_nodes.len(), nodes_with_new_volumes(&world.facts)), (3, [2].into()));
     world.facts.starting_empty.insert(2);
@@ -250,6 +254,7 @@ fn a_cluster_that_is_named_like_another_service_account_gets_its_own() {
     world.start(SET, 0);
     world.reconcile();
     assert_eq!((world.health().as_str(), world.get(Kind::ServiceAccount, "demo")), ("True Ready -", theirs));
+
     world.facts.objects.remove(&ObjectId::new(Kind::ServiceAccount, "demo"));
     world.reconcile();
     let set = world.get(Kind::StatefulSet, SET);

@@ -58,6 +58,7 @@ fn the_cluster_owns_its_pvcs_only_under_policy_delete_whatever_else_is_blocked()
         let mut world = running(DeletionPolicy::Retain);
         let spec = world.get(Kind::StatefulSet, "demo-nodes")["spec"].clone();
         block(&mut world);
+
         for (policy, expected) in [
             (DeletionPolicy::Retain, &[][..]),
             (DeletionPolicy::Delete, &["KafkaCluster*"]),
@@ -128,10 +129,12 @@ fn other_owners_of_a_pvc_are_kept() {
             .iter()
             .all(|change| change.adopts(&world.facts) && !change.releases(&world.facts))
     );
+
     world.reconcile();
     assert_eq!(owners(&world, PVC), ["Restore*", "KafkaCluster"]);
     world.facts.cluster.spec.deletion_policy = DeletionPolicy::Retain;
     assert!(world.plan().changes.iter().all(|change| change.releases(&world.facts)));
+
     world.reconcile();
     assert_eq!(owners(&world, PVC), ["Restore*"]);
 }
@@ -156,6 +159,7 @@ fn the_pvcs_of_stopped_and_removed_nodes_follow_the_policy() {
     world.facts.objects.retain(|id, _| id.kind != Kind::Pod);
     world.facts.cluster.spec.state = api::ClusterState::Stopped;
     world.edit(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"] = json!(0);
+
     for (policy, expected) in
         [(DeletionPolicy::Delete, &["KafkaCluster*"][..]), (DeletionPolicy::Retain, &[])]
     {

@@ -115,12 +115,14 @@ fn fifty_brokers_in_five_racks_restart_in_some_ten_steps() {
     cluster.spec.rack = Some(api::Rack { topology_key: "zone".to_owned() });
     cluster.spec.pools[0].roles = vec![api::Role::Broker];
     cluster.spec.pools[0].replicas = 50;
+
     let mut quorum = cluster.spec.pools[0].clone();
     quorum.name = "quorum".to_owned();
     quorum.first_node_id = 100;
     quorum.replicas = 1;
     quorum.roles = vec![api::Role::Controller];
     cluster.spec.pools.push(quorum);
+
     let mut world = World::new(cluster);
     let start = |world: &mut World, id: i32| {
         world.start_node("demo", id);
@@ -132,21 +134,25 @@ fn fifty_brokers_in_five_racks_restart_in_some_ten_steps() {
     world.start("demo-quorum", 100);
     world.reconcile();
     world.facts.operator_image = "ottla:2".to_owned();
+
     let mut groups = Vec::new();
     loop {
         let plan = world.reconcile();
         if plan.restarts.is_empty() {
             break;
         }
+
         let may = restart_candidates(&world.facts, &plan.restarts, Some(100)).unwrap();
         let group = restart_group(&world.facts, &plan.restarts, may[0], &may);
         let ids: Vec<i32> = group.iter().map(|restart| restart.node_id).collect();
         assert!(ids.iter().all(|id| id % 5 == ids[0] % 5), "{ids:?}");
+
         for id in &ids {
             if *id == 100 { world.start("demo-quorum", 100) } else { start(&mut world, *id) }
         }
         groups.push(ids.len());
     }
+
     // The controller, the first broker, and then half a rack at a time.
     assert_eq!((&groups[..3], groups.len()), (&[1, 1, 5][..], 12));
 }
@@ -215,6 +221,7 @@ fn a_manual_restart_needs_its_own_approval() {
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
+
     for word in ["monday", "tuesday"] {
         world.facts.cluster.metadata.annotations.insert(names::RESTART.to_owned(), word.to_owned());
         world.reconcile();
@@ -233,16 +240,20 @@ fn changes_wait_for_their_window_but_repairs_do_not() {
     let mut cluster = demo();
     let window = api::Window { cron: "0 2 * * sat".to_owned(), duration: "4h".to_owned(), time_zone: None };
     cluster.spec.changes.windows = vec![window];
+
     let mut world = World::new(cluster);
     world.reconcile();
     world.start_pod("demo");
     world.reconcile();
     assert_eq!(world.health(), "True Ready -");
+
     world.set_config("num.partitions", Some("4"));
     assert!(world.reconcile().held.is_some());
+
     // The first of January 2026 is a Thursday.
     assert_eq!(world.health(), "False WaitingForWindow Reconciling");
     assert!(world.message().ends_with("2026-01-03T02:00:00+00:00[UTC]"), "{}", world.message());
+
     // A broker that does not run has nothing to lose.
     let mut pod = world.edit(Kind::Pod, "demo-nodes-0");
     pod["status"]["conditions"][0]["status"] = json!("False");
@@ -261,12 +272,14 @@ fn a_cluster_can_be_stopped_and_started_again() {
     world.set_config("num.partitions", Some("4"));
     assert_eq!(restarts(&world.reconcile()), Vec::<String>::new());
     assert_eq!(world.health(), "False Stopping Reconciling");
+
     let [(id, object)] = stopped_sets(&world.facts).try_into().unwrap();
     assert_eq!(object.to_json()["spec"]["replicas"], 0);
     world.facts.objects.insert(id, object);
     world.facts.objects.remove(&ObjectId::new(Kind::Pod, "demo-nodes-0"));
     world.reconcile();
     assert_eq!((world.health().as_str(), stopped_sets(&world.facts).len()), ("True Stopped -", 0));
+
     world.facts.cluster.spec.state = api::ClusterState::Running;
     world.reconcile();
     assert_eq!(world.get(Kind::StatefulSet, "demo-nodes")["spec"]["replicas"], 1);
@@ -278,6 +291,7 @@ fn formed_nodes_reach_the_template_while_changes_are_held() {
     let mut cluster = demo();
     cluster.spec.pools[0].replicas = 3;
     cluster.spec.changes.mode = api::ChangesMode::Approve;
+
     let mut world = World::new(cluster);
     world.reconcile();
     world.start_node("demo", 0);
@@ -285,6 +299,7 @@ fn formed_nodes_reach_the_template_while_changes_are_held() {
     world.set_config("num.partitions", Some("4"));
     (1..3).for_each(|id| world.start_node("demo", id));
     assert!(world.reconcile().held.is_some());
+
     let set = world.get(Kind::StatefulSet, "demo-nodes");
     let told = annotation(&set["spec"]["template"], names::PLACEMENT).unwrap();
     assert_eq!(render::Placement::from_json(told).unwrap().formed_nodes, [0, 1, 2].into());
@@ -317,6 +332,7 @@ fn an_error_in_the_spec_does_not_bypass_a_pause() {
     let mut world = World::new(demo());
     world.reconcile();
     world.start_pod("demo");
+
     let dynamic = BTreeSet::from(["log.retention.ms".to_owned()]);
     let known = ["log.retention.ms", "num.io.threads"].map(|key| (key.to_owned(), None)).into();
     world.facts.configs =
@@ -369,11 +385,13 @@ fn a_plan_lists_the_effects_on_clients() {
     };
     world.set_config("num.io.threads", Some("5"));
     assert_eq!(client_impact(&mut world), "");
+
     world.set_config("num.partitions", Some("4"));
     assert_eq!(
         client_impact(&mut world),
         "see leaders move before each restart, and resume after a brief pause"
     );
+
     world.facts.cluster.spec.listeners.pop();
     assert!(client_impact(&mut world).contains("need another address"));
     world.facts.cluster.spec.state = api::ClusterState::Stopped;

@@ -136,6 +136,7 @@ fn four_brokers() -> World {
         roles: vec![Role::Broker],
         ..first
     });
+
     let mut world = World::new(cluster);
     world.reconcile();
     (0..3).for_each(|id| world.start_node("demo", id));
@@ -189,6 +190,7 @@ fn replicas_that_do_not_fit_are_not_copied() {
     let brokers = in_racks(&["north"; 4]);
     let mut partitions = partitions(&[&[0], &[1], &[2], &[3]]);
     partitions.values_mut().for_each(|it| it.replication_factor = 3);
+
     for (total_bytes, expected) in [(2 << 20, Err((Reason::VolumeFull, true))), (4 << 20, Ok(4))] {
         let volume = [("/".to_owned(), model::VolumeSpace { total_bytes, other_bytes: 0 })];
         let volumes = brokers.keys().map(|id| (*id, volume.clone().into())).collect();
@@ -307,6 +309,7 @@ fn a_pool_added_and_removed_while_stopped_leaves_no_stateful_set() {
     world.reconcile();
     let spec = &mut world.facts.cluster.spec;
     spec.state = api::ClusterState::Stopped;
+
     let first = spec.pools[0].clone();
     spec.pools.push(api::Pool {
         name: "more".to_owned(),
@@ -315,6 +318,7 @@ fn a_pool_added_and_removed_while_stopped_leaves_no_stateful_set() {
         ..first
     });
     world.reconcile();
+
     let id = ObjectId::new(Kind::StatefulSet, "demo-more");
     world.edit(id.kind, &id.name)["status"] = json!({"replicas": 0});
     world.facts.cluster = demo();
@@ -329,10 +333,12 @@ fn new_brokers_are_rebalanced_even_if_the_operator_missed_their_start() {
     world.start_node("demo", 0);
     world.reconcile();
     assert!(!may_need_reassignment(&world.facts));
+
     // The operator dies before it writes a status; the next one finds all pods ready.
     world.facts.cluster.spec.pools[0].replicas = 3;
     world.apply();
     (1..3).for_each(|id| world.start_node("demo", id));
+
     let placed = partitions(&[&[0], &[0], &[0], &[0], &[1], &[2]]);
     let serving = (0..3).map(|id| (NodeId(id), None)).collect();
     for _ in 0..2 {
@@ -340,6 +346,7 @@ fn new_brokers_are_rebalanced_even_if_the_operator_missed_their_start() {
         assert_eq!(moves(&world.facts, &serving, &placed).unwrap().targets.len(), 2);
         world.reconcile();
     }
+
     world.facts.status.balanced_brokers = balanced_brokers(&world.facts, true);
     assert!(!may_need_reassignment(&world.facts));
 }

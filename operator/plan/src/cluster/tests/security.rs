@@ -129,6 +129,7 @@ fn the_issued_certificate_covers_what_clients_dial_and_the_status_has_its_ca() {
     for host in ["demo-bootstrap", "demo-bootstrap.ns.svc", "demo-nodes-7.demo-pods.ns.svc"] {
         assert!(presented.covers(host), "{host}: {:?}", presented.names);
     }
+
     let ca = world.entry("demo-cluster-ca-cert", "ca.crt");
     assert!(presented.is_issued_by(&CertificateInfo::parse(&ca).unwrap()));
     let [apps, plain] = &world.facts.status.listeners[..] else { panic!() };
@@ -146,12 +147,14 @@ fn no_pod_mounts_the_key_of_a_ca_and_the_nodes_trust_neither_ca() {
     let volumes = template["spec"]["volumes"].as_array().unwrap().iter();
     let mounted: Vec<&str> = volumes.filter_map(|volume| volume["secret"]["secretName"].as_str()).collect();
     assert_eq!(mounted, ["demo-certificates", "demo-listeners"]);
+
     let files = world.get(Kind::Secret, "demo-listeners")["data"].as_object().unwrap().clone();
     let all: String = files.keys().map(|file| world.entry("demo-listeners", file)).collect();
     for ca in ["demo-cluster-ca", "demo-clients-ca"] {
         assert!(!all.contains(&world.entry(ca, "ca.key")));
         assert!(!world.entry("demo-certificates", "authorities.pem").contains(&world.entry(ca, "ca.crt")));
     }
+
     assert_eq!(world.entry("demo-listeners", "apps-clients.crt"), world.entry("demo-clients-ca", "ca.crt"));
     assert_ne!(world.entry("demo-cluster-ca", "ca.key"), world.entry("demo-clients-ca", "ca.key"));
 }
@@ -166,6 +169,7 @@ fn a_node_port_certificate_follows_the_pods_to_their_kubernetes_nodes() {
     for host in ["192.0.2.1", "192.0.2.2", "kafka.example.com", "2001:db8::1"] {
         assert!(world.presented().covers(host), "{host}");
     }
+
     assert!(world.entry("demo-listeners", "apps.addresses").contains("\n192.0.2.2\n"));
     let serial = world.presented().serial;
     world.edit(Kind::Pod, "demo-nodes-0")["status"]["hostIP"] = json!("192.0.2.1");
@@ -347,6 +351,7 @@ fn an_old_agent_refuses_a_secured_pod_and_the_status_names_the_image() {
     let mut world = World::serving(cluster(SCRAM, "image: ottla:0"));
     let spec: Value = serde_json::from_str(annotation(&world.template(), names::NODE_SPEC).unwrap()).unwrap();
     assert_eq!(spec["version"], 2, "agents that ignore the field `security` read version 1");
+
     let message =
         "/etc/ottla/node-spec: node spec version 2 is newer than 1, the newest that this version understands";
     world.facts.configs = None;
@@ -358,6 +363,7 @@ fn an_old_agent_refuses_a_secured_pod_and_the_status_names_the_image() {
     world.settle();
     assert_eq!(world.health(), "False ImageTooOld Stalled");
     assert!(world.message().starts_with("spec.image: ottla:0 is too old"), "{}", world.message());
+
     world.facts.cluster.spec.image = Some("ottla:2".to_owned());
     assert_eq!(restarts(&world.settle()), ["demo-nodes-0: image ottla:2"]);
     assert_ne!(world.condition("Ready").unwrap().reason, "ImageTooOld");

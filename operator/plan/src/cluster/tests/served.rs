@@ -30,6 +30,7 @@ fn a_change_of_listeners_is_published_after_the_last_restart() {
     let secured = json!({"name": "internal", "port": 9092, "type": "internal", "authentication": scram});
     let other = json!({"name": "other", "port": 9095, "type": "internal"});
     let moved = json!({"name": "internal", "port": 9096, "type": "internal"});
+
     for (listeners, expected) in [
         (json!([secured]), &["internal 9092 SASL_PLAINTEXT"][..]),
         (json!([moved]), &["internal 9096 PLAINTEXT"]),
@@ -46,6 +47,7 @@ fn a_change_of_listeners_is_published_after_the_last_restart() {
                 .unwrap()
                 .known_keys
                 .insert("ottla.internal.listeners".to_owned(), None);
+
             for id in 0..3 {
                 world.reconcile();
                 check(world);
@@ -54,6 +56,7 @@ fn a_change_of_listeners_is_published_after_the_last_restart() {
             world.reconcile();
         };
         change(&mut world, json!([old]), &|_| {});
+
         let before = published(&world);
         change(&mut world, listeners, &|world| assert_eq!(published(world), before, "{expected:?}"));
         let (statuses, users) = published(&world);

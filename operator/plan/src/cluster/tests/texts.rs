@@ -38,6 +38,7 @@ fn no_string_in_a_resource_allows_injection() {
             assert!(!line.starts_with(MARK) && !is_continued, "{line} of {variant}");
         }
     }
+
     assert!(refused > 100 && taken > 100, "{refused} were refused, {taken} taken");
 }
 
@@ -57,6 +58,7 @@ fn rendered(mut cluster: KafkaCluster) -> Option<Rendered> {
     for (id, object) in &plan.objects {
         assert!(object.to_json()["metadata"]["namespace"] == "ns" && !id.name.contains(MARK), "{id}");
     }
+
     let template =
         &plan.objects.iter().find(|(id, _)| id.kind == Kind::StatefulSet)?.1.to_json()["spec"]["template"];
     let containers = list(template, "/spec/initContainers").iter().chain(list(template, "/spec/containers"));

@@ -62,14 +62,17 @@ fn a_level_is_raised_after_the_last_restart_and_lowered_before_the_first() {
     world.facts.cluster.spec.image = Some("ottla:2".to_owned());
     world.facts.cluster.spec.features = [(METADATA.to_owned(), 27)].into();
     assert_eq!(world.reconcile().features, [], "it is told first");
+
     let plan = world.reconcile();
     assert_eq!(levels(&plan), [27]);
     assert!(!plan.restarts.iter().any(|restart| may_restart(&world.facts, restart)));
+
     world.facts.cluster.spec.features = [(METADATA.to_owned(), 30)].into();
     for id in 0..3 {
         assert_eq!(world.reconcile().features, []);
         world.start_node("demo", id);
     }
+
     assert_eq!(levels(&world.reconcile()), [30]);
 }
 
@@ -102,6 +105,7 @@ fn rollback_waits(feature: &str, protocol: &str, enabled_protocol: &str) {
     assert!(!world.reconcile().restarts.iter().any(|restart| may_restart(&world.facts, restart)));
     assert!(world.message().contains("cannot be listed: broker 2 timed out"));
     assert!(world.message().contains(&format!("remove {feature} from")));
+
     let mut may_restart_any = |groups: &[&str]| {
         world.facts.strandable_groups = Ok([
             (protocol.to_owned(), groups.iter().map(ToString::to_string).collect()),
@@ -134,11 +138,13 @@ fn kubectl_rollout_restart_restarts_each_pod_once_unless_it_is_from_before_the_u
     let mut world = ready_cluster();
     world.facts.status.pools[0].ignored_restarted_at = None;
     rollout_restart(&mut world, "2025-01-01T00:00:00Z");
+
     for _ in 0..2 {
         let plan = world.plan();
         assert_eq!(plan.restarts, []);
         world.facts.status = status(&world.facts, &plan, &Progress::default());
     }
+
     rollout_restart(&mut world, "2026-01-01T00:00:00Z");
     for id in 0..3 {
         assert_eq!(

@@ -34,6 +34,7 @@ pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
         refused.extend(known_keys::refused(facts));
         return refused;
     };
+
     let spec = &facts.cluster.spec;
     // The brokers of the first release accept the ignored keys, but report them only if they are set.
     let is_ignored = |key: &str| spec.ignored_config_keys().any(|ignored| ignored == key);

@@ -44,6 +44,7 @@ impl Conflicts {
                 None => conflicts.add_foreign_pvcs(facts, pool, cluster_id.as_deref()),
             }
         }
+
         conflicts.add_orphaned_pvcs(facts, cluster_id.as_deref());
         conflicts
     }
@@ -67,6 +68,7 @@ impl Conflicts {
                     self.blocked_nodes.insert(node_id);
                     continue;
                 }
+
                 let group = match (other_cluster(facts, pvc), pvc.annotation(CLUSTER_ID).zip(cluster_id)) {
                     (Some(other), _) => by_name.entry(other),
                     (None, Some((found, own))) if found != own => by_id.entry(found),
@@ -76,6 +78,7 @@ impl Conflicts {
                 self.blocked_nodes.insert(node_id);
             }
         }
+
         let name = &facts.cluster.metadata.name;
         let pool = &pool.name;
         let of_other_name = by_name.into_iter().map(|(other, ids)| {
@@ -86,6 +89,7 @@ impl Conflicts {
                 listed_pvcs(&ids)
             )
         });
+
         let of_other_id = by_id.into_iter().map(|(found, ids)| {
             format!(
                 "pool {pool} has cluster ID {}, but the data on {} has cluster ID {found}: give the cluster or the \
@@ -94,6 +98,7 @@ impl Conflicts {
                 listed_pvcs(&ids)
             )
         });
+
         let of_strimzi = (!of_strimzi.is_empty()).then(|| {
             format!(
                 "pool {pool} needs the same PVC names as a Strimzi cluster, which has data on {}: create this cluster \
@@ -111,14 +116,17 @@ impl Conflicts {
         if orphans.is_empty() {
             return;
         }
+
         // The PVCs of an earlier cluster with this name say nothing about the nodes of this one.
         let is_current = |pvc: &&Pvc<'_>| pvc.object.annotation(CLUSTER_ID) == cluster_id;
         self.blocked_nodes.extend(orphans.iter().filter(is_current).map(|pvc| pvc.node_id));
+
         let mut first_ids = BTreeMap::new();
         for pvc in &orphans {
             let first = first_ids.entry(pvc.pool).or_insert(pvc.node_id);
             *first = pvc.node_id.min(*first);
         }
+
         let pools = first_ids.iter().map(|(pool, first)| format!("pool {pool} (firstNodeId: {first})"));
         let pools = pools.collect::<Vec<_>>().join(" and ");
         let remedy = match cluster_id {
@@ -130,6 +138,7 @@ impl Conflicts {
             }
             Some(_) => "the data is from an earlier cluster with this name".to_owned(),
         };
+
         let ids: Vec<&ObjectId> = orphans.iter().map(|pvc| pvc.id).collect();
         let message = format!(
             "no pool in spec.pools uses the data on {}: {remedy}; to keep it unused, \

@@ -20,6 +20,7 @@ pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
     let set_of = |pool: &Pool| {
         facts.own_as::<StatefulSet>(&ObjectId::new(Kind::StatefulSet, names.stateful_set(pool)))
     };
+
     // A removed pool has a StatefulSet and no desired nodes.
     let is_new = |pool: &&Pool| facts.desired_replicas(pool) > 0 || set_of(pool).is_none();
     let problem = |message| Some(Problem::stalled(Reason::PoolTaken, message));
@@ -30,6 +31,7 @@ pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
             (before.first_node_id, before.storage.volumes, roles(before))
                 != (pool.first_node_id, pool.storage.volumes, roles(pool))
         };
+
         if before.is_some_and(|before| is_other(&before)) {
             return problem(format!(
                 "pool {} still has a StatefulSet with different node IDs, roles or volumes: remove the \
@@ -37,12 +39,14 @@ pub(super) fn pool_conflict(facts: &Facts) -> Option<Problem> {
                 pool.name
             ));
         }
+
         // The nodes of a removed pool, and their remaining PVCs.
         let uses_id = |other: &&Pool, id| {
             node_ids(other).any(|pool_conflict| pool_conflict == id)
                 || names.pvcs(other, id).any(|pvc| facts.own(&pvc).is_some())
         };
         let others = pools.iter().filter(|other| !is_new(other));
+
         if let Some(other) = others.into_iter().find(|other| node_ids(pool).any(|id| uses_id(other, id))) {
             let free = pools.iter().filter_map(|pool| node_ids(pool).last()).max().unwrap_or_default() + 1;
             return problem(format!(
@@ -64,6 +68,7 @@ fn changed_class(facts: &Facts, pool: &Pool) -> Option<Problem> {
     let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
     let before = class(facts.own_as::<StatefulSet>(&id)?.claim_templates().first()?);
     let desired = pool.storage.class.as_deref();
+
     // Without a class in the spec, a PVC may have whichever was the default.
     let conflicts = |pvc: &Pvc<'_>| match desired {
         Some(_) => class(pvc.object) != desired,

@@ -64,6 +64,7 @@ fn a_link_gets_only_the_rights_that_its_filters_need() {
         "Cluster - [Describe]",
     ];
     assert_eq!(lines(access(&link, Side::Source, SCRAM, ACLS)), source);
+
     let target = [
         "Topic shop.… [Create, Read, Write, DescribeConfigs, AlterConfigs, Alter]",
         "Topic audit [Create, Read, Write, DescribeConfigs, AlterConfigs, Alter]",
@@ -160,10 +161,12 @@ fn the_topics_of_mirror_maker_need_the_grant_too() {
     let target = "mode: MirrorMaker2, target: {cluster: standby, clusterNamespace: prod}";
     let refusal = access(&link(target), Side::Target, OPEN, &grant("main.", "Write")).unwrap_err();
     assert!(refusal.message.contains("mm2-offset-syncs.main.internal, heartbeats,"), "{refusal:?}");
+
     let enough = grant("main., heartbeats, mm2-offset-syncs.main.", "Write");
     assert!(access(&link(target), Side::Target, OPEN, &enough).is_ok());
     let taking = link(&format!("{target}, mirrorMaker2: {{takeOver: {{offsetsTopic: salaries}}}}"));
     assert_eq!(access(&taking, Side::Target, OPEN, &enough).unwrap_err().reason.as_str(), "NotGranted");
+
     let syncs = link(&format!("mode: MirrorMaker2, {FOREIGN}, mirrorMaker2: {{offsetSyncs: Source}}"));
     assert_eq!(
         access(&syncs, Side::Source, OPEN, &grant("''", "Read")).unwrap_err().reason.as_str(),
@@ -190,9 +193,11 @@ fn the_workers_use_the_best_listener_that_they_can() {
             .map_err(|verdict| verdict.reason.as_str());
         assert_eq!(found, expected, "{listeners}");
     }
+
     let mutual = access(&link(""), Side::Target, MUTUAL, "").unwrap();
     assert_eq!(mutual.user.as_ref().unwrap().authorization, None);
     assert_eq!(mutual.connection(None), None);
+
     let connection =
         mutual.connection(Some(&secret("stringData: {user.crt: C, user.key: K, user.p12: P}"))).unwrap();
     let files = ["target.cluster.ca", "target.cluster.certificate", "target.cluster.key"];
@@ -208,10 +213,12 @@ fn a_user_is_replaced_or_deleted_but_never_taken_from_another_owner() {
     assert_eq!(user.to_json()["metadata"]["namespace"], "prod");
     assert_eq!(step(Some(&spec), Some(&user)), UserStep::Apply(user.clone()));
     assert_eq!(step(None, Some(&user)), UserStep::Delete);
+
     let moved = api::KafkaUserSpec { cluster: "other".to_owned(), ..spec.clone() };
     assert_eq!(step(Some(&moved), Some(&user)), UserStep::Delete);
     let mut foreign = user.to_json();
     foreign["metadata"]["labels"] = json!({});
+
     let foreign = LinkUser::from_json(&foreign);
     assert!(matches!(step(Some(&spec), Some(&foreign)), UserStep::Conflict(_)));
     assert_eq!(step(None, Some(&foreign)), UserStep::Skip);
@@ -235,12 +242,14 @@ fn no_other_user_can_have_the_principal_of_a_link() {
         };
         user.denial(&cluster(SCRAM, cluster_fields).1).map(|verdict| verdict.reason.as_str())
     };
+
     let own = link(FOREIGN).user_name(UID, Side::Source);
     let granted = grant("shop.", "Read");
     assert_eq!(denial("prod", &own, "", &granted), None);
     assert_eq!(denial("prod", &own, "", ""), Some("NotGranted"));
     assert_eq!(denial("prod", "other", "adopt: true", &granted), Some("ReservedName"));
     assert_eq!(denial("prod", "other", "authentication: {type: tls}", &granted), Some("ReservedName"));
+
     let tenant = format!("{granted}, userNamespaces: [{{namespace: dr, prefixes: [ottla-]}}]");
     assert_eq!(denial("dr", &own, "", &tenant), Some("ReservedName"));
 }
@@ -268,6 +277,7 @@ fn the_rights_to_translate_offsets_back_stay_within_the_grant() {
         lines.retain(|line| !line.contains(", ") && !line.contains("__ottla"));
         lines
     };
+
     let source = [
         "Topic standby.orders [Describe]",
         "Topic mm2-offset-syncs.standby.internal [Read]",
@@ -279,6 +289,7 @@ fn the_rights_to_translate_offsets_back_stay_within_the_grant() {
         ["Topic mm2-offset-syncs.main.internal [Read]", "Topic orders [Read]"]
     );
     assert!(optional(FOREIGN, Side::Source, &grant("orders", "Read")).is_empty());
+
     let target = "target: {cluster: standby, clusterNamespace: prod}";
     let prefixes = "main., heartbeats, mm2-offset-syncs.main., orders";
     assert!(optional(target, Side::Target, &grant(prefixes, "Write")).is_empty());

@@ -56,12 +56,14 @@ fn a_link_is_ready_only_while_it_copies() {
     let deleted =
         Report { warnings: vec![problem(Reason::SourceChanged, "x")], ..report(TopicState::Failed, 0) };
     let empty = Report { is_current: true, ..Report::default() };
+
     for stored in [None, Some(Mirroring)] {
         assert_eq!(
             summary(&observe(&mut link(""), 0, Some(&empty), stored)),
             "Mirroring NoTopics Reconciling"
         );
     }
+
     for (fields, report, expected) in [
         ("", None, "Pending WorkersStarting Reconciling"),
         ("", Some(Report::default()), "Pending WorkersStarting Reconciling"),
@@ -97,6 +99,7 @@ fn a_promotion_ends_when_the_workers_and_the_target_agree() {
     let stored: Stored = [("orders".to_owned(), Promoted)].into();
     let mut more = report(Promoted, 0);
     more.topics.insert("new".to_owned(), TopicReport::default());
+
     for report in [None, Some(&more)] {
         assert!(!link.is_finished(&Observed {
             report,
@@ -105,16 +108,19 @@ fn a_promotion_ends_when_the_workers_and_the_target_agree() {
             problem: None
         }));
     }
+
     let outcome = observe(&mut link, 0, Some(&report(Promoted, 0)), Some(Promoted));
     assert_eq!(
         (summary(&outcome).as_str(), outcome.events[0].reason.as_str()),
         ("Promoted Promoted Promoted", "Promoted")
     );
+
     // Neither the end of the workers nor an outage of the target changes that.
     for stored in [Some(Promoted), None] {
         let outcome = observe(&mut link, 100, None, stored);
         assert!(!outcome.is_due && outcome.events.is_empty(), "{outcome:?}");
     }
+
     link.spec.settings.state = LinkState::FailedOver;
     assert_eq!(
         summary(&observe(&mut link, 0, None, Some(Promoted))),
@@ -127,12 +133,15 @@ fn a_failover_keeps_the_last_lag_and_outlasts_a_revert() {
     let mut link = link("");
     observe(&mut link, 0, Some(&report(Mirroring, 42)), Some(Mirroring));
     assert_eq!(observe(&mut link, 5, None, Some(Mirroring)).status.lag_records, Some(42));
+
     link.spec.settings.state = LinkState::FailedOver;
     let outcome = observe(&mut link, 10, None, Some(FailedOver));
     assert_eq!(summary(&outcome), "FailedOver FailedOver FailedOver");
+
     for text in [&outcome.verdict.message, &outcome.events[0].note] {
         assert!(text.contains("42 record(s) and 2 s") && text.contains("may still accept writes"), "{text}");
     }
+
     link.spec.settings.state = LinkState::Mirroring;
     let reverted = observe(&mut link, 15, Some(&report(FailedOver, 0)), Some(FailedOver));
     assert_eq!((summary(&reverted), reverted.status.lag_records), (summary(&outcome), Some(42)));
@@ -178,6 +187,7 @@ fn each_skipped_gap_is_one_event() {
         let outcome = observe(&mut link, 0, report.as_ref(), Some(Mirroring));
         notes.extend(outcome.events.into_iter().filter(|_| outcome.is_due).map(|events| events.note));
     }
+
     assert_eq!(notes, ["orders-1: 3 to 7", "orders-1: 9 to 12"]);
 }
 
@@ -191,6 +201,7 @@ fn an_old_lag_keeps_the_time_of_its_measurement() {
             .for_each(|topic| topic.measured_at_ms = second.map(|second| second * 1000));
         report
     };
+
     let restarted = |records, second: i64| Report {
         earlier_lags: [(
             "orders".to_owned(),
@@ -199,6 +210,7 @@ fn an_old_lag_keeps_the_time_of_its_measurement() {
         .into(),
         ..Report::default()
     };
+
     let outage = Problem { topic: None, ..problem(Reason::SourceUnavailable, "x") };
     let mut link = link("");
     for (index, (report, records, time)) in (0..).zip([

@@ -64,6 +64,7 @@ fn a_link_reads_only_labelled_secrets_that_belong_to_nothing_else() {
         change(&mut secret);
         reason(Some(secret))
     };
+
     let label =
         |key: &str, value: &str| changed(&|secret| drop(secret.labels.insert(key.into(), value.into())));
     let data = |key: &str, value: &str| changed(&|secret| drop(secret.data.insert(key.into(), value.into())));
@@ -71,6 +72,7 @@ fn a_link_reads_only_labelled_secrets_that_belong_to_nothing_else() {
     assert_eq!(changed(&|secret| secret.labels.clear()), "SecretNotLabelled");
     assert_eq!(label(CREDENTIALS_LABEL, "false"), "SecretNotLabelled");
     assert_eq!(data("password", ""), "SecretInvalid");
+
     let ca = CertifiedKey::new_ca("ca", jiff::Timestamp::UNIX_EPOCH, 1).unwrap();
     for found in [
         label("ottla.dev/cluster", "gone"),
@@ -88,6 +90,7 @@ fn a_link_reads_only_labelled_secrets_that_belong_to_nothing_else() {
     ] {
         assert_eq!(found, "SecretForbidden");
     }
+
     for name in ["standby-certificates".to_owned(), link("").user_name(UID, Side::Target)] {
         let link = link(&EXTERNAL.replace("login", &name));
         assert_eq!(external(&link, Some(login("x"))).unwrap_err().reason.as_str(), "SecretForbidden");
@@ -102,6 +105,7 @@ fn the_workers_get_a_valid_file_the_named_keys_and_no_token() {
         files.keys().collect::<Vec<_>>(),
         ["revision.key", "source.authentication.password", "worker.yaml"]
     );
+
     let file = ManifestFile { name: "worker.yaml".to_owned(), bytes: files.remove("worker.yaml").unwrap() };
     let (config, _) = file.parse_worker_config().unwrap();
     let deployment = objects.own_deployment(UID).unwrap();
@@ -201,6 +205,7 @@ fn a_template_reaches_the_workers_and_an_invalid_one_leaves_them_running() {
     let pod = pod_of(&live);
     assert_eq!(pod["metadata"]["labels"]["team"], "data");
     assert_eq!(pod["spec"]["nodeSelector"], json!({"a": "b"}));
+
     for (spec, path) in [
         ("containers: [{name: mirror, image: other}]", "containers[0].image: the operator controls"),
         (
@@ -247,9 +252,11 @@ fn workers_get_a_keytab_only_if_it_has_their_principal() {
         secret.data.insert("keytab".to_owned(), keytab.to_vec());
         external(&link, Some(secret))
     };
+
     let keytab = crate::kerberos::test_keytab(&["mirror@CORP"], 17);
     let Connection { endpoint, files } = connect(&keytab).unwrap();
     assert_eq!(files[&endpoint.authentication.unwrap().keytab_file.unwrap()], keytab);
+
     let verdict = connect(&crate::kerberos::test_keytab(&["other@CORP"], 17)).unwrap_err();
     assert!(verdict.message.contains("no key for mirror@CORP (it has other@CORP)"));
     assert_eq!(connect(b"text").unwrap_err().reason, Reason::SecretInvalid);

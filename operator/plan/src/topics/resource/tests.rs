@@ -126,6 +126,7 @@ fn a_resource_waits_for_its_cluster() {
     for (cluster, what) in expected {
         assert_eq!(approach(&resource("a", 0), cluster, &[]), what, "{cluster:?}");
     }
+
     assert_eq!(approach(&settled("a"), Unreachable, &[]), "skip", "an outage leaves a ready topic ready");
     let changed = KafkaTopic { generation: 2, ..settled("a") };
     assert_eq!(approach(&changed, Unreachable, &[]), "ClusterNotReady");
@@ -142,6 +143,7 @@ fn a_topic_name_belongs_to_its_owner_or_else_the_oldest_resource() {
         )
     };
     assert_eq!(two(&old, &young), ("reconcile", "TopicTaken"));
+
     let owner = KafkaTopic { has_finalizer: true, ..young.clone() };
     assert_eq!(two(&old, &owner), ("TopicTaken", "reconcile"));
     assert_eq!(two(&deleting(old.clone()), &young), ("skip", "reconcile"));
@@ -222,12 +224,15 @@ fn the_same_facts_give_the_same_status() {
     let topic = settled("a");
     assert_eq!((topic.status.partitions, topic.status.topic_id.as_deref()), (Some(3), Some("a")));
     assert!(topic.is_ready());
+
     let later = "2026-01-01T00:01:00Z";
     assert_eq!(topic.status(&ready(), Some(&live("a", 3, "5")), later), topic.status);
     assert_eq!(topic.status(&ready(), None, later), topic.status, "the topic was not read again");
+
     let refused =
         topic.status(&Verdict::stalled(Reason::NotPossible, "why"), Some(&live("a", 4, "5")), later);
     assert_eq!((refused.partitions, refused.conditions.len()), (Some(4), 2));
+
     let unowned =
         resource("a", 0).status(&Verdict::stalled(Reason::TopicExists, ""), Some(&live("x", 1, "")), NOW);
     assert_eq!(
@@ -315,11 +320,13 @@ fn a_copy_keeps_the_values_of_its_link_until_it_is_switched() {
         assert_eq!(next(&topic, Some(&live)), ("keep", None));
         assert_eq!(topic.desired(Some(&live)).partition_count, partition_count);
     }
+
     let live = copy(3, "9", "segment.ms");
     let verdict = topic.verdict_on_copy(&live).unwrap();
     for part in ["link 'ns.dr'", "retention.ms is 9, not 5", "segment.ms=2 is not in the resource"] {
         assert!(verdict.message.contains(part), "{verdict:?}");
     }
+
     topic.status = topic.status(&verdict, Some(&live), NOW);
     assert!(topic.is_ready());
     assert_eq!(next(&topic, Some(&LiveTopic { copy_of: None, ..live })), ("change", Some("Adopted")));

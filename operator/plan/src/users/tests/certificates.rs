@@ -135,6 +135,7 @@ fn a_new_listener_ca_reaches_the_secret_without_new_credentials() {
         world.cluster.listeners.iter_mut().for_each(|listener| listener.certificates += &next);
         assert_eq!(world.plan().unwrap().changes, Changes::default());
         assert_eq!(world.reconcile(), ("Ready", None));
+
         let changed = before.data.iter().filter(|(key, value)| world.secret().data[*key] != **value);
         assert_eq!(
             changed.map(|(key, _)| key).collect::<Vec<_>>(),
@@ -201,16 +202,19 @@ fn a_tenant_that_has_used_its_share_keeps_and_revokes_its_certificates_but_gets_
     world.reconcile();
     let first = world.certificate();
     revoke_many(&mut world, "CN=shop.a", Some("shop"), 4_000);
+
     for (namespace, reason) in [("shop", "TooManyRevocations"), ("bank", "Ready"), ("kafka", "Ready")] {
         let mut other =
             World { refused: world.refused.clone(), ..World::new(user(namespace, "shop.new", TLS)) };
         assert_eq!(other.reconcile().0, reason);
     }
+
     world.user.request = Some("1".to_owned());
     assert_eq!((world.reconcile().0, world.certificate()), ("TooManyRevocations", first.clone()));
     world.user.request = None;
     world.wait_days(340);
     assert_eq!(world.reconcile(), ("Ready", Some("CertificateRenewed")));
+
     world.refuse(&mut world.user.revoked(Vec::new(), world.now));
     assert!(world.refuses(&first) && world.refuses(&world.certificate()));
     world.wait_days(400);

@@ -38,10 +38,12 @@ fn a_secret_that_the_resource_does_not_own_is_never_written() {
             world.secrets.insert("app".to_owned(), Secret { owners, ..secret_with("password", "theirs") });
             assert_eq!(world.plan().unwrap_err().reason.as_str(), "SecretExists");
         }
+
         // Not even before the cluster has created them.
         for name in ["demo-clients-ca", "demo-cluster-ca-cert", "demo-identity", "demo-scram-tls", "own"] {
             assert_eq!(World::new(user("kafka", name, spec)).reconcile().0, "SecretExists", "{name}");
         }
+
         let mut world = World::ready(spec);
         world.edit_secret(|secret| secret.owners = vec!["another controller".to_owned()]);
         let plan = world.plan().unwrap();
@@ -77,6 +79,7 @@ fn a_cluster_can_allow_super_users_in_its_own_namespace_only() {
     let mut grants = Grants::from(&serde_yaml::from_str::<KafkaClusterSpec>(&spec).unwrap());
     let for_link = "ottla-mirror-00000000-0000-0000-0000-000000000000-source";
     grants.super_users.push(for_link.to_owned());
+
     for (namespace, name, spec, is_reserved) in [
         ("kafka", "admin", SCRAM, false),
         ("kafka", "root", TLS, false),
@@ -88,6 +91,7 @@ fn a_cluster_can_allow_super_users_in_its_own_namespace_only() {
         let reason = user(namespace, name, spec).denial(&grants).map(|verdict| verdict.reason.as_str());
         assert_eq!(reason, is_reserved.then_some("ReservedName"), "{name} {spec}");
     }
+
     let mut world = World { grants, ..World::new(user("kafka", "admin", SCRAM)) };
     assert_eq!(world.reconcile(), ("Ready", None));
 }
@@ -191,16 +195,19 @@ fn revoking_a_grant_deletes_its_users() {
     let mut world = World::new(user("shop", "shop.app", SCRAM));
     assert_eq!(approach(&world.user, ClusterAvailability::Reachable, &Grants::default(), &[]), "NotGranted");
     world.reconcile();
+
     let mut narrowed = world.grants.clone();
     let mut promoted = world.grants.clone();
     narrowed.user_namespaces[0].prefixes.remove(0);
     promoted.super_users.push("shop.app".to_owned());
+
     for grants in [Grants::default(), narrowed, promoted] {
         for is_deleting in [false, true] {
             let user = KafkaUser { is_deleting, ..world.user.clone() };
             assert_eq!(approach(&user, ClusterAvailability::Reachable, &grants, &[]), "delete");
         }
     }
+
     assert_eq!(
         approach(&world.user, ClusterAvailability::Unreachable, &Grants::default(), &[]),
         "NotGranted"
@@ -213,15 +220,18 @@ fn a_status_outside_the_clusters_namespace_counts_only_as_the_operator_sealed_it
     let key = new_key();
     let mut world = World::new(user("shop", "shop.app", TLS));
     assert!(!world.user.needs_seal() && !World::ready(TLS).user.needs_seal());
+
     world.reconcile();
     assert!(world.user.needs_seal() && !key.verifies(UID, &world.user.status));
     key.seal(UID, &mut world.user.status);
+
     let status = &world.user.status;
     assert!(
         key.verifies(UID, status)
             && !key.verifies("another resource", status)
             && !new_key().verifies(UID, status)
     );
+
     let edits: [fn(&mut KafkaUserStatus); 3] = [
         |status| status.username = Some("billing".to_owned()),
         |status| status.managed.push(UserPart::Quotas),
@@ -247,6 +257,7 @@ fn a_status_from_before_a_revocation_does_not_verify() {
     let mut secret = secret_with("key", "key");
     let mut world = World::new(user("shop", "shop.app", SCRAM));
     world.reconcile();
+
     let mut saved = Vec::new();
     for _ in 0..2 {
         let key = SealKey::from_secret(&secret).unwrap();
@@ -268,6 +279,7 @@ fn an_older_status_outranks_no_owner_that_has_a_better_right() {
     };
     let restored = owner("shop", 0);
     let grants = World::ready("").grants;
+
     for is_deleting in [false, true] {
         let denied = KafkaUser { is_deleting, ..restored.clone() };
         let expected = if is_deleting { "release" } else { "NotGranted" };
@@ -276,6 +288,7 @@ fn an_older_status_outranks_no_owner_that_has_a_better_right() {
             expected
         );
     }
+
     assert_eq!(
         approach(&restored, ClusterAvailability::Reachable, &grants, &[&owner("kafka", 1)]),
         "UserTaken"

@@ -9,6 +9,7 @@ fn one_secret_has_all_that_a_scram_client_needs() {
     let world = World::ready(SCRAM);
     let password = world.text("password");
     assert!(password.len() == 32 && world.password.as_ref() == Some(&password));
+
     let jaas = format!(
         "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"app\" password=\"{password}\";"
     );
@@ -18,10 +19,12 @@ fn one_secret_has_all_that_a_scram_client_needs() {
         ("sasl.mechanism", "SCRAM-SHA-512"),
         ("sasl.jaas.config", &jaas),
     ];
+
     let properties = world.properties();
     for (key, value) in expected {
         assert_eq!((world.text(key).as_str(), properties[key].as_str()), (value, value));
     }
+
     assert_eq!(world.text("ca.crt"), world.listener_ca.certificate);
     assert_eq!(properties["ssl.truststore.certificates"], world.listener_ca.certificate);
     assert_eq!(
@@ -91,6 +94,7 @@ fn every_way_to_rotate_a_password_reaches_kafka_wherever_the_operator_is_killed(
         rotate(&mut world);
         world.reconcile_steps(steps);
         assert_eq!(world.reconcile().0, "Ready");
+
         let new = world.text("password");
         assert!(
             new != old
@@ -109,6 +113,7 @@ fn a_changed_mechanism_keeps_the_password_and_removed_authentication_empties_the
     world.reconcile();
     assert_eq!(world.account.credentials, [(ScramMechanism::Sha256, ITERATIONS)].into());
     assert_eq!(world.password, Some(password));
+
     world.change("");
     world.reconcile();
     assert!(
@@ -128,12 +133,14 @@ fn a_password_reference_reads_no_key_and_no_secret_of_the_operator() {
         assert!(!verdict.message.contains("hidden"), "{verdict:?}");
         verdict.reason.as_str()
     };
+
     let plain = || secret_with("key", "hidden");
     let labelled =
         |key: &str, value: &str| Secret { labels: [(key.to_owned(), value.to_owned())].into(), ..plain() };
     for name in ["demo-clients-ca", "demo-cluster-ca", "demo-certificates", "demo-listeners", "own"] {
         assert_eq!(reason(name, Some(plain())), "PasswordForbidden", "{name}");
     }
+
     let mut ca = plain();
     ca.set("ca.key", "hidden");
     for secret in [
@@ -146,6 +153,7 @@ fn a_password_reference_reads_no_key_and_no_secret_of_the_operator() {
     ] {
         assert_eq!(reason("given", Some(secret)), "PasswordForbidden");
     }
+
     assert_eq!(reason("given", None), "PasswordNotFound");
     assert_eq!(reason("given", Some(secret_with("other", "hidden"))), "PasswordNotFound");
     for value in [vec![], vec![0xff], b"hidden\0".to_vec(), vec![b'a'; 1025]] {
@@ -177,6 +185,7 @@ fn the_template_changes_only_its_own_labels_and_annotations() {
         secret.set("extra", "kept");
     });
     world.change(&template("b: '3'"));
+
     let expected = json!({
         "metadata": {
             "resourceVersion": world.secret().version,
@@ -187,6 +196,7 @@ fn the_template_changes_only_its_own_labels_and_annotations() {
     });
     let desired = world.plan().unwrap().secret.unwrap();
     assert_eq!(desired.to_patch(world.secret()), expected);
+
     let stored = Secret::from(desired.to_object(&world.user, UID));
     assert_eq!((stored.data, stored.owners), (desired.data, vec![UID.to_owned()]));
 }

@@ -18,6 +18,7 @@ fn a_secret_has_the_settings_of_the_registry_while_it_is_enabled() {
     let before = world.secret().data.clone();
     let ca = world.listener_ca.certificate.clone();
     enable(&mut world, &ca, Listener::ScramSha512);
+
     let properties = world.properties();
     for (key, value) in [
         (URL, "https://registry:8081"),
@@ -28,6 +29,7 @@ fn a_secret_has_the_settings_of_the_registry_while_it_is_enabled() {
     ] {
         assert_eq!(properties[key], value);
     }
+
     assert_eq!((world.text(URL).as_str(), world.text("ca.crt")), ("https://registry:8081", ca));
     world.cluster.registry = None;
     world.reconcile();
@@ -65,9 +67,11 @@ fn a_user_of_any_listener_gets_a_login_and_the_url_for_where_it_runs() {
         let mut world = World::ready(spec);
         let ca = world.listener_ca.certificate.clone();
         enable(&mut world, &ca, Listener::OAuth);
+
         let registry = world.cluster.registry.as_mut().unwrap();
         registry.accepts_all_listeners = true;
         registry.external_url = Some("https://outside".to_owned());
+
         for (kind, url) in [
             (api::ListenerType::Internal, "https://registry:8081"),
             (api::ListenerType::NodePort, "https://outside"),
@@ -76,6 +80,7 @@ fn a_user_of_any_listener_gets_a_login_and_the_url_for_where_it_runs() {
             world.reconcile();
             assert!(world.properties().contains_key(login) && world.text(URL) == url, "{spec}");
         }
+
         world.cluster.registry.as_mut().unwrap().is_tls_terminated = true;
         world.reconcile();
         assert!(!world.text("client.properties").contains("schema.registry.ssl"), "{spec}");

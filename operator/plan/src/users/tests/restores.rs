@@ -73,6 +73,7 @@ fn the_owner_in_a_backup_gets_back_only_its_own_parts() {
         world.secrets.retain(|_, _| has_secret);
         world.account.quotas.insert(QuotaKind::Fetch, 5.0);
         assert_eq!(world.reconcile().0, "UserExists");
+
         world.inheritance = inheritance;
         assert_eq!(world.reconcile(), ("Ready", (!has_secret).then_some("PasswordChanged")));
         assert_eq!(world.password, Some(world.text("password")));

@@ -15,6 +15,7 @@ fn rules_become_kafkas_acls() {
          {resource: {type: cluster}, operations: [DescribeConfigs], type: deny, host: 'FD00::1'},
          {resource: {type: transactionalId, name: '*'}, operations: [All], host: 10.0.0.1}",
     ));
+
     let expected = [
         "ALLOW User:app from * to READ TOPIC:PREFIXED:a",
         "ALLOW User:app from * to WRITE TOPIC:PREFIXED:a",

@@ -25,6 +25,7 @@ pub(super) async fn sample_traffic<E: Env>(worker: &Worker<E>, key: &Key, facts:
     {
         return;
     }
+
     let sample = match env::timeout(env, SAMPLE_LIMIT, client.describe_traffic(&brokers)).await {
         Some(Ok(sample)) => Some(sample),
         Some(Err(ClientError::Unsupported { .. })) => None,

@@ -260,6 +260,7 @@ async fn reassign<E: Env>(
     if batch.is_empty() && !is_outdated(facts, gate::THROTTLE_RATES[0], bytes_per_second) {
         return Ok(());
     }
+
     let cluster = &facts.cluster.metadata.name;
     let partitions = batch.len();
     tracing::info!(cluster, partitions, bytes_per_second, "reassigning partitions");
@@ -285,6 +286,7 @@ async fn relocate<E: Env>(
     if batch.is_empty() && !is_outdated(facts, gate::RELOCATION_RATE, bytes_per_second) {
         return Ok(());
     }
+
     let cluster = &facts.cluster.metadata.name;
     let replicas = batch.values().map(BTreeMap::len).sum::<usize>();
     tracing::info!(cluster, replicas, bytes_per_second, "moving replicas between log directories");
@@ -320,6 +322,7 @@ fn load(layout: &Layout, moves: &Moves, throttle: &Throttle) -> (Transfers, bool
             (None, target) => (target, None),
         };
         is_strained |= remaining_bytes.is_none() && replicas.iter().any(|id| lacks(&id));
+
         if let Some(target) = target {
             let to = target.iter().filter(lacks).copied().collect();
             transfers

@@ -103,10 +103,12 @@ fn few_batches_start_together_and_those_that_hang_stop_counting() {
         topic.object.spec.cluster = format!("c{}", 999 - number);
         queue.put(topic, 0, START + Duration::from_millis(number));
     }
+
     let take_all =
         |queue: &mut WorkQueue, now| Vec::from_iter(std::iter::from_fn(|| Some(queue.take_batch(now)?.0)));
     assert_eq!(take_all(&mut queue, after(1)).len(), 16);
     assert_eq!(queue.next_due(), Some(after(3)));
+
     queue.finish(&key("c999"), Vec::new(), after(2));
     assert_eq!(take_all(&mut queue, after(2)), [key("c983")], "the one that has waited longest");
     assert_eq!(take_all(&mut queue, after(3)).len(), 15);
@@ -151,6 +153,7 @@ fn failures_are_retried_with_backoff() {
         waits.push(due.saturating_since(now).as_secs());
         now = due;
     }
+
     assert_eq!(waits, [1, 2, 4, 8, 16, 30, 30]);
     let (cluster, items) = queue.take_batch(now).unwrap();
     let outcomes = items.iter().map(|item| (Arc::clone(&item.resource), Requeue::Refused)).collect();
@@ -164,15 +167,19 @@ fn a_change_triggers_the_rivals() {
     let mut queue = WorkQueue::default();
     queue.put(resource("a.b", 1, 1), 0, START);
     assert_eq!(settle(&mut queue, after(1)), ["a.b"]);
+
     let mut other = resource("b", 2, 1);
     other.object.spec.topic_name = Some("a_b".to_owned());
     queue.put(other, 0, after(2));
+
     let (cluster, items) = queue.take_batch(after(3)).unwrap();
     assert_eq!(items.len(), 2);
     assert!(items.iter().all(|item| item.rivals.len() == 1));
+
     let outcomes = items.iter().map(|item| (Arc::clone(&item.resource), Requeue::Settled)).collect();
     queue.finish(&cluster, outcomes, after(3));
     queue.remove(&key("a.b"), after(4));
+
     let batch = queue.take_batch(after(5));
     assert_eq!(names(&batch), ["b"]);
     assert!(batch.unwrap().1[0].rivals.is_empty());

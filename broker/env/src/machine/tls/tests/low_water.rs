@@ -29,13 +29,16 @@ fn a_request_that_trickles_in_takes_few_reads_and_is_complete() {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         });
+
         let (mut reader, _writer) = tls.accept(server).unwrap();
         let (client, accepted) = futures::join!(tls.wrap("localhost", client), reader.handshake());
         let mut client = accepted.and(client).unwrap();
+
         // A sender that pauses is read anyway.
         let mut first = BytesMut::with_capacity(10);
         reader.expect_bytes(40_000);
         assert_eq!(futures::try_join!(reader.read(&mut first), client.write(&[1])).unwrap(), (1, 1));
+
         let crate::machine::tls::Reading::Open(open) = &mut reader.0 else { panic!("{reader:?}") };
         open.wait_max = Duration::from_secs(3600);
         for (size, record_size) in
@@ -50,6 +53,7 @@ fn a_request_that_trickles_in_takes_few_reads_and_is_complete() {
                     client.flush().await.unwrap();
                 }
             };
+
             let receiving = async {
                 while received.len() < size {
                     reader.expect_bytes(size - received.len());
@@ -60,6 +64,7 @@ fn a_request_that_trickles_in_takes_few_reads_and_is_complete() {
             futures::join!(sending, receiving);
             assert!(received == sent && read_count < 50, "{read_count} reads for {size} bytes");
         }
+
         client.shutdown().await.unwrap();
         reader.expect_bytes(40_000);
         assert_eq!(reader.read(&mut BytesMut::with_capacity(1)).await.unwrap(), 0);

@@ -35,9 +35,11 @@ fn as_version_1(certificate: &CertificateDer<'_>, issuer: &Signer) -> Certificat
         }
         fields
     }
+
     let sequence = |fields: &[Vec<u8>]| Sequence::new(fields.concat().into()).to_der_vec().unwrap();
     let mut outer = fields(certificate);
     outer[0] = sequence(&fields(&outer[0])[1..7]);
+
     let signature = [vec![0], issuer.key().sign(&outer[0]).unwrap()].concat();
     outer[2] = Any::from_tag_and_data(Tag::BitString, &signature).to_der_vec().unwrap();
     sequence(&outer).into()
@@ -79,6 +81,7 @@ fn only_cas_and_version_1_roots_vouch_for_what_they_sign() {
             assert_eq!(verify(&old, &[&old]), Ok(()));
             assert_eq!(verify(&old, &[&admin]).is_ok(), issuer.is_none());
         }
+
         let (root, signer) = make("root", None, ca);
         let (intermediate, signer) = make("intermediate", Some(&signer), change);
         assert_eq!(
@@ -111,6 +114,7 @@ fn a_refused_client_certificate_has_its_cause_named() {
         verify(&root, &[&leaf(|it| it.extended_key_usages = vec![ExtendedKeyUsagePurpose::Any])]),
         Ok(())
     );
+
     for (certificate, cause) in [
         (as_version_1(&leaf(|_| {}), &signer), "version 1"),
         (leaf(ca), "marked as a CA"),

@@ -75,6 +75,7 @@ fn full_followers_catch_up_to_a_marker() {
         assert_eq!(writer.produce(12, 0, 0).await, ErrorCode::None);
         let leader = writer.find(Target::Leader(0)).await.unwrap();
         scene.shrink(&NODES.into_iter().filter(|node| *node != leader.0).collect::<Vec<_>>()).await;
+
         let connection = scene.client.broker(leader, Lane::Produce).await.unwrap();
         let request = ProduceRequest { acks: 1, ..crate::produce_of(model::TimestampMs(1), &[7; 400_000]) };
         let produce = async || {
@@ -84,6 +85,7 @@ fn full_followers_catch_up_to_a_marker() {
         for _ in 0..3 {
             produce().await;
         }
+
         scene.world.sleep(Duration::from_secs(2)).await;
         assert_eq!(summary(&writer.read().await), (0, 1, vec![]));
         scene.end(writer, true).await;

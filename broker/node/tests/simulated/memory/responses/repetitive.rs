@@ -64,6 +64,7 @@ impl Repetitive<'_> {
             request_api_version: self.version,
             ..Default::default()
         };
+
         let mut encoder = Encoder::new();
         header.encode(&mut encoder, key.request_header_version(self.version)).unwrap();
         self.write_fields(&mut encoder, &self.schema.fields, self.path, None);

@@ -28,16 +28,19 @@ pub(super) fn for_broker(facts: &Facts, listener: &Listener, pool: &Pool, id: i3
     let names = Names(&facts.cluster);
     let pod = Names(&facts.cluster).pod(pool, id);
     let applied = || placement::applied(facts, pool)?.listeners.remove(&listener.name);
+
     // The spec need not describe a broker that is being removed.
     if facts.leaving.contains(&id)
         && let Some(address) = applied().and_then(|at| at.address(id))
     {
         return Some(address);
     }
+
     let port = match listener.kind {
         ListenerType::NodePort => node_port_of_broker(facts, listener, id)?,
         _ => listener.broker_port(id),
     };
+
     // A load balancer or a Route that loses its address may get it back.
     let last = || Some(applied().filter(|at| at.source == address_source(listener))?.address(id)?.host);
     let host = listener.given_host(id, &pod).or_else(|| match listener.kind {
@@ -95,17 +98,20 @@ pub(in crate::cluster) fn for_bootstrap(facts: &Facts, listener: &Listener) -> V
         _ if listener.is_shared() => names.shared(listener),
         _ => names.external_bootstrap(listener),
     };
+
     // Another owner's Service would send clients to the wrong cluster.
     let live = facts.objects.get(&ObjectId::new(Kind::Service, &service));
     if live.is_some_and(|live| owner(facts, live) == Owner::Other) {
         return Vec::new();
     }
+
     let port = match listener.kind {
         ListenerType::NodePort => {
             listener.bootstrap.as_ref().and_then(|it| it.port).or_else(|| node_port(facts, service.clone()))
         }
         _ => Some(listener.bootstrap_port()),
     };
+
     let hosts: BTreeSet<String> = match (listener.given_bootstrap_host(), listener.kind) {
         (Some(host), _) => [host].into(),
         (None, ListenerType::Internal | ListenerType::ClusterIp) => {
@@ -148,6 +154,7 @@ pub(super) fn balancer_problem(facts: &Facts, listener: &Listener) -> Option<Pro
         let Some(service) = facts.own_as::<Service>(&id).filter(|service| is_balancer(service)) else {
             continue;
         };
+
         if let Some(text) = reported_hosts(service).next() {
             let text: String = text.escape_default().take(100).collect();
             let message = format!(
@@ -159,6 +166,7 @@ pub(super) fn balancer_problem(facts: &Facts, listener: &Listener) -> Option<Pro
         }
         waiting.push(id);
     }
+
     let message = format!(
         "listener {} is waiting for a load balancer address for {}: see the Service's events, and check that the \
          Kubernetes cluster has a load balancer controller",

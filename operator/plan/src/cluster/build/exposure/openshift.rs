@@ -70,6 +70,7 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
         if live.admissions().any(|(_, admitted)| admitted.status == "True") {
             continue;
         }
+
         if let Some((router, refusal)) = live.admissions().find(|(_, admitted)| admitted.status == "False") {
             let message = format!(
                 "listener {name}: router {router} does not admit {id} ({}): delete any other Route with its host, \

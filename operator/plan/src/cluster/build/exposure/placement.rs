@@ -171,9 +171,11 @@ pub(in crate::cluster) fn pod_changes(facts: &Facts) -> Vec<ObjectChange> {
                 *placement = desired;
             }
         }
+
         if is == was || follows(facts, pod, &was) != Some(true) {
             return None;
         }
+
         is.update_version();
         let annotations = string_map([(PLACEMENT, is.to_json().as_str())]);
         // The next pod of this name may run elsewhere.

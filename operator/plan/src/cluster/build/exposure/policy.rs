@@ -79,6 +79,7 @@ pub(in crate::cluster) fn network_policy(cluster: &KafkaCluster) -> Option<Netwo
         if let Some(guard) = Guard::for_connect(listener, &spec.listeners) {
             from.push(connect_workers(guard, namespace, &grants));
         }
+
         ingress.push(NetworkPolicyIngressRule {
             from: Some(from),
             ports: Some(vec![policy_port(listener.port)]),

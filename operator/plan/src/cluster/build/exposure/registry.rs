@@ -71,6 +71,7 @@ pub(in crate::cluster) fn service(facts: &Facts, registry: &SchemaRegistry) -> O
     let settings =
         registry.service.clone().filter(|it| it.kind == ServiceType::ClusterIp || may_expose(facts));
     let settings = settings.unwrap_or_default();
+
     // A service mesh would take a name that starts with `http` for plaintext.
     let port = services::named_port(API_PORT_NAME, SchemaRegistry::PORT);
     let spec = ServiceSpec {
@@ -93,6 +94,7 @@ pub(super) fn ingress(facts: &Facts) -> Option<Object> {
     let settings = cluster.spec.enabled_registry()?.ingress.clone().filter(|_| may_expose(facts))?;
     // Another owner's Service would get the passwords of the registry's users.
     facts.own(&id(cluster, Kind::Service))?;
+
     let has_tls = deployed(facts).next().unwrap_or_else(|| Security::desired(cluster)).tls;
     let mut annotations = match (has_tls, &settings.secret_name) {
         (false, _) => StringMap::new(),
@@ -100,6 +102,7 @@ pub(super) fn ingress(facts: &Facts) -> Option<Object> {
         (true, Some(_)) => string_map(REENCRYPT),
     };
     annotations.extend(settings.annotations);
+
     let mut spec = routes::ingress_spec(
         settings.class_name,
         &settings.host,
@@ -120,6 +123,7 @@ pub(in crate::cluster) fn network_policy(facts: &Facts, registry: &SchemaRegistr
         cluster.spec.listeners.iter().map(|listener| listener.network_policy_peers.clone()).collect();
     let of_listeners =
         of_listeners.filter(|_| !(registry.is_exposed() && may_expose(facts))).map(|all| all.concat());
+
     // A registry may have no logins, so a pod's label alone must not admit it.
     let operator = NetworkPolicyPeer {
         namespace_selector: Some(match_labels(string_map([(
@@ -129,6 +133,7 @@ pub(in crate::cluster) fn network_policy(facts: &Facts, registry: &SchemaRegistr
         pod_selector: Some(policy::named("ottla-operator")),
         ip_block: None,
     };
+
     let guard = if cluster.spec.requires_logins() { Guard::Login } else { Guard::Open };
     let connect = connect_workers(guard, Names(cluster).namespace(), &Grants::from(&cluster.spec));
     let clients = registry.network_policy_peers.as_ref().or(of_listeners.as_ref());
@@ -137,6 +142,7 @@ pub(in crate::cluster) fn network_policy(facts: &Facts, registry: &SchemaRegistr
     let metrics = settings
         .and_then(|settings| Some(settings.metrics_peers.as_ref()?.iter().map(policy::peer).collect()));
     let rules = [(SchemaRegistry::PORT, clients), (HTTP_PORT, metrics)];
+
     // A rule with an empty list of peers would admit all.
     let rules = rules.into_iter().filter(|(_, peers)| peers.as_ref().is_none_or(|peers| !peers.is_empty()));
     let rules =
@@ -183,6 +189,7 @@ pub(in crate::cluster) fn external_url(facts: &Facts, scheme: &str) -> Option<St
         let host = spec.rules.as_ref()?.first()?.host.as_ref()?;
         return Some(format!("{}://{host}", if spec.tls.is_some() { "https" } else { "http" }));
     }
+
     let registry = facts.cluster.spec.schema_registry.as_ref()?;
     let assigned = assigned_hosts(facts, registry);
     let port = match live_type(facts)? {
@@ -193,6 +200,7 @@ pub(in crate::cluster) fn external_url(facts: &Facts, scheme: &str) -> Option<St
     if let Some(given) = registry.alternative_names.iter().find(|name| !name.starts_with('*')) {
         return Some(url(given));
     }
+
     // The users' Secrets need not change whenever a pod moves.
     let published = facts.status.schema_registry.as_ref().and_then(|status| status.external_url.clone());
     published
@@ -208,12 +216,14 @@ pub(in crate::cluster) fn awaited_address(facts: &Facts) -> Option<String> {
     if live_type(facts) != Some(&spelling(kind)) {
         return Some(format!("Service {name} to get the type {}", spelling(kind)));
     }
+
     if kind == ServiceType::LoadBalancer && assigned_hosts(facts, registry).is_empty() {
         return Some(format!(
             "the load balancer of Service {name}: check the Service's events, and that the Kubernetes cluster has a \
              load balancer controller"
         ));
     }
+
     (registry.ingress.is_some() && live_ingress(facts).is_none())
         .then(|| format!("Ingress {name} to be created"))
 }

@@ -83,12 +83,14 @@ pub(super) fn route_metadata(
     let of_ingress = listener.ingress.as_ref().map(|it| (&it.labels, &it.annotations));
     let of_route = listener.route.as_ref().map(|it| (&it.labels, &it.annotations));
     let of_endpoint = endpoint.map(|it| (&it.labels, &it.annotations));
+
     for (more_labels, more_annotations) in
         [of_gateway, of_ingress, of_route, of_endpoint].into_iter().flatten()
     {
         all_labels.extend(more_labels.clone());
         annotations.extend(more_annotations.clone());
     }
+
     all_labels.extend(labels(&facts.cluster));
     ObjectMeta { annotations: Some(annotations).filter(|it| !it.is_empty()), ..metadata(name, all_labels) }
 }
@@ -163,6 +165,7 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
         );
         return Some(Problem::stalled(Reason::GatewayApiMissing, message));
     }
+
     let mut waiting = Vec::new();
     let mut unresolved = None;
     for id in for_listener(facts, listener).iter().map(Object::id) {
@@ -173,6 +176,7 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
             live.route_conditions()
                 .filter(|it| it.observed_generation.is_none() || it.observed_generation >= generation)
         };
+
         if let Some(refusal) = current().find(|it| it.kind == "Accepted" && it.status == "False") {
             let message = format!(
                 "listener {name}: a Gateway does not accept {id} ({}): correct gateway.parentRefs, or the Gateway's \
@@ -181,6 +185,7 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
             );
             return Some(Problem::stalled(Reason::RouteNotAccepted, message));
         }
+
         if let Some(failure) = current().find(|it| it.kind == "ResolvedRefs" && it.status == "False") {
             let message = format!(
                 "listener {name}: a Gateway cannot resolve the backend of {id} ({}), so it forwards no connections: \
@@ -194,13 +199,16 @@ pub(super) fn problem(facts: &Facts, listener: &Listener) -> Option<Problem> {
                 _ => Problem::stalled(Reason::RouteNotAccepted, message),
             });
         }
+
         if !current().any(|it| it.kind == "Accepted" && it.status == "True") {
             waiting.push(id);
         }
     }
+
     if unresolved.is_some() {
         return unresolved;
     }
+
     let message = format!(
         "listener {name} is waiting for a Gateway to accept {}: check that the Gateway in gateway.parentRefs exists, and \
          that its controller supports {route_kind}s",

@@ -25,24 +25,29 @@ pub(in crate::cluster) fn all(facts: &Facts) -> Vec<Service> {
             services.push(shared(facts, listener));
             continue;
         }
+
         let spec = |selector, publishes_unready, node_port: Option<u16>| ServiceSpec {
             publish_not_ready_addresses: Some(publishes_unready),
             selector: Some(selector),
             ports: Some(vec![ServicePort { node_port: node_port.map(i32::from), ..port(listener) }]),
             ..Default::default()
         };
+
         let bootstrap = listener.bootstrap.as_ref();
         let all = spec(broker_selector(cluster), false, bootstrap.and_then(|it| it.node_port));
         let name = names.external_bootstrap(listener);
         services.push(service(listener, bootstrap, name, labels(cluster), StringMap::new(), all));
+
         for (pool, id) in brokers(cluster) {
             let pod = names.pod(pool, id);
             let templates = listener.service.iter().flat_map(|service| &service.per_broker_annotations);
             let annotations =
                 templates.map(|(key, value)| (key.clone(), expand_placeholders(value, id, &pod))).collect();
+
             // A pod of another cluster can have the same name.
             let mut one = cluster_selector(cluster);
             one.insert("statefulset.kubernetes.io/pod-name".into(), pod);
+
             let name = names.external(listener, id);
             let spec = spec(one, true, listener.given_node_port(id));
             services.push(service(
@@ -66,6 +71,7 @@ fn shared(facts: &Facts, listener: &Listener) -> Service {
         node_port: node_port.map(i32::from),
         ..port(listener)
     };
+
     let bootstrap = listener.bootstrap.as_ref();
     let mut ports =
         vec![named(BOOTSTRAP_PORT.into(), listener.bootstrap_port(), bootstrap.and_then(|it| it.node_port))];
@@ -77,6 +83,7 @@ fn shared(facts: &Facts, listener: &Listener) -> Service {
             number.map(|number| named(format!("{BROKER_PORT}{id}"), number, listener.given_node_port(id))),
         );
     }
+
     let name = Names(&facts.cluster).shared(listener);
     let spec = ServiceSpec { ports: Some(ports), ..Default::default() };
     service(listener, bootstrap, name, labels(&facts.cluster), StringMap::new(), spec)
@@ -95,16 +102,19 @@ fn service(
     let mut labels = settings.labels;
     let mut annotations = settings.annotations;
     annotations.extend(own_annotations);
+
     if let Some(endpoint) = endpoint.filter(|_| {
         !matches!(listener.kind, ListenerType::Gateway | ListenerType::Ingress | ListenerType::Route)
     }) {
         labels.extend(endpoint.labels.clone());
         annotations.extend(endpoint.annotations.clone());
     }
+
     labels.extend(own_labels);
     if listener.kind != ListenerType::NodePort {
         labels.insert(LISTENER.into(), listener.name.clone());
     }
+
     let kind = match listener.kind {
         ListenerType::NodePort => "NodePort",
         ListenerType::LoadBalancer => "LoadBalancer",

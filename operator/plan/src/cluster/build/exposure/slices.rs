@@ -37,6 +37,7 @@ fn for_service(facts: &Facts, service: &Service) -> Vec<EndpointSlice> {
         let port = placement::from_pod(pod)?.listeners.get(listener)?.port;
         Some((id, name, pod, port))
     });
+
     let running: Vec<(i32, String, &Pod, u16)> = running.collect();
     let mut slices = Vec::new();
     for port_name in spec.ports.iter().flatten().filter_map(|port| port.name.as_deref()) {
@@ -46,17 +47,20 @@ fn for_service(facts: &Facts, service: &Service) -> Vec<EndpointSlice> {
             node_id == Some(*id) || (port_name == BOOTSTRAP_PORT && pods::is_ready(pod))
         });
         let port = targets.clone().next().map(|(.., port)| *port);
+
         for family in spec.ip_families.clone().unwrap_or_else(|| strings(["IPv4"])) {
             let targets = targets.clone().filter(|(.., own)| Some(*own) == port);
             let endpoints = targets.filter_map(|(_, name, pod, _)| endpoint(facts, name, pod, &family));
             let mut labels = labels(&facts.cluster);
             labels.extend(string_map([SLICE_MANAGER, ("kubernetes.io/service-name", service.name())]));
+
             let port = port.map(|port| EndpointPort {
                 name: Some(port_name.into()),
                 port: Some(port.into()),
                 protocol: Some("TCP".into()),
                 app_protocol: None,
             });
+
             slices.push(EndpointSlice {
                 metadata: metadata(
                     format!("{}-{port_name}-{}", service.name(), family.to_lowercase()),
@@ -84,6 +88,7 @@ fn endpoint(facts: &Facts, name: &str, pod: &Pod, family: &str) -> Option<Endpoi
         uid: pod.metadata.uid.clone(),
         ..Default::default()
     };
+
     Some(Endpoint {
         addresses: strings([address]),
         conditions: Some(EndpointConditions { ready: Some(true), ..Default::default() }),

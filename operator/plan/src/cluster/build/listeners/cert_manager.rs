@@ -43,6 +43,7 @@ pub(super) fn certificates(facts: &Facts, step: &mut CertificateStep) -> Vec<Obj
             }
         }
     }
+
     if approval::hold(facts).is_none() {
         step.deletions = requested_before(facts);
         step.deletions.retain(|id| !desired.contains(id) && facts.own(id).is_some());

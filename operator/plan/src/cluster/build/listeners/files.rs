@@ -79,6 +79,7 @@ impl Files {
         if let Some(key) = token_key::stored(facts) {
             files.texts.entry(TokenKey::FILE.to_owned()).or_insert_with(|| key.expose().to_owned());
         }
+
         for (listener, file) in needed(facts).filter(|(listener, file)| !self.is_held(facts, listener, *file))
         {
             let written = match file {
@@ -100,6 +101,7 @@ impl Files {
                 Err(problem) => problems.push(problem),
             }
         }
+
         match self.for_registry(facts, now) {
             Ok(written) => files
                 .texts
@@ -110,6 +112,7 @@ impl Files {
                 problems.push(Problem::transient(Reason::IssuingFailed, message));
             }
         }
+
         if !files.texts.is_empty() {
             files.renewal =
                 facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES).cloned().or(files.renewal);
@@ -169,9 +172,11 @@ impl Files {
                 })?;
             (issued, Some(ca.bundle()))
         };
+
         let mut written =
             vec![(ListenerFile::Keystore, format!("{}{}", certified.key, certified.certificate))];
         written.extend(cas.map(|cas| (ListenerFile::ServerCas, cas)));
+
         if certificate.is_none_or(|it| it.secret_name.is_none()) {
             let info = CertificateInfo::parse(&certified.certificate).ok();
             let names = info.iter().flat_map(|info| &info.names).filter(|name| hosts::is_address(name));
@@ -208,6 +213,7 @@ impl Files {
                 info.not_after.duration_since(now) <= RENEWED_BEFORE && info.not_after < ca.not_after;
             let request = facts.cluster.metadata.annotations.get(RENEW_CERTIFICATES);
             let is_requested = request.is_some() && request != self.renewal.as_ref();
+
             if info.is_issued_by(&ca)
                 && !is_due
                 && !is_requested
@@ -216,6 +222,7 @@ impl Files {
                 return Ok(stored);
             }
         }
+
         let common_name = format!("{}-{listener}", facts.cluster.metadata.name);
         ca.issue(&common_name, Usage::Server(&names), now, VALID_DAYS)
     }
@@ -261,6 +268,7 @@ fn used_files(facts: &Facts) -> BTreeSet<String> {
             [ListenerFile::Keystore, ListenerFile::ServerCas].map(|file| file.name(REGISTRY_LISTENER)),
         );
     }
+
     for security in
         running.map(|spec| spec.security).chain([NodeSecurity::from_spec(&facts.cluster.spec, true)])
     {
@@ -277,11 +285,13 @@ fn source(listener: &Listener, file: ListenerFile) -> String {
     if let (ListenerFile::Keytab, Some(keytab)) = (file, listener.keytab()) {
         return format!("key {} of Secret {}", keytab.key(), keytab.secret_name);
     }
+
     if file != ListenerFile::Keystore {
         let given = ca_source(listener).map(|ca| format!("key {} of Secret {}", ca_key(ca), ca.secret_name));
         let own = (file == ListenerFile::ClientCas).then(|| "the clients CA".to_owned());
         return own.into_iter().chain(given).collect::<Vec<_>>().join(" and ");
     }
+
     let certificate = listener.certificate.clone().unwrap_or_default();
     let mut origin = match (certificate.secret_name, certificate.issuer_ref) {
         (Some(name), _) => format!("Secret {name}"),
@@ -296,6 +306,7 @@ fn source(listener: &Listener, file: ListenerFile) -> String {
     if let Some(subject) = certificate.subject {
         origin += &format!(", with the subject {}", json!(subject));
     }
+
     if certificate.alternative_names.is_empty() {
         origin
     } else {

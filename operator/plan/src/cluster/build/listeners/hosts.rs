@@ -35,6 +35,7 @@ pub(super) fn assigned(facts: &Facts, listener: &Listener) -> BTreeSet<String> {
     if listeners::address_source(listener).is_some() {
         hosts.extend(advertised(facts, listener));
     }
+
     if in_use.iter().any(|(placement, _)| placement.source.is_some()) {
         let published = facts.status.listeners.iter().filter(|status| status.name == listener.name);
         let published = published.flat_map(|status| status.bootstrap.split(',')).filter_map(Address::parse);
@@ -50,6 +51,7 @@ pub(super) fn desired(facts: &Facts, listener: &Listener, former: &[String]) -> 
     let mut hosts = assigned(facts, listener);
     let alternative = listener.certificate.iter().flat_map(|certificate| &certificate.alternative_names);
     hosts.extend(alternative.map(|name| name.parse::<IpAddr>().map_or(name.clone(), |ip| ip.to_string())));
+
     // Brokers keep the addresses of the listener's previous type until the change is applied.
     let in_use = placement::in_use(facts, listener);
     let had_node_ports = in_use
@@ -58,17 +60,20 @@ pub(super) fn desired(facts: &Facts, listener: &Listener, former: &[String]) -> 
     let had_pod_names =
         in_use.iter().any(|(placement, _)| placement.source.is_none() && placement.node_ports.is_empty());
     let has_host = listener.advertised.as_ref().is_some_and(|advertised| advertised.host.is_some());
+
     if had_node_ports || (listener.kind == ListenerType::NodePort && !has_host) {
         hosts.extend(node_addresses(facts).iter().map(ToString::to_string));
         let kept = former.iter().filter(|name| is_address(name) && !hosts.contains(*name));
         let kept: Vec<String> = kept.take(FORMER_ADDRESSES_MAX).cloned().collect();
         hosts.extend(kept);
     }
+
     if had_pod_names || listener.kind == ListenerType::Internal {
         hosts.extend(for_service(names, names.bootstrap()));
         hosts.extend(qualified(names, &names.pods()));
         hosts.extend(qualified(names, &format!("*.{}", names.pods())));
     }
+
     // A public issuer refuses names inside the Kubernetes cluster, so the other types have them only for want of any name.
     if matches!(listener.kind, ListenerType::NodePort | ListenerType::ClusterIp) || hosts.is_empty() {
         hosts.extend(for_service(names, names.external_bootstrap(listener)));

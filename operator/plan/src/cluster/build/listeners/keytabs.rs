@@ -74,6 +74,7 @@ fn gap(facts: &Facts, files: &Files, listener: &Listener) -> Option<(Reason, Str
     if let Some(warning) = principals(facts, files, listener).warning(listener) {
         return Some((Reason::MissingPrincipals, warning));
     }
+
     let is_pending = addresses::for_bootstrap(facts, listener).is_empty()
         || addresses::broker_hosts(facts, listener).len() < brokers(&facts.cluster).count();
     let message = format!(

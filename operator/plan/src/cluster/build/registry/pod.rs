@@ -89,6 +89,7 @@ fn registry_facts(facts: &Facts, identity: Identity) -> RegistryFacts {
         let is_given = listener.certificate.as_ref().is_some_and(|it| it.secret_name.is_some());
         addresses::for_bootstrap(facts, listener).pop().filter(|_| is_given).unwrap_or(own).to_string()
     };
+
     RegistryFacts {
         bind: Address::new("", SchemaRegistry::PORT),
         keystore: paths.file(REGISTRY_LISTENER, ListenerFile::Keystore),

@@ -59,6 +59,7 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
             None => owned.extend(bucket.has_owner.then(|| location.clone())),
         }
     }
+
     let mut detail = Detail::default();
     let finding = if let Some((reason, message, _)) = failing.first() {
         let pods: Vec<String> = failing.iter().filter(|it| it.0 == *reason).map(|it| it.2.clone()).collect();
@@ -88,6 +89,7 @@ pub(in crate::cluster) fn bucket_condition(facts: &Facts) -> Option<Condition> {
     if spec.remote_storage.is_none() && level.unwrap_or(0) == 0 {
         return None;
     }
+
     let probed = facts.health.as_ref().map(|health| health.bucket.clone());
     let Report { mut finding, detail, .. } =
         probed.unwrap_or_else(|| report(&Topology::from_facts(facts), &Probe::default()));
@@ -109,6 +111,7 @@ pub(in crate::cluster) fn bucket_condition(facts: &Facts) -> Option<Condition> {
         }
         _ => {}
     }
+
     if finding.holds == Some(false) {
         let same = previous.iter().find(|it| {
             it.kind == REMOTE_STORAGE_READY
@@ -129,5 +132,6 @@ pub(in crate::cluster) fn bucket_condition(facts: &Facts) -> Option<Condition> {
     } else if level.is_none() {
         finding = Finding::new(None, Reason::NotProbed, "no broker has reported this yet");
     }
+
     Some(finding.condition(REMOTE_STORAGE_READY, previous, facts.generation, &facts.now))
 }

@@ -90,6 +90,7 @@ fn failure(
             && it.reason == reason.as_str()
             && it.message.starts_with(&text)
     });
+
     Finding::new(
         false,
         reason,
@@ -172,6 +173,7 @@ fn progress(facts: &Facts, restore: &RestoreStatus) -> Finding {
     if let Some((done, all)) = restore.restored_partitions.zip(restore.partitions) {
         text += &format!(", with {done} of {all} partitions");
     }
+
     match restore::probed(facts) {
         _ if facts.cluster.spec.state == ClusterState::Stopped => {
             text += "; set spec.state to Running to continue it"
@@ -179,6 +181,7 @@ fn progress(facts: &Facts, restore: &RestoreStatus) -> Finding {
         None => text += "; waiting for a broker to report its progress",
         Some(_) => {}
     }
+
     failure(
         facts,
         RESTORED,
@@ -197,6 +200,7 @@ fn restored(facts: &Facts) -> Option<Finding> {
                        restore into a new KafkaCluster with new volumes";
         return Some(Finding::new(false, Reason::RestoreIgnored, message));
     };
+
     let warning = restore.warning.as_ref().map(|warning| format!(", but {warning}")).unwrap_or_default();
     let complete = format!("the restore is complete{warning}");
     Some(match (restore.is_complete(), restore.drill) {

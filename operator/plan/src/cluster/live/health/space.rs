@@ -64,6 +64,7 @@ fn growth(facts: &Facts, pool: &Pool, pvc: &PersistentVolumeClaim) -> Growth {
     let (Some(limit), Some(capacity), Some(requested)) = (limit, capacity(pvc), requested(pvc)) else {
         return Growth::Disabled;
     };
+
     let capacity_bytes = capacity.bytes();
     let maximum = &limit.max_size;
     if requested.bytes() > capacity_bytes {
@@ -73,6 +74,7 @@ fn growth(facts: &Facts, pool: &Pool, pvc: &PersistentVolumeClaim) -> Growth {
     if capacity_bytes >= maximum.bytes() {
         return Growth::AtMaximum;
     }
+
     Growth::Possible { capacity_bytes, size: next_size(capacity_bytes, 0, maximum) }
 }
 
@@ -98,22 +100,26 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
                 misses_reported |= volume.was_reported;
                 continue;
             };
+
             has_measured = true;
             let threshold = if volume.was_reported { RECOVERED_PERCENT } else { NEARLY_FULL_PERCENT };
             if !is_full(space) && !is_used(space, threshold) {
                 continue;
             }
+
             let pool = &node.pool;
             let next = match &volume.growth {
                 Growth::Disabled => format!("raise storage.size of pool {pool}"),
                 Growth::AtMaximum => format!("raise storage.autoExpand.maxSize of pool {pool}"),
                 Growth::InProgress | Growth::Possible { .. } => "it is being expanded".to_owned(),
             };
+
             if let Growth::Possible { capacity_bytes, size } = &volume.growth
                 && is_current(space.total_bytes, *capacity_bytes)
             {
                 report.expansions.push((volume.pvc.clone(), *capacity_bytes, size.clone()));
             }
+
             let name = format!("PVC {} of broker {id}", volume.pvc);
             if is_full(space) {
                 report.needs_person |= matches!(volume.growth, Growth::Disabled | Growth::AtMaximum);
@@ -123,6 +129,7 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
             }
         }
     }
+
     let reason = if full.is_empty() { Reason::VolumeNearlyFull } else { Reason::VolumeFull };
     full.append(&mut nearly_full);
     report.finding = if full.is_empty() {

@@ -16,11 +16,13 @@ pub(super) fn assess(topology: &Topology, probe: &Probe) -> Option<Finding> {
         let pods = ids.iter().filter_map(|id| Some(topology.nodes.get(id)?.pod.clone()));
         listed(&pods.collect::<Vec<_>>(), ", ")
     };
+
     let mut findings = Vec::new();
     for (machine, ids) in shared(topology, voters).filter(|(_, ids)| ids.len() > voters.len() / 2) {
         findings
             .push(format!("Kubernetes node {machine} runs a majority of the voters (pods {})", pods(&ids)));
     }
+
     let reason = if findings.is_empty() { Reason::ReplicasShareNode } else { Reason::VotersShareNode };
     let mut machines: BTreeMap<&str, (BTreeSet<i32>, Vec<&TopicPartition>)> = BTreeMap::new();
     for partition in partitions {
@@ -30,6 +32,7 @@ pub(super) fn assess(topology: &Topology, probe: &Probe) -> Option<Finding> {
             affected.push(&partition.topic_partition);
         }
     }
+
     findings.extend(machines.into_iter().map(|(machine, (brokers, affected))| {
         let names = summarize_partitions(affected).join(", ");
         format!("Kubernetes node {machine} runs several replicas of {names} (pods {})", pods(&brokers))
@@ -38,6 +41,7 @@ pub(super) fn assess(topology: &Topology, probe: &Probe) -> Option<Finding> {
         let advice = "add Kubernetes nodes, or keep the pods apart with the pool's template.spec.affinity";
         return Some(Finding::new(false, reason, format!("{}: {advice}", listed(&findings, "; "))));
     }
+
     // A pod that is being recreated may return to the Kubernetes node that it shared.
     let are_scheduled = topology.nodes.values().all(|node| node.kubernetes_node.is_some());
     let message = "no Kubernetes node runs several replicas of a partition, or a majority of several voters";
