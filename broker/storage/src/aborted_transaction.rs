@@ -25,7 +25,7 @@ pub struct AbortedTransaction {
 }
 
 impl AbortedTransaction {
-    /// Whether it may have records or its marker among these offsets.
+    /// Whether the transaction may have records or its marker among these offsets.
     pub fn overlaps(&self, offsets: &std::ops::Range<Offset>) -> bool {
         self.first_offset < offsets.end && self.last_offset >= offsets.start
     }

@@ -1,6 +1,13 @@
 //! Log operations that may wait for the disk. They do not hold the log's lock while they wait.
+//!
+//! Appends and reads run under the lock through [`attempt`](fn@attempt), which fetches missing data and retries. Flushes,
+//! truncations and retention hold the log's I/O lock from start to end, so they never overlap. They take the log's own
+//! lock only to begin and to finish.
+//!
+//! Leadership may change while an operation waits. Callers therefore pass their condition as a closure, which runs under
+//! the same lock as the change that it guards.
 
-use std::path::PathBuf;
+mod attempt;
 
 use env::{Env, FileOf};
 use model::{LeaderEpoch, Offset, TimestampMs};
@@ -10,15 +17,13 @@ use crate::aborted_transaction::AbortedTransaction;
 use crate::error::{AppendError, LogError, ReadError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::log::{
-    AppendInfo, Dirtiness, Log, Reach, ReadRequest, ReadSlice, RemoteHistory, Removal, derive_transactions,
-    unlist_segments,
+    AppendInfo, Dirtiness, Log, ReadRequest, ReadSlice, RemoteHistory, Removal, unlist_segments,
 };
 use crate::mirrored_batches::MirroredBatches;
-use crate::pages::{Missing, Pages};
+use crate::pages::Pages;
 use crate::produced_batch::ProducedBatch;
 
-/// An operation that needs more attempts than this, without getting to a later segment, is not making progress.
-const ATTEMPT_COUNT_MAX: usize = 1000;
+pub(crate) use attempt::attempt;
 
 /// What a flush must make durable.
 #[derive(Clone, Copy, Debug)]
@@ -50,7 +55,8 @@ pub async fn append_as_leader<E: Env>(
     epoch: impl Fn() -> Option<LeaderEpoch>,
 ) -> Result<AppendInfo, AppendError> {
     let append = |log: &mut Log<E>, pages: &Pages| {
-        log.append_as_leader(batch, epoch().ok_or(AppendError::NotLeader)?, pages)
+        let epoch = epoch().ok_or(AppendError::NotLeader)?;
+        log.append_as_leader(batch, epoch, pages)
     };
     attempt(log, append).await
 }
@@ -113,10 +119,10 @@ pub async fn read_committed<E: Env>(
 /// Whether `slice` may be returned. If not, the read is repeated: the log has changed, or the read depends on what the
 /// verification has found.
 async fn is_intact<E: Env>(log: &impl LogAccess<E>, slice: &ReadSlice<FileOf<E>>) -> Result<bool, ReadError> {
-    match &slice.unverified {
-        Some(unverified) => Ok(unverified.verify(log, u64::MAX).await?.is_some() && !unverified.repeats_read),
-        None => Ok(true),
-    }
+    let Some(unverified) = &slice.unverified else { return Ok(true) };
+
+    let is_log_unchanged = unverified.verify(log, u64::MAX).await?.is_some();
+    Ok(is_log_unchanged && !unverified.repeats_read)
 }
 
 /// Flushes the log at least up to `up_to`. Concurrent calls share flushes (group commit): a caller that waited is covered
@@ -146,7 +152,9 @@ pub async fn flush_in_slot<E: Env>(
 ) -> Result<(), LogError> {
     let locks = log.with(|log| log.file_locks());
     let _guard = locks.io.lock().await;
-    if matches!(scope, FlushScope::UpTo(end) if log.with(|log| log.is_flushed(end))) {
+    if let FlushScope::UpTo(end) = scope
+        && log.with(|log| log.is_flushed(end))
+    {
         return Ok(());
     }
 
@@ -154,6 +162,7 @@ pub async fn flush_in_slot<E: Env>(
     flush_now(log).await
 }
 
+/// Runs one flush. The caller holds the log's I/O lock.
 async fn flush_now<E: Env>(log: &impl LogAccess<E>) -> Result<(), LogError> {
     let Some(job) = log.with(Log::begin_flush)? else { return Ok(()) };
     let result = job.run().await;
@@ -188,8 +197,8 @@ pub async fn delete_old_segments<E: Env>(
     delete_old_segments_after(env, log, now, async {}).await
 }
 
-/// Like [`delete_old_segments`], and runs `checkpoint` before any file goes. The first segment of a tiered log does not show
-/// its log start offset.
+/// Like [`delete_old_segments`], and runs `checkpoint` before any file is renamed. A tiered log needs that, because a restart
+/// cannot infer its log start offset from its first segment.
 pub async fn delete_old_segments_after<E: Env>(
     env: &E,
     log: &impl LogAccess<E>,
@@ -198,26 +207,41 @@ pub async fn delete_old_segments_after<E: Env>(
 ) -> Result<Removal, ReadError> {
     let (locks, is_urgent) = log.with(|log| (log.file_locks(), log.space().is_low()));
     mistakes::inject!(RetentionAbortsTheCleaner => let is_urgent = true);
+
     let deleting = locks.deleting.try_lock();
-    let others = [locks.rewriting.try_lock(), locks.deriving.try_lock()];
-    if deleting.is_err() || !is_urgent && others.iter().any(Result::is_err) {
+    let conflicting = [locks.rewriting.try_lock(), locks.deriving.try_lock()];
+    let would_interrupt = conflicting.iter().any(Result::is_err);
+    if deleting.is_err() || (would_interrupt && !is_urgent) {
         return Ok(Removal::postponed());
     }
     let _guard = locks.io.lock().await;
-    let mut prepared = attempt(log, |log, pages| log.prepare_local_retention(now, pages)).await;
-    if matches!(prepared, Ok(true)) {
-        prepared = Box::pin(flush_now(log)).await.map(|()| true).map_err(ReadError::from);
-    }
+
+    // A failure of this step is reported only if nothing is deleted: a full disk must not prevent the deletion of the
+    // segments that are flushed already.
+    let prepared = flush_for_local_retention(log, now).await;
     let removal = attempt(log, |log, pages| log.delete_old_segments(now, pages)).await?;
     if removal.is_empty() {
-        // Only now: a full disk must not keep the flushed segments from going.
-        return prepared.map(|_| removal);
+        prepared?;
+        return Ok(removal);
     }
+
     checkpoint.await;
-    let first_kept = log.with(|log| log.segment_base_of(Offset(0)));
+    let first_kept = log.with(|log| log.segment_base_for(Offset(0)));
     unlist_segments(log, |base| base < first_kept).await?;
     removal.mark_deleted(env.disk()).await?;
     Ok(removal)
+}
+
+/// Rolls and flushes a tiered log, if local retention could not delete its uploaded segments otherwise.
+async fn flush_for_local_retention<E: Env>(
+    log: &impl LogAccess<E>,
+    now: TimestampMs,
+) -> Result<(), ReadError> {
+    let needs_flush = attempt(log, |log, pages| log.prepare_local_retention(now, pages)).await?;
+    if needs_flush {
+        Box::pin(flush_now(log)).await?;
+    }
+    Ok(())
 }
 
 /// How much of the log is dirty; see [`Log::dirtiness`].
@@ -237,10 +261,14 @@ pub async fn truncate_to<E: Env>(
 ) -> Result<(), LogError> {
     let locks = log.with(|log| log.file_locks());
     let _guard = locks.io.lock().await;
+
     let begin = |log: &mut Log<E>| if is_allowed() { log.begin_truncate_to(offset) } else { Ok(None) };
     let Some(truncation) = log.with(begin)? else { return Ok(()) };
+
     let result = truncation.run().await;
-    let synced = truncation.sync(log.with(|log| log.truncate_last_segment(result))?).await;
+    let last_file = log.with(|log| log.truncate_last_segment(result))?;
+
+    let synced = truncation.sync(last_file).await;
     Ok(log.with(|log| log.end_truncation(synced))?)
 }
 
@@ -251,12 +279,11 @@ pub async fn truncate_fully_and_start_at<E: Env>(
     offset: Offset,
     is_allowed: impl FnOnce() -> bool,
 ) -> Result<(), LogError> {
-    let (epochs, producers) = Default::default();
-    restart_after(log, RemoteHistory { offsets: offset..offset, epochs, producers }, is_allowed).await
+    restart_after(log, RemoteHistory::empty_at(offset), is_allowed).await
 }
 
-/// Like [`truncate_fully_and_start_at`] at the end of records that are in a bucket. Those that the log has deleted stay
-/// deleted.
+/// Like [`truncate_fully_and_start_at`] at the end of records that are in a bucket. Records before the current log start
+/// offset stay deleted, even if the bucket has them.
 pub async fn restart_after<E: Env>(
     log: &impl LogAccess<E>,
     mut history: RemoteHistory,
@@ -265,101 +292,19 @@ pub async fn restart_after<E: Env>(
     let locks = log.with(|log| log.file_locks());
     let _guard = locks.io.lock().await;
     create_now(log).await?;
+
     let begin = |log: &mut Log<E>| {
+        if !is_allowed() {
+            return Ok(None);
+        }
         history.offsets.start = log.log_start_offset().clamp(history.offsets.start, history.offsets.end);
-        is_allowed().then(|| log.begin_restart(history)).transpose()
+        log.begin_restart(history).map(Some)
     };
     let Some(truncation) = log.with(begin)? else { return Ok(()) };
+
     let result = truncation.run().await;
     log.with(|log| log.finish_truncation(result))?;
     flush_now(log).await
-}
-
-/// An error that may name data to fetch before a retry.
-pub(crate) trait Attempt: From<ReadError> {
-    fn missing(&self) -> Option<&Missing>;
-}
-
-impl Attempt for AppendError {
-    fn missing(&self) -> Option<&Missing> {
-        match self {
-            AppendError::Missing(missing) => Some(missing),
-            _ => None,
-        }
-    }
-}
-
-impl Attempt for ReadError {
-    fn missing(&self) -> Option<&Missing> {
-        match self {
-            ReadError::Missing(missing) => Some(missing),
-            _ => None,
-        }
-    }
-}
-
-/// Runs `operation` under the lock, and fetches what it is missing between attempts. Fetches open files by path, so a
-/// failed fetch is an error only if the next attempt needs the same data: retention may have deleted the file, or the log
-/// may be gone. Waits while files are being renamed.
-pub(crate) async fn attempt<E: Env, T, X: Attempt>(
-    log: &impl LogAccess<E>,
-    mut operation: impl FnMut(&mut Log<E>, &Pages) -> Result<T, X>,
-) -> Result<T, X> {
-    let mut pages = Pages::default();
-    let mut attempt_count = 0;
-    let mut furthest = PathBuf::new();
-    let mut failed: Option<(Missing, ReadError)> = None;
-    loop {
-        let (result, env) = log.with(|log| {
-            pages.enter_generation(log.generation);
-            let result = operation(log, &pages);
-            let wants_env = result.as_ref().err().and_then(Attempt::missing).is_some();
-            (result, wants_env.then(|| (log.env.clone(), log.renaming())))
-        });
-        attempt_count += 1;
-        let missing = result.as_ref().err().and_then(Attempt::missing);
-        let (Some(missing), Some((env, renaming))) = (missing, env) else { return result };
-        // The files of a segment are named after its base offset, with leading zeros.
-        if let Missing::Bytes { path, .. } = missing
-            && *path > furthest
-        {
-            attempt_count = 0;
-            furthest = path.clone();
-        }
-        if attempt_count == ATTEMPT_COUNT_MAX {
-            return result;
-        }
-        if let Some(locks) = renaming {
-            drop(locks.io.lock().await);
-            continue;
-        }
-        if let Some((_, error)) = failed.take_if(|(requested, _)| requested == missing) {
-            return Err(error.into());
-        }
-        let fetched = match missing {
-            Missing::Bytes { path, position, size_bytes } => {
-                pages.fetch(&env, path.clone(), *position, *size_bytes).await
-            }
-            Missing::Indexes(base) => rebuild_indexes(log, *base).await,
-            Missing::UnsetTimestamps(base) => {
-                crate::log::scan_for_unset_timestamps(log, *base).await;
-                Ok(())
-            }
-            Missing::Files => create(log).await,
-            Missing::Transactions(base) => {
-                // They may hold the bytes that failed their checksum.
-                pages = Pages::default();
-                // Boxed, because it is rare and would enlarge the future of every read and append.
-                let derived = Box::pin(derive_transactions(log, *base, Reach::WhileDifferent)).await;
-                match derived {
-                    Err(error @ ReadError::Corrupt { .. }) => return Err(error.into()),
-                    derived => failed = derived.err().map(|error| (missing.clone(), error)),
-                }
-                continue;
-            }
-        };
-        failed = fetched.err().map(|error| (missing.clone(), ReadError::Storage(error)));
-    }
 }
 
 /// Creates the files of a log that has none yet. Otherwise the first append creates them.
@@ -373,14 +318,9 @@ pub async fn create<E: Env>(log: &impl LogAccess<E>) -> Result<(), StorageError>
     }
 }
 
+/// Like [`create`], for a caller that holds the log's I/O lock.
 async fn create_now<E: Env>(log: &impl LogAccess<E>) -> Result<(), LogError> {
     let Some(creation) = log.with(Log::begin_creation)? else { return Ok(()) };
     let result = creation.run().await;
     log.with(|log| log.finish_creation(result))
-}
-
-async fn rebuild_indexes<E: Env>(log: &impl LogAccess<E>, base: Offset) -> Result<(), StorageError> {
-    let Some(rebuild) = log.with(|log| log.begin_index_rebuild(base)) else { return Ok(()) };
-    let scan = rebuild.run().await;
-    log.with(|log| log.finish_index_rebuild(&rebuild, scan))
 }

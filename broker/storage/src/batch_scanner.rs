@@ -24,6 +24,7 @@ pub(crate) struct BatchScanner<'a, F> {
     verifies_transactions: bool,
     /// Whether the last batch was verified.
     verifies: bool,
+    /// The bytes that were read last, from the position `chunk_start` on.
     chunk: Bytes,
     chunk_start: u64,
     /// A read before this position has failed, so nothing is read ahead until there.
@@ -43,7 +44,6 @@ pub(crate) enum Scanned {
 impl<'a, F: File> BatchScanner<'a, F> {
     /// Scans `position..end`. Verifies the CRC of batches that have a record at or after `verify_from`.
     pub fn new(file: &'a F, position: u64, end: u64, verify_from: Option<Offset>) -> Self {
-        let chunk = Bytes::new();
         Self {
             file,
             position,
@@ -51,7 +51,7 @@ impl<'a, F: File> BatchScanner<'a, F> {
             verify_from,
             verifies_transactions: false,
             verifies: false,
-            chunk,
+            chunk: Bytes::new(),
             chunk_start: position,
             exact_until: 0,
         }
@@ -81,6 +81,7 @@ impl<'a, F: File> BatchScanner<'a, F> {
         if self.position >= self.end {
             return Ok(Scanned::End);
         }
+
         let torn = |reason: String| Ok(Scanned::Torn { reason });
         let Some(header) = self.bytes(BATCH_HEADER_SIZE_BYTES).await? else {
             return torn("the segment ends within a batch header".to_owned());
@@ -92,6 +93,7 @@ impl<'a, F: File> BatchScanner<'a, F> {
             }
             Err(error) => return torn(error.to_string()),
         };
+
         let size_bytes = header.size_bytes();
         if self.position + size_bytes as u64 > self.end {
             return torn(format!("the segment ends within a batch of {size_bytes} bytes"));
@@ -99,10 +101,11 @@ impl<'a, F: File> BatchScanner<'a, F> {
         if header.last_offset_delta < 0 {
             return torn(format!("the last offset delta is {}", header.last_offset_delta));
         }
+
         let mut body = Bytes::new();
-        let is_of_transaction = header.attributes.is_transactional() || header.attributes.is_control();
+        let belongs_to_transaction = header.attributes.is_transactional() || header.attributes.is_control();
         self.verifies = self.verify_from.is_some_and(|from| header.last_offset() >= from)
-            || self.verifies_transactions && is_of_transaction;
+            || (self.verifies_transactions && belongs_to_transaction);
         if self.verifies || header.attributes.is_control() {
             let Some(batch) = self.bytes(size_bytes).await? else {
                 return torn("the file is shorter than its segment".to_owned());
@@ -114,6 +117,7 @@ impl<'a, F: File> BatchScanner<'a, F> {
             }
             body = batch.slice(BATCH_HEADER_SIZE_BYTES..);
         }
+
         self.position += size_bytes as u64;
         Ok(Scanned::Batch { header, body })
     }
@@ -122,22 +126,32 @@ impl<'a, F: File> BatchScanner<'a, F> {
     async fn bytes(&mut self, size_bytes: usize) -> std::io::Result<Option<Bytes>> {
         let chunk_end = self.chunk_start + self.chunk.len() as u64;
         if self.position < self.chunk_start || self.position + size_bytes as u64 > chunk_end {
-            let chunk_bytes = if self.verifies { CHUNK_BYTES } else { HEADER_CHUNK_BYTES };
-            let left = (self.end - self.position).min(usize::MAX as u64) as usize;
-            let needed = size_bytes.min(left);
-            let ahead =
-                if self.position < self.exact_until { needed } else { needed.max(chunk_bytes.min(left)) };
-            self.chunk = match self.file.read_at(self.position, ahead).await {
-                // The bad sector may belong to a later batch.
-                Err(error) if ahead > needed && is_media_error(&error) => {
-                    self.exact_until = self.position + ahead as u64;
-                    self.file.read_at(self.position, needed).await?
-                }
-                chunk => chunk?,
-            };
-            self.chunk_start = self.position;
+            self.read_chunk(size_bytes).await?;
         }
+
         let from = (self.position - self.chunk_start) as usize;
-        Ok((self.chunk.len() >= from + size_bytes).then(|| self.chunk.slice(from..from + size_bytes)))
+        if self.chunk.len() < from + size_bytes {
+            return Ok(None);
+        }
+        Ok(Some(self.chunk.slice(from..from + size_bytes)))
+    }
+
+    /// Reads the next `size_bytes` bytes, and usually more ahead of them.
+    async fn read_chunk(&mut self, size_bytes: usize) -> std::io::Result<()> {
+        let chunk_bytes = if self.verifies { CHUNK_BYTES } else { HEADER_CHUNK_BYTES };
+        let left = (self.end - self.position).min(usize::MAX as u64) as usize;
+        let needed = size_bytes.min(left);
+        let ahead = if self.position < self.exact_until { needed } else { needed.max(chunk_bytes.min(left)) };
+
+        self.chunk = match self.file.read_at(self.position, ahead).await {
+            // The bad sector may belong to a later batch.
+            Err(error) if ahead > needed && is_media_error(&error) => {
+                self.exact_until = self.position + ahead as u64;
+                self.file.read_at(self.position, needed).await?
+            }
+            chunk => chunk?,
+        };
+        self.chunk_start = self.position;
+        Ok(())
     }
 }

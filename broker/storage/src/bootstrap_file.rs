@@ -50,6 +50,7 @@ async fn read_records<E: Env>(env: &E, path: &Path) -> Result<Option<Vec<Metadat
         }
         opened => opened?,
     };
+
     let mut records = Vec::new();
     while let Some(values) = reader.next().await? {
         for value in values {

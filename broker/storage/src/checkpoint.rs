@@ -69,8 +69,8 @@ impl OffsetCheckpoint {
 
 async fn to_text(offsets: &BTreeMap<TopicPartition, Offset>) -> String {
     let mut text = format!("{VERSION}\n{}\n", offsets.len());
-    for (count, (at, offset)) in (1..).zip(offsets) {
-        let _ = writeln!(text, "{} {} {offset}", at.topic, at.partition);
+    for (count, (TopicPartition { topic, partition }, offset)) in (1..).zip(offsets) {
+        let _ = writeln!(text, "{topic} {partition} {offset}");
         if count % LINES_PER_TURN == 0 {
             records::pause().await;
         }
@@ -84,16 +84,19 @@ fn parse(text: &str) -> Result<BTreeMap<TopicPartition, Offset>, String> {
     if version != VERSION {
         return Err(format!("unsupported version '{version}'"));
     }
+
     let count = lines.next().ok_or("the count of entries is missing")?;
     let count: usize = count.parse().map_err(|_| format!("'{count}' is not a count of entries"))?;
+
     let mut offsets = BTreeMap::new();
     let mut line_count = 0;
     for line in lines {
-        let (at, offset) =
+        let (partition, offset) =
             parse_entry(line).ok_or_else(|| format!("expected 'topic partition offset', found '{line}'"))?;
-        offsets.insert(at, offset);
+        offsets.insert(partition, offset);
         line_count += 1;
     }
+
     if line_count != count {
         return Err(format!("expected {count} entries, found {line_count}"));
     }
@@ -105,7 +108,10 @@ fn parse_entry(line: &str) -> Option<(TopicPartition, Offset)> {
     let topic = words.next()?;
     let partition = PartitionIndex(words.next()?.parse().ok()?);
     let offset = Offset(words.next()?.parse().ok()?);
-    words.next().is_none().then(|| (TopicPartition::new(topic, partition), offset))
+    if words.next().is_some() {
+        return None;
+    }
+    Some((TopicPartition::new(topic, partition), offset))
 }
 
 #[cfg(test)]
@@ -129,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_an_error() {
+    fn corruption_is_an_error() {
         for bad in [
             "1\n0\n",
             "0\n",

@@ -1,6 +1,5 @@
 //! `.kafka_cleanshutdown`: a marker that exists only between a clean shutdown and the next start.
 
-use std::io;
 use std::path::Path;
 
 use env::{Disk, Env};
@@ -8,6 +7,7 @@ use model::BrokerEpoch;
 use serde::Deserialize;
 
 use crate::error::StorageError;
+use crate::file_ops::remove_if_exists;
 use crate::small_file;
 
 const FILE_NAME: &str = ".kafka_cleanshutdown";
@@ -34,13 +34,10 @@ impl CleanShutdown {
         let contents: Option<Contents> = serde_json::from_slice(&bytes).ok();
         let marker =
             CleanShutdown { broker_epoch: contents.map(|contents| BrokerEpoch(contents.broker_epoch)) };
+
         mistakes::inject!(CleanShutdownMarkStays => return env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir)).map(|()| Some(marker)));
-        match env.disk().remove_file(&path).await {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                return Err(StorageError::new("remove", &path, error));
-            }
-            _ => env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir))?,
-        }
+        remove_if_exists(env.disk(), &path).await?;
+        env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir))?;
         Ok(Some(marker))
     }
 

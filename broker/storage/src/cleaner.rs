@@ -6,7 +6,7 @@
 //!    there, and the next pass continues, whatever the dirty ratio is by then.
 //! 2. All segments up to there are rewritten without superseded records (see [`batch_filter`]), and small ones are
 //!    merged. Older segments come first, so a tombstone is never removed before the records that it deletes.
-//! 3. Each new segment replaces the old ones atomically (see [`crate::log`]'s `replacement`).
+//! 3. Each new segment replaces the old ones atomically (see [`crate::segment_swap`]).
 //!
 //! The active segment, uncommitted records and open transactions are never cleaned. Retention leaves the log alone
 //! during a pass. Reads, appends and truncation do not wait for it: a pass stops if its segments change. It also stops at
@@ -15,31 +15,28 @@
 mod batch_filter;
 mod offset_map;
 mod pace;
+mod source_batches;
 mod transactions;
 
-use std::ops::Range;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use bytes::Bytes;
 use env::{Env, File};
 use model::Offset;
-use records::{BatchError, BatchHeader, DECOMPRESSED_BYTES_MAX, RecordStream};
+use records::{BatchError, BatchHeader, RecordStream};
 
-use self::batch_filter::{BatchFilter, Retained};
-use self::offset_map::{GROUP_SIZE, OffsetMap};
+use self::batch_filter::{BatchFilter, BatchPlace, Retained};
+use self::offset_map::{Entry, GROUP_SIZE, OffsetMap};
 pub use self::pace::CleanerPace;
 use self::pace::Throttler;
+use self::source_batches::SourceBatches;
 use self::transactions::CleanedTransactions;
 use crate::access::{LogAccess, attempt, flush};
-use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::config::LogConfig;
 use crate::error::{ReadError, StorageError};
-use crate::leader_epochs::LeaderEpochs;
-use crate::log::{
-    CleaningRound, SourceSegment, commit_cleaned, drop_cleaned, finish_committed, unlist_segments,
-};
-use crate::segment::{AppendedBatch, LogLocation, Segment};
+use crate::log::{CleaningRound, Completion, SourceSegment};
+use crate::log_location::LogLocation;
+use crate::segment::{AppendedBatch, Segment};
+use crate::segment_swap::SegmentSwap;
 
 /// How much is written at once.
 const WRITE_BYTES: usize = 256 * 1024;
@@ -88,15 +85,20 @@ pub async fn clean_at_pace<E: Env>(
 ) -> Result<bool, ReadError> {
     let locks = log.with(|log| log.file_locks());
     let _rewriting = locks.rewriting.lock().await;
+
     let now = env.wall_clock();
     let Some(mut round) = attempt(log, |log, pages| log.begin_cleaning(now, pages)).await? else {
         return Ok(false);
     };
     flush(log, round.committed_end).await?;
+
     let mut throttler = Throttler::new(env, pace);
-    let Some((keys, keys_end)) = build_offset_map(log, &round, key_bytes_max, &mut throttler).await? else {
+    let Some(MappedKeys { keys, end: keys_end }) =
+        build_offset_map(log, &round, key_bytes_max, &mut throttler).await?
+    else {
         return Ok(false);
     };
+
     let last_batches = std::mem::take(&mut round.last_batches);
     let mut filter = BatchFilter {
         keys: &keys,
@@ -108,6 +110,7 @@ pub async fn clean_at_pace<E: Env>(
         delete_retention_ms: round.config.delete_retention_ms,
         buffer_bytes_max: round.config.memory.buffer_bytes_max,
     };
+
     let count = round.segments.partition_point(|segment| segment.base < keys_end);
     let segments = std::mem::take(&mut round.segments);
     for sources in groups(&segments[..count], &round.config) {
@@ -116,59 +119,101 @@ pub async fn clean_at_pace<E: Env>(
             None => return Ok(false),
         }
     }
+
     log.with(|log| log.mark_cleaned(keys_end, round.end, round.generation));
     Ok(true)
 }
 
-/// Builds the offset map of the dirty part. Also returns the offset up to which the map is complete.
+/// The newest offset of each key in the dirty part.
+struct MappedKeys {
+    keys: OffsetMap,
+    /// The map is complete up to this offset.
+    end: Offset,
+}
+
+/// The result of adding the keys of one batch to the offset map.
+enum MappedBatch {
+    /// All keys were added. The keys and values had this size after decompression.
+    Complete { record_bytes: usize },
+    /// The map is full from the record at this offset on.
+    FullAt(Offset),
+}
+
+/// Builds the offset map of the dirty part; `None` if the log changed meanwhile.
 async fn build_offset_map<E: Env>(
     log: &impl LogAccess<E>,
     round: &CleaningRound<E>,
     key_bytes_max: u64,
     throttler: &mut Throttler<E>,
-) -> Result<Option<(OffsetMap, Offset)>, ReadError> {
+) -> Result<Option<MappedKeys>, ReadError> {
     let offset_count = (round.end.0 - round.first_dirty.0).unsigned_abs();
     let seeds = [round.env.random_u64(), round.env.random_u64()];
     let mut keys = OffsetMap::new(offset_count, key_bytes_max, seeds);
+
     let clean_count = round.segments.partition_point(|source| source.end <= round.first_dirty);
     let dirty = &round.segments[clean_count..];
     let mut transactions = CleanedTransactions::new(&round.aborted, dirty[0].base);
     let mut group = Vec::with_capacity(GROUP_SIZE);
+
     for source in dirty {
-        let Some(file) = log.with(|log| log.source(source.base, round.generation))? else { return Ok(None) };
+        let Some(file) = log.with(|log| log.source_file(source.base, round.generation))? else {
+            return Ok(None);
+        };
         let mut batches = SourceBatches::new(round, source, &*file);
         while let Some((batch, body)) = batches.next(throttler).await? {
             if batch.attributes.is_control() {
                 transactions.on_control_batch(&batch, &body);
                 continue;
             }
-            if transactions.on_data_batch(&batch) {
+            // An aborted record must not supersede a committed one.
+            let is_aborted = transactions.on_data_batch(&batch);
+            if is_aborted {
                 continue;
             }
-            let mut read_bytes = 0_usize;
-            let mapped =
-                RecordStream::new(&batch, &body, round.config.memory.buffer_bytes_max).and_then(|records| {
-                    records.visit(|record| {
-                        read_bytes += record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
-                        if group.len() == GROUP_SIZE {
-                            keys.put_all(&group)?;
-                            group.clear();
-                        }
-                        let key = record.key.filter(|_| record.offset >= round.first_dirty);
-                        group.extend(key.map(|key| keys.entry(key, record.offset)));
-                        Ok(())
-                    })
-                });
-            if let Err(end) =
-                mapped.map_err(|error| batches.unreadable(error))?.and_then(|()| keys.put_all(&group))
-            {
-                return Ok(Some((keys, end)));
+
+            let mapped = map_batch(round, &batch, &body, &mut keys, &mut group);
+            match mapped.map_err(|error| batches.unreadable(error))? {
+                MappedBatch::FullAt(end) => return Ok(Some(MappedKeys { keys, end })),
+                MappedBatch::Complete { record_bytes } => {
+                    // The stored bytes were counted when they were read. This counts the work of decompressing them.
+                    throttler.throttle(record_bytes.saturating_sub(body.len())).await;
+                }
             }
-            group.clear();
-            throttler.throttle(read_bytes.saturating_sub(body.len())).await;
         }
     }
-    Ok(Some((keys, round.end)))
+    Ok(Some(MappedKeys { keys, end: round.end }))
+}
+
+/// Adds the keys of a batch's dirty records to the map. `group` is a buffer that is reused between batches.
+fn map_batch<E: Env>(
+    round: &CleaningRound<E>,
+    batch: &BatchHeader,
+    body: &[u8],
+    keys: &mut OffsetMap,
+    group: &mut Vec<Entry>,
+) -> Result<MappedBatch, BatchError> {
+    let records = RecordStream::new(batch, body, round.config.memory.buffer_bytes_max)?;
+    group.clear();
+
+    let mut record_bytes = 0;
+    let visited = records.visit(|record| {
+        record_bytes += record.key.map_or(0, <[u8]>::len) + record.value.map_or(0, <[u8]>::len);
+        if group.len() == GROUP_SIZE {
+            keys.put_all(group)?;
+            group.clear();
+        }
+        if let Some(key) = record.key
+            && record.offset >= round.first_dirty
+        {
+            group.push(keys.entry(key, record.offset));
+        }
+        Ok(())
+    })?;
+
+    match visited.and_then(|()| keys.put_all(group)) {
+        Ok(()) => Ok(MappedBatch::Complete { record_bytes }),
+        Err(offset) => Ok(MappedBatch::FullAt(offset)),
+    }
 }
 
 /// Groups the segments that are merged into one.
@@ -177,20 +222,33 @@ fn groups<'a>(
     config: &LogConfig,
 ) -> impl Iterator<Item = &'a [SourceSegment]> {
     std::iter::from_fn(move || {
-        let first = segments.first()?;
-        let mut size_bytes = 0;
-        let mut index_bytes = 0;
-        let fitting = segments.iter().take_while(|segment| {
-            size_bytes += segment.size_bytes;
-            index_bytes += segment.index_bytes;
-            size_bytes <= u64::from(config.segment_bytes)
-                && index_bytes <= u64::from(config.segment_index_bytes)
-                && i32::try_from(segment.end.0 - first.base.0).is_ok()
-        });
-        let (group, rest) = segments.split_at(fitting.count().max(1));
+        if segments.is_empty() {
+            return None;
+        }
+
+        // A segment that exceeds the limits by itself is a group of its own.
+        let (group, rest) = segments.split_at(count_mergeable(segments, config).max(1));
         segments = rest;
         Some(group)
     })
+}
+
+/// How many of the first `segments` fit into one, even if none of their records is removed.
+fn count_mergeable(segments: &[SourceSegment], config: &LogConfig) -> usize {
+    let mut size_bytes = 0;
+    let mut index_bytes = 0;
+    for (index, segment) in segments.iter().enumerate() {
+        size_bytes += segment.size_bytes;
+        index_bytes += segment.index_bytes;
+
+        let fits = size_bytes <= u64::from(config.segment_bytes)
+            && index_bytes <= u64::from(config.segment_index_bytes)
+            && i32::try_from(segment.end.0 - segments[0].base.0).is_ok();
+        if !fits {
+            return index;
+        }
+    }
+    segments.len()
 }
 
 /// Cleans a group of segments into one. Returns the log's new generation, or `None` if the log changed meanwhile.
@@ -202,67 +260,42 @@ async fn clean_group<E: Env>(
     throttler: &mut Throttler<E>,
 ) -> Result<Option<u64>, ReadError> {
     let base = sources[0].base;
-    let created = log.with(|log| log.create_cleaned(base)).map_err(non_fatal)?;
+    let created = log.with(|log| log.create_cleaned(base)).map_err(StorageError::non_fatal)?;
     let Some((location, mut cleaned)) = created else { return Ok(None) };
-    let written = write_cleaned(log, round, sources, filter, (&location, &mut cleaned), throttler).await;
-    let dir = &round.location.dir;
+    let written = write_cleaned(log, round, sources, filter, &location, &mut cleaned, throttler).await;
+
+    // Wait for a running derivation, which the swap would restart.
     let locks = log.with(|log| log.file_locks());
-    // The swap would restart a derivation.
     let _deriving = locks.deriving.lock().await;
-    swap_in(log, (&round.env, dir), (sources, round.generation), (&location, cleaned), written).await
+    let swap = SegmentSwap { env: &round.env, sources, generation: round.generation, location: &location };
+    swap.run(log, cleaned, written).await
 }
 
-/// Replaces `sources` by a rewritten segment, and returns the log's new generation. If the sources have changed since
-/// `generation`, or the rewrite did not complete, the new segment is discarded.
-pub(crate) async fn swap_in<E: Env, X: From<ReadError>>(
-    log: &impl LogAccess<E>,
-    (env, dir): (&E, &Path),
-    (sources, generation): (&[SourceSegment], u64),
-    (location, segment): (&LogLocation<E>, Segment),
-    written: Result<bool, X>,
-) -> Result<Option<u64>, X> {
-    let base = segment.base;
-    let locks = log.with(|log| log.file_locks());
-    let _guard = locks.io.lock().await;
-    // Retiring the log waits for this lock, so the directory still belongs to this log.
-    let is_same = log.with(|log| log.has_sources(sources, generation));
-    let replaced = match written {
-        Ok(true) if is_same => match replace(log, (env, dir), sources, location, segment).await {
-            Ok(generation) => Ok(Some(generation)),
-            Err(error) => Err(error.into()),
-        },
-        written => written.map(|_| None),
-    };
-    location.files.close_log(location.log);
-    if !matches!(replaced, Ok(Some(_)))
-        && is_same
-        && let Err(error) = drop_cleaned(env, dir, base).await
-    {
-        tracing::warn!(%error, "failed to remove an unused .cleaned segment; retrying at the next cleaning");
-    }
-    replaced
-}
-
-/// Writes and fsyncs the retained batches of `sources`. Returns false if the log changed meanwhile.
+/// Writes and fsyncs the retained batches of `sources`.
 async fn write_cleaned<E: Env>(
     log: &impl LogAccess<E>,
     round: &CleaningRound<E>,
     sources: &[SourceSegment],
     filter: &mut BatchFilter<'_>,
-    (location, cleaned): (&LogLocation<E>, &mut Segment),
+    location: &LogLocation<E>,
+    cleaned: &mut Segment,
     throttler: &mut Throttler<E>,
-) -> Result<bool, ReadError> {
-    let mut output = Output::default();
+) -> Result<Completion, ReadError> {
+    let mut output = WriteBuffer::default();
     let mut modified = None;
     for (index, source) in sources.iter().enumerate() {
-        let Some(file) = log.with(|log| log.source(source.base, round.generation))? else { return Ok(false) };
+        let Some(file) = log.with(|log| log.source_file(source.base, round.generation))? else {
+            return Ok(Completion::Interrupted);
+        };
         modified = modified.max(file.modified().ok());
+
         let mut batches = SourceBatches::new(round, source, &*file);
         while let Some((batch, body)) = batches.next(throttler).await? {
             let is_last = index + 1 == sources.len() && batches.is_at_end();
-            let filtered = filter.filter(&batch, &body, is_last);
-            let (kept, aborted) = filtered.map_err(|error| batches.unreadable(error))?;
-            match kept {
+            let place = if is_last { BatchPlace::LastInSegment } else { BatchPlace::Inner };
+            let filtered = filter.filter(&batch, &body, place).map_err(|error| batches.unreadable(error))?;
+
+            match filtered.retained {
                 Retained::Nothing => {}
                 Retained::All => output.push(&batch, &[&batch.to_bytes(), &body]),
                 Retained::Rewritten(bytes) => {
@@ -270,63 +303,40 @@ async fn write_cleaned<E: Env>(
                     output.push(&header, &[&bytes]);
                 }
             }
-            if let Some(aborted) = aborted {
+            if let Some(aborted) = filtered.index_entry {
                 cleaned.transactions.push(aborted);
             }
+
             if output.bytes.len() >= WRITE_BYTES {
                 output.write(round, location, cleaned, throttler).await?;
             }
         }
     }
+
     output.write(round, location, cleaned, throttler).await?;
-    cleaned.seal(location).map_err(non_fatal)?;
-    // It is the age of records without timestamps. Where it cannot be set, they are retained for longer.
+    cleaned.seal(location).map_err(StorageError::non_fatal)?;
+
+    // The modification time is the age of records without timestamps. If it cannot be set, they are retained for longer.
     if let Some(modified) = modified {
         let _ = cleaned.log_file(location)?.set_modified(modified);
     }
-    for (path, file) in cleaned.files_to_sync(location, false)? {
-        file.sync().await.map_err(StorageError::of("fsync", &path))?;
-    }
-    Ok(true)
-}
-
-/// Replaces `sources` by a cleaned segment, and returns the log's new generation. The caller holds the log's I/O lock.
-async fn replace<E: Env>(
-    log: &impl LogAccess<E>,
-    (env, dir): (&E, &Path),
-    sources: &[SourceSegment],
-    location: &LogLocation<E>,
-    cleaned: Segment,
-) -> Result<u64, ReadError> {
-    let base = cleaned.base;
-    let merged = base.plus(1)..sources[sources.len() - 1].end;
-    unlist_segments(log, |listed| merged.contains(&listed)).await?;
-    commit_cleaned(env, dir, base).await.map_err(|error| log.with(|log| log.handle_error(error)))?;
-    let (old, generation) = log.with(|log| {
-        log.replace_segments(sources, location.log, cleaned);
-        (log.replaced_files(sources), log.generation)
-    });
-    let renamed = finish_committed(env, dir, base, old).await;
-    log.with(|log| log.finish_swap(base, renamed))?;
-    Ok(generation)
-}
-
-/// Marks an error as non-fatal, because its file is not part of the log yet.
-fn non_fatal(error: StorageError) -> StorageError {
-    StorageError { is_log_usable: true, ..error }
+    cleaned.sync_files(location).await?;
+    Ok(Completion::Finished)
 }
 
 /// The write buffer of a cleaned segment.
 #[derive(Default)]
-struct Output {
+struct WriteBuffer {
     bytes: Vec<u8>,
     batches: Vec<AppendedBatch>,
 }
 
-impl Output {
+impl WriteBuffer {
     fn push(&mut self, header: &BatchHeader, parts: &[&[u8]]) {
-        self.batches.push(AppendedBatch::of(header));
-        parts.iter().for_each(|part| self.bytes.extend_from_slice(part));
+        self.batches.push(AppendedBatch::from_header(header));
+        for part in parts {
+            self.bytes.extend_from_slice(part);
+        }
     }
 
     async fn write<E: Env>(
@@ -339,88 +349,14 @@ impl Output {
         if self.batches.is_empty() {
             return Ok(());
         }
+
         let buffers = &mut [std::io::IoSlice::new(&self.bytes)];
-        cleaned.append(location, &round.config, &self.batches, buffers).map_err(non_fatal)?;
+        cleaned.append(location, &round.config, &self.batches, buffers).map_err(StorageError::non_fatal)?;
         round.env.settle().await;
         throttler.throttle(self.bytes.len()).await;
+
         self.bytes.clear();
         self.batches.clear();
         Ok(())
-    }
-}
-
-/// Yields the verified batches of a segment.
-struct SourceBatches<'a, F> {
-    scanner: BatchScanner<'a, F>,
-    path: PathBuf,
-    base: Offset,
-    /// The offsets that the remaining batches may have.
-    offsets: Range<Offset>,
-    epochs: &'a LeaderEpochs,
-    /// Where the last batch starts, and where it ends.
-    last: (u64, u64),
-    size_bytes: u64,
-}
-
-impl<'a, F: File> SourceBatches<'a, F> {
-    fn new<E: Env>(round: &'a CleaningRound<E>, source: &SourceSegment, file: &'a F) -> Self {
-        Self {
-            scanner: BatchScanner::new(file, 0, source.size_bytes, Some(Offset(0))),
-            path: round.location.path(source.base, "log"),
-            base: source.base,
-            offsets: source.base..source.end,
-            epochs: &round.epochs,
-            last: (0, 0),
-            size_bytes: source.size_bytes,
-        }
-    }
-
-    async fn next<E: Env>(
-        &mut self,
-        throttler: &mut Throttler<E>,
-    ) -> Result<Option<(BatchHeader, Bytes)>, ReadError> {
-        match self.scanner.next().await.map_err(StorageError::of("read", &self.path))? {
-            Scanned::Batch { header, body } => {
-                self.last = (self.last.1, self.last.1 + header.size_bytes() as u64);
-                // The CRC covers neither of these, and a wrong offset would make an old record replace a newer one.
-                if !self.offsets.contains(&header.base_offset) || header.next_offset() > self.offsets.end {
-                    let base = header.base_offset;
-                    let next = self.offsets.start;
-                    return Err(
-                        self.corrupt(format!("a batch has base offset {base} where offset {next} is next"))
-                    );
-                }
-                self.epochs.verify(&header).map_err(|reason| self.corrupt(reason))?;
-                self.offsets.start = header.next_offset();
-                throttler.throttle(header.size_bytes()).await;
-                Ok(Some((header, body)))
-            }
-            Scanned::Torn { reason } => {
-                self.last.0 = self.last.1;
-                Err(self.corrupt(reason))
-            }
-            Scanned::End => Ok(None),
-        }
-    }
-
-    /// Whether the last batch was the last one of the segment.
-    fn is_at_end(&self) -> bool {
-        self.last.1 == self.size_bytes
-    }
-
-    /// The error for the last batch, whose records cannot be read.
-    fn unreadable(&self, error: BatchError) -> ReadError {
-        match error {
-            BatchError::TooLarge { limit_bytes, .. } if limit_bytes < DECOMPRESSED_BYTES_MAX => {
-                ReadError::OutOfMemory { path: self.path.clone(), position: self.last.0, limit_bytes }
-            }
-            error => self.corrupt(error),
-        }
-    }
-
-    fn corrupt(&self, reason: impl ToString) -> ReadError {
-        let path = self.path.clone();
-        let reason = reason.to_string();
-        ReadError::Corrupt { path, segment: self.base, position: self.last.0, reason }
     }
 }

@@ -85,18 +85,22 @@ impl DiskSpace {
     pub fn update(&self, measured: &SpaceMeasurement) {
         let SpaceMeasurement { usage, reserve_bytes, written_bytes } = *measured;
         let is_full = measured.is_low() && (self.is_full() || usage.usable_bytes <= reserve_bytes);
+
         // Indexes and partly used blocks are not counted, so measure again well before the reserve is reached.
         let measure_at = if is_full || reserve_bytes == 0 {
             u64::MAX
         } else {
             written_bytes.saturating_add(usage.usable_bytes.saturating_sub(reserve_bytes) / 2)
         };
+
         self.exhausted_at.store(written_bytes.saturating_add(usage.usable_bytes), Relaxed);
         self.total_bytes.store(usage.total_bytes, Relaxed);
         self.reserve_bytes.store(reserve_bytes, Relaxed);
         self.is_full.store(is_full, Relaxed);
         self.is_low.store(measured.is_low(), Relaxed);
         self.measure_at.store(measure_at, Relaxed);
+
+        // The writes during the measurement may have made the next one due already.
         self.count_written(0);
     }
 
@@ -164,11 +168,14 @@ impl DiskSpace {
     }
 
     fn admits(&self, access: ReserveAccess, size_bytes: u64) -> bool {
-        let free_bytes = self.free_bytes();
         let reserve_bytes = self.reserve_bytes();
+        if reserve_bytes == 0 {
+            return true;
+        }
+
+        let free_bytes = self.free_bytes();
         let left_bytes = free_bytes.saturating_sub(size_bytes);
         match access {
-            _ if reserve_bytes == 0 => true,
             // The last batch may reach into the reserve. Otherwise large batches would be rejected by a directory that
             // never becomes full.
             ReserveAccess::None => self.usable_of(free_bytes) > 0 && left_bytes >= reserve_bytes / 4 * 3,
@@ -180,7 +187,10 @@ impl DiskSpace {
 
     /// Whether there is so much space that other logs will not miss `size_bytes` of preallocation.
     pub(crate) fn may_preallocate(&self, size_bytes: u64) -> bool {
-        self.reserve_bytes() == 0 || !self.is_low() && self.usable_of(self.free_bytes()) / 4 >= size_bytes
+        if self.reserve_bytes() == 0 {
+            return true;
+        }
+        !self.is_low() && self.usable_of(self.free_bytes()) / 4 >= size_bytes
     }
 }
 
@@ -203,37 +213,51 @@ mod tests {
 
     #[test]
     fn the_default_reserve_fits_small_and_large_volumes() {
-        let reserves =
-            [32, 64, 200, 2000, 10 << 10, 50 << 20].map(|mib| default_reserve_bytes(mib * MIB) / MIB);
-        assert_eq!(reserves, [8, 16, 16, 100, 256, 256]);
+        let reserve_mib = |volume_mib: u64| default_reserve_bytes(volume_mib * MIB) / MIB;
+        assert_eq!(reserve_mib(32), 8, "at most a quarter");
+        assert_eq!(reserve_mib(64), 16);
+        assert_eq!(reserve_mib(200), 16, "the lower bound");
+        assert_eq!(reserve_mib(2000), 100, "5%");
+        assert_eq!(reserve_mib(10 << 10), 256, "the upper bound");
+        assert_eq!(reserve_mib(50 << 20), 256);
     }
 
     #[test]
     fn a_fast_writer_stops_at_the_reserve_without_another_measurement() {
         let space = DiskSpace::default();
         assert!(space.admits(ReserveAccess::None, u64::MAX));
+
         measure(&space, 100);
         assert!(space.measurement_due().now_or_never().is_none());
         assert!(space.may_preallocate(16 * MIB) && !space.admits(ReserveAccess::None, 90 * MIB));
+
         while space.admits(ReserveAccess::None, MIB) {
             space.count_written(MIB);
         }
         assert_eq!(space.free_bytes(), 16 * MIB);
         assert!(space.measurement_due().now_or_never().is_some());
+
         assert!(!space.admits(ReserveAccess::None, 1) && !space.may_preallocate(MIB));
         assert!(space.admits(ReserveAccess::Half, 8 * MIB) && !space.admits(ReserveAccess::Half, 9 * MIB));
-        let before_marker = [6, 7].map(|mib| space.admits(ReserveAccess::BeforeMarker, mib * MIB));
-        assert_eq!(before_marker, [true, false]);
+        assert!(space.admits(ReserveAccess::BeforeMarker, 6 * MIB));
+        assert!(!space.admits(ReserveAccess::BeforeMarker, 7 * MIB));
         assert!(space.admits(ReserveAccess::All, 16 * MIB));
     }
 
     #[test]
     fn a_directory_stays_full_until_half_a_reserve_more_is_free() {
         let space = DiskSpace::default();
-        let states = [17, 16, 23, 24, 17].map(|free_mib| {
+        let usable_mib_at = |free_mib| {
             measure(&space, free_mib);
-            (space.is_full(), space.usable_of(space.free_bytes()) / MIB)
-        });
-        assert_eq!(states, [(false, 1), (true, 0), (true, 0), (false, 8), (false, 1)]);
+            let usable_mib = space.usable_of(space.free_bytes()) / MIB;
+            assert_eq!(space.is_full(), usable_mib == 0, "with {free_mib} MiB free");
+            usable_mib
+        };
+
+        assert_eq!(usable_mib_at(17), 1);
+        assert_eq!(usable_mib_at(16), 0, "only the reserve is free");
+        assert_eq!(usable_mib_at(23), 0, "still full");
+        assert_eq!(usable_mib_at(24), 8);
+        assert_eq!(usable_mib_at(17), 1, "not full again before the reserve is reached");
     }
 }

@@ -38,13 +38,20 @@ impl StorageError {
         Self { operation, path: path.to_owned(), source: Arc::new(source), is_log_usable: true }
     }
 
-    /// A `map_err` argument.
+    /// An argument for `map_err` that adds the operation and the path to an I/O error.
     pub fn of(operation: &'static str, path: &Path) -> impl FnOnce(io::Error) -> StorageError {
         move |source| StorageError::new(operation, path, source)
     }
 
+    /// Marks an error that has left the log's files in an unknown state.
     pub(crate) fn fatal(mut self) -> Self {
         self.is_log_usable = false;
+        self
+    }
+
+    /// Marks an error as harmless to the log, because its file is not part of the log yet.
+    pub(crate) fn non_fatal(mut self) -> Self {
+        self.is_log_usable = true;
         self
     }
 
@@ -60,18 +67,21 @@ impl StorageError {
 
     /// The base offset of the segment whose log or index file [could not be read](Self::is_unreadable).
     pub fn unreadable_segment(&self) -> Option<Offset> {
-        self.segment().filter(|_| self.is_unreadable())
+        if self.is_unreadable() { self.segment() } else { None }
     }
 
     /// The base offset of the segment whose log or index file is gone. That is no failure of the log directory either.
     pub fn lost_segment(&self) -> Option<Offset> {
-        self.segment().filter(|_| self.is_log_usable && self.source.kind() == io::ErrorKind::NotFound)
+        let is_lost = self.is_log_usable && self.source.kind() == io::ErrorKind::NotFound;
+        if is_lost { self.segment() } else { None }
     }
 
     fn segment(&self) -> Option<Offset> {
         let (stem, suffix) = self.path.file_name()?.to_str()?.split_once('.')?;
-        let is_of_segment = ["log", "index", "timeindex", "txnindex"].contains(&suffix);
-        parse_offset(stem).filter(|_| is_of_segment)
+        match suffix {
+            "log" | "index" | "timeindex" | "txnindex" => parse_offset(stem),
+            _ => None,
+        }
     }
 
     /// Whether the volume has no free space or quota left.

@@ -41,7 +41,19 @@ pub(crate) enum FileKind {
 }
 
 /// Identifies a file by its log, its segment's base offset and its kind.
-pub(crate) type FileKey = (u64, Offset, FileKind);
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct FileKey {
+    pub log: u64,
+    pub base: Offset,
+    pub kind: FileKind,
+}
+
+/// Whether the cache may close a file to stay within its limit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Residency {
+    Evictable,
+    Pinned,
+}
 
 /// A bounded set of open files, shared by the logs of a broker.
 pub struct FileCache<E: Env> {
@@ -49,9 +61,9 @@ pub struct FileCache<E: Env> {
     open_file_count_max: usize,
     /// One permit for each large batch that may be processed at a time; see [`crate::large_records`].
     pub(crate) large_batches: Arc<Semaphore>,
-    /// By log id.
+    /// The open files, divided by log id.
     shards: Shards<State<FileOf<E>>>,
-    /// It changes only under the lock of the shard that gains or loses the files.
+    /// The total of all shards. It changes only under the lock of the shard that gains or loses the files.
     open_file_count: AtomicUsize,
     next_log: AtomicU64,
     /// Advances before and after a file is opened, so that the file's use ties with no other.
@@ -61,6 +73,7 @@ pub struct FileCache<E: Env> {
 }
 
 struct State<F> {
+    /// Each file with its last use.
     files: BTreeMap<FileKey, (Arc<F>, u64)>,
     /// The unpinned files by last use, oldest first.
     uses: BTreeSet<(u64, FileKey)>,
@@ -81,7 +94,7 @@ impl<E: Env> FileCache<E> {
         Self::with_large_batches(env, open_file_count_max, 1)
     }
 
-    /// The same for logs that process `large_batch_count` (at least one) large batches at a time.
+    /// Like [`FileCache::new`], for logs that process `large_batch_count` (at least one) large batches at a time.
     pub fn with_large_batches(env: &E, open_file_count_max: usize, large_batch_count: usize) -> Arc<Self> {
         let shards = Shards::<State<_>>::new(open_file_count_max);
         let oldest_uses = shards.lock_each(0).map(|state| Arc::clone(&state.oldest_use)).collect();
@@ -123,11 +136,12 @@ impl<E: Env> FileCache<E> {
         key: FileKey,
         path: impl FnOnce() -> PathBuf,
     ) -> Result<Arc<FileOf<E>>, StorageError> {
-        if let Some(file) = self.shards.lock(key.0).touch(key, self.clock.load(Relaxed)) {
+        if let Some(file) = self.shards.lock(key.log).touch(key, self.clock.load(Relaxed)) {
             return Ok(file);
         }
+
         let file = self.open(&path(), OpenMode::Write)?;
-        let mut state = self.shards.lock(key.0);
+        let mut state = self.shards.lock(key.log);
         // Another thread may have opened it meanwhile; both handles refer to the same file.
         if !state.files.contains_key(&key) {
             state.insert(key, Arc::clone(&file), self.tick());
@@ -143,22 +157,25 @@ impl<E: Env> FileCache<E> {
         &self,
         key: FileKey,
         path: &Path,
-        is_pinned: bool,
+        residency: Residency,
     ) -> Result<Arc<FileOf<E>>, StorageError> {
+        let is_pinned = residency == Residency::Pinned;
         let file = self.open(path, OpenMode::Create)?;
-        let mut state = self.shards.lock(key.0);
+
+        let mut state = self.shards.lock(key.log);
         let replaced = state.close(key);
         state.insert(key, Arc::clone(&file), if is_pinned { PINNED } else { self.tick() });
         let added = usize::from(replaced.is_none());
         let count = self.open_file_count.fetch_add(added, Relaxed) + added;
         drop(state);
+
         if !is_pinned {
             self.evict_for(key, count);
         }
         Ok(file)
     }
 
-    /// Closes another file than `key`, with which the cache has `count` files, if those are too many.
+    /// Closes the least recently used file other than `key`, if `count` open files are too many.
     fn evict_for(&self, key: FileKey, count: usize) {
         if count > self.open_file_count_max {
             self.evict(Some(key));
@@ -201,14 +218,16 @@ impl<E: Env> FileCache<E> {
     /// Transfers the pinned files of a segment to another log. They stay pinned.
     pub(crate) fn move_pinned(&self, base: Offset, from_log: u64, to_log: u64) {
         let mut from = self.shards.lock(from_log);
-        let keys = from.keys_of(segment_files(from_log, base));
+        let keys = from.keys_in(segment_files(from_log, base));
         let moved: Vec<_> = keys.into_iter().filter_map(|key| Some((key, from.close(key)?))).collect();
         drop(from);
+
         let mut to = self.shards.lock(to_log);
         let mut replaced = Vec::new();
-        for ((_, base, kind), file) in moved {
-            replaced.extend(to.close((to_log, base, kind)));
-            to.insert((to_log, base, kind), file, PINNED);
+        for (key, file) in moved {
+            let key = FileKey { log: to_log, ..key };
+            replaced.extend(to.close(key));
+            to.insert(key, file, PINNED);
         }
         self.open_file_count.fetch_sub(replaced.len(), Relaxed);
         drop(to);
@@ -221,26 +240,29 @@ impl<E: Env> FileCache<E> {
 
     /// Closes the files of a log.
     pub(crate) fn close_log(&self, log: u64) {
-        let first = (log, Offset(i64::MIN), FileKind::Log);
-        self.close(first..=(log, Offset(i64::MAX), FileKind::AbortedTransactions));
+        let first = FileKey { log, base: Offset(i64::MIN), kind: FileKind::Log };
+        let last = FileKey { log, base: Offset(i64::MAX), kind: FileKind::AbortedTransactions };
+        self.close(first..=last);
     }
 
     fn close(&self, keys: RangeInclusive<FileKey>) {
-        let mut state = self.shards.lock(keys.start().0);
-        let keys = state.keys_of(keys);
+        let mut state = self.shards.lock(keys.start().log);
+        let keys = state.keys_in(keys);
         let closed: Vec<_> = keys.into_iter().filter_map(|key| state.close(key)).collect();
         self.open_file_count.fetch_sub(closed.len(), Relaxed);
+
+        // Closing a file may block, so the shard is unlocked first.
         drop(state);
         drop(closed);
     }
 }
 
 fn segment_files(log: u64, base: Offset) -> RangeInclusive<FileKey> {
-    (log, base, FileKind::Log)..=(log, base, FileKind::AbortedTransactions)
+    FileKey { log, base, kind: FileKind::Log }..=FileKey { log, base, kind: FileKind::AbortedTransactions }
 }
 
 impl<F> State<F> {
-    fn keys_of(&self, keys: RangeInclusive<FileKey>) -> Vec<FileKey> {
+    fn keys_in(&self, keys: RangeInclusive<FileKey>) -> Vec<FileKey> {
         self.files.range(keys).map(|(key, _)| *key).collect()
     }
 
@@ -249,7 +271,8 @@ impl<F> State<F> {
         let (file, last_use) = self.files.get_mut(&key)?;
         let file = Arc::clone(file);
         if *last_use < now {
-            self.uses.remove(&(std::mem::replace(last_use, now), key));
+            self.uses.remove(&(*last_use, key));
+            *last_use = now;
             self.uses.insert((now, key));
             self.publish_oldest();
         }

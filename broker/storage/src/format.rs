@@ -56,9 +56,9 @@ pub enum InitialControllers {
 /// One voter of a new quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InitialController {
-    /// Its node.
+    /// The voter's node id.
     pub node_id: NodeId,
-    /// The id that its metadata log directory gets.
+    /// The id that the voter's metadata log directory gets.
     pub directory_id: Uuid,
     /// The endpoint at which other nodes reach it.
     pub endpoint: ControllerEndpoint,
@@ -137,6 +137,7 @@ impl Format {
         if self.feature_levels.get(METADATA_VERSION).is_none_or(|level| *level < 1) {
             return Err(FormatError::NoMetadataVersion);
         }
+
         let mut unformatted = Vec::new();
         let others = self.log_dirs.iter().filter(|dir| **dir != self.metadata_log_dir);
         for dir in std::iter::once(&self.metadata_log_dir).chain(others) {
@@ -145,6 +146,7 @@ impl Format {
                 Some(found) => self.check_formatted(dir, found)?,
             }
         }
+
         for dir in &unformatted {
             self.format_dir(env, dir, records).await?;
         }
@@ -171,6 +173,7 @@ impl Format {
     ) -> Result<(), FormatError> {
         create_dir(env, dir).await?;
         write_bootstrap(env, dir, &[&self.bootstrap_records(), records].concat()).await?;
+
         let mut directory_id = Uuid::from_random(|| env.random_u64());
         if *dir == self.metadata_log_dir {
             let controllers = match &self.controllers {
@@ -191,6 +194,7 @@ impl Format {
                 self.write_first_snapshot(env, dir, controllers).await?;
             }
         }
+
         let meta = MetaProperties {
             cluster_id: self.cluster_id.clone(),
             node_id: self.node_id,
@@ -220,6 +224,7 @@ impl Format {
     ) -> Result<(), StorageError> {
         let metadata_dir = metadata_partition_dir(dir);
         create_dir(env, &metadata_dir).await?;
+
         let voter = |InitialController { node_id, directory_id, endpoint }| Voter {
             voter_id: node_id.0,
             voter_directory_id: directory_id,
@@ -234,6 +239,7 @@ impl Format {
             last_contained_log_timestamp: env.wall_clock(),
             voters: Some(VotersRecord { version: 0, voters }),
         };
+
         let writer = SnapshotWriter::create(env, &metadata_dir, SnapshotId::BOOTSTRAP, &head).await?;
         writer.finish().await?;
         // Makes the metadata partition's directory entry durable.
@@ -251,6 +257,7 @@ async fn create_dir<E: Env>(env: &E, dir: &Path) -> Result<(), StorageError> {
             _ => break,
         }
     }
+
     disk.create_dir_all(dir).await.map_err(StorageError::of("create", dir))?;
     for dir in missing {
         let parent = match dir.parent() {

@@ -21,7 +21,7 @@ const ENTRY_BYTES_MAX: usize = 12;
 
 /// One kind of index entry.
 pub(crate) trait Entry: Copy {
-    /// Its length in the file.
+    /// The length of an entry in the file.
     const SIZE_BYTES: usize;
     fn encode(&self, base: Offset, out: &mut Vec<u8>);
     fn decode(base: Offset, bytes: &[u8]) -> Self;
@@ -124,7 +124,7 @@ impl<T: Entry> IndexFile<T> {
     }
 
     /// Whether it is time for [`IndexFile::write_pending`].
-    pub fn wants_write(&self) -> bool {
+    pub fn is_write_due(&self) -> bool {
         self.pending.len() >= PENDING_COUNT_MAX
     }
 
@@ -142,10 +142,14 @@ impl<T: Entry> IndexFile<T> {
         if self.pending.is_empty() {
             return Ok(());
         }
+
         let mut bytes = Vec::with_capacity(self.pending.len() * T::SIZE_BYTES);
-        self.pending.iter().for_each(|entry| entry.encode(base, &mut bytes));
+        for entry in &self.pending {
+            entry.encode(base, &mut bytes);
+        }
         file.write_at(&mut [std::io::IoSlice::new(&bytes)], self.stored_bytes())
             .map_err(|source| StorageError::new("write", &path(), source))?;
+
         self.stored_count += self.pending.len() as u32;
         self.pending.clear();
         Ok(())
@@ -171,6 +175,7 @@ impl<T: Entry> IndexFile<T> {
             let count = self.pending.partition_point(is_before);
             return Ok(Some(self.pending[count - 1]));
         }
+
         let mut low = 0;
         let mut high = self.stored_count;
         while high - low > BLOCK_COUNT_MAX {
@@ -181,6 +186,7 @@ impl<T: Entry> IndexFile<T> {
                 high = middle;
             }
         }
+
         let mut buffer = [0; BLOCK_COUNT_MAX as usize * ENTRY_BYTES_MAX];
         let block = &mut buffer[..(high - low) as usize * T::SIZE_BYTES];
         read_exact(base, stored, u64::from(low) * T::SIZE_BYTES as u64, block)?;

@@ -44,33 +44,36 @@ pub(crate) async fn first_record<E: Env>(
         reason: error.to_string(),
     };
     let _scan = log.with(|log| log.config().memory.clone()).begin_scan().await;
+
+    // The bytes are dropped and read again, so that they are not held while waiting for the permit.
     let inline = {
         let bytes = read(batch).await?;
-        first_of(&bytes, INLINE_WINDOW_BYTES_MAX, &predicate).now_or_never()
+        first_match(&bytes, INLINE_WINDOW_BYTES_MAX, &predicate).now_or_never()
     };
     let found = match inline {
         Some(found) => found,
         None => {
             let _permit = log.with(|log| log.large_batches()).acquire_owned().await;
-            first_of(&read(batch).await?, LARGE_WINDOW_BYTES_MAX, &predicate).await
+            first_match(&read(batch).await?, LARGE_WINDOW_BYTES_MAX, &predicate).await
         }
     };
+
     let leader_epoch = batch.header.leader_epoch;
     let found = found.map_err(corrupt)?;
     Ok(found.map(|(timestamp, offset)| TimestampedOffset { timestamp, offset, leader_epoch }))
 }
 
-/// The same for a batch in memory.
+/// The timestamp and offset of the first record that matches `predicate`, in a batch that is in memory.
 pub async fn first_record_in<E: Env>(
     log: &impl LogAccess<E>,
     batch: &[u8],
     predicate: impl Fn(TimestampMs, Offset) -> bool,
 ) -> Result<Option<(TimestampMs, Offset)>, BatchError> {
-    if let Some(found) = first_of(batch, INLINE_WINDOW_BYTES_MAX, &predicate).now_or_never() {
+    if let Some(found) = first_match(batch, INLINE_WINDOW_BYTES_MAX, &predicate).now_or_never() {
         return found;
     }
     let _permit = log.with(|log| log.large_batches()).acquire_owned().await;
-    first_of(batch, LARGE_WINDOW_BYTES_MAX, &predicate).await
+    first_match(batch, LARGE_WINDOW_BYTES_MAX, &predicate).await
 }
 
 async fn read<F: File>(batch: &FoundBatch<F>) -> Result<Bytes, StorageError> {
@@ -78,7 +81,7 @@ async fn read<F: File>(batch: &FoundBatch<F>) -> Result<Bytes, StorageError> {
     bytes.map_err(StorageError::of("read", &batch.path))
 }
 
-async fn first_of(
+async fn first_match(
     bytes: &[u8],
     window_bytes_max: usize,
     predicate: impl Fn(TimestampMs, Offset) -> bool,
@@ -93,6 +96,7 @@ async fn first_of(
         }
         return Ok(None);
     }
+
     let mut walk = RecordWalk::new(batch, DECOMPRESSED_BYTES_MAX, window_bytes_max)?;
     while let Some(record) = walk.next().await? {
         if predicate(record.timestamp, record.offset) {

@@ -19,6 +19,8 @@ impl LeaderEpochs {
     /// The name of the file.
     pub const FILE_NAME: &'static str = "leader-epoch-checkpoint";
 
+    pub(crate) const EMPTY: Self = Self { entries: Vec::new() };
+
     /// The newest epoch.
     pub fn latest(&self) -> Option<LeaderEpoch> {
         self.entries.last().map(|(epoch, _)| *epoch)
@@ -35,10 +37,12 @@ impl LeaderEpochs {
         if epoch.0 < 0 || self.entries.last().is_some_and(|(last, _)| *last == epoch) {
             return false;
         }
+
         let kept = self.entries.partition_point(|(known, offset)| *known < epoch && *offset < start);
         if self.entries[kept..].first().is_some_and(|(known, offset)| *known == epoch && *offset <= start) {
             return false;
         }
+
         self.entries.truncate(kept);
         self.entries.push((epoch, start));
         true
@@ -73,11 +77,13 @@ impl LeaderEpochs {
         if epoch == latest {
             return Some((epoch, log_end_offset));
         }
+
         let next = self.entries.partition_point(|(known, _)| *known <= epoch);
-        match next {
+        let (_, next_start) = self.entries[next];
+        match self.entries[..next].last() {
+            Some(&(known, _)) => Some((known, next_start)),
             // Older than all known epochs: it ends where the first known epoch starts.
-            0 => Some((epoch, self.entries[0].1)),
-            _ => Some((self.entries[next - 1].0, self.entries[next].1)),
+            None => Some((epoch, next_start)),
         }
     }
 
@@ -93,14 +99,15 @@ impl LeaderEpochs {
     /// anything changed.
     pub fn truncate_from_start(&mut self, start: Offset) -> bool {
         let before = self.entries.partition_point(|(_, offset)| *offset <= start);
-        match before.checked_sub(1) {
-            Some(index) if index > 0 || self.entries[0].1 < start => {
-                self.entries.drain(..index);
-                self.entries[0].1 = start;
-                true
-            }
-            _ => false,
+        let Some(first_kept) = before.checked_sub(1) else { return false };
+        let (epoch, epoch_start) = self.entries[first_kept];
+        if first_kept == 0 && epoch_start == start {
+            return false;
         }
+
+        self.entries.drain(..first_kept);
+        self.entries[0] = (epoch, start);
+        true
     }
 
     /// Replaces the entries that start within `offsets`, and drops others that contradict the new ones.
@@ -110,6 +117,7 @@ impl LeaderEpochs {
         for (epoch, start) in &new.entries {
             self.assign(*epoch, *start);
         }
+
         later.retain(|(epoch, start)| *start >= offsets.end && Some(*epoch) > self.latest());
         self.entries.extend(later);
     }
@@ -130,13 +138,17 @@ impl LeaderEpochs {
             return None;
         }
         let count: usize = lines.next()?.trim().parse().ok()?;
+
         let mut epochs = LeaderEpochs::default();
         for line in lines.filter(|line| !line.trim().is_empty()) {
             let (epoch, start) = line.trim().split_once(' ')?;
             epochs.entries.push((LeaderEpoch(epoch.parse().ok()?), Offset(start.trim().parse().ok()?)));
         }
-        let ascends = epochs.entries.windows(2).all(|pair| pair[0].0 < pair[1].0 && pair[0].1 <= pair[1].1);
-        (ascends && epochs.entries.len() == count).then_some(epochs)
+
+        let ascends = epochs.entries.is_sorted_by(|(epoch, start), (next_epoch, next_start)| {
+            epoch < next_epoch && start <= next_start
+        });
+        if ascends && epochs.entries.len() == count { Some(epochs) } else { None }
     }
 }
 
@@ -144,29 +156,38 @@ impl LeaderEpochs {
 mod tests {
     use super::*;
 
-    fn epochs(entries: &[(i32, i64)]) -> LeaderEpochs {
+    fn epoch_from(epoch: i32, start: i64) -> (LeaderEpoch, Offset) {
+        (LeaderEpoch(epoch), Offset(start))
+    }
+
+    fn epoch_until(epoch: i32, end: i64) -> Option<(LeaderEpoch, Offset)> {
+        Some((LeaderEpoch(epoch), Offset(end)))
+    }
+
+    fn epochs(entries: &[(LeaderEpoch, Offset)]) -> LeaderEpochs {
         let mut epochs = LeaderEpochs::default();
         for (epoch, start) in entries {
-            assert!(epochs.assign(LeaderEpoch(*epoch), Offset(*start)));
+            assert!(epochs.assign(*epoch, *start));
         }
         epochs
     }
 
-    fn end_offset(epochs: &LeaderEpochs, epoch: i32) -> Option<(i32, i64)> {
-        epochs.end_offset(LeaderEpoch(epoch), Offset(100)).map(|(epoch, end)| (epoch.0, end.0))
+    /// Where `epoch` ends in a log that ends at offset 100.
+    fn end_offset(epochs: &LeaderEpochs, epoch: i32) -> Option<(LeaderEpoch, Offset)> {
+        epochs.end_offset(LeaderEpoch(epoch), Offset(100))
     }
 
     #[test]
     fn an_epoch_ends_where_the_next_one_starts() {
-        let epochs = epochs(&[(2, 10), (5, 20), (6, 40)]);
-        assert_eq!(end_offset(&epochs, 6), Some((6, 100)));
-        assert_eq!(end_offset(&epochs, 5), Some((5, 40)));
+        let epochs = epochs(&[epoch_from(2, 10), epoch_from(5, 20), epoch_from(6, 40)]);
+        assert_eq!(end_offset(&epochs, 6), epoch_until(6, 100));
+        assert_eq!(end_offset(&epochs, 5), epoch_until(5, 40));
         assert_eq!(
             end_offset(&epochs, 4),
-            Some((2, 20)),
+            epoch_until(2, 20),
             "the largest epoch that is at most the requested one"
         );
-        assert_eq!(end_offset(&epochs, 1), Some((1, 10)), "older than all: ends where the log starts");
+        assert_eq!(end_offset(&epochs, 1), epoch_until(1, 10), "older than all: ends where the log starts");
         assert_eq!(end_offset(&epochs, 7), None);
         assert_eq!(end_offset(&epochs, -1), None);
         assert_eq!(end_offset(&LeaderEpochs::default(), 0), None);
@@ -176,32 +197,32 @@ mod tests {
 
     #[test]
     fn conflicting_entries_are_removed() {
-        let mut log = epochs(&[(2, 10), (5, 20), (6, 40)]);
+        let mut log = epochs(&[epoch_from(2, 10), epoch_from(5, 20), epoch_from(6, 40)]);
         assert!(!log.assign(LeaderEpoch(6), Offset(50)));
         assert!(!log.assign(LeaderEpoch(-1), Offset(50)));
         assert!(log.assign(LeaderEpoch(7), Offset(20)));
-        assert_eq!(log, epochs(&[(2, 10), (7, 20)]));
+        assert_eq!(log, epochs(&[epoch_from(2, 10), epoch_from(7, 20)]));
     }
 
     #[test]
     fn both_ends_can_be_truncated() {
-        let mut log = epochs(&[(2, 10), (5, 20), (6, 40)]);
+        let mut log = epochs(&[epoch_from(2, 10), epoch_from(5, 20), epoch_from(6, 40)]);
         assert!(log.truncate_to(Offset(40)));
         assert!(!log.truncate_to(Offset(40)));
         assert!(log.truncate_from_start(Offset(15)));
-        assert_eq!(log, epochs(&[(2, 15), (5, 20)]));
+        assert_eq!(log, epochs(&[epoch_from(2, 15), epoch_from(5, 20)]));
         assert!(log.truncate_from_start(Offset(20)));
-        assert_eq!(log, epochs(&[(5, 20)]));
+        assert_eq!(log, epochs(&[epoch_from(5, 20)]));
         assert!(!log.truncate_from_start(Offset(20)));
     }
 
     #[test]
-    fn the_file_round_trips_and_damage_is_noticed() {
-        let log = epochs(&[(0, 0), (3, 17)]);
+    fn the_file_round_trips_and_corruption_is_noticed() {
+        let log = epochs(&[epoch_from(0, 0), epoch_from(3, 17)]);
         assert_eq!(&log.to_file()[..], b"0\n2\n0 0\n3 17\n");
         assert_eq!(LeaderEpochs::from_file(&log.to_file()), Some(log));
-        for damaged in ["", "0\n", "1\n0\n", "0\n2\n0 0\n", "0\n2\n3 0\n1 5\n", "0\n1\nx y\n", "0\n1\n1\n"] {
-            assert_eq!(LeaderEpochs::from_file(damaged.as_bytes()), None, "{damaged:?}");
+        for corrupt in ["", "0\n", "1\n0\n", "0\n2\n0 0\n", "0\n2\n3 0\n1 5\n", "0\n1\nx y\n", "0\n1\n1\n"] {
+            assert_eq!(LeaderEpochs::from_file(corrupt.as_bytes()), None, "{corrupt:?}");
         }
     }
 }

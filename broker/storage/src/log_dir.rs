@@ -19,6 +19,7 @@ use crate::checkpoint::OffsetCheckpoint;
 use crate::clean_shutdown::CleanShutdown;
 use crate::disk_space::DiskSpace;
 use crate::error::StorageError;
+use crate::file_ops::ignore_missing;
 use crate::log::SUPERSEDES_FILE_NAME;
 use crate::meta_properties::MetaProperties;
 use crate::small_file::FileError;
@@ -49,7 +50,7 @@ pub struct RetireError {
 /// Why a log directory cannot be used.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum LogDirError {
-    /// It has no `meta.properties`, or does not exist.
+    /// The directory has no `meta.properties`, or does not exist.
     #[error("log directory {} is not formatted (run `ottla storage format`)", .0.display())]
     NotFormatted(PathBuf),
     /// Another process uses it.
@@ -63,7 +64,7 @@ pub enum LogDirError {
         /// The error from the operating system.
         reason: String,
     },
-    /// It belongs to another cluster.
+    /// The directory belongs to another cluster.
     #[error("log directory {} belongs to cluster {found}, not to {expected}", dir.display())]
     OtherCluster {
         /// The directory.
@@ -73,7 +74,7 @@ pub enum LogDirError {
         /// The cluster id in `meta.properties`.
         found: String,
     },
-    /// It belongs to another node.
+    /// The directory belongs to another node.
     #[error("log directory {} belongs to node {found}, but node.id is {expected}", dir.display())]
     OtherNode {
         /// The directory.
@@ -146,6 +147,7 @@ impl<E: Env> LogDir<E> {
         if meta.node_id != node_id {
             return Err(LogDirError::OtherNode { dir, expected: node_id, found: meta.node_id });
         }
+
         let lock_path = path.join(LOCK_FILE_NAME);
         let lock = env.disk().lock(&lock_path).await.map_err(|error| match error.kind() {
             io::ErrorKind::WouldBlock => LogDirError::Locked(dir.clone()),
@@ -154,6 +156,7 @@ impl<E: Env> LogDir<E> {
             }
             _ => StorageError::new("lock", &lock_path, error).into(),
         })?;
+
         let directory_id = match meta.directory_id {
             Some(directory_id) => directory_id,
             None => {
@@ -163,6 +166,7 @@ impl<E: Env> LogDir<E> {
                 directory_id
             }
         };
+
         Ok(Self {
             env: env.clone(),
             path: dir,
@@ -194,8 +198,8 @@ impl<E: Env> LogDir<E> {
     }
 
     /// Where the log of a partition is.
-    pub fn partition_path(&self, at: &TopicPartition) -> PathBuf {
-        self.path.join(at.to_string())
+    pub fn partition_path(&self, partition: &TopicPartition) -> PathBuf {
+        self.path.join(partition.to_string())
     }
 
     /// Whether a partition's directory is missing, or has neither its topic id nor its leader epochs.
@@ -208,12 +212,15 @@ impl<E: Env> LogDir<E> {
     }
 
     /// Whether a partition has a directory here.
-    pub async fn has(&self, at: &TopicPartition) -> Result<bool, StorageError> {
-        Ok(self.files_of(at).await?.is_some())
+    pub async fn has(&self, partition: &TopicPartition) -> Result<bool, StorageError> {
+        Ok(self.partition_files(partition).await?.is_some())
     }
 
-    async fn files_of(&self, at: &TopicPartition) -> Result<Option<Vec<DirEntry>>, StorageError> {
-        let path = self.partition_path(at);
+    async fn partition_files(
+        &self,
+        partition: &TopicPartition,
+    ) -> Result<Option<Vec<DirEntry>>, StorageError> {
+        let path = self.partition_path(partition);
         match self.env.disk().list(&path).await {
             Ok(entries) => Ok(Some(entries)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -221,13 +228,16 @@ impl<E: Env> LogDir<E> {
         }
     }
 
-    async fn supersedes(&self, at: &TopicPartition) -> Result<bool, StorageError> {
-        Ok(self.files_of(at).await?.into_iter().flatten().any(|entry| entry.name == SUPERSEDES_FILE_NAME))
+    /// Whether the partition's directory here is the destination of a committed move.
+    async fn supersedes(&self, partition: &TopicPartition) -> Result<bool, StorageError> {
+        let files = self.partition_files(partition).await?.unwrap_or_default();
+        Ok(files.iter().any(|entry| entry.name == SUPERSEDES_FILE_NAME))
     }
 
     /// Lists the partition directories and the unrecognized ones.
     pub async fn list(&self) -> Result<LogDirContents, StorageError> {
         let entries = self.env.disk().list(&self.path).await.map_err(StorageError::of("list", &self.path))?;
+
         let mut contents = LogDirContents::default();
         for entry in entries {
             if !entry.is_dir || [METADATA_PARTITION_DIR_NAME, REMOTE_INDEX_DIR_NAME].contains(&&*entry.name) {
@@ -248,10 +258,10 @@ impl<E: Env> LogDir<E> {
     /// [`RetireError`]; the directory may have been renamed anyway.
     pub async fn retire(
         &self,
-        at: &TopicPartition,
+        partition: &TopicPartition,
         state: PartitionDirState,
     ) -> Result<PartitionDir, RetireError> {
-        let renamed = self.retire_without_sync(at, state).await;
+        let renamed = self.retire_without_sync(partition, state).await;
         let retired = renamed.map_err(|source| RetireError { source, renamed: None })?;
         match self.sync().await {
             Ok(()) => Ok(retired),
@@ -262,11 +272,11 @@ impl<E: Env> LogDir<E> {
     /// Like [`LogDir::retire`], for many partitions: the new name is durable after [`LogDir::sync`].
     pub async fn retire_without_sync(
         &self,
-        at: &TopicPartition,
+        partition: &TopicPartition,
         state: PartitionDirState,
     ) -> Result<PartitionDir, StorageError> {
-        let retired = PartitionDir::retired(at, state, Uuid::from_random(|| self.env.random_u64()));
-        let path = self.partition_path(at);
+        let retired = PartitionDir::retired(partition, state, Uuid::from_random(|| self.env.random_u64()));
+        let path = self.partition_path(partition);
         let renamed = self.env.disk().rename(&path, &self.path.join(&retired.name)).await;
         renamed.map(|()| retired).map_err(StorageError::of("rename", &path))
     }
@@ -280,12 +290,7 @@ impl<E: Env> LogDir<E> {
     pub async fn remove(&self, partition: &PartitionDir) -> Result<(), StorageError> {
         assert_ne!(partition.state, PartitionDirState::Current, "only retired partitions are removed");
         let path = self.path.join(&partition.name);
-        match self.env.disk().remove_dir_all(&path).await {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(StorageError::new("remove", &path, error))
-            }
-            _ => Ok(()),
-        }
+        ignore_missing(self.env.disk().remove_dir_all(&path).await).map_err(StorageError::of("remove", &path))
     }
 
     /// Reads one of the checkpoints.
@@ -321,29 +326,48 @@ impl<E: Env> LogDir<E> {
 /// # Errors
 /// [`LogDirError::Duplicate`] if a partition has two directories for another reason.
 pub async fn retire_superseded<E: Env>(log_dirs: &[LogDir<E>]) -> Result<(), LogDirError> {
+    if log_dirs.len() < 2 {
+        return Ok(());
+    }
+
     let mut dir_by_partition: BTreeMap<TopicPartition, &LogDir<E>> = BTreeMap::new();
-    for log_dir in log_dirs.iter().filter(|_| log_dirs.len() > 1) {
+    for log_dir in log_dirs {
         // Renames by the previous process may not be durable. They must be before anything is decided from them, and
         // before opening a log removes its marker.
-        log_dir.env.disk().sync_dir(&log_dir.path).await.map_err(StorageError::of("sync", &log_dir.path))?;
-        let current = log_dir.list().await?.partitions.into_iter();
-        for at in current.filter(|dir| dir.state == PartitionDirState::Current).map(|dir| dir.partition) {
-            let Some(other) = dir_by_partition.insert(at.clone(), log_dir) else { continue };
-            let (new, old) = match (log_dir.supersedes(&at).await?, other.supersedes(&at).await?) {
-                (true, false) => (log_dir, other),
-                (false, true) => (other, log_dir),
-                _ => {
-                    return Err(LogDirError::Duplicate(
-                        other.partition_path(&at),
-                        log_dir.partition_path(&at),
-                    ));
-                }
+        log_dir.sync().await?;
+
+        for PartitionDir { partition, state, .. } in log_dir.list().await?.partitions {
+            if state != PartitionDirState::Current {
+                continue;
+            }
+            let kept = match dir_by_partition.get(&partition) {
+                Some(other) => retire_one(&partition, other, log_dir).await?,
+                None => log_dir,
             };
-            old.retire(&at, PartitionDirState::Deleted).await.map_err(|error| error.source)?;
-            dir_by_partition.insert(at, new);
+            dir_by_partition.insert(partition, kept);
         }
     }
     Ok(())
+}
+
+/// Retires the superseded one of a partition's two directories, and returns the log directory that keeps the partition.
+async fn retire_one<'a, E: Env>(
+    partition: &TopicPartition,
+    first: &'a LogDir<E>,
+    second: &'a LogDir<E>,
+) -> Result<&'a LogDir<E>, LogDirError> {
+    let second_supersedes = second.supersedes(partition).await?;
+    let first_supersedes = first.supersedes(partition).await?;
+    if first_supersedes == second_supersedes {
+        return Err(LogDirError::Duplicate(
+            first.partition_path(partition),
+            second.partition_path(partition),
+        ));
+    }
+
+    let (kept, superseded) = if first_supersedes { (first, second) } else { (second, first) };
+    superseded.retire(partition, PartitionDirState::Deleted).await.map_err(|error| error.source)?;
+    Ok(kept)
 }
 
 #[cfg(test)]

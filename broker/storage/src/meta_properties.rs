@@ -58,6 +58,7 @@ fn parse(text: impl AsRef<[u8]>) -> Result<MetaProperties, String> {
         "0" => return Err("it belongs to a ZooKeeper-based broker, which is not supported".to_owned()),
         version => return Err(format!("unsupported version '{version}'")),
     }
+
     let node_id = &get("node.id")?.value;
     let directory_id = match properties.get("directory.id") {
         None => None,
@@ -66,6 +67,7 @@ fn parse(text: impl AsRef<[u8]>) -> Result<MetaProperties, String> {
     if directory_id.is_some_and(Uuid::is_reserved) {
         return Err("directory.id is a reserved id".to_owned());
     }
+
     Ok(MetaProperties {
         cluster_id: get("cluster.id")?.untrimmed.clone(),
         node_id: match node_id.parse() {
@@ -77,14 +79,14 @@ fn parse(text: impl AsRef<[u8]>) -> Result<MetaProperties, String> {
 }
 
 /// Formats a time like the header comment of Java's properties files: `Sun Nov 22 17:55:25 UTC 2026`.
-fn java_date(at: TimestampMs) -> String {
+fn java_date(time: TimestampMs) -> String {
     const WEEKDAYS: [&str; 7] = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"];
     const MONTHS: [&str; 12] =
         ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
-    let seconds = at.0.div_euclid(1000);
+    let seconds = time.0.div_euclid(1000);
     let days = seconds.div_euclid(86_400);
     let second = seconds.rem_euclid(86_400);
-    let (year, month, day) = at.utc_date();
+    let (year, month, day) = time.utc_date();
     format!(
         "{} {} {day:02} {:02}:{:02}:{:02} UTC {year}",
         WEEKDAYS[days.rem_euclid(7) as usize],
@@ -133,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_an_error() {
+    fn corruption_is_an_error() {
         for bad in [
             "",
             "version=1\nnode.id=1\n",
@@ -154,14 +156,14 @@ mod tests {
 
     #[test]
     fn dates_are_javas() {
-        for (at, text) in [
+        for (time, text) in [
             (0, "Thu Jan 01 00:00:00 UTC 1970"),
             (951_782_400_000, "Tue Feb 29 00:00:00 UTC 2000"),
             (1_709_251_199_999, "Thu Feb 29 23:59:59 UTC 2024"),
             (4_107_542_400_000, "Mon Mar 01 00:00:00 UTC 2100"),
             (-1, "Wed Dec 31 23:59:59 UTC 1969"),
         ] {
-            assert_eq!(java_date(TimestampMs(at)), text);
+            assert_eq!(java_date(TimestampMs(time)), text);
         }
     }
 }

@@ -28,10 +28,11 @@ pub struct MirroredBatches {
 }
 
 impl MirroredBatches {
-    /// Validates `records` for a log. Batches that decompress to much take turns with other large batches.
+    /// Validates `records` for a log. A batch that is large when decompressed waits for one of the broker's permits.
     pub async fn validate<E: Env>(log: &impl LogAccess<E>, records: &Bytes) -> Result<Self, AppendError> {
         let reads_records = log.with(|log| log.config().produce_validation) == ProduceValidation::Records;
         let buffer_bytes_max = log.with(|log| log.config().memory.buffer_bytes_max);
+
         let mut batches = Batches::new(records);
         let mut next_offset = Offset(0);
         let mut record_count = 0;
@@ -50,6 +51,7 @@ impl MirroredBatches {
                     }
                 }
             }
+
             next_offset = batch.header.next_offset();
             record_count += batch.header.record_count as u64;
             unpaused_bytes += batch.bytes.len();
@@ -58,6 +60,7 @@ impl MirroredBatches {
                 records::pause().await;
             }
         }
+
         if batches.position() < records.len() {
             let problem = "the records end within a batch";
             return Err(AppendError::InvalidMirroredBatch { offset: next_offset, problem });
@@ -108,10 +111,12 @@ async fn check_records(batch: Batch<'_>, window_bytes_max: usize) -> Result<(), 
         next_offset = offset.plus(1);
         Ok(())
     };
+
     let codec = header.attributes.compression()?;
     if codec == Compression::None || batch.body().is_empty() {
         return RecordViews::new(header, batch.body()).try_for_each(|record| check(record?.offset));
     }
+
     codec.check_framing(batch.body())?;
     let mut walk = RecordWalk::new(batch, DECOMPRESSED_BYTES_MAX, window_bytes_max)?;
     while let Some(record) = walk.next().await? {

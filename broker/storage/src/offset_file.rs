@@ -33,8 +33,9 @@ impl OffsetFile {
     /// The recorded offset; `None` if the file is missing, unreadable or invalid.
     pub async fn read(self, env: &impl Env, dir: &Path) -> Option<Offset> {
         let contents = env.disk().read(&dir.join(self.name)).await.ok()?;
-        let offset = Offset(std::str::from_utf8(contents.get(..20)?).ok()?.parse().ok()?);
-        (encode(offset).as_bytes() == contents).then_some(offset)
+        let digits = std::str::from_utf8(contents.get(..20)?).ok()?;
+        let offset = Offset(digits.parse().ok()?);
+        if encode(offset).as_bytes() == contents { Some(offset) } else { None }
     }
 }
 

@@ -31,7 +31,7 @@ pub enum Missing {
         path: PathBuf,
         /// Where the range starts.
         position: u64,
-        /// Its length.
+        /// The length of the range.
         size_bytes: usize,
     },
     /// The indexes of the segment with this base offset, which are corrupt.
@@ -47,11 +47,20 @@ pub enum Missing {
 /// Bytes fetched for one operation.
 #[derive(Debug, Default)]
 pub struct Pages {
-    pages: VecDeque<(PathBuf, u64, Bytes)>,
+    pages: VecDeque<Page>,
+    /// The generation of the log in which the pages were fetched.
     generation: u64,
     /// The last fetch if it failed, and its position; the next read there takes it.
     read_error: Mutex<Option<(u64, StorageError)>>,
     read_error_count: usize,
+}
+
+/// A fetched range of a file.
+#[derive(Debug)]
+struct Page {
+    path: PathBuf,
+    position: u64,
+    bytes: Bytes,
 }
 
 impl Pages {
@@ -68,12 +77,16 @@ impl Pages {
         {
             return Ok(size_bytes);
         }
+
         if self.read_error_count > 0
-            && let Some((_, error)) =
-                self.read_error.lock().take_if(|(at, error)| *at == position && error.path == path())
+            && let Some((_, error)) = self
+                .read_error
+                .lock()
+                .take_if(|(failed_position, error)| *failed_position == position && error.path == path())
         {
             return Err(error.into());
         }
+
         match file.read_cached_at(buffer, position) {
             Ok(Some(size_bytes)) => Ok(size_bytes),
             Err(source) if !is_media_error(&source) => Err(StorageError::new("read", &path(), source).into()),
@@ -85,11 +98,12 @@ impl Pages {
 
     fn copy_fetched(&self, path: &Path, position: u64, buffer: &mut [u8]) -> Option<usize> {
         let end = position + buffer.len() as u64;
-        let (_, start, bytes) = self.pages.iter().find(|(page_path, start, bytes)| {
-            page_path == path && *start <= position && end <= start + bytes.len() as u64
+        let page = self.pages.iter().find(|page| {
+            page.path == path && page.position <= position && end <= page.position + page.bytes.len() as u64
         })?;
-        let from = (position - start) as usize;
-        buffer.copy_from_slice(&bytes[from..from + buffer.len()]);
+
+        let from = (position - page.position) as usize;
+        buffer.copy_from_slice(&page.bytes[from..from + buffer.len()]);
         Some(buffer.len())
     }
 
@@ -115,6 +129,8 @@ impl Pages {
             Err(error) if is_media_error(&error) => file.read_at(position, size_bytes).await,
             bytes => bytes,
         };
+
+        // The operation gets to see a media error, because it can recover from an unreadable index.
         let bytes = match bytes.map_err(StorageError::of("read", &path)) {
             Err(error) if error.is_unreadable() && self.read_error_count < READ_ERROR_COUNT_MAX => {
                 self.read_error_count += 1;
@@ -123,10 +139,11 @@ impl Pages {
             }
             bytes => bytes?,
         };
+
         if self.pages.len() == PAGE_COUNT_MAX {
             self.pages.pop_front();
         }
-        self.pages.push_back((path, position, bytes));
+        self.pages.push_back(Page { path, position, bytes });
         Ok(())
     }
 }

@@ -36,12 +36,14 @@ fn parse(text: &str) -> Result<Uuid, String> {
         Some("version: 0") => {}
         other => return Err(format!("'{}' is not a known version", other.unwrap_or_default())),
     }
+
     let topic_id =
         lines.next().and_then(|line| line.strip_prefix("topic_id: ")).ok_or("topic_id is missing")?;
     let topic_id: Uuid = topic_id.parse().map_err(|error: model::InvalidUuid| error.to_string())?;
     if topic_id == Uuid::ZERO {
         return Err("topic_id is zero".to_owned());
     }
+
     match lines.next() {
         None => Ok(topic_id),
         Some(line) => Err(format!("unexpected line '{line}'")),

@@ -27,9 +27,8 @@ const RECOMPRESSED_BYTES_MAX: usize = 16 << 20;
 /// A validated batch. Its offsets are assigned and its sequence number is checked when it is appended.
 #[derive(Clone, Debug)]
 pub struct ProducedBatch {
-    /// Its header.
     pub(crate) header: BatchHeader,
-    /// All its bytes.
+    /// The whole batch, including its header.
     pub(crate) bytes: Bytes,
     /// The timestamp of all records, if the topic uses `LogAppendTime`.
     pub(crate) log_append_time: Option<TimestampMs>,
@@ -107,8 +106,9 @@ impl ProducedBatch {
         let codec = batch.header.attributes.compression()?;
         let buffer_bytes_max = config.memory.buffer_bytes_max;
         codec.check_block_size(batch.body(), buffer_bytes_max)?;
-        let wanted = config.compression.filter(|wanted| wanted.codec != codec);
-        let summary = match record_rules(&batch, wanted, config, now)? {
+
+        let recompression = config.compression.filter(|configured| configured.codec != codec);
+        let summary = match record_rules(&batch, recompression, config, now)? {
             None => None,
             Some(rules) if codec == Compression::None => {
                 Some(check_produced_records(&batch, batch.body(), &rules)?)
@@ -117,22 +117,31 @@ impl ProducedBatch {
                 check_compressed_records(&batch, &rules, DECOMPRESSED_BYTES_MAX, window_bytes_max).await?,
             ),
         };
+
         let max_timestamp = summary.map_or(batch.header.max_timestamp, |summary| summary.max_timestamp);
         // A base timestamp that belongs to no record would be mistaken for the first record's.
-        let is_rebuilt = summary.is_some_and(|summary| !summary.has_consecutive_offsets)
+        let must_rebuild = summary.is_some_and(|summary| !summary.has_consecutive_offsets)
             || BatchHeader { max_timestamp, ..batch.header }.has_unset_max_timestamp();
+        let rebuilt_compression = if must_rebuild {
+            recompression.or(Some(BrokerCompression { codec, level: None }))
+        } else {
+            recompression
+        };
+
         let mut bytes = records.slice(..batch.bytes.len());
-        if let Some(wanted) = wanted.or(is_rebuilt.then_some(BrokerCompression { codec, level: None })) {
-            bytes = rebuild(&bytes, wanted, RECOMPRESSED_BYTES_MAX.min(buffer_bytes_max))?;
+        if let Some(compression) = rebuilt_compression {
+            bytes = rebuild(&bytes, compression, RECOMPRESSED_BYTES_MAX.min(buffer_bytes_max))?;
             check_size(bytes.len(), config)?;
         }
+
         let timestamp_type = config.message_timestamp_type;
-        let log_append_time = (timestamp_type == TimestampType::LogAppendTime).then_some(now);
+        let log_append_time = if timestamp_type == TimestampType::LogAppendTime { Some(now) } else { None };
         if log_append_time.is_some() || max_timestamp != batch.header.max_timestamp {
             let mut changed = bytes.try_into_mut().unwrap_or_else(|shared| BytesMut::from(&shared[..]));
             set_max_timestamp(&mut changed, timestamp_type, log_append_time.unwrap_or(max_timestamp));
             bytes = changed.freeze();
         }
+
         let header = BatchHeader::parse(&bytes)?;
         Ok(ProducedBatch {
             header,
@@ -167,7 +176,7 @@ fn check_size(size_bytes: usize, config: &LogConfig) -> Result<(), AppendError> 
 /// The rules for every record; `None` if the header is trusted instead.
 fn record_rules(
     batch: &Batch<'_>,
-    wanted: Option<BrokerCompression>,
+    recompression: Option<BrokerCompression>,
     config: &LogConfig,
     now: TimestampMs,
 ) -> Result<Option<RecordRules>, InvalidProduce> {
@@ -176,6 +185,7 @@ fn record_rules(
         let after_max_ms = config.message_timestamp_after_max_ms;
         TimestampBounds::new(now, before_max_ms, after_max_ms)
     });
+
     // The header bounds timestamps from above only.
     let is_age_limited = timestamps.is_some() && config.message_timestamp_before_max_ms != i64::MAX;
     let key_required = config.cleanup_policy.compact;
@@ -185,21 +195,26 @@ fn record_rules(
         || key_required
         || is_age_limited
         || decompressed_record_bytes_max.is_some()
-        || wanted.is_some();
-    if let Some(bounds) = timestamps.filter(|_| !reads_records) {
+        || recompression.is_some();
+    if reads_records {
+        return Ok(Some(RecordRules { key_required, timestamps, decompressed_record_bytes_max }));
+    }
+
+    if let Some(bounds) = timestamps {
         bounds.check_header(&batch.header)?;
     }
-    Ok(reads_records.then_some(RecordRules { key_required, timestamps, decompressed_record_bytes_max }))
+    Ok(None)
 }
 
-/// The same records with consecutive offsets, compressed with `wanted`.
-fn rebuild(batch: &Bytes, wanted: BrokerCompression, bytes_max: usize) -> Result<Bytes, InvalidProduce> {
+/// The same records with consecutive offsets, compressed with `compression`.
+fn rebuild(batch: &Bytes, compression: BrokerCompression, bytes_max: usize) -> Result<Bytes, InvalidProduce> {
     let records = records::RecordIter::new(batch, bytes_max)?;
     let header = *records.header();
     let mut builder = BatchBuilder::new()
-        .compression(wanted.codec, wanted.level)
+        .compression(compression.codec, compression.level)
         .producer(header.producer_id, header.producer_epoch, header.base_sequence)
         .transactional(header.attributes.is_transactional());
+
     for record in records {
         let record = record?;
         builder.push(record.timestamp, record.key.as_deref(), record.value.as_deref(), &record.headers);

@@ -67,18 +67,18 @@ impl ProducerPool {
 
     /// Whether any log may have to evict idle producers.
     pub fn is_under_pressure(&self) -> bool {
-        self.wants_evictions(self.entry_count())
+        self.needs_evictions(self.entry_count())
     }
 
     /// Whether a log with `own_count` entries should evict its idle producers.
-    pub(crate) fn wants_evictions(&self, own_count: usize) -> bool {
+    pub(crate) fn needs_evictions(&self, own_count: usize) -> bool {
         self.entry_count() > self.entry_count_max / 2 || own_count > PRODUCER_COUNT_MAX / 2
     }
 
     /// Whether a log with `own_count` entries may accept a new producer.
     pub(crate) fn admits(&self, own_count: usize) -> bool {
         let reserve = self.entry_count_max / 8;
-        let may_use_reserve = own_count < self.share_of(reserve);
+        let may_use_reserve = own_count < self.share_per_log(reserve);
         let count_max = if may_use_reserve { self.entry_count_max } else { self.entry_count_max - reserve };
         self.entry_count() < count_max && own_count < PRODUCER_COUNT_MAX
     }
@@ -89,13 +89,13 @@ impl ProducerPool {
     }
 
     /// How many of its `own_count` entries a log must drop.
-    pub(crate) fn excess_of(&self, own_count: usize) -> usize {
+    pub(crate) fn excess_for(&self, own_count: usize) -> usize {
         let excess = self.entry_count().saturating_sub(self.entry_count_max.saturating_mul(2));
         if excess == 0 {
             return 0;
         }
 
-        let beyond_share = own_count.saturating_sub(self.share_of(self.entry_count_max));
+        let beyond_share = own_count.saturating_sub(self.share_per_log(self.entry_count_max));
         if beyond_share == 0 {
             return 0;
         }
@@ -118,7 +118,7 @@ impl ProducerPool {
     }
 
     /// One log's part of `count` entries.
-    fn share_of(&self, count: usize) -> usize {
+    fn share_per_log(&self, count: usize) -> usize {
         count.div_ceil(self.log_count.load(Ordering::Relaxed).max(1))
     }
 }

@@ -4,6 +4,10 @@
 //! original response. `check` validates a batch without changing anything. `apply` cannot fail, because it also rebuilds
 //! the state from batches that are already in the log. Snapshot files hold the state at an offset (see
 //! [`ProducerState::to_snapshot`]).
+//!
+//! A transaction opens with its producer's first transactional batch, and ends with a marker. It holds back the last stable
+//! offset until that marker is below the high watermark, because the marker could still be truncated. A producer with an
+//! open transaction is never evicted and never expires.
 
 mod snapshot;
 
@@ -52,17 +56,17 @@ impl ProducedRange {
 /// One producer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProducerEntry {
-    /// Its newest epoch.
+    /// The producer's newest epoch.
     pub epoch: ProducerEpoch,
-    /// Its last batches, oldest first; at most five.
+    /// The last batches in that epoch, oldest first; at most five.
     pub batches: VecDeque<ProducedRange>,
-    /// The largest timestamp of its last batch or marker, from which its expiry counts.
+    /// The largest timestamp of the last batch or marker, from which the producer's expiry counts.
     pub last_timestamp: TimestampMs,
-    /// The epoch of the transaction coordinator that wrote its last marker, -1 before the first.
+    /// The epoch of the transaction coordinator that wrote the last marker, -1 before the first.
     pub coordinator_epoch: CoordinatorEpoch,
-    /// Where its open transaction starts, if one is open.
+    /// Where the open transaction starts, if there is one.
     pub transaction_first_offset: Option<Offset>,
-    /// The first check since its last batch or marker, or since it was loaded.
+    /// When idleness was first measured since the last batch or marker, or since the entry was loaded.
     idle_since: Option<Instant>,
 }
 
@@ -86,17 +90,24 @@ impl ProducerEntry {
         }
     }
 
+    /// The earlier append of `batch`, if it is one of the last five.
+    fn find_duplicate(&self, batch: &BatchHeader) -> Option<ProducedRange> {
+        self.batches.iter().copied().find(|range| {
+            range.first_sequence() == batch.base_sequence && range.last_sequence == batch.last_sequence()
+        })
+    }
+
     /// How long the producer has been idle at least. The first call after a batch or marker starts the measurement.
     pub(crate) fn measure_idleness(&mut self, now: Instant) -> Duration {
         now.saturating_since(*self.idle_since.get_or_insert(now))
     }
 
-    /// The offset after its last batch in this epoch.
+    /// The offset after the producer's last batch in this epoch.
     pub(crate) fn end_offset(&self) -> Option<Offset> {
         self.batches.back().map(|batch| batch.last_offset.plus(1))
     }
 
-    /// Whether it has batches in this epoch, all before `end`.
+    /// Whether the producer has batches in this epoch, all before `end`.
     pub(crate) fn ends_by(&self, end: Offset) -> bool {
         self.end_offset().is_some_and(|own| own <= end)
     }
@@ -110,7 +121,7 @@ impl ProducerEntry {
         self.batches.push_back(batch);
     }
 
-    /// The sequence number of its last record in this epoch, -1 for none.
+    /// The sequence number of the producer's last record in this epoch, -1 for none.
     pub fn last_sequence(&self) -> i32 {
         self.batches.back().map_or(-1, |batch| batch.last_sequence)
     }
@@ -137,30 +148,28 @@ impl ProducerState {
         // An unknown producer may start at any sequence number, since its state may have expired or been deleted.
         let Some(entry) = self.producers.get(&batch.producer_id) else { return Ok(None) };
         entry.check_epoch(batch.producer_id, batch.producer_epoch)?;
-        let in_sequence = || match entry.transaction_first_offset {
-            Some(_) if !batch.attributes.is_transactional() => {
-                Err(AppendError::TransactionOpen { producer_id: batch.producer_id })
-            }
-            _ => Ok(None),
-        };
-        let out_of_order = |last_sequence| AppendError::OutOfOrderSequence {
-            producer_id: batch.producer_id,
-            first_sequence: batch.base_sequence,
-            last_sequence,
-        };
-        if batch.producer_epoch > entry.epoch {
-            return if batch.base_sequence == 0 { in_sequence() } else { Err(out_of_order(-1)) };
+
+        let is_same_epoch = batch.producer_epoch == entry.epoch;
+        if is_same_epoch && let Some(original) = entry.find_duplicate(batch) {
+            return Ok(Some(original));
         }
-        let duplicate = entry.batches.iter().find(|range| {
-            range.first_sequence() == batch.base_sequence && range.last_sequence == batch.last_sequence()
-        });
-        if let Some(range) = duplicate {
-            return Ok(Some(*range));
-        }
-        let last_sequence = entry.last_sequence();
+
+        // A new epoch starts at sequence number 0, and so does the batch after the largest sequence number.
+        let last_sequence = if is_same_epoch { entry.last_sequence() } else { -1 };
         let expected = if last_sequence == i32::MAX { 0 } else { last_sequence + 1 };
-        mistakes::inject!(SequenceGapIsAccepted if batch.base_sequence > expected => return Ok(None));
-        if batch.base_sequence == expected { in_sequence() } else { Err(out_of_order(last_sequence)) }
+        mistakes::inject!(SequenceGapIsAccepted if is_same_epoch && batch.base_sequence > expected => return Ok(None));
+        if batch.base_sequence != expected {
+            return Err(AppendError::OutOfOrderSequence {
+                producer_id: batch.producer_id,
+                first_sequence: batch.base_sequence,
+                last_sequence,
+            });
+        }
+
+        if entry.transaction_first_offset.is_some() && !batch.attributes.is_transactional() {
+            return Err(AppendError::TransactionOpen { producer_id: batch.producer_id });
+        }
+        Ok(None)
     }
 
     /// Checks that the log knows no newer epoch of the producer.
@@ -174,7 +183,9 @@ impl ProducerState {
         let epoch = marker.producer_epoch;
         let Some(entry) = self.get(producer_id) else { return Ok(()) };
         entry.check_epoch(producer_id, epoch)?;
-        // The largest epoch cannot be bumped.
+
+        // A marker with a bumped epoch ends a transaction of the previous epoch, so one that is open in the marker's own epoch
+        // began later. The exception is the largest epoch, which cannot be bumped.
         if marker.has_bumped_epoch && epoch.0 < i16::MAX && self.is_in_transaction(producer_id, epoch) {
             return Err(AppendError::LateMarker { producer_id, epoch });
         }
@@ -218,6 +229,7 @@ impl ProducerState {
         if batch.attributes.is_control() {
             return self.apply_marker(batch, body);
         }
+
         let entry = self.entry(batch.producer_id, batch.producer_epoch);
         entry.push(ProducedRange {
             last_sequence: batch.last_sequence(),
@@ -226,6 +238,7 @@ impl ProducerState {
             timestamp: batch.max_timestamp,
         });
         entry.last_timestamp = batch.max_timestamp;
+
         if batch.attributes.is_transactional() && entry.transaction_first_offset.is_none() {
             entry.transaction_first_offset = Some(batch.base_offset);
             self.open_transactions.insert((batch.base_offset, batch.producer_id));
@@ -240,15 +253,22 @@ impl ProducerState {
         if !matches!(kind, ControlRecordType::Abort | ControlRecordType::Commit) {
             return None;
         }
+
         let entry = self.entry(batch.producer_id, batch.producer_epoch);
         entry.last_timestamp = record.timestamp;
         if let Some(Ok(marker)) = record.value.map(EndTxnMarker::from_value) {
             entry.coordinator_epoch = marker.coordinator_epoch;
         }
+
         let first_offset = entry.transaction_first_offset.take()?;
-        self.open_transactions.remove(&(first_offset, batch.producer_id));
+        let was_open = self.open_transactions.remove(&(first_offset, batch.producer_id));
+        assert!(was_open, "a producer's open transaction did not hold back the last stable offset");
         self.ended_transactions.insert(first_offset, batch.last_offset());
-        (kind == ControlRecordType::Abort).then(|| AbortedTransaction {
+
+        if kind == ControlRecordType::Commit {
+            return None;
+        }
+        Some(AbortedTransaction {
             producer_id: batch.producer_id,
             first_offset,
             last_offset: batch.last_offset(),
@@ -272,7 +292,9 @@ impl ProducerState {
         if let Some(old) = std::mem::replace(&mut entry.transaction_first_offset, first_offset) {
             self.open_transactions.remove(&(old, id));
         }
-        self.open_transactions.extend(first_offset.map(|offset| (offset, id)));
+        if let Some(first_offset) = first_offset {
+            self.open_transactions.insert((first_offset, id));
+        }
     }
 
     /// The first offset of each open transaction.
@@ -297,6 +319,7 @@ impl ProducerState {
         if self.producers.len() >= PRODUCER_COUNT_MAX && !self.producers.contains_key(&id) {
             self.evict_oldest(PRODUCER_COUNT_MAX / 10);
         }
+
         let entry = self.producers.entry(id).or_insert_with(|| ProducerEntry::new(epoch));
         entry.idle_since = None;
         if entry.epoch != epoch {
@@ -343,7 +366,9 @@ impl ProducerState {
         self.producers.retain(|_, entry| {
             let had_batches = !entry.batches.is_empty();
             entry.batches.retain(|batch| batch.last_offset >= offset);
-            !had_batches || !entry.batches.is_empty() || entry.transaction_first_offset.is_some()
+
+            let has_lost_all_batches = had_batches && entry.batches.is_empty();
+            !has_lost_all_batches || entry.transaction_first_offset.is_some()
         });
     }
 

@@ -85,11 +85,13 @@ fn parse(bytes: &[u8]) -> Result<(QuorumStateData, i16), String> {
     if json.leader_epoch < 0 {
         return Err(format!("leaderEpoch {} is negative", json.leader_epoch));
     }
+
     let voted_directory_id = match (json.voted_directory_id, version) {
         (Some(id), 1) => id.parse().map_err(|error: model::InvalidUuid| error.to_string())?,
         (None, 1) => return Err("votedDirectoryId is missing".to_owned()),
         _ => Uuid::ZERO,
     };
+
     let voter = |voter: VoterJson| Voter { voter_id: voter.voter_id };
     let state = QuorumStateData {
         cluster_id: json.cluster_id.unwrap_or_default(),
@@ -139,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_an_error() {
+    fn corruption_is_an_error() {
         let good = to_json(&QuorumStateData { leader_epoch: 3, ..Default::default() }, 1);
         for length in 0..good.len() {
             assert!(parse(&good.as_bytes()[..length]).is_err(), "{length}");

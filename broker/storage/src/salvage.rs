@@ -2,30 +2,30 @@
 //!
 //! A corrupt header hides where the next batch starts, so the walk searches for it byte by byte. A candidate must have a
 //! valid CRC, and offsets that fit both the batch before it and the header after it.
+//!
+//! Some corrupt ranges can be turned back into their batch without another replica; see [`restore`].
+
+mod restore;
 
 use std::io;
 use std::ops::{Range, RangeInclusive};
 
 use bytes::Bytes;
 use env::File;
-use model::{LeaderEpoch, Offset};
-use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader, verify_crc};
+use model::Offset;
+use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::is_media_error;
 use crate::leader_epochs::LeaderEpochs;
 
+pub(crate) use restore::restore_batch;
+
 /// How far the search skips after a read error. The distance doubles while the errors continue.
 const SKIP_BYTES_MIN: u64 = 512;
 const SKIP_BYTES_MAX: u64 = 16 << 20;
-/// The largest batch whose header is restored; it is held in memory.
-const RESTORED_BYTES_MAX: u64 = 128 << 20;
 /// The sizes of a transaction marker, whose timestamp delta grows when it gets a delete horizon.
 pub(crate) const MARKER_BYTES: RangeInclusive<u64> = 78..=87;
-/// Where the fields that the CRC does not cover are in a batch header.
-const LENGTH_FIELD: Range<usize> = 8..12;
-const MAGIC_POSITION: usize = 16;
-const MAGIC: u8 = 2;
 
 /// What is known about a segment without reading it.
 #[derive(Clone, Copy)]
@@ -41,6 +41,21 @@ pub(crate) struct Bounds<'a> {
     pub epochs_end: Offset,
 }
 
+impl Bounds<'static> {
+    /// The bounds of a segment of which only the name and the size of its file are known.
+    pub fn for_file(base: Offset, size_bytes: u64) -> Self {
+        static NO_EPOCHS: LeaderEpochs = LeaderEpochs::EMPTY;
+        Self {
+            base,
+            size_bytes,
+            end_offset: Offset(i64::MAX),
+            batch_end: None,
+            epochs: &NO_EPOCHS,
+            epochs_end: base,
+        }
+    }
+}
+
 /// Bytes that are not intact batches.
 #[derive(Clone, Debug)]
 pub(crate) struct CorruptRange {
@@ -48,7 +63,7 @@ pub(crate) struct CorruptRange {
     /// From the end of the previous intact batch to the start of the next one, or to [`Bounds::end_offset`].
     pub offsets: Range<Offset>,
     pub reason: String,
-    /// Whether the disk failed to read some of them.
+    /// Whether the disk failed to read some of the bytes.
     pub is_unreadable: bool,
 }
 
@@ -57,6 +72,15 @@ pub(crate) enum Piece {
     /// An intact batch: its header and body.
     Batch(BatchHeader, Bytes),
     Corrupt(CorruptRange),
+}
+
+/// What was found at a position.
+enum Candidate {
+    /// An intact batch that continues the segment.
+    Intact(BatchHeader, Bytes),
+    Invalid {
+        reason: String,
+    },
 }
 
 /// Yields the pieces of a segment in order.
@@ -88,58 +112,75 @@ impl<'a, F: File> Salvage<'a, F> {
     pub async fn next(&mut self) -> io::Result<Option<Piece>> {
         let start = self.position;
         if start >= self.bounds.size_bytes {
-            let offsets =
-                std::mem::replace(&mut self.next_offset, self.bounds.end_offset)..self.bounds.end_offset;
-            let missing = CorruptRange {
-                bytes: start..start,
-                offsets,
-                reason: "the file ends too early".to_owned(),
-                is_unreadable: false,
-            };
-            return Ok(
-                (self.must_reach_end && !missing.offsets.is_empty()).then_some(Piece::Corrupt(missing))
-            );
+            return Ok(self.take_missing_end().map(Piece::Corrupt));
         }
+
         self.has_read_error = false;
         let reason = match self.batch_at(start).await? {
-            Ok((header, body)) => {
+            Candidate::Intact(header, body) => {
                 self.position += header.size_bytes() as u64;
                 self.next_offset = header.next_offset();
                 return Ok(Some(Piece::Batch(header, body)));
             }
-            Err(reason) => reason,
+            Candidate::Invalid { reason } => reason,
         };
+
         let (position, offset) = self.search(start + 1).await?;
+        assert!(position > start, "a corrupt range within the file has at least one byte");
+        let corrupt = CorruptRange {
+            bytes: start..position,
+            offsets: self.next_offset..offset,
+            reason,
+            is_unreadable: self.has_read_error,
+        };
         self.position = position;
-        let offsets = std::mem::replace(&mut self.next_offset, offset)..offset;
-        let is_unreadable = self.has_read_error;
-        Ok(Some(Piece::Corrupt(CorruptRange { bytes: start..position, offsets, reason, is_unreadable })))
+        self.next_offset = offset;
+        Ok(Some(Piece::Corrupt(corrupt)))
+    }
+
+    /// The offsets that the segment must have after the end of its file, if any. They are returned only once.
+    fn take_missing_end(&mut self) -> Option<CorruptRange> {
+        let offsets = self.next_offset..self.bounds.end_offset;
+        self.next_offset = offsets.end;
+        if !self.must_reach_end || offsets.is_empty() {
+            return None;
+        }
+
+        Some(CorruptRange {
+            bytes: self.position..self.position,
+            offsets,
+            reason: "the file ends too early".to_owned(),
+            is_unreadable: false,
+        })
     }
 
     /// The batch at `position` if it is intact and continues the segment, or why it does not.
-    async fn batch_at(&mut self, position: u64) -> io::Result<Result<(BatchHeader, Bytes), String>> {
+    async fn batch_at(&mut self, position: u64) -> io::Result<Candidate> {
         self.scanner.seek(position);
         let (header, body) = match self.scanner.next().await {
             Ok(Scanned::Batch { header, body }) => (header, body),
-            Ok(Scanned::Torn { reason }) => return Ok(Err(reason)),
-            Ok(Scanned::End) => return Ok(Err("the segment ends".to_owned())),
+            Ok(Scanned::Torn { reason }) => return Ok(Candidate::Invalid { reason }),
+            Ok(Scanned::End) => return Ok(Candidate::Invalid { reason: "the segment ends".to_owned() }),
             Err(error) if is_media_error(&error) => {
                 self.has_read_error = true;
-                return Ok(Err(error.to_string()));
+                return Ok(Candidate::Invalid { reason: error.to_string() });
             }
             Err(error) => return Err(error),
         };
+
+        // The CRC is right. Check the fields that it does not cover.
         if !self.fits(&header) || self.has_moved(position, &header).await? {
             let base = header.base_offset;
             let next = self.next_offset;
-            return Ok(Err(format!("a batch has base offset {base} where offset {next} is next")));
+            let reason = format!("a batch has base offset {base} where offset {next} is next");
+            return Ok(Candidate::Invalid { reason });
         }
         if header.base_offset < self.bounds.epochs_end
             && let Err(reason) = self.bounds.epochs.verify(&header)
         {
-            return Ok(Err(reason));
+            return Ok(Candidate::Invalid { reason });
         }
-        Ok(Ok((header, body)))
+        Ok(Candidate::Intact(header, body))
     }
 
     /// Whether the offsets of a batch are possible at this place.
@@ -151,16 +192,17 @@ impl<'a, F: File> Salvage<'a, F> {
             && i32::try_from(last - self.bounds.base.0).is_ok()
     }
 
-    /// Whether a batch belongs into the hole before it: the CRC does not cover the base offset.
+    /// Whether a batch's base offset is corrupt: it follows a gap, and what comes after it fits only if there is no gap.
     async fn has_moved(&mut self, position: u64, header: &BatchHeader) -> io::Result<bool> {
         if header.base_offset == self.next_offset {
             return Ok(false);
         }
-        let unmoved_end = self.next_offset.plus(i64::from(header.last_offset_delta) + 1);
+
+        let end_without_gap = self.next_offset.plus(i64::from(header.last_offset_delta) + 1);
         let following = self.header_at(position + header.size_bytes() as u64).await?;
         Ok(match following {
-            Some(following) => (unmoved_end..header.next_offset()).contains(&following.base_offset),
-            None => self.bounds.batch_end == Some(unmoved_end),
+            Some(following) => (end_without_gap..header.next_offset()).contains(&following.base_offset),
+            None => self.bounds.batch_end == Some(end_without_gap),
         })
     }
 
@@ -179,10 +221,11 @@ impl<'a, F: File> Salvage<'a, F> {
                 Err(error) => return Err(error),
             };
             skip_bytes = SKIP_BYTES_MIN;
+
             if let Some(header) = header
                 && self.fits(&header)
                 && self.is_continued(position, &header).await?
-                && self.batch_at(position).await?.is_ok()
+                && matches!(self.batch_at(position).await?, Candidate::Intact(..))
             {
                 return Ok((position, header.base_offset));
             }
@@ -206,79 +249,4 @@ impl<'a, F: File> Salvage<'a, F> {
             header => header,
         }
     }
-}
-
-/// The batch that a corrupt range was, if its CRC proves it.
-pub(crate) async fn restore_batch(
-    file: &impl File,
-    corrupt: &CorruptRange,
-    epochs: &LeaderEpochs,
-) -> Option<(BatchHeader, Bytes)> {
-    match restore_header(file, corrupt, epochs).await {
-        None => restore_marker(file, corrupt, epochs).await,
-        restored => restored,
-    }
-}
-
-/// The transaction marker that a corrupt range was, if one byte of it changed. The CRC of so few bytes identifies it.
-async fn restore_marker(
-    file: &impl File,
-    corrupt: &CorruptRange,
-    epochs: &LeaderEpochs,
-) -> Option<(BatchHeader, Bytes)> {
-    let size_bytes = corrupt.bytes.end - corrupt.bytes.start;
-    if corrupt.is_unreadable || !MARKER_BYTES.contains(&size_bytes) {
-        return None;
-    }
-    let mut bytes = file.read_at(corrupt.bytes.start, size_bytes as usize).await.ok()?.to_vec();
-    let changes = (MAGIC_POSITION + 1..bytes.len()).flat_map(|at| (1..=u8::MAX).map(move |mask| (at, mask)));
-    for (at, mask) in changes {
-        bytes[at] ^= mask;
-        if let Ok(header) = BatchHeader::parse(&bytes)
-            && header.attributes.is_control()
-            && header.size_bytes() == bytes.len()
-            && verify_crc(&bytes).is_ok()
-        {
-            let fits = corrupt.offsets.contains(&header.base_offset) && header.last_offset_delta == 0;
-            let is_marker = fits && header.attributes.is_transactional() && epochs.verify(&header).is_ok();
-            return is_marker.then(|| (header, Bytes::from(bytes).slice(BATCH_HEADER_SIZE_BYTES..)));
-        }
-        bytes[at] ^= mask;
-    }
-    None
-}
-
-/// The batch that a corrupt range was, if only header fields outside the CRC changed: base offset, length, leader epoch or
-/// magic byte. Its neighbours and the leader epochs give these fields, and the CRC proves the rest.
-async fn restore_header(
-    file: &impl File,
-    corrupt: &CorruptRange,
-    epochs: &LeaderEpochs,
-) -> Option<(BatchHeader, Bytes)> {
-    let size_bytes = corrupt.bytes.end - corrupt.bytes.start;
-    if corrupt.is_unreadable || size_bytes > RESTORED_BYTES_MAX {
-        return None;
-    }
-    let mut bytes = file.read_at(corrupt.bytes.start, size_bytes as usize).await.ok()?.to_vec();
-    *bytes.get_mut(MAGIC_POSITION)? = MAGIC;
-    // A torn write may follow a batch whose length is right.
-    let stated = BatchHeader::parse(&bytes).ok().map(|header| header.size_bytes());
-    match stated.filter(|size| bytes.get(..*size).is_some_and(|batch| verify_crc(batch).is_ok())) {
-        Some(size_bytes) => bytes.truncate(size_bytes),
-        None => {
-            let length = (bytes.len() - LENGTH_FIELD.end) as i32;
-            bytes[LENGTH_FIELD].copy_from_slice(&length.to_be_bytes());
-        }
-    }
-    let mut header = BatchHeader::parse(&bytes).ok()?;
-    verify_crc(&bytes).ok()?;
-    // With a compaction hole beside the batch, its base offset is ambiguous.
-    if corrupt.offsets.start.plus(i64::from(header.last_offset_delta) + 1) != corrupt.offsets.end {
-        return None;
-    }
-    header.base_offset = corrupt.offsets.start;
-    if header.leader_epoch != LeaderEpoch::NONE {
-        header.leader_epoch = epochs.epoch_of(header.base_offset).unwrap_or(header.leader_epoch);
-    }
-    Some((header, Bytes::from(bytes).slice(BATCH_HEADER_SIZE_BYTES..)))
 }

@@ -31,9 +31,9 @@ const DELETED_SUFFIX: &str = ".checkpoint.deleted";
 /// Identifies a snapshot, which covers all records below `end_offset`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SnapshotId {
-    /// The first offset that is not in it.
+    /// The first offset that is not in the snapshot.
     pub end_offset: Offset,
-    /// The epoch of its last record.
+    /// The epoch of the last record in the snapshot.
     pub epoch: LeaderEpoch,
 }
 
@@ -55,7 +55,7 @@ impl SnapshotId {
         })
     }
 
-    /// Its path in the metadata partition's directory `dir`.
+    /// The snapshot's path in the metadata partition's directory `dir`.
     pub fn path(self, dir: &Path) -> PathBuf {
         dir.join(self.to_string())
     }
@@ -94,18 +94,20 @@ pub async fn remove_snapshots_before<E: Env>(
 ) -> Result<Vec<SnapshotId>, StorageError> {
     let mut removed = Vec::new();
     for name in file_names(env, dir).await? {
-        let id = SnapshotId::from_file_name(&name).filter(|id| *id < oldest_kept);
-        let partial = name.strip_suffix(PARTIAL_SUFFIX).map(|stem| format!("{stem}{SUFFIX}"));
-        let is_new =
-            partial.as_deref().and_then(SnapshotId::from_file_name).is_some_and(|id| id > oldest_kept);
-        let is_leftover = partial.is_some() && !is_new || name.ends_with(DELETED_SUFFIX);
-        if id.is_some() || is_leftover {
+        let outdated = SnapshotId::from_file_name(&name).filter(|id| *id < oldest_kept);
+        if outdated.is_some() || is_leftover(&name, oldest_kept) {
             let path = dir.join(&name);
             env.disk().remove_file(&path).await.map_err(StorageError::of("remove", &path))?;
-            removed.extend(id);
+            removed.extend(outdated);
         }
     }
     Ok(removed)
+}
+
+/// Whether an interrupted write or removal has left the file `name`.
+fn is_leftover(name: &str, oldest_kept: SnapshotId) -> bool {
+    let Some(stem) = name.strip_suffix(PARTIAL_SUFFIX) else { return name.ends_with(DELETED_SUFFIX) };
+    SnapshotId::from_file_name(&format!("{stem}{SUFFIX}")).is_none_or(|id| id <= oldest_kept)
 }
 
 async fn file_names<E: Env>(env: &E, dir: &Path) -> Result<Vec<String>, StorageError> {

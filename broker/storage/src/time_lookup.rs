@@ -21,11 +21,15 @@ pub async fn offset_for_timestamp<E: Env>(
         let range = attempt(log, |log, pages| log.find_timestamp(timestamp, from, pages)).await?;
         let Some(range) = range else { return Ok(None) };
         let found = search(log, &range, timestamp).await;
-        from = match found {
-            _ if log.with(|log| log.generation) != range.generation => Offset(0),
-            Ok(None) if range.end_offset > from => range.end_offset,
-            found => return found,
-        };
+
+        if log.with(|log| log.generation) != range.generation {
+            // The search may have read bytes that were truncated or replaced, so it starts over.
+            from = Offset(0);
+        } else if matches!(found, Ok(None)) && range.end_offset > from {
+            from = range.end_offset;
+        } else {
+            return found;
+        }
     }
 }
 
@@ -49,6 +53,7 @@ async fn search<E: Env>(
                 });
             }
         };
+
         if header.max_timestamp >= timestamp || header.has_unset_max_timestamp() {
             let batch = FoundBatch {
                 file: Arc::clone(&first.file),
@@ -57,10 +62,9 @@ async fn search<E: Env>(
                 header,
                 ..*first
             };
-            // There is none if the header's timestamp is later than those of the records, or the log starts after them.
-            let record =
-                first_record(log, &batch, |at, offset| at >= timestamp && offset >= first.log_start_offset)
-                    .await?;
+            // No record matches if the header's timestamp is later than theirs, or if the log starts after them.
+            let is_match = |record_time, offset| record_time >= timestamp && offset >= first.log_start_offset;
+            let record = first_record(log, &batch, is_match).await?;
             if record.is_some() {
                 return Ok(record);
             }
@@ -74,7 +78,9 @@ pub async fn max_timestamp_offset<E: Env>(
     log: &impl LogAccess<E>,
 ) -> Result<Option<TimestampedOffset>, ReadError> {
     match attempt(log, |log, pages| log.find_max_timestamp(pages)).await? {
-        Some(batch) => first_record(log, &batch, |at, _| at == batch.header.indexed_timestamp()).await,
+        Some(batch) => {
+            first_record(log, &batch, |timestamp, _| timestamp == batch.header.indexed_timestamp()).await
+        }
         None => Ok(None),
     }
 }
@@ -95,24 +101,20 @@ mod tests {
     async fn find_last(env: Machine, dir: PathBuf, segment_bytes: u32, count: i64) -> Option<Offset> {
         let config = Arc::new(LogConfig { segment_bytes, ..LogConfig::default() });
         let open = |recovery_point| {
-            let [log_start_offset, high_watermark, first_dirty_offset] = [Offset(0); 3];
-            let files = FileCache::new(&env, 8);
-            let env = env.clone();
-            let dir = dir.clone();
-            let config = Arc::clone(&config);
             OpenLog {
-                env,
-                files,
-                dir,
-                config,
+                env: env.clone(),
+                files: FileCache::new(&env, 8),
+                dir: dir.clone(),
+                config: Arc::clone(&config),
                 is_clean: true,
                 recovery_point,
-                log_start_offset,
-                high_watermark,
-                first_dirty_offset,
+                log_start_offset: Offset(0),
+                high_watermark: Offset(0),
+                first_dirty_offset: Offset(0),
             }
             .open()
         };
+
         let log = Mutex::new(open(Offset(0)).await.unwrap());
         let value = vec![7; segment_bytes.min(48 << 10) as usize * 2 / 3];
         for timestamp in (0..=count).map(|index| TimestampMs(1 + index / count)) {
@@ -123,6 +125,7 @@ mod tests {
             // One flush of all segments would exceed the usual limit of 1,024 open files.
             crate::flush_all(&log).await.unwrap();
         }
+
         let recovery_point = log.into_inner().close().await.unwrap().recovery_point;
         let log = Mutex::new(open(recovery_point).await.unwrap());
         offset_for_timestamp(&log, TimestampMs(2)).await.unwrap().map(|record| record.offset)
@@ -131,7 +134,9 @@ mod tests {
     /// On tmpfs no read is known to be cached. The time index has no entry between batches of one timestamp.
     #[test]
     fn a_lookup_passes_any_number_of_uncached_batches_and_segments() {
-        for (segment_bytes, count) in [(1 << 30, 700), (1 << 10, 1200)] {
+        let one_large_segment = (1 << 30, 700);
+        let many_small_segments = (1 << 10, 1200);
+        for (segment_bytes, count) in [one_large_segment, many_small_segments] {
             let dir = tempfile::tempdir_in("/dev/shm").unwrap();
             let path = dir.path().join("t-0");
             let found = env::machine::run(1, |env| find_last(env, path, segment_bytes, count)).unwrap();

@@ -14,8 +14,8 @@ use crate::aborted_transaction::AbortedTransaction;
 use crate::error::{ReadError, StorageError};
 use crate::file_cache::FileKind;
 use crate::index_file::{Entry, entries};
+use crate::log_location::LogLocation;
 use crate::pages::{Missing, Pages};
-use crate::segment::LogLocation;
 
 /// How many entries are written, read and checksummed at once.
 const BLOCK_COUNT_MAX: usize = 128;
@@ -29,8 +29,9 @@ pub(crate) struct TransactionIndex {
     base: Offset,
     /// The entries for the markers from this offset on were derived by this process.
     derived_from: Offset,
-    /// How many entries of the file precede those.
+    /// How many entries at the start of the file were not derived by this process.
     unchecked_count: u32,
+    /// The checksums of the file's other entries.
     blocks: Vec<Block>,
     /// The entries that are not in the file yet.
     pending: Vec<AbortedTransaction>,
@@ -96,7 +97,8 @@ impl TransactionIndex {
 
     /// Makes the next reader derive the entries again.
     pub fn distrust(&mut self) {
-        (self.derived_from, self.unchecked_count) = (NOTHING_DERIVED, self.stored_count());
+        self.derived_from = NOTHING_DERIVED;
+        self.unchecked_count = self.stored_count();
         self.blocks.clear();
     }
 
@@ -115,7 +117,7 @@ impl TransactionIndex {
     }
 
     /// Whether it is time for [`TransactionIndex::write_pending`].
-    pub fn wants_write(&self) -> bool {
+    pub fn is_write_due(&self) -> bool {
         self.pending.len() >= BLOCK_COUNT_MAX
     }
 
@@ -124,15 +126,18 @@ impl TransactionIndex {
         if self.pending.is_empty() {
             return Ok(());
         }
+
         let path = location.path(self.base, "txnindex");
         let file = match self.stored_count() {
-            // Most segments have none.
+            // The file is created with its first entry, because most segments have no aborted transaction.
             0 => self.empty_file(location)?,
             _ => location.file(self.base, FileKind::AbortedTransactions)?,
         };
+
         let bytes = self.encode(&self.pending);
         let written = file.write_at(&mut [IoSlice::new(&bytes)], self.stored_bytes());
         written.map_err(StorageError::of("write", &path))?;
+
         let written = std::mem::take(&mut self.pending);
         self.add_blocks(&written);
         Ok(())
@@ -181,11 +186,13 @@ impl TransactionIndex {
     /// The bytes of entries in the file.
     pub fn encode(&self, transactions: &[AbortedTransaction]) -> Vec<u8> {
         let mut bytes = Vec::with_capacity(transactions.len() * AbortedTransaction::SIZE_BYTES);
-        transactions.iter().for_each(|transaction| transaction.encode(self.base, &mut bytes));
+        for transaction in transactions {
+            transaction.encode(self.base, &mut bytes);
+        }
         bytes
     }
 
-    /// Calls `wants_more` for each aborted transaction that ends at or after `offset`, until it returns false. Returns
+    /// Calls `should_continue` for each aborted transaction that ends at or after `offset`, until it returns false. Returns
     /// whether it did.
     ///
     /// # Errors
@@ -195,28 +202,29 @@ impl TransactionIndex {
         location: &LogLocation<E>,
         pages: &Pages,
         offset: Offset,
-        mut wants_more: impl FnMut(AbortedTransaction) -> bool,
+        mut should_continue: impl FnMut(AbortedTransaction) -> bool,
     ) -> Result<bool, ReadError> {
         let missing = ReadError::Missing(Missing::Transactions(self.base));
         if offset.max(self.base) < self.derived_from {
             return Err(missing);
         }
-        let mut ends_in = |block: &[AbortedTransaction]| {
-            !block.iter().filter(|entry| entry.last_offset >= offset).all(|entry| wants_more(*entry))
+
+        let mut stops_in = |block: &[AbortedTransaction]| {
+            block.iter().filter(|entry| entry.last_offset >= offset).any(|entry| !should_continue(*entry))
         };
         for index in self.blocks.partition_point(|block| block.last_offset < offset)..self.blocks.len() {
             let Some(block) = self.read_block(location, pages, index)? else {
                 self.distrust();
                 return Err(missing);
             };
-            if ends_in(&block) {
+            if stops_in(&block) {
                 return Ok(true);
             }
         }
-        Ok(ends_in(&self.pending))
+        Ok(stops_in(&self.pending))
     }
 
-    /// `None` if the file no longer holds the block.
+    /// The entries of a block; `None` if the file no longer holds them.
     fn read_block<E: Env>(
         &self,
         location: &LogLocation<E>,
@@ -227,9 +235,11 @@ impl TransactionIndex {
             Err(error) if error.source.kind() == io::ErrorKind::NotFound => return Ok(None),
             file => file?,
         };
+
         let first = index.checked_sub(1).map_or(self.unchecked_count, |before| self.blocks[before].end_count);
         let Block { end_count, crc, .. } = self.blocks[index];
         let mut bytes = vec![0; (end_count - first) as usize * AbortedTransaction::SIZE_BYTES];
+
         let path = || location.path(self.base, "txnindex");
         let is_intact = match pages.read(&*file, path, u64::from(first) * ENTRY_BYTES, &mut bytes) {
             Ok(size_bytes) => size_bytes == bytes.len() && crc32c::crc32c(&bytes) == crc,
@@ -237,6 +247,9 @@ impl TransactionIndex {
             Err(error) => return Err(error),
         };
         mistakes::inject!(TransactionIndexIsTrusted => let is_intact = true);
-        Ok(is_intact.then(|| entries(self.base, &bytes)))
+        if !is_intact {
+            return Ok(None);
+        }
+        Ok(Some(entries(self.base, &bytes)))
     }
 }

@@ -18,7 +18,7 @@ use crate::access::{LogAccess, attempt};
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::{ReadError, StorageError, is_media_error};
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{Reach, derive_transactions};
+use crate::log::{Reach, VerifiedBatches, derive_transactions};
 
 /// Whole batches of a segment that have not been verified.
 #[derive(Debug)]
@@ -37,8 +37,8 @@ pub(crate) struct Unverified<F> {
     pub generation: u64,
     /// The leader epochs of the log.
     pub epochs: LeaderEpochs,
-    /// Whether the read must be repeated once they are verified, for example because they precede the requested ones, and a
-    /// corrupt header may have misled the search.
+    /// Whether the read must be repeated once the batches are verified, for example because they precede the requested ones,
+    /// and a corrupt header may have misled the search.
     pub repeats_read: bool,
 }
 
@@ -60,6 +60,7 @@ impl<'a, F: File> IntactBatches<'a, F> {
         Ok(batches)
     }
 
+    /// Reads one batch ahead, and returns the one that was read ahead before.
     async fn scan(&mut self) -> Result<Scanned, StorageError> {
         let next = match self.scanner.next().await {
             Err(error) if is_media_error(&error) => Scanned::Torn { reason: error.to_string() },
@@ -75,6 +76,15 @@ impl<'a, F: File> IntactBatches<'a, F> {
             Scanned::Torn { reason } => return Err(self.corrupt(reason)),
             Scanned::End => return Ok(None),
         };
+
+        self.check_offsets(&header)?;
+        self.segment.epochs.verify(&header).map_err(|reason| self.corrupt(reason))?;
+        self.position += header.size_bytes() as u64;
+        Ok(Some((header, body)))
+    }
+
+    /// Checks that a batch starts within its segment, and ends where what follows it allows.
+    fn check_offsets(&self, header: &BatchHeader) -> Result<(), ReadError> {
         let next_offset = match &self.next {
             Scanned::Batch { header, .. } => header.base_offset,
             Scanned::Torn { .. } | Scanned::End => self.segment.end_offset,
@@ -84,6 +94,7 @@ impl<'a, F: File> IntactBatches<'a, F> {
             let last = header.last_offset();
             return Err(self.corrupt(format!("the next offset is {next_offset}, after {first} to {last}")));
         }
+
         if matches!(self.next, Scanned::End)
             && self.segment.must_reach_end
             && header.next_offset() < next_offset
@@ -93,9 +104,7 @@ impl<'a, F: File> IntactBatches<'a, F> {
                 header.last_offset()
             )));
         }
-        self.segment.epochs.verify(&header).map_err(|reason| self.corrupt(reason))?;
-        self.position += header.size_bytes() as u64;
-        Ok(Some((header, body)))
+        Ok(())
     }
 
     fn corrupt(&self, reason: String) -> ReadError {
@@ -115,22 +124,30 @@ impl<F: File> Unverified<F> {
         let _scan = log.with(|log| log.config().memory.clone()).begin_scan().await;
         let start = self.range.start;
         let end = self.range.end.min(start.saturating_add(bytes_max));
+
         let mut batches = IntactBatches::new(self).await?;
-        let mut verified = Ok(());
+        let mut corruption = None;
         let mut has_transactions = false;
-        while batches.position < end && verified.is_ok() {
+        while batches.position < end && corruption.is_none() {
             match batches.next().await {
                 Ok(Some((header, _))) => has_transactions |= header.attributes.is_transactional(),
                 Ok(None) => break,
-                Err(error @ ReadError::Corrupt { .. }) => verified = Err(error),
+                Err(error @ ReadError::Corrupt { .. }) => corruption = Some(error),
                 Err(error) => return Err(error),
             }
         }
-        let suspect = verified.is_err().then_some(batches.position..self.range.end);
-        let intact = start..batches.position;
-        let is_same = log
-            .with(|log| log.mark_verified(self.base, (intact, has_transactions), suspect, self.generation));
-        if is_same { verified.map(|()| Some(batches.position - start)) } else { Ok(None) }
+
+        let suspect = if corruption.is_some() { Some(batches.position..self.range.end) } else { None };
+        let verified = VerifiedBatches { intact: start..batches.position, has_transactions, suspect };
+        let is_log_unchanged = log.with(|log| log.mark_verified(self.base, verified, self.generation));
+        if !is_log_unchanged {
+            return Ok(None);
+        }
+
+        match corruption {
+            Some(error) => Err(error),
+            None => Ok(Some(batches.position - start)),
+        }
     }
 }
 
@@ -175,4 +192,4 @@ pub async fn verify_again<E: Env>(
 }
 
 /// [`Unverified`] with the file type of an environment.
-pub(crate) type UnverifiedOf<E> = Unverified<FileOf<E>>;
+pub(crate) type UnverifiedBatches<E> = Unverified<FileOf<E>>;

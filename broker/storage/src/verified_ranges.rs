@@ -15,13 +15,17 @@ impl VerifiedRanges {
         self.0.iter().any(|known| known.start <= range.start && range.end <= known.end)
     }
 
+    /// Adds a range. If there are too many, the smallest other one is forgotten, and will be verified again.
     pub fn insert(&mut self, mut range: Range<u64>) {
+        // The usual case: an append, or a reader that continues.
         if let Some(last) = self.0.last_mut()
             && last.end == range.start
         {
             last.end = range.end;
             return;
         }
+
+        // Merge the ranges that touch the new one into it.
         self.0.retain(|known| {
             let is_apart = known.end < range.start || range.end < known.start;
             if !is_apart {
@@ -31,6 +35,7 @@ impl VerifiedRanges {
         });
         let position = self.0.partition_point(|known| known.start < range.start);
         self.0.insert(position, range);
+
         if self.0.len() > RANGE_COUNT_MAX {
             // Keep the new range: the caller that just verified it relies on it.
             let others = self.0.iter().enumerate().filter(|(index, _)| *index != position);
@@ -64,7 +69,7 @@ impl VerifiedRanges {
             }
             position = known.end;
         }
-        (position < end).then_some(position..end)
+        if position < end { Some(position..end) } else { None }
     }
 }
 
@@ -101,8 +106,8 @@ mod tests {
             }
             verified.truncate(size_bytes);
             known[size_bytes as usize..].fill(false);
-            for at in 0..70u64 {
-                prop_assert!(known[at as usize] || !verified.contains(&(at..at + 1)), "{at} of {verified:?}");
+            for position in 0..70u64 {
+                prop_assert!(known[position as usize] || !verified.contains(&(position..position + 1)), "{position} of {verified:?}");
             }
             let gap = verified.first_gap(70);
             prop_assert!(gap.is_none_or(|gap| !verified.contains(&(gap.start..gap.start + 1))));

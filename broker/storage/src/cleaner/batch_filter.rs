@@ -33,6 +33,20 @@ pub(crate) enum Retained {
     Rewritten(Bytes),
 }
 
+/// The decision about a batch.
+pub(crate) struct Filtered {
+    pub retained: Retained,
+    /// The entry that the new segment's transaction index needs for this batch.
+    pub index_entry: Option<AbortedTransaction>,
+}
+
+/// Where a batch is in the segment that the cleaner writes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum BatchPlace {
+    Inner,
+    LastInSegment,
+}
+
 /// The retained records of one batch.
 #[derive(Default)]
 struct Selection {
@@ -47,7 +61,7 @@ struct Selection {
 
 #[derive(Clone, Copy)]
 struct Candidate {
-    /// Its position in the batch.
+    /// The record's position in the batch.
     index: usize,
     is_tombstone: bool,
 }
@@ -60,7 +74,11 @@ impl Selection {
         self.has_tombstones |= is_tombstone;
     }
 
-    /// Takes effect at the latest with the next [`Selection::look_up`].
+    fn is_retained(&self, index: usize) -> bool {
+        self.retained.get(index / 64).is_some_and(|bits| bits & (1 << (index % 64)) != 0)
+    }
+
+    /// Retains a record unless its key has a newer one. This takes effect at the latest with the next [`Selection::look_up`].
     fn retain_if_newest(&mut self, keys: &OffsetMap, entry: Entry, candidate: Candidate) {
         self.entries.push(entry);
         self.candidates.push(candidate);
@@ -79,6 +97,8 @@ impl Selection {
                 self.retain(self.candidates[position]);
             }
         }
+
+        // Keep the allocation for the next group.
         entries.clear();
         self.entries = entries;
         self.candidates.clear();
@@ -101,75 +121,62 @@ pub(crate) struct BatchFilter<'a> {
 }
 
 impl BatchFilter<'_> {
-    /// Returns what is retained of the batch, and the aborted transaction to index with it. `is_last` is true for the
-    /// last batch of a segment.
+    /// Decides what is retained of the next batch.
     pub fn filter(
         &mut self,
         batch: &BatchHeader,
         body: &[u8],
-        is_last: bool,
-    ) -> Result<(Retained, Option<AbortedTransaction>), BatchError> {
-        let horizon = batch.delete_horizon();
-        let is_past_horizon = self.is_replicated(batch) && horizon.is_some_and(|horizon| horizon <= self.now);
-        let mut aborted_entry = None;
-        let mut is_discardable_marker = false;
-        let drops_all = if batch.attributes.is_control() {
-            match self.transactions.on_control_batch(batch, body) {
-                Marker::Needed(aborted) => aborted_entry = aborted,
-                Marker::Discardable => is_discardable_marker = true,
+        place: BatchPlace,
+    ) -> Result<Filtered, BatchError> {
+        let mut index_entry = None;
+        let records = if batch.attributes.is_control() {
+            let marker = self.transactions.on_control_batch(batch, body);
+            if let Marker::Needed(aborted) = marker {
+                index_entry = aborted;
             }
-            is_discardable_marker && is_past_horizon
+            let has_expired = marker == Marker::Discardable && self.is_past_horizon(batch);
+            if has_expired { None } else { self.retain_records(batch, body, Some(marker))? }
         } else {
-            self.transactions.on_data_batch(batch)
+            let is_aborted = self.transactions.on_data_batch(batch);
+            if is_aborted { None } else { self.retain_records(batch, body, None)? }
         };
-        let keeps_header = is_last || self.is_last_of_producer(batch);
-        let retained = if drops_all {
-            None
-        } else {
-            self.retain_records(batch, body, is_discardable_marker, is_past_horizon)?
-        };
-        let retained = match retained {
-            Some(retained) => retained,
-            None if !keeps_header => Retained::Nothing,
-            None if batch.record_count == 0 => Retained::All,
-            None => Retained::Rewritten(Bytes::copy_from_slice(&batch.without_records())),
-        };
-        Ok((retained, aborted_entry))
+
+        let retained = records.unwrap_or_else(|| self.retain_header(batch, place));
+        Ok(Filtered { retained, index_entry })
     }
 
-    /// The batch with its retained records; `None` if there are none.
+    /// What remains of a batch that has no records left.
+    fn retain_header(&self, batch: &BatchHeader, place: BatchPlace) -> Retained {
+        let is_needed = place == BatchPlace::LastInSegment || self.is_last_of_producer(batch);
+        if !is_needed {
+            Retained::Nothing
+        } else if batch.record_count == 0 {
+            Retained::All
+        } else {
+            Retained::Rewritten(Bytes::copy_from_slice(&batch.without_records()))
+        }
+    }
+
+    /// The batch with its retained records; `None` if there are none. `marker` is set for a control batch.
     fn retain_records(
         &self,
         batch: &BatchHeader,
         body: &[u8],
-        is_discardable_marker: bool,
-        is_past_horizon: bool,
+        marker: Option<Marker>,
     ) -> Result<Option<Retained>, BatchError> {
         let records = RecordStream::new(batch, body, self.buffer_bytes_max)?;
-        let mut selection = Selection::default();
-        let mut index = 0_usize;
-        let Ok(()) = records.visit(|record| {
-            let candidate = Candidate { index, is_tombstone: record.value.is_none() };
-            if batch.attributes.is_control() || record.offset >= self.keys_end {
-                selection.retain(candidate);
-            } else if let Some(key) = record.key.filter(|_| !(candidate.is_tombstone && is_past_horizon)) {
-                selection.retain_if_newest(self.keys, self.keys.entry(key, record.offset), candidate);
-            }
-            index += 1;
-            Ok::<(), Infallible>(())
-        })?;
-        selection.look_up(self.keys);
-        let Selection { retained, retained_count, has_tombstones, .. } = selection;
-        if retained_count == 0 {
+        let selection = self.select(batch, &records)?;
+        if selection.retained_count == 0 {
             return Ok(None);
         }
-        let wants_horizon = (has_tombstones || is_discardable_marker)
-            && batch.delete_horizon().is_none()
-            && self.is_replicated(batch);
-        if retained_count == batch.record_count && !wants_horizon {
+
+        let expires = selection.has_tombstones || marker == Some(Marker::Discardable);
+        let needs_horizon = expires && batch.delete_horizon().is_none() && self.is_replicated(batch);
+        if selection.retained_count == batch.record_count && !needs_horizon {
             return Ok(Some(Retained::All));
         }
-        let horizon = if wants_horizon {
+
+        let horizon = if needs_horizon {
             Some(TimestampMs(self.now.0.saturating_add(self.delete_retention_ms)))
         } else {
             batch.delete_horizon()
@@ -177,13 +184,42 @@ impl BatchFilter<'_> {
         let mut builder = StreamingBuilder::new(BatchBuilder::remainder_of(batch, horizon)?);
         let mut index = 0_usize;
         let Ok(()) = records.visit(|record| {
-            if retained.get(index / 64).is_some_and(|bits| bits & (1 << (index % 64)) != 0) {
+            if selection.is_retained(index) {
                 builder.push_view(&record);
             }
             index += 1;
             Ok::<(), Infallible>(())
         })?;
         Ok(Some(Retained::Rewritten(builder.build())))
+    }
+
+    /// Chooses the records of a batch that stay.
+    fn select(&self, batch: &BatchHeader, records: &RecordStream<'_>) -> Result<Selection, BatchError> {
+        let is_past_horizon = self.is_past_horizon(batch);
+
+        let mut selection = Selection::default();
+        let mut index = 0_usize;
+        let Ok(()) = records.visit(|record| {
+            let candidate = Candidate { index, is_tombstone: record.value.is_none() };
+            let has_expired = candidate.is_tombstone && is_past_horizon;
+            if batch.attributes.is_control() || record.offset >= self.keys_end {
+                selection.retain(candidate);
+            } else if let Some(key) = record.key
+                && !has_expired
+            {
+                selection.retain_if_newest(self.keys, self.keys.entry(key, record.offset), candidate);
+            }
+            index += 1;
+            Ok::<(), Infallible>(())
+        })?;
+
+        selection.look_up(self.keys);
+        Ok(selection)
+    }
+
+    /// Whether the tombstones or the marker of a batch may be removed by now.
+    fn is_past_horizon(&self, batch: &BatchHeader) -> bool {
+        self.is_replicated(batch) && batch.delete_horizon().is_some_and(|horizon| horizon <= self.now)
     }
 
     fn is_replicated(&self, batch: &BatchHeader) -> bool {
@@ -193,10 +229,14 @@ impl BatchFilter<'_> {
 
     /// Whether the producer's state depends on this batch. It depends on a marker if the producer has no other batch.
     fn is_last_of_producer(&self, batch: &BatchHeader) -> bool {
-        let last = self.last_batches.get(&batch.producer_id).filter(|_| batch.has_producer_id());
-        last.is_some_and(|last| match last.last_offset {
+        if !batch.has_producer_id() {
+            return false;
+        }
+        let Some(last) = self.last_batches.get(&batch.producer_id) else { return false };
+
+        match last.last_offset {
             Some(last_offset) => batch.last_offset() == last_offset,
             None => batch.attributes.is_control() && batch.producer_epoch == last.epoch,
-        })
+        }
     }
 }

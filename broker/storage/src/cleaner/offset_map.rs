@@ -14,15 +14,32 @@ const FREE_SLOT_DIVISOR: usize = 5;
 /// them is.
 const SHARD_SLOT_COUNT: usize = 4096;
 
-/// Both hashes, and the offset plus one; 0 marks a free slot.
-type Slot = [u64; 3];
-const FREE: Slot = [0; 3];
+/// A key and its newest offset.
+#[derive(Clone, Copy)]
+struct Slot {
+    hashes: [u64; 2],
+    /// 0 marks a free slot.
+    offset_plus_one: u64,
+}
+
+const FREE: Slot = Slot { hashes: [0; 2], offset_plus_one: 0 };
+
+impl Slot {
+    fn is_free(&self) -> bool {
+        self.offset_plus_one == 0
+    }
+
+    fn offset(&self) -> Option<Offset> {
+        self.offset_plus_one.checked_sub(1).map(|offset| Offset(offset as i64))
+    }
+}
 
 /// How many entries to put or get at a time. One at a time, most of a pass would be spent waiting for memory.
 pub(crate) const GROUP_SIZE: usize = 64;
 
 /// A record, by the hashes of its key.
 #[derive(Clone, Copy)]
+/// The first hash selects the slot, and the second the shard.
 pub(crate) struct Entry {
     hashes: [u64; 2],
     pub offset: Offset,
@@ -48,43 +65,54 @@ struct Shard {
 impl OffsetMap {
     /// A map for `count` keys, or for as many as fit into `bytes_max`, but at least one.
     pub fn new(count: u64, bytes_max: u64, seeds: [u64; 2]) -> Self {
-        let wanted = count
+        let desired_count = count
             .saturating_add(count / (FREE_SLOT_DIVISOR as u64 - 1))
             .saturating_add(FREE_SLOT_DIVISOR as u64);
-        let slot_count = wanted.min(bytes_max / SLOT_BYTES).max(FREE_SLOT_DIVISOR as u64) as usize;
+        let slot_count = desired_count.min(bytes_max / SLOT_BYTES).max(FREE_SLOT_DIVISOR as u64) as usize;
+
         let shard_count = (slot_count / SHARD_SLOT_COUNT).max(1);
         let shard_slot_count_max = slot_count / shard_count;
-        let shard =
-            |_| Shard { slots: vec![FREE; (shard_slot_count_max >> 6).max(FREE_SLOT_DIVISOR)], count: 0 };
+
+        let initial_slot_count = (shard_slot_count_max / 64).max(FREE_SLOT_DIVISOR);
+        let shard = |_| Shard { slots: vec![FREE; initial_slot_count], count: 0 };
         let shards = (0..shard_count).map(shard).collect();
         Self { shards, shard_slot_count_max, free_count: key_count_max(slot_count), seeds }
     }
 
     /// Records that these are the newest records of their keys, in order. Fails with the offset of the first for which the
-    /// map has no room.
+    /// map has no free slot.
     pub fn put_all(&mut self, entries: &[Entry]) -> Result<(), Offset> {
         self.prefetch(entries);
-        entries.iter().try_for_each(|entry| if self.put(*entry) { Ok(()) } else { Err(entry.offset) })
+        for entry in entries {
+            if !self.put(*entry) {
+                return Err(entry.offset);
+            }
+        }
+        Ok(())
     }
 
+    /// Returns false if the key is new and the map is full.
     fn put(&mut self, Entry { hashes, offset }: Entry) -> bool {
         let shard = scale(hashes[1], self.shards.len());
         let shard = &mut self.shards[shard];
         let mut index = shard.find(hashes);
-        if shard.slots[index][2] == 0 {
+
+        if shard.slots[index].is_free() {
             if shard.count >= key_count_max(shard.slots.len())
                 && shard.slots.len() < self.shard_slot_count_max
             {
                 shard.resize((2 * shard.slots.len()).min(self.shard_slot_count_max));
                 index = shard.find(hashes);
             }
+
             if self.free_count == 0 || shard.count + 1 == shard.slots.len() {
                 return false;
             }
             self.free_count -= 1;
             shard.count += 1;
         }
-        shard.slots[index] = [hashes[0], hashes[1], offset.0 as u64 + 1];
+
+        shard.slots[index] = Slot { hashes, offset_plus_one: offset.0 as u64 + 1 };
         true
     }
 
@@ -93,7 +121,7 @@ impl OffsetMap {
         self.prefetch(entries);
         entries.iter().map(|entry| {
             let shard = self.shard(entry);
-            shard.slots[shard.find(entry.hashes)][2].checked_sub(1).map(|offset| Offset(offset as i64))
+            shard.slots[shard.find(entry.hashes)].offset()
         })
     }
 
@@ -102,7 +130,7 @@ impl OffsetMap {
         std::hint::black_box(entries.iter().fold(0, |all, entry| {
             let slots = &self.shard(entry).slots;
             let index = scale(entry.hashes[0], slots.len());
-            all | slots[index][0] | slots.get(index + 1).map_or(0, |next| next[2])
+            all | slots[index].hashes[0] | slots.get(index + 1).map_or(0, |next| next.offset_plus_one)
         }));
     }
 
@@ -126,7 +154,7 @@ impl Shard {
     /// The slot of a key, or the free slot for it.
     fn find(&self, hashes: [u64; 2]) -> usize {
         let mut index = scale(hashes[0], self.slots.len());
-        while self.slots[index][2] != 0 && self.slots[index][..2] != hashes {
+        while !self.slots[index].is_free() && self.slots[index].hashes != hashes {
             index = if index + 1 == self.slots.len() { 0 } else { index + 1 };
         }
         index
@@ -134,8 +162,8 @@ impl Shard {
 
     fn resize(&mut self, slot_count: usize) {
         let old = std::mem::replace(&mut self.slots, vec![FREE; slot_count]);
-        for slot in old.into_iter().filter(|slot| slot[2] != 0) {
-            let index = self.find([slot[0], slot[1]]);
+        for slot in old.into_iter().filter(|slot| !slot.is_free()) {
+            let index = self.find(slot.hashes);
             self.slots[index] = slot;
         }
     }
@@ -163,11 +191,13 @@ mod tests {
     }
 
     #[test]
-    fn a_group_is_put_up_to_the_first_key_without_room() {
+    fn a_group_is_put_up_to_the_first_key_that_does_not_fit() {
         let mut map = OffsetMap::new(1_000, 5 * SLOT_BYTES, [1, 2]);
-        let entries: Vec<_> = (0..).zip(b"abacdea").map(|(at, key)| map.entry(&[*key], Offset(at))).collect();
+        let entries: Vec<_> =
+            (0..).zip(b"abacdea").map(|(offset, key)| map.entry(&[*key], Offset(offset))).collect();
         assert_eq!(map.put_all(&entries), Err(Offset(5)));
-        let newest: Vec<_> = map.get_all(&entries).map(|offset| offset.map_or(-1, |it| it.0)).collect();
+        let newest: Vec<_> =
+            map.get_all(&entries).map(|offset| offset.map_or(-1, |offset| offset.0)).collect();
         assert_eq!(newest, [2, 1, 2, 3, 4, -1, 2]);
     }
 
@@ -193,8 +223,9 @@ mod tests {
 
     #[test]
     fn memory_follows_the_keys_and_stays_within_the_limit() {
-        let size_bytes =
-            |map: &OffsetMap| map.shards.iter().map(|it| it.slots.len() as u64).sum::<u64>() * SLOT_BYTES;
+        let size_bytes = |map: &OffsetMap| {
+            map.shards.iter().map(|shard| shard.slots.len() as u64).sum::<u64>() * SLOT_BYTES
+        };
         let mut map = OffsetMap::new(u64::MAX, 200_000 * SLOT_BYTES, [1, 2]);
         for offset in 0..100_000_i64 {
             assert!(put(&mut map, &(offset % 10_000).to_be_bytes(), Offset(offset)));

@@ -51,30 +51,38 @@ impl CleanerPace {
 pub(super) struct Throttler<E: Env> {
     env: E,
     pace: Arc<CleanerPace>,
-    /// The bytes in excess of the rate, and when that was computed.
-    debt: (f64, Instant),
+    /// The bytes in excess of the rate; negative if the pass is below it.
+    debt_bytes: f64,
+    /// When the debt was computed.
+    debt_time: Instant,
+    /// The bytes since the pass last yielded, which are not in the debt yet.
     unpaused_bytes: usize,
 }
 
 impl<E: Env> Throttler<E> {
     pub fn new(env: &E, pace: Arc<CleanerPace>) -> Self {
-        Self { env: env.clone(), pace, debt: (0.0, env.now()), unpaused_bytes: 0 }
+        Self { env: env.clone(), pace, debt_bytes: 0.0, debt_time: env.now(), unpaused_bytes: 0 }
     }
 
+    /// Counts `size_bytes` of work, and waits while the pass is above its rate.
     pub async fn throttle(&mut self, size_bytes: usize) {
         self.unpaused_bytes += size_bytes;
         if self.unpaused_bytes < PAUSE_BYTES.min((self.pace.rate() * STEP_SECONDS) as usize) {
             return;
         }
-        self.debt.0 += std::mem::take(&mut self.unpaused_bytes) as f64;
+
+        self.debt_bytes += std::mem::take(&mut self.unpaused_bytes) as f64;
         records::pause().await;
+
         loop {
             self.pace.step_count.fetch_add(1, Ordering::Relaxed);
             let rate = self.pace.rate();
             let now = self.env.now();
-            let paid_bytes = now.saturating_since(self.debt.1).as_secs_f64() * rate;
-            self.debt = ((self.debt.0 - paid_bytes).max(-rate * CREDIT_SECONDS), now);
-            let seconds = self.debt.0 / rate;
+            let paid_bytes = now.saturating_since(self.debt_time).as_secs_f64() * rate;
+            self.debt_bytes = (self.debt_bytes - paid_bytes).max(-rate * CREDIT_SECONDS);
+            self.debt_time = now;
+
+            let seconds = self.debt_bytes / rate;
             if seconds < STEP_SECONDS {
                 return;
             }

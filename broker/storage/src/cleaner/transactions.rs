@@ -21,9 +21,17 @@ pub(crate) enum Marker {
 pub(crate) struct CleanedTransactions {
     /// The aborted transactions that the cleaner has not reached, by first offset.
     aborted: VecDeque<AbortedTransaction>,
-    /// The aborted transactions that are open at this position, and whether a batch of each was seen.
-    open_aborted: BTreeMap<ProducerId, (AbortedTransaction, bool)>,
+    /// The aborted transactions that are open at this position.
+    open_aborted: BTreeMap<ProducerId, OpenAborted>,
+    /// The producers whose open transaction has a batch, and is not aborted.
     open_committed: BTreeSet<ProducerId>,
+}
+
+#[derive(Debug)]
+struct OpenAborted {
+    transaction: AbortedTransaction,
+    /// Whether the cleaner has seen a batch of the transaction.
+    has_batches: bool,
 }
 
 impl CleanedTransactions {
@@ -42,9 +50,10 @@ impl CleanedTransactions {
         if !batch.attributes.is_transactional() {
             return false;
         }
+
         match self.open_aborted.get_mut(&batch.producer_id) {
-            Some((_, has_batches)) => {
-                *has_batches = true;
+            Some(open) => {
+                open.has_batches = true;
                 true
             }
             None => {
@@ -59,13 +68,15 @@ impl CleanedTransactions {
         self.open_up_to(batch.last_offset());
         // An empty control batch has been cleaned already.
         let Some(Ok(record)) = RecordViews::new(batch, body).next() else { return Marker::Discardable };
+
         match record.key.map(ControlRecordType::from_key) {
             Some(Ok(ControlRecordType::Abort)) => match self.open_aborted.remove(&batch.producer_id) {
-                Some((transaction, true)) => Marker::Needed(Some(transaction)),
+                Some(open) if open.has_batches => Marker::Needed(Some(open.transaction)),
                 _ => Marker::Discardable,
             },
-            Some(Ok(ControlRecordType::Commit)) if !self.open_committed.remove(&batch.producer_id) => {
-                Marker::Discardable
+            Some(Ok(ControlRecordType::Commit)) => {
+                let has_batches = self.open_committed.remove(&batch.producer_id);
+                if has_batches { Marker::Needed(None) } else { Marker::Discardable }
             }
             _ => Marker::Needed(None),
         }
@@ -73,7 +84,8 @@ impl CleanedTransactions {
 
     fn open_up_to(&mut self, offset: Offset) {
         while let Some(next) = self.aborted.pop_front_if(|next| next.first_offset <= offset) {
-            self.open_aborted.entry(next.producer_id).or_insert((next, false));
+            let open = OpenAborted { transaction: next, has_batches: false };
+            self.open_aborted.entry(next.producer_id).or_insert(open);
         }
     }
 }

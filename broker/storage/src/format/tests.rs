@@ -8,7 +8,7 @@ use crate::testing::with_machine;
 
 const CLUSTER_ID: &str = "4L6g3nShT-eMCtK--X86sw";
 
-fn format_of(dirs: &[PathBuf]) -> Format {
+fn standalone_format(dirs: &[PathBuf]) -> Format {
     Format {
         cluster_id: CLUSTER_ID.to_owned(),
         node_id: NodeId(1),
@@ -54,7 +54,7 @@ fn without_random_parts(mut file: Vec<u8>, random_parts: &[&[u8]]) -> Vec<u8> {
 fn the_files_are_kafkas_byte_for_byte() {
     with_machine(|env, dir| async move {
         let dirs = [dir.join("a"), dir.join("b")];
-        assert_eq!(format_of(&dirs).run(&env).await.unwrap(), dirs);
+        assert_eq!(standalone_format(&dirs).run(&env).await.unwrap(), dirs);
         for dir in &dirs {
             let ours = fs::read(dir.join("bootstrap.checkpoint")).unwrap();
             let kafkas = from_hex(KAFKA_BOOTSTRAP);
@@ -92,7 +92,7 @@ fn the_files_are_kafkas_byte_for_byte() {
 fn formatted_files_are_read_back() {
     with_machine(|env, dir| async move {
         let dir = dir.join("deep/down");
-        let mut format = format_of(std::slice::from_ref(&dir));
+        let mut format = standalone_format(std::slice::from_ref(&dir));
         format.feature_levels.insert("group.version".to_owned(), 1);
         format.run(&env).await.unwrap();
         let feature = |name: &str, level| {
@@ -119,10 +119,10 @@ fn formatted_files_are_read_back() {
 fn a_formatted_or_foreign_directory_is_not_overwritten() {
     with_machine(|env, dir| async move {
         let dirs = [dir.join("a"), dir.join("b")];
-        format_of(&dirs[..1]).run(&env).await.unwrap();
+        standalone_format(&dirs[..1]).run(&env).await.unwrap();
         let before = fs::read(dirs[0].join("meta.properties")).unwrap();
 
-        let mut format = format_of(&dirs);
+        let mut format = standalone_format(&dirs);
         assert!(matches!(format.run(&env).await, Err(FormatError::AlreadyFormatted(dir)) if dir == dirs[0]));
         assert!(!dirs[1].exists(), "nothing is written before the error");
         format.ignore_formatted = true;
@@ -145,7 +145,7 @@ fn a_formatted_or_foreign_directory_is_not_overwritten() {
 #[test]
 fn interrupted_formatting_can_be_repeated() {
     with_machine(|env, dir| async move {
-        let format = format_of(std::slice::from_ref(&dir));
+        let format = standalone_format(std::slice::from_ref(&dir));
         format.run(&env).await.unwrap();
         fs::remove_file(dir.join("meta.properties")).unwrap();
         assert_eq!(format.run(&env).await.unwrap(), [dir]);

@@ -1,4 +1,17 @@
 //! Appending as leader, which assigns offsets, and as follower, which keeps them; and rolling segments.
+//!
+//! A leader checks a batch in this order: the producer's epoch and sequence number, whether the topic is a read-only
+//! mirror, the limit on producers, the transaction, and the free disk space. The retry of a batch that is in the log
+//! already gets the original offsets, and is not written again. A follower checks only CRCs and the order of offsets.
+//!
+//! Both then take the same steps:
+//!
+//! 1. Roll a new segment if the batch does not fit the active one ([`Log::roll_if_needed`]).
+//! 2. Write the batch to the page cache ([`Log::write`]).
+//! 3. Advance the log end offset, the producer state and the leader epochs ([`Log::on_appended`]).
+//!
+//! The last step cannot fail, so a batch is either appended with all its effects or not at all. It is durable only after
+//! a [flush](super::flush).
 
 use std::io::IoSlice;
 
@@ -12,6 +25,7 @@ use crate::error::{AppendError, LogError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
 use crate::pages::{Missing, Pages};
 use crate::produced_batch::{Origin, ProducedBatch};
+use crate::producer_state::ProducedRange;
 use crate::segment::{AppendedBatch, Segment};
 use crate::transaction_marker::TransactionMarker;
 
@@ -43,30 +57,26 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
-        let duplicate = match &batch.origin {
+
+        let producer_check = match &batch.origin {
             Origin::Client => self.producers.check(&batch.header),
-            Origin::Coordinator => self
-                .producers
-                .check_epoch(batch.header.producer_id, batch.header.producer_epoch)
-                .map(|()| None),
+            Origin::Coordinator => {
+                // A coordinator's batch has no sequence number, so it is never a duplicate.
+                let BatchHeader { producer_id, producer_epoch, .. } = batch.header;
+                self.producers.check_epoch(producer_id, producer_epoch).map(|()| None)
+            }
             Origin::Marker(marker) => return self.append_marker(batch, marker, epoch, pages),
         };
+
         // The retry of a batch that was appended before the topic became read-only is still acknowledged.
-        if let Some(link) = self.config.mirror_link.as_ref().filter(|_| !matches!(duplicate, Ok(Some(_)))) {
+        if let Ok(Some(original)) = producer_check {
+            return Ok(self.duplicate_info(original));
+        }
+        if let Some(link) = &self.config.mirror_link {
             return Err(AppendError::ReadOnlyMirror { link: link.clone() });
         }
-        if let Some(range) = duplicate? {
-            return Ok(AppendInfo {
-                first_offset: range.first_offset(),
-                last_offset: range.last_offset,
-                log_append_time: range.timestamp,
-                log_start_offset: self.log_start_offset,
-                is_duplicate: true,
-                // The first attempt may still wait for its flush: its retry is not acknowledged before that either.
-                is_flush_due: range.last_offset >= self.recovery_point && self.needs_flush(),
-                has_rolled: false,
-            });
-        }
+        producer_check?;
+
         if matches!(batch.origin, Origin::Client) {
             self.admit_producer(&batch.header)?;
         }
@@ -74,7 +84,22 @@ impl<E: Env> Log<E> {
             self.check_transaction(batch, epoch)?;
         }
         self.check_space(batch.bytes.len() as u64)?;
+
         self.write_as_leader(batch, epoch, pages)
+    }
+
+    /// The response to the retry of a batch that was appended as `original`.
+    fn duplicate_info(&self, original: ProducedRange) -> AppendInfo {
+        AppendInfo {
+            first_offset: original.first_offset(),
+            last_offset: original.last_offset,
+            log_append_time: original.timestamp,
+            log_start_offset: self.log_start_offset,
+            is_duplicate: true,
+            // The first attempt may still wait for its flush: its retry is not acknowledged before that either.
+            is_flush_due: original.last_offset >= self.recovery_point && self.needs_flush(),
+            has_rolled: false,
+        }
     }
 
     fn append_marker(
@@ -85,19 +110,20 @@ impl<E: Env> Log<E> {
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
         self.producers.check_marker(marker)?;
+
         let entry = self.producers.get(marker.producer_id);
         let ends_transaction = entry.is_some_and(|entry| entry.transaction_first_offset.is_some());
         // The offsets of a mirror topic belong to its source, so a transaction that could not write to it leaves no marker.
-        let is_skipped = !ends_transaction && self.config.mirror_link.is_some();
-        if is_skipped || !marker.has_bumped_epoch {
+        if !ends_transaction && self.config.mirror_link.is_some() {
+            self.remember_marker(marker);
+            return Ok(AppendInfo { is_duplicate: true, ..self.append_info(self.log_end_offset) });
+        }
+
+        // A bumped epoch fences the late batches of the transaction by itself.
+        if !marker.has_bumped_epoch {
             self.remember_marker(marker);
         }
-        if is_skipped {
-            return Ok(AppendInfo {
-                is_duplicate: true,
-                ..self.append_info(self.log_end_offset, None, false)
-            });
-        }
+
         self.check_space_with(self.reserve_access_of(&batch.header), batch.bytes.len() as u64)?;
         self.write_as_leader(batch, epoch, pages)
     }
@@ -112,12 +138,15 @@ impl<E: Env> Log<E> {
         header.base_offset = self.log_end_offset;
         header.leader_epoch = epoch;
         let has_rolled = self.roll_if_needed(&header, pages)?;
+
         let head = header.to_bytes();
         let body = &batch.bytes[BATCH_HEADER_SIZE_BYTES..];
         let mut buffers = [IoSlice::new(&head), IoSlice::new(body)];
-        self.write(&[AppendedBatch::of(&header)], &mut buffers)?;
+        self.write(&[AppendedBatch::from_header(&header)], &mut buffers)?;
         self.on_appended(&header, body);
-        Ok(self.append_info(header.base_offset, batch.log_append_time, has_rolled))
+
+        let log_append_time = batch.log_append_time.unwrap_or(TimestampMs::NONE);
+        Ok(AppendInfo { log_append_time, has_rolled, ..self.append_info(header.base_offset) })
     }
 
     /// Appends batches that already have offsets and epochs: those that a follower fetched, or that the leader of the
@@ -136,36 +165,50 @@ impl<E: Env> Log<E> {
         self.check_writable()?;
         let batches = self.validate_follower_batches(records)?;
         let first_offset = batches.first().map_or(self.log_end_offset, |batch| batch.header.base_offset);
+
         let mut has_rolled = false;
         let mut rest = &batches[..];
         while let Some(first) = rest.first() {
             has_rolled |= self.roll_if_needed(&first.header, pages)?;
+
             // All batches that fit into the segment share one write.
-            let mut group_bytes = first.bytes.len();
-            let mut group_count = 1;
-            for batch in &rest[1..] {
-                if !self.fits_after(group_bytes, &batch.header) {
-                    break;
-                }
-                group_bytes += batch.bytes.len();
-                group_count += 1;
-            }
-            let (group, remaining) = rest.split_at(group_count);
-            let appended: Vec<_> = group.iter().map(|batch| AppendedBatch::of(&batch.header)).collect();
+            let (group, remaining) = rest.split_at(self.count_fitting(rest));
+            let group_bytes: usize = group.iter().map(|batch| batch.bytes.len()).sum();
+            let appended: Vec<_> =
+                group.iter().map(|batch| AppendedBatch::from_header(&batch.header)).collect();
             let bytes = &records[first.position..first.position + group_bytes];
             self.write(&appended, &mut [IoSlice::new(bytes)])?;
+
             for batch in group {
-                for (epoch, start) in epochs.entries() {
-                    let is_new = self.epochs.latest().is_none_or(|latest| *epoch > latest);
-                    if is_new && *epoch <= batch.header.leader_epoch {
-                        self.unsynced.epochs |= self.epochs.assign(*epoch, *start);
-                    }
-                }
+                self.adopt_epochs(epochs, batch.header.leader_epoch);
                 self.on_appended(&batch.header, batch.body());
             }
             rest = remaining;
         }
-        Ok(self.append_info(first_offset, None, has_rolled))
+
+        Ok(AppendInfo { has_rolled, ..self.append_info(first_offset) })
+    }
+
+    /// How many of `batches` fit into the active segment, which has been rolled for the first one if necessary.
+    fn count_fitting(&self, batches: &[Batch<'_>]) -> usize {
+        let mut unwritten_bytes = batches[0].bytes.len();
+        for (index, batch) in batches.iter().enumerate().skip(1) {
+            if !self.fits_after(unwritten_bytes, &batch.header) {
+                return index;
+            }
+            unwritten_bytes += batch.bytes.len();
+        }
+        batches.len()
+    }
+
+    /// Records the leader's start offsets of the epochs up to `newest` that this log does not know yet.
+    fn adopt_epochs(&mut self, leader_epochs: &LeaderEpochs, newest: LeaderEpoch) {
+        for &(epoch, start) in leader_epochs.entries() {
+            let is_new = self.epochs.latest().is_none_or(|latest| epoch > latest);
+            if is_new && epoch <= newest {
+                self.unsynced.epochs |= self.epochs.assign(epoch, start);
+            }
+        }
     }
 
     /// Rolls a new segment at the log end offset, unless the active one is empty. Returns whether it rolled.
@@ -174,6 +217,7 @@ impl<E: Env> Log<E> {
         Ok(self.roll_at(self.log_end_offset)?)
     }
 
+    /// Checks that the log accepts appends now. [`Missing::Files`] makes the caller wait for the files, and retry.
     pub(super) fn check_writable(&self) -> Result<(), AppendError> {
         match &self.state {
             LogState::Healthy if !self.is_created || self.is_being_taken_over() => {
@@ -186,6 +230,7 @@ impl<E: Env> Log<E> {
         }
     }
 
+    /// The whole batches in `records`, if their CRCs are valid and their offsets continue the log.
     fn validate_follower_batches<'a>(&self, records: &'a [u8]) -> Result<Vec<Batch<'a>>, AppendError> {
         let mut batches = Vec::new();
         let mut end_offset = self.log_end_offset;
@@ -197,6 +242,7 @@ impl<E: Env> Log<E> {
                 Err(error) => return Err(error.into()),
             };
             batch.verify_crc()?;
+
             let header = &batch.header;
             if header.base_offset < end_offset || header.last_offset_delta < 0 {
                 return Err(AppendError::UnexpectedOffset {
@@ -204,6 +250,7 @@ impl<E: Env> Log<E> {
                     log_end_offset: end_offset,
                 });
             }
+
             end_offset = header.next_offset();
             batch.position = position;
             position += batch.bytes.len();
@@ -214,15 +261,16 @@ impl<E: Env> Log<E> {
     /// Whether a batch fits the active segment after `unwritten_bytes` of other batches.
     pub(super) fn fits_after(&self, unwritten_bytes: usize, header: &BatchHeader) -> bool {
         let size_bytes = (unwritten_bytes + header.size_bytes()) as u64;
-        let next = AppendedBatch { size_bytes, ..AppendedBatch::of(header) };
+        let next = AppendedBatch { size_bytes, ..AppendedBatch::from_header(header) };
         !self.should_roll(&next)
     }
 
     fn should_roll(&self, next: &AppendedBatch) -> bool {
         let active_ms = || self.env.now().saturating_since(self.active_since).as_millis() as i64;
-        self.segments[self.segments.len() - 1].should_roll(next, &self.config, self.jitter_ms, active_ms)
+        self.active().should_roll(next, &self.config, self.jitter_ms, active_ms)
     }
 
+    /// Rolls a new segment if the batch with `header` does not fit the active one. Returns whether it rolled.
     pub(super) fn roll_if_needed(
         &mut self,
         header: &BatchHeader,
@@ -230,25 +278,32 @@ impl<E: Env> Log<E> {
     ) -> Result<bool, AppendError> {
         let segment = self.segments.last_mut().expect("a log has a segment");
         segment.load(&self.location, pages)?;
-        let is_early = segment.size_bytes > 0 && self.env.buggify(100);
-        if !is_early && !self.should_roll(&AppendedBatch::of(header)) {
+
+        // Only the simulator forces rolls, to exercise segment boundaries.
+        let is_forced = segment.size_bytes > 0 && self.env.buggify(100);
+        if !is_forced && !self.should_roll(&AppendedBatch::from_header(header)) {
             return Ok(false);
         }
+
         // A gap before the batch stays within a segment unless it is too large, so that it is not mistaken for a missing
         // segment.
-        let is_far = i32::try_from(header.last_offset().0 - self.log_end_offset.0).is_err();
-        let base = if is_far { header.base_offset } else { self.log_end_offset };
+        let is_gap_too_large = i32::try_from(header.last_offset().0 - self.log_end_offset.0).is_err();
+        let base = if is_gap_too_large { header.base_offset } else { self.log_end_offset };
         Ok(self.roll_at(base)?)
     }
 
+    /// Seals the active segment, writes a producer snapshot, and starts a segment at `base`. Returns false if the active
+    /// segment starts there already.
     pub(super) fn roll_at(&mut self, base: Offset) -> Result<bool, StorageError> {
         let active = self.segments.last_mut().expect("a log has a segment");
         if active.base == base {
             return Ok(false);
         }
+
         active.seal(&self.location)?;
         active.transactions.stable_end = self.producers.first_open_offset().unwrap_or(base);
         self.write_snapshot(base)?;
+
         let segment = Segment::create(&self.location, base).map_err(|error| self.handle_error(error))?;
         self.segments.push(segment);
         self.unsynced.dir = true;
@@ -258,39 +313,48 @@ impl<E: Env> Log<E> {
 
     /// Writes the current producer state as the snapshot for `offset`. A torn file fails its checksum and is ignored.
     pub(super) fn write_snapshot(&mut self, offset: Offset) -> Result<(), StorageError> {
-        self.write_snapshot_of(offset, self.producers.to_snapshot())
+        self.write_snapshot_file(offset, self.producers.to_snapshot())
     }
 
-    pub(super) fn write_snapshot_of(&mut self, offset: Offset, contents: Bytes) -> Result<(), StorageError> {
+    pub(super) fn write_snapshot_file(
+        &mut self,
+        offset: Offset,
+        contents: Bytes,
+    ) -> Result<(), StorageError> {
         let path = self.snapshot_path(offset);
         let write = || {
             let file = self.env.disk().open(&path, OpenMode::Create)?;
             file.write_at(&mut [IoSlice::new(&contents)], 0)?;
             file.set_size(contents.len() as u64)
         };
+
         // A partly written file must also be removed together with its offsets.
         self.snapshots.insert(offset);
         self.unsynced =
             self.unsynced.union(Unsynced { dir: true, snapshots_from: Some(offset), ..Unsynced::default() });
+
         self.intact_snapshot = None;
         write().map_err(StorageError::of("write", &path))?;
         self.intact_snapshot = Some(offset);
         Ok(())
     }
 
+    /// Writes batches to the active segment. The caller then calls [`Log::on_appended`] for each of them.
     pub(super) fn write(
         &mut self,
         batches: &[AppendedBatch],
         buffers: &mut [IoSlice<'_>],
     ) -> Result<(), StorageError> {
         let active = self.segments.last_mut().expect("a log has a segment");
-        // A segment that was rolled beyond a gap must not stay empty; recovery removes it.
+        // If the segment was rolled beyond a gap, it must not stay empty. Failing the log makes recovery remove it.
         let is_beyond_end = active.base > self.log_end_offset;
         let written = active.append(&self.location, &self.config, batches, buffers);
         written.map_err(|error| self.handle_error(if is_beyond_end { error.fatal() } else { error }))
     }
 
+    /// Updates the offsets, the producer state and the leader epochs for a batch that was written.
     pub(super) fn on_appended(&mut self, header: &BatchHeader, body: &[u8]) {
+        assert!(header.base_offset >= self.log_end_offset, "an append reused an offset");
         self.log_end_offset = header.next_offset();
         if self.config.must_flush(header, body) {
             self.required_flush_end = self.log_end_offset;
@@ -298,8 +362,8 @@ impl<E: Env> Log<E> {
 
         let is_forgotten = self.is_marker_of_throttled_producer(header);
         if let Some(aborted) = self.producers.apply(header, body) {
-            self.active().transactions.push(aborted);
-            self.unsynced.aborted = true;
+            self.active_mut().transactions.push(aborted);
+            self.unsynced.transaction_index = true;
         }
         if is_forgotten {
             self.forget_marker(header);
@@ -312,20 +376,16 @@ impl<E: Env> Log<E> {
         self.assert_invariants();
     }
 
-    pub(super) fn append_info(
-        &self,
-        first_offset: Offset,
-        log_append_time: Option<TimestampMs>,
-        has_rolled: bool,
-    ) -> AppendInfo {
+    /// The result of an append from `first_offset` to the end of the log that did not roll or set timestamps.
+    pub(super) fn append_info(&self, first_offset: Offset) -> AppendInfo {
         AppendInfo {
             first_offset,
             last_offset: self.log_end_offset.plus(-1),
-            log_append_time: log_append_time.unwrap_or(TimestampMs::NONE),
+            log_append_time: TimestampMs::NONE,
             log_start_offset: self.log_start_offset,
             is_duplicate: false,
             is_flush_due: self.needs_flush(),
-            has_rolled,
+            has_rolled: false,
         }
     }
 }

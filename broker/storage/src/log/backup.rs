@@ -1,5 +1,9 @@
 //! How a backup and the log cleaner share a log. A copy that grows by appending is right only if it gets each record before
 //! the cleaner does; otherwise the whole log must be copied while the cleaner pauses.
+//!
+//! The cleaner therefore leaves a segment alone until it is uploaded. It waits only a few upload intervals, and not at all if
+//! disk space is low, so an unreachable bucket cannot fill the disk. [`Log::cleaned_end`] shows the backup whether the
+//! cleaner has overtaken it.
 
 use std::ops::Range;
 use std::path::PathBuf;
@@ -14,18 +18,22 @@ use crate::error::ReadError;
 
 /// For how many upload intervals the cleaner leaves a segment that is not uploaded.
 const HELD_INTERVAL_COUNT: u32 = 4;
+/// The cleaner waits at least this long, however short the interval is.
 const HOLD_MIN: Duration = Duration::from_secs(5);
 
+/// What a log keeps in memory for its backup.
 #[derive(Debug, Default)]
 pub(super) struct BackupState {
     /// A recovery point waits for the records before this offset.
     pub(super) requested_end: Offset,
     /// The end of the furthest cleaning pass that this process has begun.
     pub(super) cleaned_end: Offset,
+    /// See [`Log::pause_cleaning`].
     paused_until: Instant,
 }
 
 impl BackupState {
+    /// Applies a truncation of the log to `offset`.
     pub(super) fn end_at(&mut self, offset: Offset) {
         self.requested_end = self.requested_end.min(offset);
         self.cleaned_end = self.cleaned_end.min(offset);
@@ -38,7 +46,7 @@ impl LogConfig {
         self.tiering.is_some() || self.backup_interval.is_some()
     }
 
-    /// What precedes the upload interval. A backup is never delayed.
+    /// The delay before records become eligible for an upload. A backup is never delayed.
     pub fn copy_delay(&self) -> Option<crate::CopyDelay> {
         if self.backup_interval.is_some() {
             return None;
@@ -48,7 +56,12 @@ impl LogConfig {
 
     /// How long records wait for their upload; `None` if there is none.
     pub fn upload_interval(&self) -> Option<Duration> {
-        self.backup_interval.or(self.tiering.filter(|it| !it.is_copy_disabled).map(|it| it.upload_interval))
+        if self.backup_interval.is_some() {
+            return self.backup_interval;
+        }
+
+        let tiering = self.tiering?;
+        if tiering.is_copy_disabled { None } else { Some(tiering.upload_interval) }
     }
 }
 
@@ -63,7 +76,7 @@ impl<E: Env> Log<E> {
         self.backup.cleaned_end.max(self.first_dirty_offset).min(self.log_end_offset)
     }
 
-    /// No cleaning pass begins for this time, unless disk space is low.
+    /// Prevents new cleaning passes for `duration`, unless disk space is low.
     pub fn pause_cleaning(&mut self, duration: Duration) {
         self.backup.paused_until = self.env.now() + duration;
     }
@@ -82,22 +95,26 @@ impl<E: Env> Log<E> {
         self.count_producers();
     }
 
-    /// The first of these segments that the cleaner must leave for now, or their end.
+    /// The index of the first `dirty` segment that the cleaner must leave for the backup; `dirty.end` if there is none.
     pub(super) fn first_held_for_upload(
         &mut self,
         dirty: Range<usize>,
         now: TimestampMs,
     ) -> Result<usize, ReadError> {
-        let Some(interval) = self.config.backup_interval.filter(|_| !self.space().is_low()) else {
+        let Some(interval) = self.config.backup_interval else { return Ok(dirty.end) };
+        if self.space().is_low() {
             return Ok(dirty.end);
-        };
+        }
         if self.env.now() < self.backup.paused_until {
             return Ok(dirty.start.min(dirty.end));
         }
+
         let hold_ms = HOLD_MIN.max(interval * HELD_INTERVAL_COUNT).as_millis();
-        let pending = self.uploaded().map_or(0, |uploaded| self.segment_of(uploaded.end));
-        for index in pending.max(dirty.start)..dirty.end {
-            if u128::from(self.segments[index].modified(&self.location)?.0.abs_diff(now.0)) < hold_ms {
+        let first_pending = self.uploaded().map_or(0, |uploaded| self.segment_index(uploaded.end));
+        for index in first_pending.max(dirty.start)..dirty.end {
+            // The distance in either direction, so that a modification time in the far future holds nothing back.
+            let age_ms = self.segments[index].modified(&self.location)?.0.abs_diff(now.0);
+            if u128::from(age_ms) < hold_ms {
                 return Ok(index);
             }
         }

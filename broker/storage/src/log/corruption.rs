@@ -16,9 +16,9 @@ use super::Log;
 use super::scan::{ScanRange, SegmentScan, scan_segment};
 use crate::config::LogConfig;
 use crate::error::StorageError;
-use crate::leader_epochs::LeaderEpochs;
+use crate::log_location::LogLocation;
 use crate::salvage::{Bounds, CorruptRange, Piece, Salvage};
-use crate::segment::{AppendedBatch, LogLocation, Segment};
+use crate::segment::{AppendedBatch, Segment};
 
 /// The suffix of the empty file that marks a segment as corrupt.
 pub(super) const CORRUPT_SUFFIX: &str = "corrupt";
@@ -30,7 +30,7 @@ pub(super) struct CorruptScan {
     pub scan: SegmentScan,
     /// The corrupt ranges that were kept.
     pub corrupt: Vec<CorruptRange>,
-    /// Whether the segment ends with one of them, so that nothing may be appended to it.
+    /// Whether the segment ends with a corrupt range, so that nothing may be appended to it.
     pub ends_corrupt: bool,
     /// Whether the scan ended at bytes that the disk failed to read, so that later records may exist.
     pub ends_unreadable: bool,
@@ -40,52 +40,72 @@ impl CorruptScan {
     pub fn intact(scan: SegmentScan) -> Self {
         Self { scan, corrupt: Vec::new(), ends_corrupt: false, ends_unreadable: false }
     }
+
+    fn add_batch(&mut self, header: &BatchHeader, config: &LogConfig) {
+        if self.ends_corrupt {
+            self.scan.segment.index_next_batch(header.base_offset);
+            self.ends_corrupt = false;
+        }
+        self.scan.next_offset = header.next_offset();
+        self.scan.segment.add_batch(&AppendedBatch::from_header(header), config);
+    }
+
+    /// Keeps the offsets of a corrupt range that are before `kept_end`. Any later ones are a torn write, which ends the scan.
+    fn add_corrupt(&mut self, mut corrupt: CorruptRange, kept_end: Offset) {
+        let is_kept = corrupt.offsets.start < kept_end;
+        if !is_kept || corrupt.offsets.end > kept_end {
+            self.scan.torn = Some(corrupt.reason.clone());
+            self.ends_unreadable = corrupt.is_unreadable;
+        }
+
+        if is_kept {
+            corrupt.offsets.end = corrupt.offsets.end.min(kept_end);
+            self.scan.segment.size_bytes = corrupt.bytes.end;
+            self.scan.next_offset = corrupt.offsets.end;
+            self.ends_corrupt = true;
+            self.corrupt.push(corrupt);
+        }
+    }
 }
 
-/// Scans a segment like [`scan_segment`], but verifies every batch and keeps the corrupt ranges that start before
-/// `kept_end`. The scan ends before the first batch that reaches `stop`.
+/// Where [`scan_past_corruption`] ends.
+#[derive(Clone, Copy)]
+pub(super) struct ScanLimits {
+    /// Corrupt ranges are kept up to this offset.
+    pub kept_end: Offset,
+    /// The scan ends before the first batch that has a record at or after this offset.
+    pub stop: Offset,
+}
+
+impl ScanLimits {
+    /// The whole segment is scanned and kept.
+    pub const NONE: Self = Self { kept_end: Offset(i64::MAX), stop: Offset(i64::MAX) };
+}
+
+/// Scans a segment like [`scan_segment`], but verifies every batch and continues after corrupt ranges.
 pub(super) async fn scan_past_corruption<E: Env>(
-    (location, config): (&LogLocation<E>, &LogConfig),
+    location: &LogLocation<E>,
+    config: &LogConfig,
     bounds: Bounds<'_>,
-    (kept_end, stop): (Offset, Offset),
+    limits: ScanLimits,
     mut on_batch: impl FnMut(&BatchHeader, &Bytes),
 ) -> Result<CorruptScan, StorageError> {
     let path = location.path(bounds.base, "log");
     let scan = SegmentScan { segment: Segment::empty(bounds.base), next_offset: bounds.base, torn: None };
     let file = scan.segment.log_file(location)?;
+
     let mut found = CorruptScan::intact(scan);
     let mut pieces = Salvage::new(&*file, bounds);
-    while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))? {
-        let scan = &mut found.scan;
+    while found.scan.torn.is_none()
+        && let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))?
+    {
         match piece {
-            Piece::Batch(header, _) if header.last_offset() >= stop => break,
+            Piece::Batch(header, _) if header.last_offset() >= limits.stop => break,
             Piece::Batch(header, body) => {
                 on_batch(&header, &body);
-                if std::mem::take(&mut found.ends_corrupt) {
-                    scan.segment.index_next_batch(header.base_offset);
-                }
-                scan.next_offset = header.next_offset();
-                let batch = AppendedBatch::of(&header);
-                scan.segment.add_batch(&batch, config);
+                found.add_batch(&header, config);
             }
-            Piece::Corrupt(corrupt) if corrupt.offsets.start >= kept_end => {
-                found.ends_unreadable = corrupt.is_unreadable;
-                scan.torn = Some(corrupt.reason);
-                break;
-            }
-            Piece::Corrupt(mut corrupt) => {
-                let reaches_beyond = corrupt.offsets.end > kept_end;
-                corrupt.offsets.end = corrupt.offsets.end.min(kept_end);
-                scan.segment.size_bytes = corrupt.bytes.end;
-                scan.next_offset = corrupt.offsets.end;
-                found.ends_corrupt = true;
-                found.ends_unreadable = reaches_beyond && corrupt.is_unreadable;
-                scan.torn = reaches_beyond.then(|| corrupt.reason.clone());
-                found.corrupt.push(corrupt);
-                if reaches_beyond {
-                    break;
-                }
-            }
+            Piece::Corrupt(corrupt) => found.add_corrupt(corrupt, limits.kept_end),
         }
     }
     Ok(found)
@@ -102,11 +122,9 @@ pub(super) async fn scan_for_indexes<E: Env>(
     if scan.torn.is_none() {
         return Ok(scan);
     }
-    let ScanRange { base, size_bytes, .. } = range;
-    let end = Offset(i64::MAX);
-    let epochs = &LeaderEpochs::default();
-    let bounds = Bounds { base, size_bytes, end_offset: end, batch_end: None, epochs, epochs_end: base };
-    let found = scan_past_corruption((location, config), bounds, (end, end), |_, _| {}).await?;
+
+    let bounds = Bounds::for_file(range.base, range.size_bytes);
+    let found = scan_past_corruption(location, config, bounds, ScanLimits::NONE, |_, _| {}).await?;
     Ok(SegmentScan { torn: scan.torn, ..found.scan })
 }
 
@@ -117,6 +135,7 @@ impl<E: Env> Log<E> {
         &self.corrupt_segments
     }
 
+    /// Reports the corrupt `ranges` of the segment at `base`, and marks it for a repair if there are any.
     pub(super) fn mark_corrupt(&mut self, base: Offset, ranges: &[CorruptRange]) {
         for CorruptRange { bytes, offsets, reason, .. } in ranges {
             tracing::error!(file = %self.location.path(base, "log").display(), position = bytes.start,
@@ -134,7 +153,7 @@ impl<E: Env> Log<E> {
         self.unsynced.dir = true;
     }
 
-    /// Returns the marker file, which the caller removes.
+    /// Removes a segment from [`Log::corrupt_segments`]. Returns its marker file, which the caller removes.
     pub(crate) fn unmark_corrupt(&mut self, base: Offset) -> PathBuf {
         self.corrupt_segments.remove(&base);
         self.location.path(base, CORRUPT_SUFFIX)

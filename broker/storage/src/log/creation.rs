@@ -9,8 +9,9 @@ use model::{Offset, Uuid};
 use super::{Log, Unsynced};
 use crate::error::{LogError, StorageError};
 use crate::leader_epochs::LeaderEpochs;
+use crate::log_location::LogLocation;
 use crate::partition_metadata::write_partition_metadata;
-use crate::segment::{LogLocation, Segment};
+use crate::segment::Segment;
 
 /// A creation in progress.
 pub(crate) struct Creation<E: Env> {
@@ -36,7 +37,11 @@ impl<E: Env> Log<E> {
     /// Starts creating the files; `None` if they exist.
     pub(crate) fn begin_creation(&mut self) -> Result<Option<Creation<E>>, LogError> {
         self.check_mutable()?;
-        Ok((!self.is_created).then(|| Creation {
+        if self.is_created {
+            return Ok(None);
+        }
+
+        Ok(Some(Creation {
             env: self.env.clone(),
             location: self.location.clone(),
             base: self.active().base,
@@ -50,6 +55,7 @@ impl<E: Env> Log<E> {
             return Err(LogError::NotLeader);
         }
         result.map_err(|error| self.handle_error(error))?;
+
         self.is_created = true;
         self.unsynced = Unsynced { dir: true, parent: true, ..self.unsynced };
         Ok(())
@@ -62,6 +68,7 @@ impl<E: Env> Creation<E> {
         let dir = &self.location.dir;
         let disk = self.env.disk();
         disk.create_dir_all(dir).await.map_err(StorageError::of("create", dir))?;
+
         let path = dir.join(LeaderEpochs::FILE_NAME);
         let contents = LeaderEpochs::default().to_file();
         let file = self.location.files.open(&path, OpenMode::Create)?;
@@ -70,6 +77,7 @@ impl<E: Env> Creation<E> {
             file.set_size(contents.len() as u64)
         };
         write().map_err(StorageError::of("write", &path))?;
+
         Segment::create(&self.location, self.base)?;
         match self.topic {
             Some(topic) => write_partition_metadata(&self.env, dir, topic).await,

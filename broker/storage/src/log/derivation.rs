@@ -1,9 +1,16 @@
 //! Derives a log's producer and transaction state from its batches. Opening, recovery, truncation, repair, the scrub and the
 //! first `read_committed` fetch of a segment all use this code.
 //!
-//! Two kinds of files add what the log no longer holds. A producer snapshot is the starting point, once the log has
-//! confirmed its open transactions. And where a segment has a hole, its transaction index and the next snapshot say which
-//! [markers were lost](lost_markers) in it.
+//! The unit of work is a [`Span`] of one segment, and its result is the segment's transaction index and the producer state at
+//! its end:
+//!
+//! 1. The state at the start comes from the newest producer [snapshot](snapshots) that the log does not contradict, and from
+//!    the batches after that snapshot.
+//! 2. The intact batches of the span are applied in order ([`Derivation`]).
+//! 3. If offsets were lost while a transaction was open, its marker may be among them. The span is then read again to find
+//!    its [holes]. The old transaction index and the next snapshot say which [markers were lost](lost_markers) there.
+//!
+//! So the batches always take precedence. Snapshots and transaction indexes add only what the log no longer holds.
 
 mod holes;
 mod lost_markers;
@@ -18,17 +25,16 @@ use model::{Offset, ProducerId};
 use records::BatchHeader;
 
 use super::Log;
-use super::corruption::{CorruptScan, scan_past_corruption};
+use super::corruption::{CorruptScan, ScanLimits, scan_past_corruption};
 use super::scan::{ScanRange, scan_segment};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::config::LogConfig;
 use crate::error::StorageError;
-use crate::leader_epochs::LeaderEpochs;
+use crate::log_location::LogLocation;
 use crate::producer_state::ProducerState;
-use crate::salvage::Bounds;
-use crate::segment::LogLocation;
+use crate::salvage::{Bounds, CorruptRange};
 
-pub(crate) use lost_markers::{LostMarker, Outcome};
+pub(crate) use lost_markers::{LostMarker, RebuiltMarker, TransactionOutcome};
 
 /// The first offset of each open transaction.
 pub(super) type OpenTransactions = BTreeMap<ProducerId, Offset>;
@@ -38,8 +44,7 @@ pub(super) struct LogFiles<E: Env> {
     pub env: E,
     pub location: LogLocation<E>,
     pub config: Arc<LogConfig>,
-    /// The base offsets and sizes of the segments.
-    pub segments: Vec<(Offset, u64)>,
+    pub segments: Vec<SegmentFile>,
     pub snapshots: BTreeSet<Offset>,
     pub first_dirty: Offset,
     high_watermark: Offset,
@@ -47,6 +52,13 @@ pub(super) struct LogFiles<E: Env> {
     evicted_end: Offset,
     /// See [`Log::set_aside`].
     set_aside: BTreeSet<Offset>,
+}
+
+/// The log file of a segment.
+#[derive(Clone, Copy)]
+pub(super) struct SegmentFile {
+    pub base: Offset,
+    pub size_bytes: u64,
 }
 
 /// The batches of one segment from which state is derived.
@@ -60,15 +72,16 @@ pub(super) struct Span {
     pub index: IndexState,
     /// The entries of the transaction index that are not in its file.
     pub pending: Vec<AbortedTransaction>,
-    /// The transactions that the running log has open at `end`, if that is its end.
-    pub live: Option<OpenTransactions>,
+    /// For the active segment of a log that is in use: the transactions that the log has open at `end`.
+    pub live_transactions: Option<OpenTransactions>,
 }
 
 /// Which abort markers a segment's transaction index is known to list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum IndexState {
+    /// The index lists all abort markers of its segment.
     Complete,
-    /// After a crash: those before this offset, which were flushed.
+    /// After a crash, the index lists the markers before this offset, which were flushed.
     FlushedUpTo(Offset),
     /// The segment's other indexes are missing, so this one may have been deleted too.
     Lost,
@@ -83,37 +96,51 @@ pub(super) struct Derivation {
     high_watermark: Offset,
     /// See [`Log::evicted_producers_end`].
     evicted_end: Offset,
+
+    /// The state after the batches that were applied.
     producers: ProducerState,
     aborted: Vec<AbortedTransaction>,
     next_offset: Offset,
-    /// The end of the last offsets that were missing while a transaction was open.
+    /// The end of the last gap in the offsets at which a transaction was open.
     skipped_end: Option<Offset>,
-    /// The abort markers of the transactions that had no such offsets.
+    /// The abort markers of the transactions that span no gap. A complete transaction index must list them.
     certain_aborts: Vec<Offset>,
 }
 
 /// The result for one segment.
 pub(crate) struct Derived {
-    /// The state at its end.
+    /// The state at the end of the segment.
     pub producers: ProducerState,
-    /// Its transaction index.
+    /// The entries of the segment's transaction index.
     pub aborted: Vec<AbortedTransaction>,
-    /// The markers that were applied although the segment lacks them, each with a batch to take its place.
-    pub lost: Vec<(LostMarker, BatchHeader, Bytes)>,
+    /// The markers that were applied although the segment lacks them.
+    pub lost: Vec<RebuiltMarker>,
+}
+
+/// The result for one segment, with the scan from which it was derived.
+pub(super) struct DerivedSegment {
+    pub scanned: CorruptScan,
+    pub derived: Derived,
+}
+
+/// The producer state at an offset.
+pub(super) struct LoadedProducers {
+    pub producers: ProducerState,
+    /// The offset of the snapshot from which the state was built, if one was usable.
+    pub snapshot: Option<Offset>,
 }
 
 impl Derivation {
     fn new(mut start: ProducerState, from: Offset, high_watermark: Offset, evicted_end: Offset) -> Self {
         start.evict_before(evicted_end);
         let producers = start.clone();
-        let aborted = Vec::new();
         Self {
             start,
             from,
             high_watermark,
             evicted_end,
             producers,
-            aborted,
+            aborted: Vec::new(),
             next_offset: from,
             skipped_end: None,
             certain_aborts: Vec::new(),
@@ -132,11 +159,16 @@ impl Derivation {
         }
         self.skip_to(header.base_offset);
         self.next_offset = header.next_offset();
+
         if let Some(aborted) = self.producers.apply(header, body) {
             let is_certain = self.skipped_end.is_none_or(|end| end <= aborted.first_offset);
-            self.certain_aborts.extend(is_certain.then_some(aborted.last_offset));
+            if is_certain {
+                self.certain_aborts.push(aborted.last_offset);
+            }
             self.aborted.push(aborted);
         }
+
+        // Drop state as early as the running log did, so that a long scan needs no more memory than it.
         if header.last_offset() < self.evicted_end {
             self.producers.evict_one(header.producer_id);
         }
@@ -145,6 +177,7 @@ impl Derivation {
         }
     }
 
+    /// Notes a gap before `offset`, if it could hide the marker of an open transaction.
     fn skip_to(&mut self, offset: Offset) {
         if offset > self.next_offset && self.producers.first_open_offset().is_some() {
             self.skipped_end = Some(offset);
@@ -160,15 +193,20 @@ pub(crate) fn is_filler(header: &BatchHeader) -> bool {
 impl Span {
     /// A whole segment of a log that is open.
     pub fn whole(base: Offset, size_bytes: u64, end: Offset) -> Self {
-        let index = IndexState::Complete;
-        let pending = Vec::new();
-        Self { base, size_bytes, end, is_partial: false, index, pending, live: None }
+        Self {
+            base,
+            size_bytes,
+            end,
+            is_partial: false,
+            index: IndexState::Complete,
+            pending: Vec::new(),
+            live_transactions: None,
+        }
     }
 
-    fn bounds<'a>(&self, epochs: &'a LeaderEpochs) -> Bounds<'a> {
-        let Span { base, size_bytes, .. } = *self;
-        let end_offset = if self.is_partial { Offset(i64::MAX) } else { self.end };
-        Bounds { base, size_bytes, end_offset, batch_end: None, epochs, epochs_end: base }
+    fn bounds(&self) -> Bounds<'static> {
+        let bounds = Bounds::for_file(self.base, self.size_bytes);
+        if self.is_partial { bounds } else { Bounds { end_offset: self.end, ..bounds } }
     }
 }
 
@@ -178,7 +216,7 @@ impl<E: Env> Log<E> {
             env: self.env.clone(),
             location: self.location.clone(),
             config: Arc::clone(&self.config),
-            segments: self.segments().collect(),
+            segments: self.segments().map(|(base, size_bytes)| SegmentFile { base, size_bytes }).collect(),
             snapshots: self.snapshots.clone(),
             first_dirty: self.first_dirty_offset,
             high_watermark: self.high_watermark,
@@ -190,21 +228,23 @@ impl<E: Env> Log<E> {
     /// Makes a derivation's result the transaction index of the segment that ends at `end`, and returns the state there.
     pub(super) fn install_derived(
         &mut self,
-        (index, end): (usize, Offset),
+        index: usize,
+        end: Offset,
         derived: Derived,
     ) -> Result<ProducerState, StorageError> {
         let segment = &mut self.segments[index];
         segment.install_aborted(&self.location, derived.aborted)?;
-        self.unsynced.aborted = true;
+        self.unsynced.transaction_index = true;
+
         segment.transactions.stable_end = derived.producers.first_open_offset().unwrap_or(end);
         if !derived.lost.is_empty() {
-            // The first reader then has the markers written.
+            // The first reader then derives the index again, and starts the repair that writes the lost markers.
             segment.transactions.distrust();
         }
         Ok(derived.producers)
     }
 
-    /// Makes derived state that of the log's end.
+    /// Replaces the log's producer state by one that was derived up to the log end offset.
     pub(super) fn install_producers(&mut self, producers: ProducerState) {
         self.producers = producers;
         self.producers.end_transactions_before(self.first_dirty_offset);
@@ -220,59 +260,70 @@ impl<E: Env> LogFiles<E> {
         Derivation::new(producers, from, self.high_watermark, self.evicted_end)
     }
 
-    /// The producer state at `end`, from the newest intact snapshot at or before it and the later batches. Also returns that
-    /// snapshot's offset.
-    pub async fn producers_at(&self, end: Offset) -> Result<(ProducerState, Option<Offset>), StorageError> {
-        let (mut producers, snapshot) = self.snapshot_up_to(end).await?;
-        let from = snapshot.unwrap_or(Offset(0));
-        let ends = self.segments.iter().skip(1).map(|(base, _)| Some(*base)).chain([None]);
-        for ((base, size_bytes), next) in self.segments.iter().copied().zip(ends) {
-            let is_partial = next.is_none_or(|next| next > end);
-            let span = Span { is_partial, ..Span::whole(base, size_bytes, next.unwrap_or(end).min(end)) };
-            if from.max(base) < span.end {
-                producers = self.derive(&span, self.begin(producers, from.max(base))).await?.1.producers;
+    /// The producer state at `end`, from the newest intact snapshot at or before it and the later batches.
+    pub async fn producers_at(&self, end: Offset) -> Result<LoadedProducers, StorageError> {
+        let LoadedProducers { mut producers, snapshot } = self.snapshot_up_to(end).await?;
+
+        for (index, &SegmentFile { base, size_bytes }) in self.segments.iter().enumerate() {
+            let span = match self.segments.get(index + 1) {
+                Some(next) if next.base <= end => Span::whole(base, size_bytes, next.base),
+                _ => Span { is_partial: true, ..Span::whole(base, size_bytes, end) },
+            };
+
+            let from = snapshot.unwrap_or(Offset(0)).max(base);
+            if from < span.end {
+                let segment = self.derive(&span, self.begin(producers, from)).await?;
+                producers = segment.derived.producers;
             }
         }
-        Ok((producers, snapshot))
+        Ok(LoadedProducers { producers, snapshot })
     }
 
     /// Derives the state of a span from that at its base offset.
-    pub async fn derive_segment(&self, span: &Span) -> Result<(CorruptScan, Derived), StorageError> {
-        let (producers, _) = self.producers_at(span.base).await?;
+    pub async fn derive_segment(&self, span: &Span) -> Result<DerivedSegment, StorageError> {
+        let producers = self.producers_at(span.base).await?.producers;
         self.derive(span, self.begin(producers, span.base)).await
     }
 
-    async fn derive(
+    async fn derive(&self, span: &Span, mut derivation: Derivation) -> Result<DerivedSegment, StorageError> {
+        let scanned = match self.apply_if_intact(span, &mut derivation).await? {
+            Some(scanned) => scanned,
+            None => {
+                derivation = derivation.restart();
+                let limits = ScanLimits { kept_end: span.end, stop: span.end };
+                let apply = |header: &_, body: &Bytes| derivation.apply(header, body);
+                scan_past_corruption(&self.location, &self.config, span.bounds(), limits, apply).await?
+            }
+        };
+
+        let derived = self.finish(span, derivation, &scanned.corrupt).await?;
+        Ok(DerivedSegment { scanned, derived })
+    }
+
+    /// Applies the batches of a span in a quick scan, which checks the CRCs only of transactional batches. Returns `None` if
+    /// it meets corruption; the derivation must then be restarted.
+    async fn apply_if_intact(
         &self,
         span: &Span,
-        mut derivation: Derivation,
-    ) -> Result<(CorruptScan, Derived), StorageError> {
-        let location = &self.location;
-        let config = &*self.config;
-        let Span { base, size_bytes, end, .. } = span;
+        derivation: &mut Derivation,
+    ) -> Result<Option<CorruptScan>, StorageError> {
         let range = ScanRange {
-            end_offset: *end,
+            end_offset: span.end,
             verifies_transactions: true,
-            ..ScanRange::headers(*base, *size_bytes)
+            ..ScanRange::headers(span.base, span.size_bytes)
         };
-        let found = match scan_segment(location, config, range, |header, body| derivation.apply(header, body))
-            .await
-        {
-            Ok(scan)
-                if scan.torn.is_none() && (span.is_partial || scan.segment.size_bytes == *size_bytes) =>
-            {
-                CorruptScan::intact(scan)
-            }
-            Err(error) if !error.is_unreadable() => return Err(error),
-            _ => {
-                derivation = derivation.restart();
-                let epochs = LeaderEpochs::default();
-                let apply = |header: &_, body: &Bytes| derivation.apply(header, body);
-                scan_past_corruption((location, config), span.bounds(&epochs), (*end, *end), apply).await?
-            }
+        let apply = |header: &_, body: &Bytes| derivation.apply(header, body);
+        let scan = match scan_segment(&self.location, &self.config, range, apply).await {
+            Ok(scan) => scan,
+            Err(error) if error.is_unreadable() => return Ok(None),
+            Err(error) => return Err(error),
         };
-        let derived = self.finish(span, derivation, !found.corrupt.is_empty()).await?;
-        Ok((found, derived))
+
+        let has_stopped_early = !span.is_partial && scan.segment.size_bytes != span.size_bytes;
+        if scan.torn.is_some() || has_stopped_early {
+            return Ok(None);
+        }
+        Ok(Some(CorruptScan::intact(scan)))
     }
 
     /// Completes a derivation to which all intact batches of `span` were applied. If a transaction was open at a hole, the
@@ -281,10 +332,12 @@ impl<E: Env> LogFiles<E> {
         &self,
         span: &Span,
         mut derivation: Derivation,
-        is_corrupt: bool,
+        corrupt: &[CorruptRange],
     ) -> Result<Derived, StorageError> {
         derivation.skip_to(span.end);
-        if derivation.skipped_end.is_some() && (is_corrupt || self.may_have_hole(span.base..span.end)) {
+
+        let may_have_lost_batches = !corrupt.is_empty() || self.may_have_hole(span.base..span.end);
+        if derivation.skipped_end.is_some() && may_have_lost_batches {
             return self.derive_across_holes(span, derivation).await;
         }
         Ok(Derived { producers: derivation.producers, aborted: derivation.aborted, lost: Vec::new() })

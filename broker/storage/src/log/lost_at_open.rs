@@ -7,28 +7,21 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use env::{Disk, Env};
+use env::Env;
 use model::Offset;
 
 use super::Log;
+use super::listing::Listing;
 use super::missing::PLACEHOLDER;
-use super::open::{Listing, range_of};
-use super::retention::ignore_missing;
-use super::scan::scan_segment;
+use super::open::Shutdown;
+use super::scan::{ScanRange, scan_segment};
 use super::segment_list::{ListState, SegmentList};
 use crate::error::StorageError;
+use crate::file_ops::remove_if_exists;
 use crate::leader_epochs::LeaderEpochs;
 use crate::offset_file::FLUSHED_OFFSET;
 use crate::segment::Segment;
 use crate::small_file;
-
-/// How the last process ended.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Shutdown {
-    /// The checkpoints are exact.
-    Clean,
-    Crash,
-}
 
 impl<E: Env> Log<E> {
     /// Loads the segment list, and adds a placeholder for each lost segment to the log and to `listing`.
@@ -136,6 +129,7 @@ impl<E: Env> Log<E> {
 
             lost.push(base..end);
             if next.is_none() && base < end {
+                // The active segment was lost, and nothing may be appended to its placeholder.
                 lost.push(end..end);
             }
         }
@@ -153,10 +147,12 @@ impl<E: Env> Log<E> {
 
     /// Whether a segment reaches beyond `offset`, as after a cleaner has merged the next one into it.
     async fn has_batches_from(&self, segment: &Segment, offset: Offset) -> Result<bool, StorageError> {
-        let scan = scan_segment(&self.location, &self.config, range_of(segment), |_, _| {}).await?;
+        let scan =
+            scan_segment(&self.location, &self.config, ScanRange::for_segment(segment), |_, _| {}).await?;
         Ok(scan.next_offset > offset)
     }
 
+    /// Creates the log file of a lost segment. Its old indexes are removed, so that they are rebuilt.
     async fn create_placeholder(
         &mut self,
         listing: &mut Listing,
@@ -164,8 +160,7 @@ impl<E: Env> Log<E> {
     ) -> Result<(), StorageError> {
         let base = offsets.start;
         for path in ["index", "timeindex"].map(|suffix| self.location.path(base, suffix)) {
-            ignore_missing(self.env.disk().remove_file(&path).await)
-                .map_err(StorageError::of("remove", &path))?;
+            remove_if_exists(self.env.disk(), &path).await?;
         }
 
         let contents = if offsets.is_empty() { &[] } else { PLACEHOLDER };

@@ -10,13 +10,14 @@ use env::{Disk, Env, File};
 use model::Offset;
 
 use super::missing::PLACEHOLDER;
-use super::{Log, SourceSegment};
+use super::{Completion, Log, SourceSegment};
 use crate::access::{LogAccess, flush_all};
-use crate::cleaner::swap_in;
 use crate::config::LogConfig;
 use crate::error::{ReadError, StorageError, is_media_error};
-use crate::segment::{AppendedBatch, LogLocation, Segment, suffix_of};
-use crate::verification::{IntactBatches, UnverifiedOf};
+use crate::log_location::LogLocation;
+use crate::segment::{AppendedBatch, Segment};
+use crate::segment_swap::SegmentSwap;
+use crate::verification::{IntactBatches, UnverifiedBatches};
 
 /// How much of a corrupt segment is copied at once.
 const COPY_BYTES: u64 = 64 << 10;
@@ -26,7 +27,7 @@ struct LostSegment<E: Env> {
     source: SourceSegment,
     generation: u64,
     /// The batches, if the log file is still open or only an index is lost.
-    batches: Option<UnverifiedOf<E>>,
+    batches: Option<UnverifiedBatches<E>>,
 }
 
 /// The base offsets of the segments that lack a file. They need a [repair](crate::repair_segment).
@@ -75,34 +76,35 @@ impl<E: Env> Log<E> {
             return Vec::new();
         }
         let files = self.segments.iter().flat_map(|segment| {
-            segment.stored_sizes().into_iter().map(|(kind, _)| (segment.base, suffix_of(kind)))
+            segment.stored_sizes().into_iter().map(|(kind, _)| (segment.base, kind.suffix()))
         });
         files.collect()
     }
 
     /// Ends the appends to a segment that lacks a file. `None` if it need not or cannot be replaced now.
     fn seal_lost(&mut self, base: Offset) -> Result<Option<LostSegment<E>>, ReadError> {
-        let index = self.segment_of(base);
+        let index = self.segment_index(base);
         if !self.may_repair() || self.segments[index].base != base {
             return Ok(None);
         }
 
         let size_bytes = self.segments[index].size_bytes;
-        let end = self.end_of(index);
+        let end = self.segment_end(index);
         if end == base {
+            // The segment has no records, so new empty files replace it.
             self.segments[index] = Segment::create(&self.location, base)?;
             self.unsynced.dir = true;
             return Ok(None);
         }
 
-        // Before the roll, whose new files could evict this one from the cache.
+        // Take the open file before the roll, whose new files could evict it from the cache.
         let batches = match self.unverified(index, 0..size_bytes) {
             Ok(batches) => Some(batches),
             Err(error) if error.lost_segment().is_some() => None,
             Err(error) => return Err(error.into()),
         };
-        if index + 1 == self.segments.len() {
-            self.active().abandon_files();
+        if self.is_active(index) {
+            self.active_mut().abandon_files();
             self.roll()?;
         }
 
@@ -125,9 +127,15 @@ impl<E: Env> LostSegment<E> {
         let env = log.with(|log| log.env.clone());
         let config = log.with(|log| log.config.clone());
 
-        let written = self.write(&env, &config, &location, &mut segment).await.map(|()| true);
-        let sources = (std::slice::from_ref(&self.source), self.generation);
-        swap_in(log, (&env, &location.dir), sources, (&location, segment), written).await.map(drop)
+        let written = self.write(&env, &config, &location, &mut segment).await;
+        let swap = SegmentSwap {
+            env: &env,
+            sources: std::slice::from_ref(&self.source),
+            generation: self.generation,
+            location: &location,
+        };
+        swap.run(log, segment, written.map(|()| Completion::Finished)).await?;
+        Ok(())
     }
 
     /// Writes the batches that can be read, and a placeholder for the others.
@@ -139,18 +147,7 @@ impl<E: Env> LostSegment<E> {
         segment: &mut Segment,
     ) -> Result<(), ReadError> {
         if let Some(batches) = &self.batches {
-            let mut batches = IntactBatches::new(batches).await?;
-            loop {
-                let (header, body) = match batches.next().await {
-                    Ok(Some(batch)) => batch,
-                    Ok(None) | Err(ReadError::Corrupt { .. }) => break,
-                    Err(error) => return Err(error),
-                };
-                let head = header.to_bytes();
-                let buffers = &mut [IoSlice::new(&head), IoSlice::new(&body)];
-                segment.append(location, config, &[AppendedBatch::of(&header)], buffers)?;
-                env.settle().await;
-            }
+            copy_intact_batches(env, config, batches, location, segment).await?;
         }
         segment.seal(location)?;
 
@@ -161,17 +158,37 @@ impl<E: Env> LostSegment<E> {
         }
 
         segment.transactions.distrust();
-        for (path, file) in segment.files_to_sync(location, false)? {
-            file.sync().await.map_err(StorageError::of("fsync", &path))?;
-        }
-        Ok(())
+        Ok(segment.sync_files(location).await?)
+    }
+}
+
+/// Copies the batches up to the first corrupt one.
+async fn copy_intact_batches<E: Env>(
+    env: &E,
+    config: &LogConfig,
+    batches: &UnverifiedBatches<E>,
+    location: &LogLocation<E>,
+    segment: &mut Segment,
+) -> Result<(), ReadError> {
+    let mut batches = IntactBatches::new(batches).await?;
+    loop {
+        let (header, body) = match batches.next().await {
+            Ok(Some(batch)) => batch,
+            Ok(None) | Err(ReadError::Corrupt { .. }) => return Ok(()),
+            Err(error) => return Err(error),
+        };
+
+        let head = header.to_bytes();
+        let buffers = &mut [IoSlice::new(&head), IoSlice::new(&body)];
+        segment.append(location, config, &[AppendedBatch::from_header(&header)], buffers)?;
+        env.settle().await;
     }
 }
 
 /// Copies what follows a corrupt batch unchanged, so that the repair can salvage it.
 async fn copy_unverified_rest<E: Env>(
     env: &E,
-    batches: &UnverifiedOf<E>,
+    batches: &UnverifiedBatches<E>,
     location: &LogLocation<E>,
     segment: &mut Segment,
 ) -> Result<(), StorageError> {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use env::Env;
 use model::{LeaderEpoch, Offset};
-use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader, Batches};
+use records::{BATCH_HEADER_SIZE_BYTES, Batch, BatchHeader, Batches};
 
 use super::{AppendInfo, Log};
 use crate::config::LogConfig;
@@ -21,11 +21,18 @@ use crate::segment::AppendedBatch;
 /// The most batches in one write. Each takes two buffers, and the system accepts 1,024.
 const WRITE_BATCH_COUNT_MAX: usize = 256;
 
+/// A batch as it is written: with this leader's epoch in its header, and the body that the link has sent.
+#[derive(Clone, Copy)]
+struct StampedBatch<'a> {
+    header: BatchHeader,
+    body: &'a [u8],
+}
+
 impl<E: Env> Log<E> {
     /// Changes [`LogConfig::mirror_link`] alone; an empty `link` unsets it.
     pub fn set_mirror_link(&mut self, link: &str) {
         if self.config.mirror_link.as_deref().unwrap_or_default() != link {
-            let mirror_link = (!link.is_empty()).then(|| link.into());
+            let mirror_link = if link.is_empty() { None } else { Some(link.into()) };
             self.config = Arc::new(LogConfig { mirror_link, ..(*self.config).clone() });
         }
     }
@@ -53,47 +60,64 @@ impl<E: Env> Log<E> {
     ) -> Result<AppendInfo, AppendError> {
         self.check_writable()?;
         self.check_space(batches.bytes.len() as u64)?;
+
         let first_offset = self.log_end_offset;
         let mut batches = Batches::new(&batches.bytes).map_while(Result::ok).peekable();
         if let Some(first) = batches.peek().filter(|first| first.header.base_offset < first_offset) {
             let problem = "it starts before the log end offset";
             return Err(AppendError::InvalidMirroredBatch { offset: first.header.base_offset, problem });
         }
-        let mut next_offset = first_offset;
-        let mut contiguous = batches
-            .flat_map(|batch| {
-                let gap = gap_header(next_offset, batch.header.base_offset, epoch);
-                next_offset = batch.header.next_offset();
-                let stamped = BatchHeader { leader_epoch: epoch, ..batch.header };
-                gap.map(|gap| (gap, &[][..])).into_iter().chain([(stamped, batch.body())])
-            })
-            .peekable();
+
+        let mut contiguous = stamp_and_fill_gaps(batches, first_offset, epoch).peekable();
         let mut has_rolled = false;
         while let Some(first) = contiguous.next() {
-            has_rolled |= self.roll_if_needed(&first.0, pages)?;
+            has_rolled |= self.roll_if_needed(&first.header, pages)?;
+
+            // All batches that fit into the segment share one write.
             let mut group = vec![first];
-            let mut group_bytes = first.0.size_bytes();
+            let mut group_bytes = first.header.size_bytes();
             while group.len() < WRITE_BATCH_COUNT_MAX
-                && let Some(next) = contiguous.next_if(|(header, _)| self.fits_after(group_bytes, header))
+                && let Some(next) = contiguous.next_if(|next| self.fits_after(group_bytes, &next.header))
             {
-                group_bytes += next.0.size_bytes();
+                group_bytes += next.header.size_bytes();
                 group.push(next);
             }
             self.write_group(&group)?;
         }
-        Ok(self.append_info(first_offset, None, has_rolled))
+
+        Ok(AppendInfo { has_rolled, ..self.append_info(first_offset) })
     }
 
-    fn write_group(&mut self, group: &[(BatchHeader, &[u8])]) -> Result<(), AppendError> {
+    fn write_group(&mut self, group: &[StampedBatch<'_>]) -> Result<(), AppendError> {
         let heads: Vec<[u8; BATCH_HEADER_SIZE_BYTES]> =
-            group.iter().map(|(header, _)| header.to_bytes()).collect();
-        let parts = heads.iter().zip(group).flat_map(|(head, (_, body))| [&head[..], body]);
+            group.iter().map(|batch| batch.header.to_bytes()).collect();
+        let parts = heads.iter().zip(group).flat_map(|(head, batch)| [&head[..], batch.body]);
         let mut buffers: Vec<_> = parts.filter(|part| !part.is_empty()).map(IoSlice::new).collect();
-        let appended: Vec<_> = group.iter().map(|(header, _)| AppendedBatch::of(header)).collect();
+
+        let appended: Vec<_> = group.iter().map(|batch| AppendedBatch::from_header(&batch.header)).collect();
         self.write(&appended, &mut buffers)?;
-        group.iter().for_each(|(header, _)| self.on_appended(header, &[]));
+        for batch in group {
+            self.on_appended(&batch.header, &[]);
+        }
         Ok(())
     }
+}
+
+/// The batches with the leader's `epoch`, and an empty batch in each gap from `start` on.
+fn stamp_and_fill_gaps<'a>(
+    batches: impl Iterator<Item = Batch<'a>>,
+    start: Offset,
+    epoch: LeaderEpoch,
+) -> impl Iterator<Item = StampedBatch<'a>> {
+    let mut next_offset = start;
+    batches.flat_map(move |batch| {
+        let gap = gap_header(next_offset, batch.header.base_offset, epoch);
+        next_offset = batch.header.next_offset();
+
+        let filler = gap.map(|header| StampedBatch { header, body: &[] });
+        let header = BatchHeader { leader_epoch: epoch, ..batch.header };
+        filler.into_iter().chain([StampedBatch { header, body: batch.body() }])
+    })
 }
 
 /// An empty batch for the offsets `from..to`; `None` if there are none, or more than a batch can span.

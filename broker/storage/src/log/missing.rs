@@ -14,7 +14,7 @@ use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::{ReadError, StorageError};
 use crate::salvage::CorruptRange;
 
-/// Shorter than any batch.
+/// What stands in for missing records. It is shorter than any batch, so its size identifies it.
 pub(super) const PLACEHOLDER: &[u8] = b"records are missing here\n";
 /// An entry of the offset index ends with its position.
 const POSITION_BYTES: usize = 4;
@@ -33,7 +33,7 @@ impl<E: Env> Log<E> {
     /// Fails if a segment has lost records that are not deleted.
     pub(super) fn check_not_lost(&self, index: usize) -> Result<(), ReadError> {
         let segment = &self.segments[index];
-        let end = self.end_of(index);
+        let end = self.segment_end(index);
         if !is_placeholder(segment.size_bytes) || end <= self.log_start_offset {
             return Ok(());
         }
@@ -58,28 +58,34 @@ impl<E: Env> Log<E> {
 
     /// Whether the active segment's intact batches end before `end`. Only those after the last index entry are read.
     pub(super) async fn ends_before(&self, end: Offset) -> bool {
-        let active = &self.segments[self.segments.len() - 1];
-        let position = async {
-            let at = active.index_bytes().checked_sub(POSITION_BYTES as u64)?;
-            let index =
-                self.env.disk().open(&self.location.path(active.base, "index"), OpenMode::Read).ok()?;
-            Some(u32::from_be_bytes(*index.read_at(at, POSITION_BYTES).await.ok()?.first_chunk()?))
-        };
-        let position = position.await.map_or(0, u64::from);
+        let active = self.active();
+        let position = self.last_indexed_position().await.unwrap_or(0);
+
         // Not through the file cache: most partitions are not used soon after a start.
         let Ok(file) = self.env.disk().open(&self.location.path(active.base, "log"), OpenMode::Read) else {
             return false;
         };
+
         let mut batches = BatchScanner::new(&file, position, active.size_bytes, None);
         let mut next_offset = active.base;
         loop {
             match batches.next().await {
                 Ok(Scanned::Batch { header, .. }) => next_offset = header.next_offset(),
                 Ok(Scanned::End) => return next_offset < end,
-                // The first read finds it corrupt.
+                // That is corruption, which the first read reports.
                 Ok(Scanned::Torn { .. }) | Err(_) => return false,
             }
         }
+    }
+
+    /// The position in the last entry of the active segment's offset index, if it can be read.
+    async fn last_indexed_position(&self) -> Option<u64> {
+        let active = self.active();
+        let field_position = active.index_bytes().checked_sub(POSITION_BYTES as u64)?;
+
+        let index = self.env.disk().open(&self.location.path(active.base, "index"), OpenMode::Read).ok()?;
+        let field = index.read_at(field_position, POSITION_BYTES).await.ok()?;
+        Some(u64::from(u32::from_be_bytes(*field.first_chunk()?)))
     }
 
     /// Puts a placeholder into every flushed segment that is empty although later ones follow at a higher offset.
@@ -101,6 +107,7 @@ impl<E: Env> Log<E> {
         let base = segment.base;
         let start = segment.size_bytes;
         segment.append_unverified(&self.location, PLACEHOLDER)?;
+
         let reason = "they were flushed, but their file was shortened or deleted".to_owned();
         let bytes = start..segment.size_bytes;
         self.mark_corrupt(base, &[CorruptRange { bytes, offsets, reason, is_unreadable: false }]);

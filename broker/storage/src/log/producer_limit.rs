@@ -7,17 +7,18 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use env::{Disk, Env};
+use env::Env;
 use model::{Instant, Offset, ProducerId, TimestampMs};
 use records::BatchHeader;
 
 use super::Log;
 use crate::config::LogConfig;
 use crate::error::{AppendError, StorageError};
+use crate::file_ops::sync_dir;
 use crate::offset_file::EVICTED_PRODUCERS;
 use crate::producer_pool::{PRODUCER_IDLE_MIN, ProducerPool};
 
-/// How long after a refused batch those may arrive that its producer had already sent.
+/// How long after a rejected batch its producer's later batches may still arrive.
 const IN_FLIGHT_MAX: Duration = Duration::from_secs(10);
 
 /// A log's part of the pool, which it returns when it is dropped.
@@ -87,21 +88,32 @@ impl<E: Env> Log<E> {
     pub fn evict_idle_producers(&mut self, idle_min: Duration) {
         assert!(idle_min >= PRODUCER_IDLE_MIN, "a producer that may still retry must not be evicted");
         let Some(pool) = self.producer_limit.pool.clone() else { return };
-        if self.check_writable().is_err() || !pool.wants_evictions(self.producers.len()) {
+        if self.check_writable().is_err() || !pool.needs_evictions(self.producers.len()) {
             return;
         }
 
-        // A log that was written under a higher limit would otherwise block new producers after each start. Only
-        // timestamps show how long its producers were idle before.
+        let mut count = self.evict_by_timestamp(&pool, idle_min);
+        count += self.evict_by_clock(idle_min);
+        pool.evicted_count.fetch_add(count as u64, Ordering::Relaxed);
+        self.count_producers();
+    }
+
+    /// While the pool is over its limit, evicts the producers that were loaded with the log and have old timestamps.
+    ///
+    /// A log that was written under a higher limit would otherwise block new producers after each start. Only timestamps show
+    /// how long its producers were idle before.
+    fn evict_by_timestamp(&mut self, pool: &ProducerPool, idle_min: Duration) -> usize {
         let loaded_end = if pool.is_exceeded() { self.producer_limit.loaded_end } else { Offset(0) };
         let old_timestamps = 1..self.env.wall_clock().0 - idle_min.as_millis() as i64;
-        let mut count = self
-            .producers
-            .evict(|entry| entry.ends_by(loaded_end) && old_timestamps.contains(&entry.last_timestamp.0));
+        self.producers
+            .evict(|entry| entry.ends_by(loaded_end) && old_timestamps.contains(&entry.last_timestamp.0))
+    }
 
+    /// Evicts the producers that this process has seen idle for `idle_min`, and records that recovery need not load them.
+    fn evict_by_clock(&mut self, idle_min: Duration) -> usize {
         let now = self.env.now();
         let mut evicted_end = Offset(0);
-        count += self.producers.evict(|entry| {
+        let count = self.producers.evict(|entry| {
             let is_idle = entry.measure_idleness(now) >= idle_min;
             if is_idle {
                 evicted_end = evicted_end.max(entry.end_offset().unwrap_or_default());
@@ -113,8 +125,7 @@ impl<E: Env> Log<E> {
             self.producer_limit.evicted_end = evicted_end;
             EVICTED_PRODUCERS.write(&self.env, &self.location.dir, evicted_end);
         }
-        pool.evicted_count.fetch_add(count as u64, Ordering::Relaxed);
-        self.count_producers();
+        count
     }
 
     /// Refuses a client's batch if its producer is new to this log, and the pool has no memory for it.
@@ -142,7 +153,7 @@ impl<E: Env> Log<E> {
             && self.producer_limit.pool.as_ref().is_some_and(|pool| !pool.admits(self.producers.len()))
     }
 
-    /// Removes what such a marker has left in memory.
+    /// Removes what the marker of a throttled producer has left in memory.
     pub(super) fn forget_marker(&mut self, marker: &BatchHeader) {
         self.producers.evict_one(marker.producer_id);
         self.recent_markers.forget(marker.producer_id);
@@ -175,7 +186,7 @@ impl<E: Env> Log<E> {
         }
         pool.recount(before, *counted);
 
-        let excess = if *counted > before { pool.excess_of(*counted) } else { 0 };
+        let excess = if *counted > before { pool.excess_for(*counted) } else { 0 };
         if excess > 0 {
             let dropped_count = self.producers.evict_oldest(excess);
             pool.dropped_count.fetch_add(dropped_count as u64, Ordering::Relaxed);
@@ -189,8 +200,7 @@ impl<E: Env> Log<E> {
         self.producer_limit.loaded_end = self.log_end_offset;
         if self.producer_limit.end_at(self.log_end_offset) {
             self.remove_marker(EVICTED_PRODUCERS.name).await?;
-            let dir = &self.location.dir;
-            self.env.disk().sync_dir(dir).await.map_err(StorageError::of("fsync", dir))?;
+            sync_dir(self.env.disk(), &self.location.dir).await?;
         }
         Ok(())
     }

@@ -1,4 +1,6 @@
 //! Rebuilds the indexes of a segment when a lookup finds them corrupt.
+//!
+//! The segment is scanned without the log's lock, and the result is installed only if the segment is still the same.
 
 use std::sync::Arc;
 
@@ -10,7 +12,7 @@ use super::corruption::scan_for_indexes;
 use super::scan::{ScanRange, SegmentScan};
 use crate::config::LogConfig;
 use crate::error::StorageError;
-use crate::segment::LogLocation;
+use crate::log_location::LogLocation;
 
 /// A rebuild in progress.
 pub(crate) struct IndexRebuild<E: Env> {
@@ -28,6 +30,7 @@ impl<E: Env> Log<E> {
         }
         let segment = self.segments.iter().find(|segment| segment.base == base)?;
         tracing::warn!(path = %self.location.path(base, "index").display(), "an index is missing or corrupt; rebuilding the indexes of its segment");
+
         let range = ScanRange::headers(base, segment.size_bytes);
         let location = self.location.clone();
         let config = Arc::clone(&self.config);
@@ -45,24 +48,20 @@ impl<E: Env> Log<E> {
             return Ok(());
         }
         let scan = scan?;
-        let is_retired = self.is_retired();
-        let range = &rebuild.range;
-        let is_writable = self.active().base == range.base && self.check_writable().is_ok();
-        let segment = self.segments.iter_mut().find(|segment| segment.base == range.base);
-        match segment {
-            Some(segment)
-                if segment.size_bytes == range.size_bytes
-                    && self.generation == rebuild.generation
-                    && !is_retired =>
-            {
-                segment.install_indexes(&self.location, scan.segment)
-            }
-            // Under a steady load, every scan of the active segment would be outdated when it ends.
-            Some(segment) if segment.size_bytes > range.size_bytes && is_writable => {
-                self.roll_at(self.log_end_offset).map(drop)
-            }
-            _ => Ok(()),
+
+        let Some(index) = self.find_segment(rebuild.range.base) else { return Ok(()) };
+        let size_bytes = self.segments[index].size_bytes;
+        let is_unchanged = size_bytes == rebuild.range.size_bytes && self.generation == rebuild.generation;
+        if is_unchanged && !self.is_retired() {
+            return self.segments[index].install_indexes(&self.location, scan.segment);
         }
+
+        // Under a steady load, every scan of the active segment would be outdated when it ends. A roll stops its growth.
+        let has_grown = size_bytes > rebuild.range.size_bytes;
+        if has_grown && self.is_active(index) && self.check_writable().is_ok() {
+            self.roll_at(self.log_end_offset)?;
+        }
+        Ok(())
     }
 }
 

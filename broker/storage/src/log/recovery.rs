@@ -2,24 +2,33 @@
 //!
 //! An invalid batch in the part that may not have been flushed is a torn write, and the log is truncated there. In the part
 //! that is known to be flushed it is corruption, and nothing is truncated; see [`super::corruption`].
+//!
+//! 1. The checkpoints and marker files give the offset up to which the log was flushed ([`FlushEvidence`]).
+//! 2. Each segment from the recovery point on is [replayed](replay), and gets new indexes and a new producer snapshot. This
+//!    stops at a torn write, or at an unflushed segment that does not continue the previous one.
+//! 3. If records that were certainly flushed are missing at the end, a [placeholder](super::missing) keeps their offsets.
+//! 4. The segments after the end are deleted, and the truncation is made durable before anything is appended.
+//!
+//! Recovery never advances the recovery point: what it has read may exist only in the page cache.
+
+mod replay;
 
 use std::collections::BTreeSet;
 use std::io::{self, IoSlice};
 use std::ops::Range;
 
-use bytes::Bytes;
-use env::{Disk, Env, File};
+use env::{Env, File};
 use model::Offset;
-use records::BatchHeader;
 
-use super::corruption::{CorruptScan, scan_past_corruption};
-use super::derivation::{Derivation, IndexState, Span};
-use super::open::{Listing, range_of};
-use super::retention::ignore_missing;
-use super::scan::{ScanRange, scan_segment};
+use self::replay::Replay;
+use super::corruption::{CorruptScan, ScanLimits, scan_past_corruption};
+use super::derivation::{IndexState, LogFiles, Span};
+use super::listing::Listing;
+use super::open::Shutdown;
+use super::scan::{ScanRange, SegmentScan, scan_segment};
 use super::{Log, Unsynced};
 use crate::error::{OpenError, StorageError};
-use crate::leader_epochs::LeaderEpochs;
+use crate::file_ops::{remove_if_exists, sync_dir};
 use crate::offset_file::FLUSHED_OFFSET;
 use crate::producer_state::ProducerState;
 use crate::salvage::Bounds;
@@ -27,107 +36,71 @@ use crate::segment::Segment;
 
 /// How much is rewritten at once.
 const REWRITE_BYTES: u64 = 1 << 20;
+/// Linux's error number for a failed read.
+const EIO: i32 = 5;
 
-/// The state that recovery derives from the batches.
-#[derive(Clone)]
-struct Replay<'a> {
-    /// The contents of `leader-epoch-checkpoint`.
-    written: &'a LeaderEpochs,
-    /// Everything before this offset is known to be flushed.
+/// What is known about how far a log was flushed.
+#[derive(Clone, Copy)]
+struct FlushEvidence {
+    /// The offset in the [`FLUSHED_OFFSET`] file, or 0.
+    recorded_end: Offset,
+    /// An invalid batch before this offset is corrupt, not torn. The log may end earlier, if it was truncated since.
     flushed_end: Offset,
-    /// Batches from this offset on are verified, and may exist only in the page cache.
-    recovery_point: Offset,
-    /// The producer and transaction state in the current segment.
-    derivation: Derivation,
-    epochs: LeaderEpochs,
-    next_offset: Offset,
-    /// The base offset of the last batch.
-    last_base: Offset,
-    /// The size of the current segment's batches that are before the recovery point.
-    flushed_bytes: u64,
-    /// Whether a batch starts later than the one that should have ended at `flushed_end`.
-    skips_flushed_end: bool,
-    /// Whether the leader epoch of some batch differs from `epochs`.
-    has_epoch_conflict: bool,
+    /// A log that ends before this offset has lost records.
+    certain_end: Offset,
 }
 
-impl Replay<'_> {
-    fn apply(&mut self, header: &BatchHeader, body: &Bytes) {
-        self.derivation.apply(header, body);
-        let latest = self.epochs.latest();
-        // The file has the epochs of flushed batches, and the CRC does not protect those in their headers.
-        if header.base_offset >= self.flushed_end || self.epochs.epoch_of(header.base_offset).is_none() {
-            self.assign_epoch(header);
-        }
-        self.has_epoch_conflict |= self.epochs.latest() < latest || self.epochs.verify(header).is_err();
-        let unmoved_end = self.next_offset.plus(i64::from(header.last_offset_delta) + 1);
-        self.skips_flushed_end |= unmoved_end == self.flushed_end && header.next_offset() > unmoved_end;
-        self.last_base = header.base_offset;
-        self.next_offset = header.next_offset();
-        if header.last_offset() < self.recovery_point {
-            self.flushed_bytes += header.size_bytes() as u64;
-        }
-    }
-
-    fn assign_epoch(&mut self, header: &BatchHeader) {
-        let epochs = &mut self.epochs;
-        let epoch = header.leader_epoch;
-        // Epochs never decrease, so either this batch or the previous one has a corrupt epoch. Verification finds it later.
-        if epochs.latest() > Some(epoch) {
-            match epochs.entries() {
-                [.., (before, _), (_, start)] if *start == self.last_base && *before <= epoch => {
-                    epochs.truncate_to(self.last_base);
-                }
-                _ => return,
-            }
-        }
-        // Only the file knows of epochs that begin where batches were compacted away.
-        if epochs.latest() < Some(epoch) {
-            let hole = self.next_offset..header.base_offset;
-            for (written, begin) in self.written.entries().iter().filter(|(_, begin)| hole.contains(begin)) {
-                if epochs.latest() < Some(*written) && *written <= epoch {
-                    epochs.assign(*written, *begin);
-                }
-            }
-        }
-        epochs.assign(epoch, header.base_offset);
-    }
+/// The state that recovery carries from one segment to the next.
+struct Recovery<'a, E: Env> {
+    listing: &'a Listing,
+    evidence: FlushEvidence,
+    /// The log's files as recovery found them.
+    files: LogFiles<E>,
+    replay: Replay<'a>,
+    /// The producer state at the end of the last recovered segment.
+    producers: ProducerState,
+    /// The snapshots after the start of the recovery that were not written again. They are removed only at the end, because
+    /// they show which transactions ended among corrupt batches.
+    old_snapshots: BTreeSet<Offset>,
+    /// The index of the first segment to recover.
+    first_index: usize,
+    /// How many segments stay in the log so far.
+    kept_count: usize,
+    /// Whether the last recovered segment was truncated at a torn write.
+    is_torn: bool,
+    /// Whether the last recovered segment ends with bytes that are no batch, after which nothing may be appended.
+    ends_corrupt: bool,
 }
 
 impl<E: Env> Log<E> {
     /// Reads everything from the recovery point on, and truncates a torn write. After a clean shutdown, which the files
     /// contradict, the recovery point is known to be exact.
-    pub(super) async fn recover(&mut self, listing: &Listing, was_shut_down: bool) -> Result<(), OpenError> {
-        let first = self.first_unclean(self.recovery_point);
-        let start = self.segments[first].base;
-        let recorded = if listing.has_flushed_offset {
-            FLUSHED_OFFSET.read(&self.env, &self.location.dir).await.unwrap_or_default()
-        } else {
-            Offset(0)
-        };
-        // The cleaner flushes first, and its checkpoint is written more promptly than the recovery point.
-        let flushed_end = self.recovery_point.max(recorded).max(self.first_dirty_offset);
-        let flushed_end = if listing.was_truncating { Offset(0) } else { flushed_end };
-        // A checkpoint may be older than a truncation, unless a clean shutdown wrote it.
-        let certain_end = if was_shut_down { flushed_end } else { recorded.min(flushed_end) };
+    pub(super) async fn recover(&mut self, listing: &Listing, shutdown: Shutdown) -> Result<(), OpenError> {
+        let first_index = self.first_segment_to_recover();
+        let start = self.segments[first_index].base;
+        let evidence = self.flush_evidence(listing, shutdown).await;
+
         let files = self.files();
-        let mut producers = self.producers_at(start).await?.0;
-        // They are evidence for holes, and are then replaced or removed.
-        let mut old_snapshots = self.snapshots.split_off(&start.plus(1));
-        let written = self.epochs.clone();
+        let producers = self.producers_at(start).await?.producers;
+        let old_snapshots = self.snapshots.split_off(&start.plus(1));
+
+        let stored_epochs = self.epochs.clone();
         // Epochs before the recovery point are durable, and their first batches may have been compacted away.
-        self.epochs.truncate_to(start.max(self.recovery_point).max(flushed_end));
+        self.epochs.truncate_to(start.max(self.recovery_point).max(evidence.flushed_end));
+
+        // Whatever the last process wrote from here on may not be durable, so the next flush covers all of it.
         self.unsynced = Unsynced {
             dir: true,
             parent: true,
             epochs: true,
-            aborted: true,
+            transaction_index: true,
             snapshots_from: Some(Offset(0)),
         };
         self.unsynced_base = start;
-        let mut replay = Replay {
-            written: &written,
-            flushed_end,
+
+        let replay = Replay {
+            stored_epochs: &stored_epochs,
+            flushed_end: evidence.flushed_end,
             recovery_point: self.recovery_point,
             derivation: files.begin(Default::default(), start),
             epochs: std::mem::take(&mut self.epochs),
@@ -137,105 +110,205 @@ impl<E: Env> Log<E> {
             skips_flushed_end: false,
             has_epoch_conflict: false,
         };
-        let mut kept = first;
-        let mut is_torn = false;
-        let mut must_roll = false;
-        for index in first..self.segments.len() {
-            let base = self.segments[index].base;
-            let next_offset = replay.next_offset;
-            if base < next_offset || base > next_offset && !self.is_compaction_gap(next_offset, base) {
-                let dir = self.location.dir.display();
-                if base < next_offset || base > flushed_end {
-                    tracing::warn!(%dir, %next_offset, %base, "deleting unflushed segments that do not continue the log");
-                    break;
-                }
-                tracing::error!(%dir, %next_offset, %base, "flushed records are missing between two segments; keeping the later ones");
-                replay.next_offset = base;
+        let mut recovery = Recovery {
+            listing,
+            evidence,
+            files,
+            replay,
+            producers,
+            old_snapshots,
+            first_index,
+            kept_count: first_index,
+            is_torn: false,
+            ends_corrupt: false,
+        };
+
+        for index in first_index..self.segments.len() {
+            let is_kept = self.recover_segment(index, &mut recovery).await?;
+            if !is_kept || recovery.is_torn {
+                break;
             }
-            replay.derivation = files.begin(producers.clone(), base);
-            let CorruptScan { scan, corrupt, ends_corrupt, .. } =
-                self.replay_segment(index, &mut replay).await?;
-            let scanned_bytes = scan.segment.size_bytes;
-            let unflushed = corrupt.last().map_or(replay.flushed_bytes, |last| last.bytes.end)..scanned_bytes;
-            let must_rewrite = self.config.has_flush_policy() || listing.has_failed_fsync;
-            mistakes::inject!(RecoveryTrustsThePageCache => let must_rewrite = false);
-            if must_rewrite {
-                self.rewrite_range(&self.segments[index], unflushed.clone()).await?;
-            }
+        }
+        self.finish_recovery(recovery).await
+    }
+
+    async fn flush_evidence(&self, listing: &Listing, shutdown: Shutdown) -> FlushEvidence {
+        let recorded_end = if listing.has_flushed_offset {
+            FLUSHED_OFFSET.read(&self.env, &self.location.dir).await.unwrap_or_default()
+        } else {
+            Offset(0)
+        };
+
+        let flushed_end = if listing.was_truncating {
+            // The interrupted truncation may have removed any of the flushed records.
+            Offset(0)
+        } else {
+            // The cleaner flushes first, and its checkpoint is written more promptly than the recovery point.
+            self.recovery_point.max(recorded_end).max(self.first_dirty_offset)
+        };
+
+        // A checkpoint may be older than a truncation, unless a clean shutdown wrote it.
+        let certain_end = match shutdown {
+            Shutdown::Clean => flushed_end,
+            Shutdown::Crash => recorded_end.min(flushed_end),
+        };
+        FlushEvidence { recorded_end, flushed_end, certain_end }
+    }
+
+    /// Replays a segment and rebuilds its indexes. Returns false if the log ends before it.
+    async fn recover_segment(
+        &mut self,
+        index: usize,
+        recovery: &mut Recovery<'_, E>,
+    ) -> Result<bool, StorageError> {
+        assert_eq!(recovery.kept_count, index, "recovery must keep a prefix of the segments");
+        let base = self.segments[index].base;
+        let previous_end = recovery.replay.next_offset;
+        if !self.continue_replay_at(base, &mut recovery.replay) {
+            return Ok(false);
+        }
+
+        recovery.replay.derivation = recovery.files.begin(recovery.producers.clone(), base);
+        let scanned = self.replay_segment(index, &mut recovery.replay).await?;
+        let CorruptScan { scan, corrupt, ends_corrupt, .. } = scanned;
+        let scanned_bytes = scan.segment.size_bytes;
+
+        // The batches after the recovery point, or after the last corrupt range. The scan has checked their CRCs.
+        let unflushed_start = corrupt.last().map_or(recovery.replay.flushed_bytes, |last| last.bytes.end);
+        let unflushed = unflushed_start..scanned_bytes;
+        let must_rewrite = self.config.has_flush_policy() || recovery.listing.has_failed_fsync;
+        mistakes::inject!(RecoveryTrustsThePageCache => let must_rewrite = false);
+        if must_rewrite {
+            self.rewrite_range(&self.segments[index], unflushed.clone()).await?;
+        }
+
+        let reached = recovery.evidence.flushed_end.max(self.log_start_offset).max(self.first_dirty_offset);
+        if scanned_bytes == 0 && base > previous_end.max(reached) {
             // The first batch after a gap did not reach the disk, so the log ends before the gap.
-            let reached = flushed_end.max(self.log_start_offset).max(self.first_dirty_offset);
-            if scanned_bytes == 0 && base > next_offset.max(reached) {
-                break;
-            }
-            replay.next_offset = scan.next_offset;
-            kept = index + 1;
-            must_roll = ends_corrupt;
-            self.mark_corrupt(base, &corrupt);
-            let segment = &mut self.segments[index];
-            if let Some(reason) = scan.torn.as_ref().filter(|_| scanned_bytes < segment.size_bytes) {
-                tracing::warn!(path = %self.location.path(base, "log").display(), reason,
-                    truncated_bytes = segment.size_bytes - scanned_bytes, next_offset = %scan.next_offset,
-                    "truncating the log at an incomplete write after its last known flush");
-            }
-            // Also releases unused preallocated space.
-            segment.truncate(&self.location, scanned_bytes)?;
-            if !unflushed.is_empty() && !replay.has_epoch_conflict {
-                segment.verified.insert(unflushed);
-            }
-            segment.install_indexes(&self.location, scan.segment)?;
-            // The segment is also responsible for the flushed offsets that are missing after it.
-            let next = self.segments.get(index + 1).map(|next| next.base).filter(|_| scan.torn.is_none());
-            let end = match next {
-                Some(next) if next <= flushed_end => next.max(scan.next_offset),
-                None if self.must_reach(scan.next_offset, certain_end) => certain_end.max(scan.next_offset),
-                _ => scan.next_offset,
-            };
-            let index_state = if listing.has_bad_indexes(base) {
-                IndexState::Lost
-            } else {
-                IndexState::FlushedUpTo(flushed_end)
-            };
-            let span = Span { index: index_state, ..Span::whole(base, scanned_bytes, end) };
-            let derivation = std::mem::replace(&mut replay.derivation, files.begin(Default::default(), end));
-            let derived = files.finish(&span, derivation, !corrupt.is_empty()).await?;
-            if index > first {
-                self.replace_snapshot(base, &producers, &mut old_snapshots)?;
-            }
-            producers = self.install_derived((index, end), derived)?;
-            if scan.torn.is_some() {
-                is_torn = true;
-                break;
-            }
+            return Ok(false);
         }
-        let mut end = replay.next_offset;
-        for path in old_snapshots.into_iter().map(|offset| self.snapshot_path(offset)).collect::<Vec<_>>() {
-            ignore_missing(self.env.disk().remove_file(&path).await)
-                .map_err(StorageError::of("remove", &path))?;
+
+        recovery.replay.next_offset = scan.next_offset;
+        recovery.kept_count = index + 1;
+        recovery.is_torn = scan.torn.is_some();
+        recovery.ends_corrupt = ends_corrupt;
+        self.mark_corrupt(base, &corrupt);
+
+        let span = self.recovered_span(index, &scan, recovery);
+        self.truncate_to_scan(index, scan)?;
+        if !unflushed.is_empty() && !recovery.replay.has_epoch_conflict {
+            self.segments[index].verified.insert(unflushed);
         }
-        if end < certain_end && self.must_reach(end, certain_end) {
-            self.mark_missing(kept.max(1) - 1, end..certain_end)?;
+
+        let empty = recovery.files.begin(ProducerState::default(), span.end);
+        let derivation = std::mem::replace(&mut recovery.replay.derivation, empty);
+        let derived = recovery.files.finish(&span, derivation, &corrupt).await?;
+        if index > recovery.first_index {
+            self.replace_snapshot(base, &recovery.producers, &mut recovery.old_snapshots)?;
+        }
+        recovery.producers = self.install_derived(index, span.end, derived)?;
+        Ok(true)
+    }
+
+    /// Moves the replay on to the segment at `base`. Returns false if that segment overlaps the previous one, or follows
+    /// unflushed records that were lost.
+    fn continue_replay_at(&self, base: Offset, replay: &mut Replay<'_>) -> bool {
+        let next_offset = replay.next_offset;
+        if base == next_offset || (base > next_offset && self.is_compaction_gap(next_offset, base)) {
+            return true;
+        }
+
+        let dir = self.location.dir.display();
+        if base < next_offset || base > replay.flushed_end {
+            tracing::warn!(%dir, %next_offset, %base, "deleting unflushed segments that do not continue the log");
+            return false;
+        }
+
+        tracing::error!(%dir, %next_offset, %base, "flushed records are missing between two segments; keeping the later ones");
+        replay.next_offset = base;
+        true
+    }
+
+    /// The offsets for which the transaction state of a scanned segment is derived. They include the flushed offsets that
+    /// are missing after it, because transactions may have ended there.
+    fn recovered_span(&self, index: usize, scan: &SegmentScan, recovery: &Recovery<'_, E>) -> Span {
+        let FlushEvidence { flushed_end, certain_end, .. } = recovery.evidence;
+        let base = self.segments[index].base;
+
+        // The segments after a torn write are about to be deleted.
+        let following = if scan.torn.is_some() { None } else { self.segments.get(index + 1) };
+        let end = match following {
+            Some(following) if following.base <= flushed_end => following.base.max(scan.next_offset),
+            None if self.must_reach(scan.next_offset, certain_end) => certain_end.max(scan.next_offset),
+            _ => scan.next_offset,
+        };
+
+        let index_state = if recovery.listing.has_bad_indexes(base) {
+            IndexState::Lost
+        } else {
+            IndexState::FlushedUpTo(flushed_end)
+        };
+        Span { index: index_state, ..Span::whole(base, scan.segment.size_bytes, end) }
+    }
+
+    /// Truncates a segment where its scan ended, and installs the indexes that the scan has built.
+    fn truncate_to_scan(&mut self, index: usize, scan: SegmentScan) -> Result<(), StorageError> {
+        let segment = &mut self.segments[index];
+        let scanned_bytes = scan.segment.size_bytes;
+        if let Some(reason) = &scan.torn
+            && scanned_bytes < segment.size_bytes
+        {
+            tracing::warn!(path = %self.location.path(segment.base, "log").display(), reason,
+                truncated_bytes = segment.size_bytes - scanned_bytes, next_offset = %scan.next_offset,
+                "truncating the log at an incomplete write after its last known flush");
+        }
+
+        // Also releases unused preallocated space.
+        segment.truncate(&self.location, scanned_bytes)?;
+        segment.install_indexes(&self.location, scan.segment)
+    }
+
+    /// Ends the log after the last recovered segment, and installs the recovered state: steps 3 and 4.
+    async fn finish_recovery(&mut self, recovery: Recovery<'_, E>) -> Result<(), OpenError> {
+        let FlushEvidence { recorded_end, flushed_end, certain_end } = recovery.evidence;
+        let kept_count = recovery.kept_count.max(1);
+        for offset in recovery.old_snapshots {
+            remove_if_exists(self.env.disk(), &self.snapshot_path(offset)).await?;
+        }
+
+        let mut end = recovery.replay.next_offset;
+        let has_lost_end = end < certain_end && self.must_reach(end, certain_end);
+        if has_lost_end {
+            self.mark_missing(kept_count - 1, end..certain_end)?;
             end = certain_end;
-            must_roll = true;
         }
         if end < flushed_end {
             tracing::warn!(dir = %self.location.dir.display(), log_end_offset = %end, flushed_offset = %flushed_end,
                 "the log ends before its last flush: it was truncated just before the shutdown, or files were removed");
         }
-        if end < recorded {
+
+        let outdates_flushed_offset = end < recorded_end;
+        if outdates_flushed_offset {
             self.remove_marker(FLUSHED_OFFSET.name).await?;
         }
-        if is_torn || listing.has_failed_fsync || kept < self.segments.len() || end < recorded {
-            self.remove_segments_from(kept.max(1)).await?;
+        let has_truncated = recovery.is_torn || recovery.kept_count < self.segments.len();
+        if has_truncated || outdates_flushed_offset || recovery.listing.has_failed_fsync {
+            self.remove_segments_from(kept_count).await?;
             self.sync_truncation().await?;
         }
+
         self.log_end_offset = end;
-        self.epochs = replay.epochs;
+        self.epochs = recovery.replay.epochs;
         self.epochs.truncate_to(end);
-        // Not beyond the checkpoint, even if the log starts later: that segment's directory entry may not be durable.
+        // The recovery point does not advance even if the log starts after it: the directory entry of the first segment may
+        // not be durable.
         self.recovery_point = self.recovery_point.min(end);
+
+        let producers = recovery.producers;
         mistakes::inject!(RecoveryForgetsProducers => let producers = self.producers.clone());
         self.producers = producers;
-        if must_roll {
+
+        if recovery.ends_corrupt || has_lost_end {
             self.roll()?;
         }
         Ok(())
@@ -248,7 +321,7 @@ impl<E: Env> Log<E> {
         producers: &ProducerState,
         old_snapshots: &mut BTreeSet<Offset>,
     ) -> Result<(), StorageError> {
-        match self.write_snapshot_of(base, producers.to_snapshot()) {
+        match self.write_snapshot_file(base, producers.to_snapshot()) {
             Ok(()) => {
                 old_snapshots.remove(&base);
             }
@@ -272,50 +345,67 @@ impl<E: Env> Log<E> {
         let flushed_end = replay.flushed_end;
         replay.flushed_bytes = 0;
         replay.skips_flushed_end = false;
-        let before = (segment.base < flushed_end).then(|| replay.clone());
+        // Only a segment with flushed records may have to be replayed a second time.
+        let replay_at_start = if segment.base < flushed_end { Some(replay.clone()) } else { None };
+
         let verify_from = Some(self.recovery_point);
-        let range = ScanRange { verify_from, verifies_transactions: true, ..range_of(segment) };
-        mistakes::inject!(RecoveryChecksNoChecksums => let range = range_of(segment));
+        let range = ScanRange { verify_from, verifies_transactions: true, ..ScanRange::for_segment(segment) };
+        mistakes::inject!(RecoveryChecksNoChecksums => let range = ScanRange::for_segment(segment));
         let scan =
             scan_segment(&self.location, &self.config, range, |header, body| replay.apply(header, body))
                 .await;
+
         // An empty segment may be left from a roll that failed, after which this one grew.
         let next =
             self.segments.get(index + 1).filter(|next| next.base <= flushed_end && next.size_bytes > 0);
         let end_offset = next.map_or(Offset(i64::MAX), |next| next.base);
         // In a compacted log, the flushed part may end in a hole.
-        let batch_end = (!self.config.cleanup_policy.compact).then_some(end_offset.min(flushed_end));
+        let batch_end =
+            if self.config.cleanup_policy.compact { None } else { Some(end_offset.min(flushed_end)) };
+
         let is_suspect = match &scan {
             Ok(scan) => {
-                scan.torn.is_some() && scan.next_offset <= flushed_end
-                    || scan.next_offset > end_offset
-                    || replay.skips_flushed_end && batch_end.is_some()
+                let is_invalid_where_flushed = scan.torn.is_some() && scan.next_offset <= flushed_end;
+                let overlaps_next_segment = scan.next_offset > end_offset;
+                let has_moved_batch = replay.skips_flushed_end && batch_end.is_some();
+                is_invalid_where_flushed || overlaps_next_segment || has_moved_batch
             }
             Err(error) => error.is_unreadable(),
         };
-        let Some(before) = before.filter(|_| is_suspect) else {
-            return Ok(CorruptScan::intact(scan?));
-        };
-        *replay = before;
-        let base = segment.base;
-        let size_bytes = segment.size_bytes;
-        let epochs = replay.written;
-        let bounds = Bounds { base, size_bytes, end_offset, batch_end, epochs, epochs_end: flushed_end };
-        let limits = (flushed_end, Offset(i64::MAX));
-        let found = scan_past_corruption((&self.location, &self.config), bounds, limits, |header, body| {
-            replay.apply(header, body);
-        });
-        let found = found.await?;
-        if found.ends_unreadable {
-            // Where the log ends is unknown, and a guess could reuse offsets.
-            const EIO: i32 = 5;
-            return Err(StorageError::new(
-                "read",
-                &self.location.path(base, "log"),
-                io::Error::from_raw_os_error(EIO),
-            ));
+
+        if is_suspect && let Some(replay_at_start) = replay_at_start {
+            *replay = replay_at_start;
+            let bounds = Bounds {
+                base: segment.base,
+                size_bytes: segment.size_bytes,
+                end_offset,
+                batch_end,
+                epochs: replay.stored_epochs,
+                epochs_end: flushed_end,
+            };
+            return self.replay_corrupt_segment(bounds, replay).await;
         }
-        Ok(found)
+        Ok(CorruptScan::intact(scan?))
+    }
+
+    /// Verifies every batch of a segment, applies the intact ones, and keeps the corrupt ranges that were flushed.
+    async fn replay_corrupt_segment(
+        &self,
+        bounds: Bounds<'_>,
+        replay: &mut Replay<'_>,
+    ) -> Result<CorruptScan, StorageError> {
+        let limits = ScanLimits { kept_end: replay.flushed_end, ..ScanLimits::NONE };
+        let scanned = scan_past_corruption(&self.location, &self.config, bounds, limits, |header, body| {
+            replay.apply(header, body);
+        })
+        .await?;
+
+        if scanned.ends_unreadable {
+            // Where the log ends is unknown, and a guess could reuse offsets.
+            let path = self.location.path(bounds.base, "log");
+            return Err(StorageError::new("read", &path, io::Error::from_raw_os_error(EIO)));
+        }
+        Ok(scanned)
     }
 
     /// Whether a gap between two segments is legitimate, and not lost records. Apache Kafka's cleaner leaves such gaps
@@ -331,6 +421,7 @@ impl<E: Env> Log<E> {
     async fn rewrite_range(&self, segment: &Segment, range: Range<u64>) -> Result<(), StorageError> {
         let path = self.location.path(segment.base, "log");
         let file = segment.log_file(&self.location)?;
+
         let mut position = range.start;
         while position < range.end {
             let size_bytes = (range.end - position).min(REWRITE_BYTES) as usize;
@@ -346,16 +437,16 @@ impl<E: Env> Log<E> {
     async fn sync_truncation(&mut self) -> Result<(), StorageError> {
         let (path, file) = self.last_file()?;
         file.sync().await.map_err(StorageError::of("fsync", &path))?;
-        let dir = &self.location.dir;
-        self.env.disk().sync_dir(dir).await.map_err(StorageError::of("fsync", dir))
+        sync_dir(self.env.disk(), &self.location.dir).await
     }
 
-    async fn remove_segments_from(&mut self, kept: usize) -> Result<(), StorageError> {
-        let removed = self.segments.split_off(kept);
+    /// Deletes the segments from `index` on. The newest is deleted first, so that a crash leaves a prefix of the log.
+    async fn remove_segments_from(&mut self, index: usize) -> Result<(), StorageError> {
+        let removed = self.segments.split_off(index);
         self.unlist_absent_segments().await?;
+
         for path in removed.iter().rev().flat_map(|segment| self.forget_segment(segment.base)) {
-            let result = self.env.disk().remove_file(&path).await;
-            ignore_missing(result).map_err(StorageError::of("remove", &path))?;
+            remove_if_exists(self.env.disk(), &path).await?;
         }
         Ok(())
     }

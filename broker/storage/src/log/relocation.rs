@@ -21,15 +21,16 @@ use std::sync::Arc;
 use env::{Disk, Env, File, OpenMode};
 use model::{Offset, TopicPartition, Uuid};
 
-use super::retention::{SUFFIXES, ignore_missing};
-use super::{Log, segment_list};
+use super::retention::SUFFIXES;
+use super::{Completion, Log, segment_list};
 use crate::access::LogAccess;
 use crate::disk_space::DiskSpace;
 use crate::error::{LogError, StorageError};
 use crate::file_cache::FileKind;
+use crate::file_ops::{remove_if_exists, sync_dir};
 use crate::leader_epochs::LeaderEpochs;
 use crate::log_dir::{LogDir, PartitionDir, PartitionDirState};
-use crate::segment::{LogLocation, NamedFile, file_path, suffix_of};
+use crate::log_location::{LogLocation, NamedFile, file_path};
 use crate::{partition_metadata, small_file};
 
 /// Marks a directory that replaces any other directory of the same partition.
@@ -45,7 +46,7 @@ const LAST_ROUND_BYTES_MAX: u64 = 1 << 20;
 pub struct FutureLog {
     /// The destination log directory, whose checkpoints must also list the log.
     pub log_dir: PathBuf,
-    /// The bytes of its batches.
+    /// The size of the batches that are copied.
     pub size_bytes: u64,
     /// Everything before this offset is copied.
     pub end_offset: Offset,
@@ -56,7 +57,7 @@ pub struct FutureLog {
 /// A move in progress. It ends with [`Relocation::finish`] or [`Relocation::abort`].
 pub struct Relocation<E: Env> {
     env: E,
-    at: TopicPartition,
+    partition: TopicPartition,
     future: PartitionDir,
     /// Where the copy is.
     dir: PathBuf,
@@ -69,15 +70,16 @@ pub struct Relocation<E: Env> {
 /// A segment at the start of a round.
 struct Original {
     offsets: Range<Offset>,
-    /// Whether its files have only grown since the last round.
+    /// Whether the segment's files have only grown since the last round.
     has_only_grown: bool,
+    /// The files and their sizes.
     files: Vec<(FileKind, u64)>,
 }
 
 impl<E: Env> Relocation<E> {
     /// Starts moving a log to another directory, without copying anything yet. The log must [have its
     /// files](crate::create), and must not be moving already.
-    pub async fn begin(log: &impl LogAccess<E>, at: &TopicPartition, to: &LogDir<E>) -> Self {
+    pub async fn begin(log: &impl LogAccess<E>, partition: &TopicPartition, to: &LogDir<E>) -> Self {
         let (env, locks) = log.with(|log| {
             assert!(log.future.is_none(), "the log is already being moved");
             let log_dir = to.path().to_owned();
@@ -86,12 +88,21 @@ impl<E: Env> Relocation<E> {
             log.future = Some(Box::new(future));
             (log.env.clone(), log.file_locks())
         });
+
         // Waits for a running cleaning or repair; no new one starts.
         drop(locks.rewriting.lock().await);
+
         let unique = Uuid::from_random(|| env.random_u64());
-        let future = PartitionDir::retired(at, PartitionDirState::Future, unique);
+        let future = PartitionDir::retired(partition, PartitionDirState::Future, unique);
         let dir = to.path().join(&future.name);
-        Self { env, at: at.clone(), future, dir, space: Arc::clone(to.space()), copied: BTreeMap::new() }
+        Self {
+            env,
+            partition: partition.clone(),
+            future,
+            dir,
+            space: Arc::clone(to.space()),
+            copied: BTreeMap::new(),
+        }
     }
 
     /// Copies until little is left. After each chunk, `should_continue` is called with its size and the number of completed
@@ -105,36 +116,47 @@ impl<E: Env> Relocation<E> {
         should_continue: impl Fn(u64, u32) -> F + Send + Sync,
     ) -> Result<bool, LogError> {
         self.env.disk().create_dir_all(&self.dir).await.map_err(StorageError::of("create", &self.dir))?;
-        let usage = self
-            .env
-            .disk()
-            .usage(&self.dir)
-            .await
-            .map_err(StorageError::of("get the disk usage of", &self.dir))?;
-        if self.space.is_full() || self.space.usable_of(usage.usable_bytes) < log.with(|log| log.size_bytes())
-        {
-            // Trying would fill the volume for the logs that are already on it.
-            return Err(StorageError::new("copy a log to", &self.dir, ErrorKind::StorageFull.into()).into());
-        }
+        self.check_destination_space(log).await?;
+
         self.write_small(SUPERSEDES_FILE_NAME.as_ref(), &[]).await?;
         self.copy_small(log, partition_metadata::FILE_NAME.as_ref()).await?;
+
         let mut round_count = 0;
         loop {
-            if !self.round(log, |size_bytes| should_continue(size_bytes, round_count)).await? {
+            let round = self.round(log, |size_bytes| should_continue(size_bytes, round_count)).await?;
+            if round == Completion::Interrupted {
                 return Ok(false);
             }
-            if log.with(|log| self.remaining_bytes(log)) >> round_count <= LAST_ROUND_BYTES_MAX {
+
+            // The limit doubles with each round, so that the move ends under any steady load.
+            let remaining_bytes = log.with(|log| self.remaining_bytes(log));
+            if remaining_bytes >> round_count <= LAST_ROUND_BYTES_MAX {
                 return Ok(true);
             }
             round_count += 1;
         }
     }
 
+    /// Fails if the log does not fit into the destination. Trying would fill the volume for the logs that are already on it.
+    async fn check_destination_space(&self, log: &impl LogAccess<E>) -> Result<(), StorageError> {
+        let usage = self.env.disk().usage(&self.dir).await;
+        let usage = usage.map_err(StorageError::of("get the disk usage of", &self.dir))?;
+
+        if self.space.is_full() || self.space.usable_of(usage.usable_bytes) < log.with(|log| log.size_bytes())
+        {
+            return Err(StorageError::new("copy a log to", &self.dir, ErrorKind::StorageFull.into()));
+        }
+        Ok(())
+    }
+
     /// The number of log bytes that the next round would copy.
     fn remaining_bytes(&self, log: &Log<E>) -> u64 {
         let left = log.segments.iter().map(|segment| {
-            let copied = self.copied.get(&segment.base).filter(|_| segment.has_only_grown);
-            segment.size_bytes - copied.and_then(|files| files.get(&FileKind::Log)).unwrap_or(&0)
+            if !segment.has_only_grown {
+                return segment.size_bytes;
+            }
+            let copied_bytes = self.copied.get(&segment.base).and_then(|files| files.get(&FileKind::Log));
+            segment.size_bytes - copied_bytes.unwrap_or(&0)
         });
         left.sum()
     }
@@ -156,19 +178,11 @@ impl<E: Env> Relocation<E> {
         if !is_allowed() {
             return Ok(None);
         }
-        let old = from.partition_path(&self.at);
-        let taken_over = async {
-            // The marker of an earlier move into that directory must not reappear after a power loss.
-            self.remove(&old.join(SUPERSEDES_FILE_NAME)).await?;
-            self.sync_dir(&old).await.map_err(StorageError::fatal)?;
-            log.with(|log| log.future.iter_mut().for_each(|future| future.is_taking_over = true));
-            self.complete(log).await?;
-            Ok(self.take_over(log, (from, to)).await?)
-        };
-        match taken_over.await {
+
+        match self.switch_directories(log, from, to).await {
             Ok(retired) => Ok(Some(retired)),
             Err(error) => Err(log.with(|log| {
-                log.future.iter_mut().for_each(|future| future.is_taking_over = false);
+                log.update_future(|future| future.is_taking_over = false);
                 match error {
                     LogError::Storage(error) => log.handle_error(error).into(),
                     error => error,
@@ -183,9 +197,27 @@ impl<E: Env> Relocation<E> {
         self.future
     }
 
-    /// Step 1.
+    /// Makes appends wait, and runs the three steps. The caller holds the log's I/O lock.
+    async fn switch_directories(
+        &mut self,
+        log: &impl LogAccess<E>,
+        from: &LogDir<E>,
+        to: &LogDir<E>,
+    ) -> Result<PartitionDir, LogError> {
+        // The marker of an earlier move into that directory must not reappear after a power loss.
+        let old = from.partition_path(&self.partition);
+        self.remove(&old.join(SUPERSEDES_FILE_NAME)).await?;
+        self.sync_dir(&old).await.map_err(StorageError::fatal)?;
+
+        log.with(|log| log.update_future(|future| future.is_taking_over = true));
+        self.complete(log).await?;
+        Ok(self.take_over(log, from, to).await?)
+    }
+
+    /// Copies the rest, and makes the whole copy durable (step 1).
     async fn complete(&mut self, log: &impl LogAccess<E>) -> Result<(), LogError> {
         self.round(log, |_| std::future::ready(true)).await?;
+
         let (snapshots, epochs) = log.with(|log| (log.snapshots.clone(), log.epochs.to_file()));
         for offset in snapshots.into_iter().filter(|offset| !self.copied.contains_key(offset)) {
             self.copy_small(log, &file_path(Path::new(""), offset, "snapshot")).await?;
@@ -195,20 +227,24 @@ impl<E: Env> Relocation<E> {
         Ok(self.sync_dir(&self.dir).await?)
     }
 
-    /// Steps 2 and 3. Errors are fatal while it is unknown which directory a start would use.
+    /// Commits the move and retires the old directory (steps 2 and 3). Errors are fatal while it is unknown which directory a
+    /// start would use.
     async fn take_over(
         &self,
         log: &impl LogAccess<E>,
-        (from, to): (&LogDir<E>, &LogDir<E>),
+        from: &LogDir<E>,
+        to: &LogDir<E>,
     ) -> Result<PartitionDir, StorageError> {
-        let dir = to.partition_path(&self.at);
+        let dir = to.partition_path(&self.partition);
         let marker = dir.join(SUPERSEDES_FILE_NAME);
         if let Err(error) = self.env.disk().rename(&self.dir, &dir).await {
             let error = StorageError::new("rename", &self.dir, error);
             return Err(if error.is_transient() { error } else { error.fatal() });
         }
         self.sync_dir(to.path()).await.map_err(StorageError::fatal)?;
+
         log.with(|log| {
+            assert!(log.is_being_taken_over(), "appends were accepted after the last round of a move");
             log.close_files();
             // A new log id, so that readers of the old files do not cache them for this log.
             log.location =
@@ -216,64 +252,76 @@ impl<E: Env> Relocation<E> {
             log.location.space = Arc::clone(to.space());
             log.future = None;
         });
-        let retired = from.retire(&self.at, PartitionDirState::Deleted).await;
+
+        let retired = from.retire(&self.partition, PartitionDirState::Deleted).await;
         let retired = retired.map_err(|error| error.source.fatal())?;
         // If the marker stays, the next start or move removes it.
         let _ = self.remove(&marker).await;
         Ok(retired)
     }
 
-    /// Brings the copy up to date, and makes it durable except for its directory entries. Returns false if it was
-    /// stopped.
+    /// Brings the copy up to date, and makes it durable except for its directory entries.
     async fn round<F: Future<Output = bool> + Send>(
         &mut self,
         log: &impl LogAccess<E>,
         should_continue: impl Fn(u64) -> F + Send + Sync,
-    ) -> Result<bool, LogError> {
+    ) -> Result<Completion, LogError> {
         let originals = log.with(Log::originals)?;
-        let has_only_grown = |base: &Offset| {
-            let found = originals.binary_search_by_key(base, |original| original.offsets.start);
-            found.is_ok_and(|index| originals[index].has_only_grown)
-        };
-        let outdated: Vec<_> = self.copied.extract_if(.., |base, _| !has_only_grown(base)).collect();
-        for (base, _) in outdated {
-            for path in SUFFIXES.map(|suffix| file_path(&self.dir, base, suffix)) {
-                self.remove(&path).await?;
-            }
-        }
+        self.remove_outdated_copies(&originals).await?;
         let kept_bytes = self.copied.values().filter_map(|files| files.get(&FileKind::Log)).sum();
-        log.with(|log| log.future.iter_mut().for_each(|future| future.size_bytes = kept_bytes));
+        log.with(|log| log.update_future(|future| future.size_bytes = kept_bytes));
 
         for Original { offsets, files, .. } in originals {
             let base = offsets.start;
             if !self.copied.contains_key(&base) {
                 self.copy_small(log, &file_path(Path::new(""), base, "snapshot")).await?;
             }
+
             for (kind, size_bytes) in files {
-                let before = self.copied.entry(base).or_default().insert(kind, size_bytes);
-                let range = before.unwrap_or(0)..size_bytes;
-                if before != Some(size_bytes)
-                    && !self.copy(log, (base, kind), range, &should_continue).await?
-                {
-                    return Ok(false);
+                let copied_bytes = self.copied.entry(base).or_default().insert(kind, size_bytes);
+                if copied_bytes == Some(size_bytes) {
+                    continue;
+                }
+
+                let range = copied_bytes.unwrap_or(0)..size_bytes;
+                if self.copy(log, base, kind, range, &should_continue).await? == Completion::Interrupted {
+                    return Ok(Completion::Interrupted);
                 }
             }
-            log.with(|log| log.future.iter_mut().for_each(|future| future.end_offset = offsets.end));
+            log.with(|log| log.update_future(|future| future.end_offset = offsets.end));
         }
-        Ok(true)
+        Ok(Completion::Finished)
+    }
+
+    /// Removes the copies of the segments that were deleted, or changed other than by appends.
+    async fn remove_outdated_copies(&mut self, originals: &[Original]) -> Result<(), StorageError> {
+        let has_only_grown = |base: &Offset| {
+            let found = originals.binary_search_by_key(base, |original| original.offsets.start);
+            found.is_ok_and(|index| originals[index].has_only_grown)
+        };
+        let outdated: Vec<_> = self.copied.extract_if(.., |base, _| !has_only_grown(base)).collect();
+
+        for (base, _) in outdated {
+            for path in SUFFIXES.map(|suffix| file_path(&self.dir, base, suffix)) {
+                self.remove(&path).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Copies part of a segment's file. If the segment is truncated or deleted meanwhile, the next round handles it.
     async fn copy<F: Future<Output = bool> + Send>(
         &self,
         log: &impl LogAccess<E>,
-        (base, kind): (Offset, FileKind),
+        base: Offset,
+        kind: FileKind,
         range: Range<u64>,
         should_continue: &(impl Fn(u64) -> F + Send + Sync),
-    ) -> Result<bool, LogError> {
-        let path = file_path(&self.dir, base, suffix_of(kind));
+    ) -> Result<Completion, LogError> {
+        let path = file_path(&self.dir, base, kind.suffix());
         let copy =
             self.env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
+
         for position in range.clone().step_by(CHUNK_BYTES as usize) {
             let Some((original, file)) = log.with(|log| log.original_file(base, kind))? else { break };
             let size_bytes = CHUNK_BYTES.min(range.end - position);
@@ -282,15 +330,17 @@ impl<E: Env> Relocation<E> {
             copy.write_at(&mut [IoSlice::new(&chunk)], position).map_err(StorageError::of("write", &path))?;
             copy.start_write_back(position, size_bytes);
             self.env.settle().await;
+
             if kind == FileKind::Log {
-                log.with(|log| log.future.iter_mut().for_each(|future| future.size_bytes += size_bytes));
+                log.with(|log| log.update_future(|future| future.size_bytes += size_bytes));
             }
             if !should_continue(size_bytes).await {
-                return Ok(false);
+                return Ok(Completion::Interrupted);
             }
         }
+
         copy.sync().await.map_err(StorageError::of("fsync", &path))?;
-        Ok(true)
+        Ok(Completion::Finished)
     }
 
     /// Copies a small file, if it exists.
@@ -310,11 +360,11 @@ impl<E: Env> Relocation<E> {
     }
 
     async fn remove(&self, path: &Path) -> Result<(), StorageError> {
-        ignore_missing(self.env.disk().remove_file(path).await).map_err(StorageError::of("remove", path))
+        remove_if_exists(self.env.disk(), path).await
     }
 
     async fn sync_dir(&self, dir: &Path) -> Result<(), StorageError> {
-        self.env.disk().sync_dir(dir).await.map_err(StorageError::of("fsync", dir))
+        sync_dir(self.env.disk(), dir).await
     }
 }
 
@@ -329,10 +379,17 @@ impl<E: Env> Log<E> {
         self.future().is_some_and(|future| future.is_taking_over)
     }
 
+    fn update_future(&mut self, update: impl FnOnce(&mut FutureLog)) {
+        if let Some(future) = &mut self.future {
+            update(future);
+        }
+    }
+
+    /// Describes the segments for a round, and starts watching them for changes other than appends.
     fn originals(&mut self) -> Result<Vec<Original>, LogError> {
         self.check_mutable()?;
         let originals = (0..self.segments.len()).map(|index| {
-            let end = self.end_of(index);
+            let end = self.segment_end(index);
             let segment = &mut self.segments[index];
             let has_only_grown = std::mem::replace(&mut segment.has_only_grown, true);
             Original { offsets: segment.base..end, has_only_grown, files: segment.stored_sizes() }
@@ -343,10 +400,10 @@ impl<E: Env> Log<E> {
     /// A file of a segment, and its path; `None` if it was changed other than by appends since the round started.
     fn original_file(&self, base: Offset, kind: FileKind) -> Result<Option<NamedFile<E>>, LogError> {
         self.check_mutable()?;
-        let segment = &self.segments[self.segment_of(base)];
+        let segment = &self.segments[self.segment_index(base)];
         if segment.base != base || !segment.has_only_grown {
             return Ok(None);
         }
-        Ok(Some((self.location.path(base, suffix_of(kind)), self.location.file(base, kind)?)))
+        Ok(Some(self.location.named_file(base, kind)?))
     }
 }

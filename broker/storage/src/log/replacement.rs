@@ -10,15 +10,17 @@
 //! same or an earlier segment exists), and otherwise continues with step 3. While the files have temporary names, they
 //! are read through handles that stay open.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use env::{DirEntry, Disk, Env, OpenMode};
 use model::Offset;
 
-use super::open::parse_offset;
-use super::retention::{Removal, ignore_missing};
+use super::listing::parse_offset;
+use super::retention::Removal;
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::StorageError;
+use crate::file_ops::{ignore_missing, remove_if_exists, sync_dir};
 
 /// The suffix of the files that the cleaner is writing.
 pub(crate) const CLEANED_SUFFIX: &str = ".cleaned";
@@ -26,30 +28,45 @@ const SWAP_SUFFIX: &str = ".swap";
 /// The files of a rewritten segment, in the order in which they are renamed.
 const SUFFIXES: [&str; 4] = ["log", "index", "timeindex", "txnindex"];
 
-/// Step 2. After an error nothing is committed, unless the log is no longer [usable](StorageError::is_log_usable).
-pub(crate) async fn commit_cleaned<E: Env>(env: &E, dir: &Path, base: Offset) -> Result<(), StorageError> {
-    let disk = env.disk();
-    let committed = async {
-        change_suffixes(disk, dir, base, CLEANED_SUFFIX, SWAP_SUFFIX).await?;
-        // A `.cleaned` file left by an earlier cleaning would make the next start roll back this commit.
-        for entry in disk.list(dir).await.map_err(StorageError::of("list", dir))? {
-            if entry.name.ends_with(CLEANED_SUFFIX) {
-                let path = dir.join(entry.name);
-                disk.remove_file(&path).await.map_err(StorageError::of("remove", &path))?;
-            }
-        }
-        sync_dir(disk, dir).await
-    };
-    let Err(error) = committed.await else { return Ok(()) };
-    // The next start must not treat these files as committed after the log has continued without them.
-    let removed = async {
-        remove_with_suffix(disk, dir, base, SWAP_SUFFIX).await?;
-        sync_dir(disk, dir).await
-    };
-    Err(if removed.await.is_ok() { error } else { error.fatal() })
+/// A file of a segment that has a temporary suffix.
+struct TemporaryFile<'a> {
+    base: Offset,
+    /// The suffix before the temporary one, such as `log`.
+    suffix: &'a str,
+    entry: &'a DirEntry,
 }
 
-/// Steps 3 and 4. `old` lists the files of the replaced segments, including the one at `base`.
+/// Commits the `.cleaned` files of the segment at `base` (step 2). After an error nothing is committed, unless the log is no
+/// longer [usable](StorageError::is_log_usable).
+pub(crate) async fn commit_cleaned<E: Env>(env: &E, dir: &Path, base: Offset) -> Result<(), StorageError> {
+    let disk = env.disk();
+    let Err(error) = rename_to_swap(disk, dir, base).await else { return Ok(()) };
+
+    // The next start must not treat these files as committed after the log has continued without them.
+    match remove_swap_files(disk, dir, base).await {
+        Ok(()) => Err(error),
+        Err(_) => Err(error.fatal()),
+    }
+}
+
+async fn rename_to_swap(disk: &impl Disk, dir: &Path, base: Offset) -> Result<(), StorageError> {
+    change_suffixes(disk, dir, base, CLEANED_SUFFIX, SWAP_SUFFIX).await?;
+
+    // A `.cleaned` file left by an earlier cleaning would make the next start roll back this commit.
+    for entry in disk.list(dir).await.map_err(StorageError::of("list", dir))? {
+        if entry.name.ends_with(CLEANED_SUFFIX) {
+            remove_entry(disk, dir, &entry).await?;
+        }
+    }
+    sync_dir(disk, dir).await
+}
+
+async fn remove_swap_files(disk: &impl Disk, dir: &Path, base: Offset) -> Result<(), StorageError> {
+    remove_with_suffix(disk, dir, base, SWAP_SUFFIX).await?;
+    sync_dir(disk, dir).await
+}
+
+/// Puts the committed files in the place of the `old` ones (steps 3 and 4), which include those of the segment at `base`.
 pub(crate) async fn finish_committed<E: Env>(
     env: &E,
     dir: &Path,
@@ -60,8 +77,10 @@ pub(crate) async fn finish_committed<E: Env>(
     let old = Removal::new(old, 0);
     old.mark_deleted(disk).await?;
     sync_dir(disk, dir).await?;
+
     change_suffixes(disk, dir, base, SWAP_SUFFIX, "").await?;
     sync_dir(disk, dir).await?;
+
     // Current readers hold open handles.
     old.purge(disk).await
 }
@@ -95,7 +114,7 @@ async fn remove_with_suffix(
     temporary_suffix: &str,
 ) -> Result<(), StorageError> {
     for path in SUFFIXES.map(|suffix| path_with_suffix(dir, base, suffix, temporary_suffix)) {
-        ignore_missing(disk.remove_file(&path).await).map_err(StorageError::of("remove", &path))?;
+        remove_if_exists(disk, &path).await?;
     }
     Ok(())
 }
@@ -104,8 +123,9 @@ fn path_with_suffix(dir: &Path, base: Offset, suffix: &str, temporary_suffix: &s
     dir.join(format!("{:020}.{suffix}{temporary_suffix}", base.0))
 }
 
-async fn sync_dir(disk: &impl Disk, dir: &Path) -> Result<(), StorageError> {
-    disk.sync_dir(dir).await.map_err(StorageError::of("fsync", dir))
+async fn remove_entry(disk: &impl Disk, dir: &Path, entry: &DirEntry) -> Result<(), StorageError> {
+    let path = dir.join(&entry.name);
+    disk.remove_file(&path).await.map_err(StorageError::of("remove", &path))
 }
 
 /// Completes or rolls back a replacement that a crash of Ottla or Apache Kafka interrupted. Returns whether there was
@@ -116,54 +136,82 @@ pub(super) async fn finish_replacement<E: Env>(
     entries: &[DirEntry],
 ) -> Result<bool, StorageError> {
     let disk = env.disk();
-    let with_suffix = |temporary_suffix: &'static str| {
-        entries.iter().filter_map(move |entry| {
-            let name = entry.name.strip_suffix(temporary_suffix)?;
-            let (stem, suffix) = name.split_once('.')?;
-            Some((parse_offset(stem)?, suffix, entry))
-        })
-    };
-    let first_cleaned = with_suffix(CLEANED_SUFFIX).map(|(offset, ..)| offset).min();
-    let (dropped, swaps): (Vec<_>, Vec<_>) = with_suffix(SWAP_SUFFIX)
-        .partition(|(offset, ..)| first_cleaned.is_some_and(|first_cleaned| *offset >= first_cleaned));
-    if dropped.is_empty() && swaps.is_empty() {
+    let first_cleaned = temporary_files(entries, CLEANED_SUFFIX).map(|file| file.base).min();
+    let is_committed = |file: &TemporaryFile<'_>| first_cleaned.is_none_or(|first| file.base < first);
+    let (committed, uncommitted): (Vec<_>, Vec<_>) =
+        temporary_files(entries, SWAP_SUFFIX).partition(is_committed);
+    if committed.is_empty() && uncommitted.is_empty() {
         return Ok(false);
     }
-    for (.., entry) in dropped {
-        let path = dir.join(&entry.name);
-        disk.remove_file(&path).await.map_err(StorageError::of("remove", &path))?;
+
+    // Roll back step 2.
+    for file in uncommitted {
+        remove_entry(disk, dir, file.entry).await?;
     }
-    // There are several if Kafka has split a segment.
-    let mut replaced: Option<(Offset, Offset)> = None;
-    for (base, _, entry) in swaps.iter().filter(|(_, suffix, _)| *suffix == "log") {
-        let end = end_of(env, &dir.join(&entry.name), *base, entry.size_bytes).await?;
-        let (first, last) = replaced.unwrap_or((*base, end));
-        replaced = Some((first.min(*base), last.max(end)));
-    }
-    if let Some((first, end)) = replaced {
-        tracing::info!(dir = %dir.display(), %first, %end, "completing an interrupted swap of cleaned segments");
+
+    // Step 3.
+    if let Some(replaced) = replaced_offsets(env, dir, &committed).await? {
+        tracing::info!(dir = %dir.display(), first = %replaced.start, end = %replaced.end,
+            "completing an interrupted swap of cleaned segments");
         for entry in entries {
             let Some((stem, suffix)) = entry.name.split_once('.') else { continue };
-            let is_replaced = parse_offset(stem).is_some_and(|offset| offset >= first && offset < end);
+            let is_replaced = parse_offset(stem).is_some_and(|base| replaced.contains(&base));
             if is_replaced && SUFFIXES.contains(&suffix) {
-                let path = dir.join(&entry.name);
-                disk.remove_file(&path).await.map_err(StorageError::of("remove", &path))?;
+                remove_entry(disk, dir, entry).await?;
             }
         }
     }
     sync_dir(disk, dir).await?;
-    for (base, suffix, _) in &swaps {
-        let path = path_with_suffix(dir, *base, suffix, SWAP_SUFFIX);
-        disk.rename(&path, &path_with_suffix(dir, *base, suffix, ""))
-            .await
-            .map_err(StorageError::of("rename", &path))?;
+
+    // Step 4.
+    for file in &committed {
+        let from = path_with_suffix(dir, file.base, file.suffix, SWAP_SUFFIX);
+        let to = path_with_suffix(dir, file.base, file.suffix, "");
+        disk.rename(&from, &to).await.map_err(StorageError::of("rename", &from))?;
     }
     sync_dir(disk, dir).await?;
     Ok(true)
 }
 
+fn temporary_files<'a>(
+    entries: &'a [DirEntry],
+    temporary_suffix: &'static str,
+) -> impl Iterator<Item = TemporaryFile<'a>> {
+    entries.iter().filter_map(move |entry| {
+        let name = entry.name.strip_suffix(temporary_suffix)?;
+        let (stem, suffix) = name.split_once('.')?;
+        Some(TemporaryFile { base: parse_offset(stem)?, suffix, entry })
+    })
+}
+
+/// The offsets that the committed log files cover. There are several such files if Kafka has split a segment.
+async fn replaced_offsets<E: Env>(
+    env: &E,
+    dir: &Path,
+    committed: &[TemporaryFile<'_>],
+) -> Result<Option<Range<Offset>>, StorageError> {
+    let mut replaced: Option<Range<Offset>> = None;
+    for file in committed {
+        if file.suffix != "log" {
+            continue;
+        }
+
+        let end = read_end_offset(env, &dir.join(&file.entry.name), file.base, file.entry.size_bytes).await?;
+        replaced = match replaced {
+            Some(others) => Some(others.start.min(file.base)..others.end.max(end)),
+            None => Some(file.base..end),
+        };
+    }
+    Ok(replaced)
+}
+
 /// The offset after the last batch of a segment, at least `base + 1`.
-async fn end_of<E: Env>(env: &E, path: &Path, base: Offset, size_bytes: u64) -> Result<Offset, StorageError> {
+async fn read_end_offset<E: Env>(
+    env: &E,
+    path: &Path,
+    base: Offset,
+    size_bytes: u64,
+) -> Result<Offset, StorageError> {
     let file = env.disk().open(path, OpenMode::Read).map_err(StorageError::of("open", path))?;
     let mut scanner = BatchScanner::new(&file, 0, size_bytes, None);
     let mut end = base.plus(1);

@@ -1,6 +1,9 @@
 //! Retention by time, by size and by the log start offset. Only whole segments below the high watermark are deleted.
+//!
+//! Each rule counts how many of the oldest segments it would delete, and the largest count applies. So the log always stays
+//! contiguous. The segments leave the log under its lock. Their files are returned as a [`Removal`], which renames them at
+//! once and removes them after `file.delete.delay.ms`.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -12,12 +15,23 @@ use super::missing::is_placeholder;
 use super::scan::{ScanRange, scan_segment};
 use crate::access::LogAccess;
 use crate::error::{LogError, ReadError, StorageError};
+use crate::file_ops::{ignore_missing, remove_if_exists};
 use crate::pages::{Missing, Pages};
+use crate::segment::TimeCoverage;
 
 /// The files of a segment, by suffix; the last two need not exist.
 pub(super) const SUFFIXES: [&str; 5] = ["log", "index", "timeindex", "txnindex", "snapshot"];
 /// The suffix of files that are about to be removed.
 pub(super) const DELETED_SUFFIX: &str = ".deleted";
+
+/// What a retention limit deletes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum RetentionScope {
+    /// The records themselves: `retention.ms`.
+    Log,
+    /// Only the local copy of uploaded records: `local.retention.ms`.
+    Local,
+}
 
 /// Files that are no longer part of a log. Call [`Removal::mark_deleted`] first, and [`Removal::purge`] `delay_ms` later.
 #[derive(Debug, Default)]
@@ -56,7 +70,7 @@ impl Removal {
     /// Removes the renamed files.
     pub async fn purge(self, disk: &impl Disk) -> Result<(), StorageError> {
         for path in self.files.iter().map(|path| deleted(path)) {
-            ignore_missing(disk.remove_file(&path).await).map_err(StorageError::of("remove", &path))?;
+            remove_if_exists(disk, &path).await?;
         }
         Ok(())
     }
@@ -68,14 +82,6 @@ fn deleted(path: &Path) -> PathBuf {
     name.into()
 }
 
-/// Treats a missing file as success.
-pub(crate) fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
-    match result {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        result => result,
-    }
-}
-
 /// Reads the batch headers of the segment at `base` to find out whether one has an unset maximum timestamp. A segment
 /// that cannot be read to its end counts as having one.
 pub(crate) async fn scan_for_unset_timestamps<E: Env>(log: &impl LogAccess<E>, base: Offset) {
@@ -84,14 +90,20 @@ pub(crate) async fn scan_for_unset_timestamps<E: Env>(log: &impl LogAccess<E>, b
         Some((log.location.clone(), Arc::clone(&log.config), segment.size_bytes, log.generation))
     });
     let Some((location, config, size_bytes, generation)) = source else { return };
+
     let range = ScanRange::headers(base, size_bytes);
     let scan = scan_segment(&location, &config, range, |_, _| {}).await;
-    let has_none =
-        scan.is_ok_and(|scan| scan.torn.is_none() && scan.segment.has_unset_timestamps == Some(false));
+    let coverage = match scan {
+        Ok(scan) if scan.torn.is_none() => scan.segment.time_coverage,
+        _ => TimeCoverage::Partial,
+    };
+
     log.with(|log| {
-        let segment = log.segments.iter_mut().find(|segment| segment.base == base);
-        if let Some(segment) = segment.filter(|_| log.generation == generation) {
-            segment.has_unset_timestamps.get_or_insert(!has_none);
+        let Some(index) = log.find_segment(base) else { return };
+        let segment = &mut log.segments[index];
+        // An append may have settled the question meanwhile.
+        if log.generation == generation && segment.time_coverage == TimeCoverage::Unknown {
+            segment.time_coverage = coverage;
         }
     });
 }
@@ -105,30 +117,40 @@ impl<E: Env> Log<E> {
     /// it does not expire before its file's modification time does.
     pub fn delete_old_segments(&mut self, now: TimestampMs, pages: &Pages) -> Result<Removal, ReadError> {
         self.check_mutable()?;
+
         let mut count = self.count_before_log_start();
         if self.config.cleanup_policy.delete {
-            let retention_ms = self.config.retention_ms.filter(|_| self.has_remote_part_expired(now));
-            count = count.max(self.count_beyond_size(self.config.retention_bytes)).max(self.count_expired(
-                (retention_ms, false),
-                now,
-                pages,
-            )?);
+            count = count.max(self.count_beyond_size(self.config.retention_bytes));
+            if self.has_remote_part_expired(now) {
+                let expired_count =
+                    self.count_expired(self.config.retention_ms, RetentionScope::Log, now, pages)?;
+                count = count.max(expired_count);
+            }
         }
-        let log_start = count.checked_sub(1).map_or(self.log_start_offset, |last| self.end_of(last));
+        let log_start = if count == 0 { self.log_start_offset } else { self.segment_end(count - 1) };
+
         let count = count.max(self.count_locally_expired(now, pages)?);
         self.remove_oldest(count, log_start).map_err(ReadError::from)
     }
 
     /// No segment expires before this time, unless the log changes. `None` if none ever does.
     pub fn earliest_expiry(&self) -> Option<TimestampMs> {
+        /// The result for a segment that may have expired already.
+        const ANY_TIME: TimestampMs = TimestampMs(0);
+
+        if !self.config.cleanup_policy.delete || !self.is_removable(0) {
+            return None;
+        }
         let local_ms = self.config.tiering.and_then(|tiering| tiering.local_retention_ms);
-        let retention_ms =
-            local_ms.or(self.config.retention_ms).filter(|_| self.config.cleanup_policy.delete)?;
-        self.is_removable(0).then(|| match self.segments[0].known_largest_timestamp() {
-            Some(largest) if local_ms.is_some() && largest > self.env.wall_clock().0 => TimestampMs(0),
-            Some(largest @ 0..) => TimestampMs(largest.saturating_add(retention_ms)),
-            _ => TimestampMs(0),
-        })
+        let retention_ms = local_ms.or(self.config.retention_ms)?;
+
+        let Some(largest) = self.segments[0].known_largest_timestamp() else { return Some(ANY_TIME) };
+        let is_ignored = local_ms.is_some() && largest > self.env.wall_clock().0;
+        if is_ignored || largest < 0 {
+            // The file's modification time decides.
+            return Some(ANY_TIME);
+        }
+        Some(TimestampMs(largest.saturating_add(retention_ms)))
     }
 
     /// Advances the log start offset to `offset`, which is at most the high watermark; `None` means the high watermark.
@@ -143,11 +165,12 @@ impl<E: Env> Log<E> {
                 log_end_offset: self.high_watermark,
             });
         }
-        self.move_log_start(offset);
+
+        self.advance_log_start(offset);
         Ok(self.log_start_offset)
     }
 
-    pub(super) fn move_log_start(&mut self, offset: Offset) {
+    pub(super) fn advance_log_start(&mut self, offset: Offset) {
         if offset > self.log_start_offset {
             self.log_start_offset = offset;
             self.unsynced.epochs |= self.epochs.truncate_from_start(offset);
@@ -155,89 +178,118 @@ impl<E: Env> Log<E> {
         }
     }
 
-    /// The end offset of a segment.
-    pub(super) fn end_of(&self, index: usize) -> Offset {
-        self.segments.get(index + 1).map_or(self.log_end_offset, |next| next.base)
-    }
-
     /// Whether the segment is below the high watermark, and is not an empty active segment.
     pub(super) fn is_removable(&self, index: usize) -> bool {
-        let is_last = index + 1 == self.segments.len();
-        self.high_watermark >= self.end_of(index) && !(is_last && self.segments[index].size_bytes == 0)
+        let is_empty_active = self.is_active(index) && self.segments[index].size_bytes == 0;
+        self.high_watermark >= self.segment_end(index) && !is_empty_active
     }
 
+    /// How many of the oldest segments have only records before the log start offset.
     fn count_before_log_start(&self) -> usize {
         // The active segment is deleted too if disk space is needed.
-        (0..self.segments.len() - usize::from(!self.space().is_low()))
-            .take_while(|index| self.is_removable(*index) && self.end_of(*index) <= self.log_start_offset)
-            .count()
-    }
-
-    pub(super) fn count_beyond_size(&self, limit: Option<u64>) -> usize {
-        let Some(limit) = limit else { return 0 };
-        let mut excess = self.size_bytes().saturating_sub(limit);
-        (0..self.segments.len())
+        let candidate_count =
+            if self.space().is_low() { self.segments.len() } else { self.segments.len() - 1 };
+        (0..candidate_count)
             .take_while(|index| {
-                let size_bytes = self.segments[*index].size_bytes;
-                let is_deleted = self.is_removable(*index) && excess > 0 && size_bytes <= excess;
-                excess = excess.saturating_sub(size_bytes);
-                is_deleted
+                self.is_removable(*index) && self.segment_end(*index) <= self.log_start_offset
             })
             .count()
     }
 
+    /// How many of the oldest segments can be deleted without the log becoming smaller than `limit` bytes.
+    pub(super) fn count_beyond_size(&self, limit: Option<u64>) -> usize {
+        let Some(limit) = limit else { return 0 };
+
+        let mut excess_bytes = self.size_bytes().saturating_sub(limit);
+        for (index, segment) in self.segments.iter().enumerate() {
+            if excess_bytes == 0 || segment.size_bytes > excess_bytes || !self.is_removable(index) {
+                return index;
+            }
+            excess_bytes -= segment.size_bytes;
+        }
+        self.segments.len()
+    }
+
+    /// How many of the oldest segments are older than `limit_ms`.
     pub(super) fn count_expired(
         &mut self,
-        (limit_ms, is_local): (Option<i64>, bool),
+        limit_ms: Option<i64>,
+        scope: RetentionScope,
         now: TimestampMs,
         pages: &Pages,
     ) -> Result<usize, ReadError> {
         let Some(retention_ms) = limit_ms else { return Ok(0) };
+
         let mut count = 0;
         for index in 0..self.segments.len() {
             if !self.is_removable(index) {
-                return Ok(count);
+                break;
             }
-            let segment = &mut self.segments[index];
             // The timestamps of a lost segment are unknown, so it expires with the next one.
-            if is_placeholder(segment.size_bytes) {
+            if is_placeholder(self.segments[index].size_bytes) {
                 continue;
             }
-            let is_retained = |timestamp: i64| now.0.saturating_sub(timestamp) <= retention_ms;
-            let largest = segment.largest(&self.location, pages)?.timestamp;
-            // A timestamp in the future must not keep uploaded segments on the disk.
-            let largest = if is_local && largest > now.0 { -1 } else { largest };
-            if largest >= 0 && is_retained(largest) {
-                return Ok(count);
-            }
-            let is_indexed =
-                if largest < 0 { Some(false) } else { segment.has_unset_timestamps.map(|has| !has) };
-            // A segment usually expires by both times, and is then deleted without a scan.
-            if is_indexed != Some(true) && is_retained(segment.modified(&self.location)?.0) {
-                return match is_indexed {
-                    None => Err(ReadError::Missing(Missing::UnsetTimestamps(segment.base))),
-                    Some(_) => Ok(count),
-                };
+            if !self.has_expired(index, retention_ms, scope, now, pages)? {
+                break;
             }
             count = index + 1;
         }
         Ok(count)
     }
 
+    /// Whether all records of a segment are older than `retention_ms`.
+    fn has_expired(
+        &mut self,
+        index: usize,
+        retention_ms: i64,
+        scope: RetentionScope,
+        now: TimestampMs,
+        pages: &Pages,
+    ) -> Result<bool, ReadError> {
+        let is_old = |timestamp: i64| now.0.saturating_sub(timestamp) > retention_ms;
+        let segment = &mut self.segments[index];
+        let largest = segment.largest(&self.location, pages)?.timestamp;
+
+        // A timestamp in the future must not keep uploaded segments on the disk.
+        let is_ignored = scope == RetentionScope::Local && largest > now.0;
+        if largest < 0 || is_ignored {
+            return Ok(is_old(segment.modified(&self.location)?.0));
+        }
+        if !is_old(largest) {
+            return Ok(false);
+        }
+
+        // Records that the time index does not cover count as written when the file was last modified. A segment usually
+        // expires by both times, and is then deleted without a scan for such records.
+        if segment.time_coverage == TimeCoverage::Complete || is_old(segment.modified(&self.location)?.0) {
+            return Ok(true);
+        }
+        if segment.time_coverage == TimeCoverage::Unknown {
+            return Err(ReadError::Missing(Missing::UnsetTimestamps(segment.base)));
+        }
+        Ok(false)
+    }
+
+    /// Takes the first `count` segments out of the log, which then starts at `log_start`.
     fn remove_oldest(&mut self, count: usize, log_start: Offset) -> Result<Removal, LogError> {
+        if count == 0 {
+            return Ok(Removal::new(Vec::new(), self.config.file_delete_delay_ms));
+        }
+        assert!(self.segment_end(count - 1) <= self.high_watermark, "retention reached uncommitted records");
+
         if count == self.segments.len() {
             self.roll()?;
         }
         let removed: Vec<Offset> = self.segments.drain(..count).map(|segment| segment.base).collect();
         let mut files: Vec<PathBuf> = removed.iter().flat_map(|base| self.forget_segment(*base)).collect();
-        if let Some(last) = removed.last() {
-            self.move_log_start(log_start);
-            // Only the snapshots of the remaining segments are needed.
-            let kept = self.snapshots.split_off(&last.plus(1));
-            let old = std::mem::replace(&mut self.snapshots, kept);
-            files.extend(
-                old.difference(&removed.iter().copied().collect()).map(|old| self.snapshot_path(*old)),
-            );
+        self.advance_log_start(log_start);
+
+        // Only the snapshots of the remaining segments are needed. `files` has those at the removed base offsets already.
+        let kept = self.snapshots.split_off(&removed[count - 1].plus(1));
+        for snapshot in std::mem::replace(&mut self.snapshots, kept) {
+            if removed.binary_search(&snapshot).is_err() {
+                files.push(self.snapshot_path(snapshot));
+            }
         }
         Ok(Removal::new(files, self.config.file_delete_delay_ms))
     }

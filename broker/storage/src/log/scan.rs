@@ -1,4 +1,7 @@
 //! Scans the batches of segments, for recovery and to rebuild derived state.
+//!
+//! A scan builds the segment's indexes as it goes, and stops at the first bytes that do not continue the segment. It reads
+//! one batch ahead, because a corrupt offset shows only in comparison with the following batch.
 
 use bytes::Bytes;
 use env::Env;
@@ -8,7 +11,8 @@ use records::BatchHeader;
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::config::LogConfig;
 use crate::error::StorageError;
-use crate::segment::{AppendedBatch, LogLocation, Segment};
+use crate::log_location::LogLocation;
+use crate::segment::{AppendedBatch, Segment};
 
 /// What a scan of a segment found.
 pub(crate) struct SegmentScan {
@@ -34,6 +38,11 @@ pub(crate) struct ScanRange {
 }
 
 impl ScanRange {
+    /// All batches of `segment`, unverified.
+    pub fn for_segment(segment: &Segment) -> Self {
+        Self::headers(segment.base, segment.size_bytes)
+    }
+
     /// All batches of a segment, unverified.
     pub fn headers(base: Offset, size_bytes: u64) -> Self {
         Self {
@@ -60,11 +69,13 @@ pub(crate) async fn scan_segment<E: Env>(
     let path = location.path(range.base, "log");
     let mut segment = Segment::empty(range.base);
     let file = segment.log_file(location)?;
+
     let mut next_offset = range.base;
     let mut scanner = BatchScanner::new(&*file, 0, range.size_bytes, range.verify_from);
     if range.verifies_transactions {
         scanner = scanner.verifying_transactions();
     }
+
     let mut next = scanner.next().await.map_err(StorageError::of("read", &path))?;
     let torn = loop {
         let (header, body) = match next {
@@ -76,36 +87,43 @@ pub(crate) async fn scan_segment<E: Env>(
         if header.base_offset < next_offset || i32::try_from(relative_offset).is_err() {
             break Some(out_of_order(&header, next_offset));
         }
+
         next = scanner.next().await.map_err(StorageError::of("read", &path))?;
         let offset_count = i64::from(header.last_offset_delta) + 1;
-        let is_suspect = match &next {
-            Scanned::Batch { header: following, .. } if following.base_offset < header.next_offset() => {
-                // The CRC does not cover the base offset. This batch's is corrupt if the batch fits into the gap before
-                // it.
-                if following.base_offset >= next_offset.plus(offset_count) {
-                    break Some(out_of_order(following, header.next_offset()));
-                }
-                true
-            }
-            Scanned::Batch { .. } => false,
-            Scanned::Torn { .. } => range.verify_from.is_none_or(|from| header.next_offset() < from),
-            Scanned::End => range.verify_from.is_some_and(|from| header.next_offset() < from),
-        };
-        if is_suspect && i64::from(header.record_count) != offset_count {
+        // The CRC does not cover the base offset. This batch's is corrupt if it overlaps the following batch, but would fit
+        // between that and the previous one.
+        if let Scanned::Batch { header: following, .. } = &next
+            && following.base_offset < header.next_offset()
+            && following.base_offset >= next_offset.plus(offset_count)
+        {
+            break Some(out_of_order(following, header.next_offset()));
+        }
+
+        if is_suspect(&header, &next, range.verify_from) && i64::from(header.record_count) != offset_count {
             let mut again = BatchScanner::new(&*file, segment.size_bytes, range.size_bytes, Some(range.base));
             if let Scanned::Torn { reason } = again.next().await.map_err(StorageError::of("read", &path))? {
                 break Some(reason);
             }
         }
+
         if header.last_offset() >= range.end_offset {
             break None;
         }
         on_batch(&header, &body);
         next_offset = header.next_offset();
-        let batch = AppendedBatch::of(&header);
+        let batch = AppendedBatch::from_header(&header);
         segment.add_batch(&batch, config);
     };
     Ok(SegmentScan { segment, next_offset, torn })
+}
+
+/// Whether what follows a batch suggests that its last offset is corrupt: the three cases of [`scan_segment`].
+fn is_suspect(header: &BatchHeader, following: &Scanned, verify_from: Option<Offset>) -> bool {
+    match following {
+        Scanned::Batch { header: following, .. } => following.base_offset < header.next_offset(),
+        Scanned::Torn { .. } => verify_from.is_none_or(|from| header.next_offset() < from),
+        Scanned::End => verify_from.is_some_and(|from| header.next_offset() < from),
+    }
 }
 
 fn out_of_order(header: &BatchHeader, next_offset: Offset) -> String {

@@ -8,13 +8,13 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use env::{Disk, Env};
+use env::Env;
 use model::Offset;
 
 use super::Log;
-use super::retention::ignore_missing;
 use crate::access::LogAccess;
 use crate::error::StorageError;
+use crate::file_ops::{remove_if_exists, sync_dir};
 use crate::log_dir::METADATA_PARTITION_DIR_NAME;
 use crate::small_file;
 
@@ -75,7 +75,10 @@ impl<E: Env> Log<E> {
 
     /// The list of all segments, for a flush to write last; `None` if the file has them.
     pub(super) fn begin_listing(&mut self) -> Option<ListUpdate<E>> {
-        self.has_unlisted_segments().then(|| self.begin_list_update(self.segment_base_offsets().collect()))
+        if !self.has_unlisted_segments() {
+            return None;
+        }
+        Some(self.begin_list_update(self.segment_base_offsets().collect()))
     }
 
     pub(super) fn finish_listing(&mut self, update: &ListUpdate<E>, state: ListState) {
@@ -95,7 +98,10 @@ impl<E: Env> Log<E> {
         };
 
         self.listed.bases.retain(|base| !is_deleted(*base));
-        is_affected.then(|| self.begin_list_update(self.listed.bases.clone()))
+        if !is_affected {
+            return None;
+        }
+        Some(self.begin_list_update(self.listed.bases.clone()))
     }
 
     /// Like [`unlist_segments`] for all that the log no longer has, while it is being opened.
@@ -134,10 +140,9 @@ impl<E: Env> ListUpdate<E> {
         }
 
         let disk = self.env.disk();
-        let path = self.dir.join(FILE_NAME);
-        ignore_missing(disk.remove_file(&path).await).map_err(StorageError::of("remove", &path))?;
+        remove_if_exists(disk, &self.dir.join(FILE_NAME)).await?;
 
-        match disk.sync_dir(&self.dir).await.map_err(StorageError::of("fsync", &self.dir)) {
+        match sync_dir(disk, &self.dir).await {
             Err(error) if !error.is_transient() => Err(error),
             _ => Ok(ListState::Uncertain),
         }
@@ -168,7 +173,7 @@ impl SegmentList {
         };
 
         let list = Self { bases: offsets("segment ").collect(), cleaned_end: offsets("cleaned ").next()? };
-        // This checks the version and the CRC.
-        (list.encode() == text).then_some(list)
+        // Encoding the list again checks the version and the CRC.
+        if list.encode() == text { Some(list) } else { None }
     }
 }

@@ -59,11 +59,14 @@ impl<E: Env> Log<E> {
     pub fn check_fetched_space(&self, records: &[u8], precede_marker: bool) -> Result<(), StorageError> {
         let size_bytes = records.len() as u64;
         let least = if precede_marker { ReserveAccess::BeforeMarker } else { ReserveAccess::None };
-        self.check_space_with(least, size_bytes).or_else(|error| {
-            let batches = Batches::new(records).map_while(Result::ok);
-            let access = batches.map(|batch| self.reserve_access_of(&batch.header)).min();
-            self.check_space_with(access.ok_or(error)?, size_bytes)
-        })
+        let Err(error) = self.check_space_with(least, size_bytes) else { return Ok(()) };
+
+        // The batches may still be written if all of them are markers, which can use the reserve.
+        let batches = Batches::new(records).map_while(Result::ok);
+        match batches.map(|batch| self.reserve_access_of(&batch.header)).min() {
+            Some(access) => self.check_space_with(access, size_bytes),
+            None => Err(error),
+        }
     }
 
     /// Releases preallocated space. If the directory is full, also rolls a compacted log, whose active segment the cleaner
@@ -72,8 +75,10 @@ impl<E: Env> Log<E> {
         if self.check_writable().is_err() {
             return Ok(false);
         }
+
         let active = self.segments.last_mut().expect("a log has a segment");
         active.release_preallocated(&self.location)?;
+
         let is_compactable = self.config.cleanup_policy.compact && active.size_bytes >= ROLL_BYTES_MIN;
         if is_compactable && self.space().is_full() { self.roll() } else { Ok(false) }
     }

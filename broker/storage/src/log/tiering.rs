@@ -1,5 +1,12 @@
 //! The local part of a tiered log. Its records before the first segment are only in a bucket, of which this crate knows
 //! nothing but how far it reaches.
+//!
+//! Local retention deletes a segment from the disk without advancing the log start offset. It does so only if all of these
+//! hold:
+//!
+//! - The segment exceeds `local.retention.ms` or `local.retention.bytes`, or disk space is low.
+//! - The log's owner has reported that the bucket has all its records ([`Uploaded`]).
+//! - The log is flushed beyond it, so that the leader epochs and the producer state survive a power loss without it.
 
 use std::ops::Range;
 
@@ -8,6 +15,7 @@ use model::{Offset, TimestampMs};
 use records::BatchHeader;
 
 use super::Log;
+use super::retention::RetentionScope;
 use crate::access::{LogAccess, attempt};
 use crate::error::ReadError;
 use crate::leader_epochs::LeaderEpochs;
@@ -17,11 +25,11 @@ use crate::producer_state::ProducerState;
 /// What a bucket was found to have of a log. A truncation forgets it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Uploaded {
-    /// It has the records before this offset.
+    /// The bucket has the records before this offset.
     pub end: Offset,
     /// The position of that offset in its segment.
     pub position: u64,
-    /// From when the retention of the newest of them counts.
+    /// The time from which the retention of the newest uploaded records counts.
     pub retained_from: TimestampMs,
     /// Whether local segments may be deleted early: the bucket is this cluster's, and has exactly their records.
     pub replaces_segments: bool,
@@ -30,12 +38,19 @@ pub struct Uploaded {
 /// The state with which a log continues after records that are only in a bucket.
 #[derive(Clone, Debug)]
 pub struct RemoteHistory {
-    /// Their offsets.
+    /// The offsets of the records in the bucket.
     pub offsets: Range<Offset>,
-    /// Their leader epochs.
+    /// The leader epochs of those records.
     pub epochs: LeaderEpochs,
-    /// The producers at their end.
+    /// The producer state at the end of those records.
     pub producers: ProducerState,
+}
+
+impl RemoteHistory {
+    /// The history of a log that starts at `offset` without any earlier records.
+    pub(crate) fn empty_at(offset: Offset) -> Self {
+        Self { offsets: offset..offset, epochs: LeaderEpochs::default(), producers: ProducerState::default() }
+    }
 }
 
 impl<E: Env> Log<E> {
@@ -44,78 +59,100 @@ impl<E: Env> Log<E> {
         self.log_start_offset.max(self.segments[0].base)
     }
 
-    /// Changes with each truncation and each replaced segment.
+    /// A counter that changes with each truncation and each replaced segment, which invalidate positions in the log's files.
     pub fn generation(&self) -> u64 {
         self.generation
     }
 
-    /// `None` if that is not known.
+    /// What the bucket has of this log; `None` if that is not known.
     pub fn uploaded(&self) -> Option<Uploaded> {
         self.uploaded.as_deref().copied()
     }
 
-    /// Records what was found in this [generation](Log::generation).
+    /// Records what the bucket has. The caller must have compared it with this [generation](Log::generation) of the log.
     pub fn set_uploaded(&mut self, uploaded: Option<Uploaded>) {
-        self.uploaded = uploaded.filter(|_| self.config.is_in_bucket()).map(Box::new);
+        self.uploaded = if self.config.is_in_bucket() { uploaded.map(Box::new) } else { None };
     }
 
     /// Whether local retention has kept a segment only because it is not known to be uploaded, or a recovery point waits.
     pub fn awaits_upload(&self) -> bool {
-        self.local_retention_end.max(self.backup.requested_end)
-            > self.uploaded().map_or(Offset(0), |it| it.end).max(self.local_start_offset())
+        let needed_end = self.local_retention_end.max(self.backup.requested_end);
+        needed_end > self.first_pending_offset()
     }
 
     /// Whether local retention has kept a segment that it can delete by now.
     pub fn has_uploaded_excess(&self) -> bool {
-        self.local_retention_end >= self.end_of(0) && self.count_uploaded() > 0
+        self.local_retention_end >= self.segment_end(0) && self.count_uploaded() > 0
     }
 
     /// Whether a segment before the active one is not known to be uploaded.
     pub fn has_rolled_since_upload(&self) -> bool {
-        let known = self.uploaded().map_or(Offset(0), |it| it.end).max(self.local_start_offset());
-        self.segments[self.segments.len() - 1].base > known
+        self.active().base > self.first_pending_offset()
+    }
+
+    /// The first local offset that is not known to be uploaded.
+    fn first_pending_offset(&self) -> Offset {
+        let uploaded_end = self.uploaded().map_or(Offset(0), |uploaded| uploaded.end);
+        uploaded_end.max(self.local_start_offset())
     }
 
     /// The size of the batches that are not known to be uploaded.
     pub fn pending_bytes(&self) -> u64 {
-        self.uploaded().map_or_else(|| self.size_bytes(), |it| self.bytes_from(it.end, it.position))
+        match self.uploaded() {
+            Some(uploaded) => self.bytes_from(uploaded.end, uploaded.position),
+            None => self.size_bytes(),
+        }
     }
 
     /// The size of the batches from an offset on, given its [position](locate).
     pub fn bytes_from(&self, offset: Offset, position: u64) -> u64 {
-        let segments = &self.segments[self.segment_of(offset)..];
+        let segments = &self.segments[self.segment_index(offset)..];
         // The position may be the end of a segment that was rolled since.
         let skipped = if offset > segments[0].base { position } else { 0 };
         segments.iter().map(|segment| segment.size_bytes).sum::<u64>().saturating_sub(skipped)
     }
 
+    /// How many of the oldest segments the bucket can replace.
     fn count_uploaded(&self) -> usize {
-        let end = self.uploaded().filter(|it| it.replaces_segments).map(|it| it.end);
+        let end = self.uploaded().filter(|uploaded| uploaded.replaces_segments).map(|uploaded| uploaded.end);
         mistakes::inject!(LocalRetentionIgnoresTheBucket => let end = Some(self.high_watermark));
-        let is_uploaded = |index: &usize| self.is_removable(*index) && Some(self.end_of(*index)) <= end;
+        let Some(end) = end else { return 0 };
+
+        let is_uploaded = |index: &usize| self.is_removable(*index) && self.segment_end(*index) <= end;
         (0..self.segments.len()).take_while(is_uploaded).count()
     }
 
-    /// Whether `retention.ms` has ended for all records before the first segment, which must go first.
+    /// Whether all records before the first segment exceed `retention.ms`. Until then, no local record may expire, because
+    /// that would advance the log start offset past them.
     pub(super) fn has_remote_part_expired(&self, now: TimestampMs) -> bool {
-        let known =
-            self.uploaded().filter(|it| it.end >= self.segments[0].base).zip(self.config.retention_ms);
-        self.log_start_offset >= self.segments[0].base
-            || known.is_some_and(|(it, limit)| now.0.saturating_sub(it.retained_from.0) > limit)
+        let first_base = self.segments[0].base;
+        if self.log_start_offset >= first_base {
+            return true;
+        }
+
+        let Some(uploaded) = self.uploaded() else { return false };
+        let Some(retention_ms) = self.config.retention_ms else { return false };
+        let age_ms = now.0.saturating_sub(uploaded.retained_from.0);
+        uploaded.end >= first_base && age_ms > retention_ms
     }
 
     /// How many uploaded segments exceed the local retention; all of them if disk space is low.
     fn count_excess(&mut self, now: TimestampMs, pages: &Pages) -> Result<usize, ReadError> {
-        let Some(tiering) = self.config.tiering.filter(|_| self.config.cleanup_policy.delete) else {
+        let Some(tiering) = self.config.tiering else { return Ok(0) };
+        if !self.config.cleanup_policy.delete {
             return Ok(0);
-        };
+        }
+
         let count = if self.space().is_low() {
             (0..self.segments.len()).take_while(|index| self.is_removable(*index)).count()
         } else {
-            (self.count_expired((tiering.local_retention_ms, true), now, pages)?)
-                .max(self.count_beyond_size(tiering.local_retention_bytes))
+            let expired_count =
+                self.count_expired(tiering.local_retention_ms, RetentionScope::Local, now, pages)?;
+            expired_count.max(self.count_beyond_size(tiering.local_retention_bytes))
         };
-        self.local_retention_end = count.checked_sub(1).map_or(Offset(0), |last| self.end_of(last));
+
+        // Includes the segments that are not uploaded yet, so that the log reports that it awaits their upload.
+        self.local_retention_end = if count == 0 { Offset(0) } else { self.segment_end(count - 1) };
         Ok(count.min(self.count_uploaded()))
     }
 
@@ -143,9 +180,9 @@ impl<E: Env> Log<E> {
         Ok(self.count_excess(now, pages)?.min(self.count_flushed()))
     }
 
-    /// The segments whose epochs and producer state survive a power loss without them.
+    /// How many of the oldest segments are not needed to rebuild the leader epochs and the producer state after a power loss.
     fn count_flushed(&self) -> usize {
-        self.segment_of(self.unsynced_base.min(self.recovery_point))
+        self.segment_index(self.unsynced_base.min(self.recovery_point))
     }
 }
 
@@ -156,13 +193,14 @@ pub async fn locate<E: Env>(
 ) -> Result<(u64, Option<BatchHeader>), ReadError> {
     attempt(log, |log, pages| {
         log.check_mutable()?;
-        let segment = &log.segments[log.segment_of(offset)];
-        let found = if (segment.base..log.log_end_offset).contains(&offset) {
-            segment.batch_at_or_after(&log.location, pages, offset)?
-        } else {
-            None
-        };
-        Ok(found.map_or((segment.size_bytes, None), |(position, header)| (position, Some(header))))
+        let segment = &log.segments[log.segment_index(offset)];
+
+        if (segment.base..log.log_end_offset).contains(&offset)
+            && let Some((position, header)) = segment.batch_at_or_after(&log.location, pages, offset)?
+        {
+            return Ok((position, Some(header)));
+        }
+        Ok((segment.size_bytes, None))
     })
     .await
 }
@@ -175,6 +213,7 @@ pub async fn producers_at<E: Env>(
     // No file is removed or renamed meanwhile.
     let locks = log.with(|log| log.file_locks());
     let _guard = locks.io.lock().await;
+
     let files = log.with(|log| log.check_mutable().map(|()| log.files()))?;
-    Ok(files.producers_at(offset).await?.0)
+    Ok(files.producers_at(offset).await?.producers)
 }

@@ -41,15 +41,26 @@ pub struct VerificationGuard {
 
 /// For each producer, the offset and time of its last marker that does not fence late batches by its epoch.
 #[derive(Debug, Default)]
-pub(super) struct RecentMarkers(BTreeMap<ProducerId, (Offset, Instant)>);
+pub(super) struct RecentMarkers(BTreeMap<ProducerId, RecentMarker>);
+
+#[derive(Debug)]
+struct RecentMarker {
+    offset: Offset,
+    written: Instant,
+}
 
 impl RecentMarkers {
+    /// Whether the producer has a marker at or after `offset`.
+    fn has_marker_from(&self, producer_id: ProducerId, offset: Offset) -> bool {
+        self.0.get(&producer_id).is_some_and(|marker| marker.offset >= offset)
+    }
+
     pub(super) fn forget(&mut self, producer_id: ProducerId) {
         self.0.remove(&producer_id);
     }
 
     pub(super) fn remove_expired(&mut self, now: Instant) {
-        self.0.retain(|_, (_, written)| now.saturating_since(*written) < MARKER_MEMORY);
+        self.0.retain(|_, marker| now.saturating_since(marker.written) < MARKER_MEMORY);
     }
 }
 
@@ -66,8 +77,10 @@ impl<E: Env> Log<E> {
         bumps_epoch: bool,
     ) -> Result<Option<VerificationGuard>, AppendError> {
         self.producers.check_epoch(producer_id, producer_epoch)?;
-        let guard = VerificationGuard { leader_epoch, log_end_offset: self.log_end_offset, bumps_epoch };
-        Ok((!self.producers.is_in_transaction(producer_id, producer_epoch)).then_some(guard))
+        if self.producers.is_in_transaction(producer_id, producer_epoch) {
+            return Ok(None);
+        }
+        Ok(Some(VerificationGuard { leader_epoch, log_end_offset: self.log_end_offset, bumps_epoch }))
     }
 
     /// Checks that a transactional data batch continues an open transaction, or may begin one.
@@ -81,18 +94,19 @@ impl<E: Env> Log<E> {
         if !batch.header.has_producer_id() || self.producers.is_in_transaction(producer_id, producer_epoch) {
             return Ok(());
         }
+
         self.producers.check_epoch(producer_id, producer_epoch)?;
         let guard = match batch.transaction_check {
             TransactionCheck::Open => return Err(AppendError::TransactionNotOpen { producer_id }),
             TransactionCheck::Disabled => return Ok(()),
             TransactionCheck::Verified(guard) => guard,
         };
+
         // Another leader may have appended a marker meanwhile.
         if guard.leader_epoch != leader_epoch {
             return Err(AppendError::NotLeader);
         }
-        if self.recent_markers.0.get(&producer_id).is_some_and(|(offset, _)| *offset >= guard.log_end_offset)
-        {
+        if self.recent_markers.has_marker_from(producer_id, guard.log_end_offset) {
             // Brokers before Kafka 4.2 do not say whether they bumped the epoch, so the marker may belong to the previous
             // transaction. The retry adds the partition again.
             return Err(if guard.bumps_epoch {
@@ -113,6 +127,7 @@ impl<E: Env> Log<E> {
 
     /// Notes a marker that is about to be appended, for the verifications that are in progress.
     pub(super) fn remember_marker(&mut self, marker: &TransactionMarker) {
-        self.recent_markers.0.insert(marker.producer_id, (self.log_end_offset, self.env.now()));
+        let recent = RecentMarker { offset: self.log_end_offset, written: self.env.now() };
+        self.recent_markers.0.insert(marker.producer_id, recent);
     }
 }

@@ -8,8 +8,9 @@ use env::{Disk, Env, File, OpenMode};
 
 use super::{LogDir, PartitionDirState};
 use crate::error::StorageError;
+use crate::file_ops::remove_if_exists;
 use crate::leader_epochs::LeaderEpochs;
-use crate::log::{ignore_missing, is_leftover};
+use crate::log::is_leftover;
 
 /// An empty file with preallocated blocks. Apache Kafka and earlier releases ignore it.
 const BALLAST_FILE_NAME: &str = ".reserve";
@@ -47,6 +48,7 @@ impl<E: Env> LogDir<E> {
                 _ => {}
             }
         }
+
         rebuildable.sort_by_key(|(size_bytes, _)| Reverse(*size_bytes));
         for (_, path) in rebuildable {
             let usage = self.env.disk().usage(&self.path).await;
@@ -54,6 +56,7 @@ impl<E: Env> LogDir<E> {
             if usage.usable_bytes >= START_BYTES_MIN {
                 break;
             }
+
             tracing::warn!(file = %path.display(),
                 "no disk space is left to start the node; removing a file that is rebuilt when its log is opened");
             self.remove_file(&path).await?;
@@ -69,6 +72,7 @@ impl<E: Env> LogDir<E> {
         if entries.iter().any(|entry| entry.name.ends_with(".swap")) {
             return Ok(Vec::new());
         }
+
         for entry in entries.iter().filter(|entry| is_leftover(&entry.name)) {
             self.remove_file(&dir.join(&entry.name)).await?;
         }
@@ -77,6 +81,7 @@ impl<E: Env> LogDir<E> {
             let trimmed = disk.open(&path, OpenMode::Write).and_then(|file| file.set_size(active.size_bytes));
             trimmed.map_err(StorageError::of("trim", &path))?;
         }
+
         let rebuildable = entries.iter().filter(|entry| match &*entry.name {
             // The batches of a compacted log do not show where each epoch starts.
             LeaderEpochs::FILE_NAME => entry.size_bytes == LeaderEpochs::default().to_file().len() as u64,
@@ -86,6 +91,6 @@ impl<E: Env> LogDir<E> {
     }
 
     async fn remove_file(&self, path: &Path) -> Result<(), StorageError> {
-        ignore_missing(self.env.disk().remove_file(path).await).map_err(StorageError::of("remove", path))
+        remove_if_exists(self.env.disk(), path).await
     }
 }

@@ -56,6 +56,7 @@ impl PartitionDir {
                 (state, stem)
             }
         };
+
         let (topic, partition) = stem.rsplit_once('-')?;
         validate_topic_name(topic).ok()?;
         if !partition.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -67,17 +68,15 @@ impl PartitionDir {
 
     /// The name of a partition's directory when it is not in use. The topic name is truncated if necessary, and `unique`
     /// distinguishes several of them. `state` must not be `Current`.
-    pub fn retired(at: &TopicPartition, state: PartitionDirState, unique: Uuid) -> PartitionDir {
+    pub fn retired(partition: &TopicPartition, state: PartitionDirState, unique: Uuid) -> PartitionDir {
         assert_ne!(state, PartitionDirState::Current, "a retired partition is not current");
+        let TopicPartition { topic, partition: index } = partition;
+
         let unique = u128::from_be_bytes(unique.0);
-        let end = format!("-{}.{unique:032x}{}", at.partition, state.suffix());
-        let topic_bytes = at.topic.len().min(NAME_BYTES_MAX - end.len());
-        let topic = at.topic.get(..topic_bytes).unwrap_or(&at.topic);
-        PartitionDir {
-            name: format!("{topic}{end}"),
-            partition: TopicPartition::new(topic, at.partition),
-            state,
-        }
+        let end = format!("-{index}.{unique:032x}{}", state.suffix());
+        let topic_bytes = topic.len().min(NAME_BYTES_MAX - end.len());
+        let topic = topic.get(..topic_bytes).unwrap_or(topic);
+        PartitionDir { name: format!("{topic}{end}"), partition: TopicPartition::new(topic, *index), state }
     }
 }
 
@@ -120,17 +119,17 @@ mod tests {
     #[test]
     fn retired_names_are_kafkas_and_never_too_long() {
         let unique = Uuid([0x0f; 16]);
-        let at = |topic: &str| TopicPartition::new(topic, PartitionIndex(4));
-        let short = PartitionDir::retired(&at("topic"), PartitionDirState::Deleted, unique);
+        let partition = |topic: &str| TopicPartition::new(topic, PartitionIndex(4));
+        let short = PartitionDir::retired(&partition("topic"), PartitionDirState::Deleted, unique);
         assert_eq!(short.name, "topic-4.0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f0f-delete");
         for state in PartitionDirState::RETIRED {
             for topic in ["t", &"t".repeat(249)] {
-                let retired = PartitionDir::retired(&at(topic), state, unique);
+                let retired = PartitionDir::retired(&partition(topic), state, unique);
                 assert!(retired.name.len() <= 255);
                 assert_eq!(PartitionDir::from_name(&retired.name), Some(retired));
             }
         }
-        let long = PartitionDir::retired(&at(&"t".repeat(249)), PartitionDirState::Stray, unique);
+        let long = PartitionDir::retired(&partition(&"t".repeat(249)), PartitionDirState::Stray, unique);
         assert_eq!(long.name.len(), 255);
     }
 }

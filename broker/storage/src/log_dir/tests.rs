@@ -49,10 +49,10 @@ fn a_partition_is_retired_and_removed() {
             fs::create_dir(dir.join(name)).unwrap();
         }
         let log_dir = open(&env, &dir).await;
-        let at = TopicPartition::new("a", PartitionIndex(1));
-        fs::write(log_dir.partition_path(&at).join("00000000000000000000.log"), b"x").unwrap();
-        let retired = log_dir.retire(&at, PartitionDirState::Deleted).await.unwrap();
-        assert!(log_dir.retire(&at, PartitionDirState::Deleted).await.is_err(), "it is gone already");
+        let partition = TopicPartition::new("a", PartitionIndex(1));
+        fs::write(log_dir.partition_path(&partition).join("00000000000000000000.log"), b"x").unwrap();
+        let retired = log_dir.retire(&partition, PartitionDirState::Deleted).await.unwrap();
+        assert!(log_dir.retire(&partition, PartitionDirState::Deleted).await.is_err(), "it is gone already");
 
         let contents = log_dir.list().await.unwrap();
         assert_eq!(contents.unknown, ["lost+found"]);
@@ -86,8 +86,8 @@ fn checkpoints_are_replaced_and_corruption_is_reported() {
         assert_eq!(log_dir.read_checkpoint(OffsetCheckpoint::LogStart).await.unwrap(), BTreeMap::new());
         let path = dir.join("replication-offset-checkpoint");
         assert_eq!(fs::read_to_string(&path).unwrap(), "0\n1\na 0 5\n");
-        for damage in [&b"0\n2\na 0 5\n"[..], b"0\n1\na 0 \xff\n"] {
-            fs::write(&path, damage).unwrap();
+        for corrupt in [&b"0\n2\na 0 5\n"[..], b"0\n1\na 0 \xff\n"] {
+            fs::write(&path, corrupt).unwrap();
             let error = log_dir.read_checkpoint(which).await.unwrap_err();
             assert!(matches!(&error, FileError::Damaged { path: named, .. } if *named == path), "{error}");
         }

@@ -107,8 +107,8 @@ fn recompression_keeps_records_and_producer() {
     builder.push(TimestampMs(900_000), Some(b"k"), None, &[]);
     builder.push(TimestampMs(800_000), None, Some(b"v"), &[]);
     let records = builder.build();
-    let wanted = BrokerCompression { codec: Compression::Zstd, level: Some(5) };
-    let config = LogConfig { compression: Some(wanted), ..LogConfig::default() };
+    let zstd = BrokerCompression { codec: Compression::Zstd, level: Some(5) };
+    let config = LogConfig { compression: Some(zstd), ..LogConfig::default() };
     let produced = ProducedBatch::validate(&records, 9, &config, NOW).unwrap();
     assert_eq!(produced.header.attributes.compression(), Ok(Compression::Zstd));
     assert_eq!((produced.header.base_sequence, produced.header.producer_id.0), (11, 5));
@@ -127,7 +127,7 @@ fn log_append_time_replaces_timestamps_without_bounds() {
     assert_eq!(produced.log_append_time, Some(NOW));
     records::verify_crc(&produced.bytes).unwrap();
     let stamps: Vec<_> =
-        RecordIter::new(&produced.bytes, 1 << 20).unwrap().map(|r| r.unwrap().timestamp).collect();
+        RecordIter::new(&produced.bytes, 1 << 20).unwrap().map(|record| record.unwrap().timestamp).collect();
     assert_eq!(stamps, [NOW, NOW]);
     assert_eq!(produced.header.base_offset, Offset(0));
 }
@@ -203,7 +203,8 @@ fn wrong_offset_deltas_are_renumbered() {
             assert_eq!(stored.header.attributes.compression(), Ok(codec));
             assert_eq!(stored.header.max_timestamp, TimestampMs(102));
             let records = RecordIter::new(&stored.bytes, 1 << 20).unwrap().map(Result::unwrap);
-            let records: Vec<_> = records.map(|r| (r.offset.0, r.sequence, r.timestamp.0)).collect();
+            let records: Vec<_> =
+                records.map(|record| (record.offset.0, record.sequence, record.timestamp.0)).collect();
             assert_eq!(records, [(0, 11, 100), (1, 12, 102), (2, 13, 101)]);
         }
     }

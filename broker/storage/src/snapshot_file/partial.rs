@@ -28,6 +28,7 @@ impl<E: Env> PartialSnapshot<E> {
         let mut partial_path = path.clone().into_os_string();
         partial_path.push(".part");
         let partial_path = PathBuf::from(partial_path);
+
         let file = env.disk().open(&partial_path, OpenMode::Create);
         let file = file.map_err(StorageError::of("create", &partial_path))?;
         file.set_size(0).map_err(StorageError::of("truncate", &partial_path))?;
@@ -51,10 +52,12 @@ impl<E: Env> PartialSnapshot<E> {
     /// Durably renames the file to its final name.
     pub async fn finish(self) -> Result<(), StorageError> {
         self.file.sync().await.map_err(StorageError::of("sync", &self.partial_path))?;
+
         let disk = self.env.disk();
         disk.rename(&self.partial_path, &self.path)
             .await
             .map_err(StorageError::of("rename", &self.partial_path))?;
+
         let dir = self.path.parent().unwrap_or(Path::new("."));
         disk.sync_dir(dir).await.map_err(StorageError::of("sync", dir))
     }

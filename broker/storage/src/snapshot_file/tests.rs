@@ -63,7 +63,7 @@ fn a_snapshot_round_trips() {
 }
 
 #[test]
-fn any_damage_is_found() {
+fn any_corruption_is_found() {
     with_machine(|env, dir| async move {
         let path = ID.path(&dir);
         write(&env, &dir, ID, &[vec![1; 20], vec![2; 30]]).await;

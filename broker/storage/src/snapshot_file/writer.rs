@@ -50,15 +50,16 @@ impl<E: Env> SnapshotWriter<E> {
             next_offset: Offset(0),
             data: BatchBuilder::new(),
         };
+
         let header = SnapshotHeaderRecord {
             version: 0,
             last_contained_log_timestamp: head.last_contained_log_timestamp.0,
         };
-        let mut records = vec![(ControlRecordType::SnapshotHeader, value_of(&header))];
+        let mut records = vec![(ControlRecordType::SnapshotHeader, control_value(&header))];
         if let Some(voters) = &head.voters {
             let version = KRaftVersionRecord { version: 0, k_raft_version: 1 };
-            records.push((ControlRecordType::KRaftVersion, value_of(&version)));
-            records.push((ControlRecordType::KRaftVoters, value_of(voters)));
+            records.push((ControlRecordType::KRaftVersion, control_value(&version)));
+            records.push((ControlRecordType::KRaftVoters, control_value(voters)));
         }
         writer.write_control(&records).await?;
         Ok(writer)
@@ -78,8 +79,9 @@ impl<E: Env> SnapshotWriter<E> {
         if !self.data.is_empty() {
             self.write_data().await?;
         }
-        let footer = value_of(&SnapshotFooterRecord { version: 0 });
+        let footer = control_value(&SnapshotFooterRecord { version: 0 });
         self.write_control(&[(ControlRecordType::SnapshotFooter, footer)]).await?;
+
         let size_bytes = self.file.size_bytes();
         self.file.finish().await?;
         Ok(size_bytes)
@@ -107,6 +109,6 @@ impl<E: Env> SnapshotWriter<E> {
     }
 }
 
-fn value_of(message: &impl Message) -> Bytes {
+fn control_value(message: &impl Message) -> Bytes {
     message.to_bytes(0).expect("version 0 expresses every control record")
 }

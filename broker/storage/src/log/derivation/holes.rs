@@ -1,4 +1,8 @@
 //! Derives the state of a segment that has holes: one pass finds the lost markers, and a second applies them.
+//!
+//! Not every gap in the offsets is a hole. The cleaner removes a marker only after the records of its transaction, so its
+//! gaps hide nothing. A gap is a hole if its bytes are corrupt, if a repair has set them aside, or if the log was never
+//! compacted there.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::Range;
@@ -8,13 +12,12 @@ use env::{Env, File};
 use model::Offset;
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
 
-use super::lost_markers::{Evidence, Hole, LostMarker, Outcome, Survey};
+use super::lost_markers::{Evidence, Hole, LostMarker, OpenAt, RebuiltMarker, Survey, TransactionOutcome};
 use super::{Derivation, Derived, IndexState, LogFiles, Span, is_filler};
 use crate::aborted_transaction::AbortedTransaction;
 use crate::error::StorageError;
 use crate::file_cache::FileKind;
 use crate::index_file::{Entry, entries};
-use crate::leader_epochs::LeaderEpochs;
 use crate::log::missing::is_placeholder;
 use crate::salvage::{CorruptRange, MARKER_BYTES, Piece, Salvage, restore_batch};
 use crate::small_file;
@@ -28,8 +31,10 @@ enum Part {
 impl<E: Env> LogFiles<E> {
     /// Whether offsets that are missing in `range` mean lost batches, and not compaction.
     pub(super) fn may_have_hole(&self, range: Range<Offset>) -> bool {
-        !self.may_be_compacted(range.start)
-            || !range.is_empty() && self.set_aside.range(range).next().is_some()
+        if !self.may_be_compacted(range.start) {
+            return true;
+        }
+        !range.is_empty() && self.set_aside.range(range).next().is_some()
     }
 
     /// Whether the cleaner may have removed batches at `offset`.
@@ -46,6 +51,7 @@ impl<E: Env> LogFiles<E> {
         let evidence = self.evidence(span, &first_pass.certain_aborts).await?;
         let from = first_pass.from;
         let mut derivation = first_pass.restart();
+
         let mut survey = Survey::new(&evidence, from, derivation.producers.open_transactions().into_keys());
         self.visit_parts(span, from, |part| match part {
             Part::Batch(header, body) => survey.on_batch(&header, &body),
@@ -53,6 +59,7 @@ impl<E: Env> LogFiles<E> {
         })
         .await?;
         let mut markers = VecDeque::from(survey.finish(&self.location.path(span.base, "log")));
+
         let mut lost = Vec::new();
         self.visit_parts(span, from, |part| match part {
             Part::Batch(header, body) => derivation.apply(&header, &body),
@@ -66,36 +73,31 @@ impl<E: Env> LogFiles<E> {
         Ok(Derived { producers: derivation.producers, aborted: derivation.aborted, lost })
     }
 
-    /// `abort_markers` are offsets that a complete index lists.
-    async fn evidence(&self, span: &Span, abort_markers: &[Offset]) -> Result<Evidence, StorageError> {
+    /// Reads what was recorded about the transactions of a span. A complete index lists all of `certain_aborts`.
+    async fn evidence(&self, span: &Span, certain_aborts: &[Offset]) -> Result<Evidence, StorageError> {
         let stored = self.stored_index(span.base).await?;
-        let snapshot = match &span.live {
-            Some(open) => Some((span.end, open.clone())),
+        let snapshot = match &span.live_transactions {
+            Some(open) => Some(OpenAt { offset: span.end, transactions: open.clone() }),
             None => self.snapshot_within(span.base.plus(1)..span.end.plus(1)).await?,
         };
-        let is_whole =
-            stored.as_ref().is_some_and(|bytes| bytes.len().is_multiple_of(AbortedTransaction::SIZE_BYTES));
-        let complete_end = match span.index {
-            // The index may have been lost with the log file.
-            _ if is_placeholder(span.size_bytes) => span.base,
-            IndexState::Complete if is_whole => span.end,
-            IndexState::FlushedUpTo(flushed_end) if is_whole => flushed_end,
-            _ => span.base,
-        };
-        let mut aborted = entries(span.base, &stored.unwrap_or_default());
+
+        let mut complete_end = expected_complete_end(span, stored.as_deref());
+        let mut aborted: Vec<AbortedTransaction> = entries(span.base, &stored.unwrap_or_default());
         aborted.extend(&span.pending);
-        let listed: BTreeSet<_> =
-            aborted.iter().map(|entry: &AbortedTransaction| entry.last_offset).collect();
-        let lacks_entries =
-            abort_markers.iter().any(|offset| *offset < complete_end && !listed.contains(offset));
-        let complete_end = if lacks_entries { span.base } else { complete_end };
-        if snapshot.is_none() && self.segments.iter().any(|(base, _)| *base == span.end) {
-            // It says where a transaction began that is aborted after this segment.
-            aborted.extend(entries::<AbortedTransaction>(
-                span.end,
-                &self.stored_index(span.end).await?.unwrap_or_default(),
-            ));
+
+        // An index that lacks one entry may lack others too.
+        let listed: BTreeSet<Offset> = aborted.iter().map(|entry| entry.last_offset).collect();
+        if certain_aborts.iter().any(|offset| *offset < complete_end && !listed.contains(offset)) {
+            complete_end = span.base;
         }
+
+        // Without a snapshot, the next segment's index shows at least some transactions that were open at the end.
+        let has_next_segment = self.segments.iter().any(|segment| segment.base == span.end);
+        if snapshot.is_none() && has_next_segment {
+            let next_index = self.stored_index(span.end).await?.unwrap_or_default();
+            aborted.extend(entries::<AbortedTransaction>(span.end, &next_index));
+        }
+
         Ok(Evidence { aborted, complete_end, snapshot })
     }
 
@@ -114,64 +116,92 @@ impl<E: Env> LogFiles<E> {
         from: Offset,
         mut on_part: impl FnMut(Part),
     ) -> Result<(), StorageError> {
-        let path = self.location.path(span.base, "log");
-        let epochs = LeaderEpochs::default();
-        let file = self.location.file(span.base, FileKind::Log)?;
-        let mut pieces = Salvage::new(&*file, span.bounds(&epochs));
-        // The end of the last part, and that of the last batch including fillers.
-        let mut next = from;
-        let mut reached = from;
-        let gap = |offsets: Range<Offset>| {
-            let is_hole = !offsets.is_empty() && self.may_have_hole(offsets.clone());
-            is_hole.then_some(Part::Hole(Hole { offsets, is_corrupt: false, is_of_segment: true }))
-        };
-        while next < span.end
+        let (path, file) = self.location.named_file(span.base, FileKind::Log)?;
+        let bounds = span.bounds();
+        let mut pieces = Salvage::new(&*file, bounds);
+
+        // The end of the last part. A filler is not a part: its offsets belong to the gap that it closes.
+        let mut parts_end = from;
+        // The end of the last batch, including fillers.
+        let mut batches_end = from;
+        while parts_end < span.end
             && let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))?
         {
             let (header, body) = match piece {
                 Piece::Batch(header, body) => (header, body),
                 Piece::Corrupt(mut corrupt) => {
                     corrupt.offsets.end = corrupt.offsets.end.min(span.end);
-                    match restore_batch(&*file, &corrupt, &epochs).await {
-                        Some(restored) => restored,
-                        None => {
-                            let offsets = next..corrupt.offsets.end;
-                            next = next.max(offsets.end);
-                            if !has_only_records(&*file, &corrupt).await {
-                                on_part(Part::Hole(Hole { offsets, is_corrupt: true, is_of_segment: true }));
-                            }
-                            continue;
+                    let Some(restored) = restore_batch(&*file, &corrupt, bounds.epochs).await else {
+                        let offsets = parts_end..corrupt.offsets.end;
+                        parts_end = parts_end.max(offsets.end);
+                        if !has_only_records(&*file, &corrupt).await {
+                            on_part(Part::Hole(Hole { offsets, is_corrupt: true, belongs_to_segment: true }));
                         }
-                    }
+                        continue;
+                    };
+                    restored
                 }
             };
-            reached = header.next_offset();
+
+            batches_end = header.next_offset();
             if header.last_offset() >= span.end {
                 // A truncation within a batch removes it whole.
-                next = span.end;
-            } else if header.base_offset >= next && !is_filler(&header) {
-                gap(next..header.base_offset).into_iter().for_each(&mut on_part);
-                next = header.next_offset();
+                parts_end = span.end;
+            } else if header.base_offset >= parts_end && !is_filler(&header) {
+                if let Some(hole) = self.hole_in_gap(parts_end..header.base_offset) {
+                    on_part(Part::Hole(hole));
+                }
+                parts_end = header.next_offset();
                 on_part(Part::Batch(header, body));
             }
         }
+
         // A repair closes a hole at the end of a segment with a filler, so a segment without one has lost its end.
-        if next.max(reached) < span.end && !span.is_partial && !self.may_be_compacted(next) {
-            on_part(Part::Hole(Hole { offsets: next..span.end, is_corrupt: true, is_of_segment: false }));
-        } else {
-            gap(next..span.end).into_iter().for_each(on_part);
+        let ends_early = parts_end.max(batches_end) < span.end && !span.is_partial;
+        let offsets = parts_end..span.end;
+        if ends_early && !self.may_be_compacted(parts_end) {
+            on_part(Part::Hole(Hole { offsets, is_corrupt: true, belongs_to_segment: false }));
+        } else if let Some(hole) = self.hole_in_gap(offsets) {
+            on_part(Part::Hole(hole));
         }
         Ok(())
+    }
+
+    /// The hole that a gap between intact batches is, unless compaction explains it.
+    fn hole_in_gap(&self, offsets: Range<Offset>) -> Option<Hole> {
+        if offsets.is_empty() || !self.may_have_hole(offsets.clone()) {
+            return None;
+        }
+        Some(Hole { offsets, is_corrupt: false, belongs_to_segment: true })
+    }
+}
+
+/// The offset before which the `stored` transaction index of a span should list every abort marker.
+fn expected_complete_end(span: &Span, stored: Option<&[u8]>) -> Offset {
+    let has_whole_entries =
+        stored.is_some_and(|bytes| bytes.len().is_multiple_of(AbortedTransaction::SIZE_BYTES));
+    // If the log file was lost, the index may have been lost with it.
+    if !has_whole_entries || is_placeholder(span.size_bytes) {
+        return span.base;
+    }
+
+    match span.index {
+        IndexState::Complete => span.end,
+        IndexState::FlushedUpTo(flushed_end) => flushed_end,
+        IndexState::Lost => span.base,
     }
 }
 
 /// Ends a transaction as its lost marker did, and returns the marker with its batch.
-fn apply_lost(derivation: &mut Derivation, marker: LostMarker) -> Option<(LostMarker, BatchHeader, Bytes)> {
-    let (header, body) = marker.to_batch(derivation.producers.get(marker.producer_id)?);
-    let aborted = derivation.producers.apply(&header, &body);
-    let is_presumed = marker.outcome == Outcome::Unknown;
-    derivation.aborted.extend(aborted.map(|aborted| if is_presumed { aborted.presumed() } else { aborted }));
-    Some((marker, header, body))
+fn apply_lost(derivation: &mut Derivation, marker: LostMarker) -> Option<RebuiltMarker> {
+    let producer = derivation.producers.get(marker.producer_id)?;
+    let is_presumed = marker.outcome == TransactionOutcome::Unknown;
+    let rebuilt = marker.rebuild(producer);
+
+    if let Some(aborted) = derivation.producers.apply(&rebuilt.header, &rebuilt.body) {
+        derivation.aborted.push(if is_presumed { aborted.presumed() } else { aborted });
+    }
+    Some(rebuilt)
 }
 
 /// Whether the lengths in a corrupt range still add up, and none is that of a marker. Any other field may be the corrupt one.

@@ -8,7 +8,8 @@ use std::ops::Range;
 use env::Env;
 use model::{Offset, ProducerId};
 
-use super::{LogFiles, OpenTransactions};
+use super::lost_markers::OpenAt;
+use super::{LoadedProducers, LogFiles, SegmentFile};
 use crate::batch_scanner::{BatchScanner, Scanned};
 use crate::error::{StorageError, is_media_error};
 use crate::file_cache::FileKind;
@@ -18,6 +19,14 @@ use crate::small_file;
 
 /// How much of the log one search reads. A hanging transaction must not delay every start; the scrub checks the rest.
 const SEARCH_BYTES_MAX: u64 = 32 << 20;
+
+/// A search for the first batch of a producer within some offsets.
+struct Search {
+    producer_id: ProducerId,
+    offsets: Range<Offset>,
+    /// How much more the search may read.
+    bytes_left: u64,
+}
 
 /// What a search for a producer's batch found.
 enum Found {
@@ -29,33 +38,30 @@ enum Found {
 
 impl<E: Env> LogFiles<E> {
     /// The state in the newest intact snapshot at or before `end`, and its offset.
-    pub(super) async fn snapshot_up_to(
-        &self,
-        end: Offset,
-    ) -> Result<(ProducerState, Option<Offset>), StorageError> {
+    pub(super) async fn snapshot_up_to(&self, end: Offset) -> Result<LoadedProducers, StorageError> {
         for offset in self.snapshots.range(..=end).rev() {
-            if let Some(mut producers) = self.read_snapshot(*offset).await? {
-                if self.is_outdated(&producers, *offset).await? {
-                    tracing::warn!(path = %self.location.path(*offset, "snapshot").display(),
-                        "ignoring a producer snapshot that lacks batches of the log; rebuilding the producer state from an \
-                         older snapshot or the log");
-                    continue;
-                }
-                self.confirm(&mut producers, *offset).await?;
-                return Ok((producers, Some(*offset)));
+            let Some(mut producers) = self.read_snapshot(*offset).await? else { continue };
+            if self.is_outdated(&producers, *offset).await? {
+                tracing::warn!(path = %self.location.path(*offset, "snapshot").display(),
+                    "ignoring a producer snapshot that lacks batches of the log; rebuilding the producer state from an \
+                     older snapshot or the log");
+                continue;
             }
+
+            self.confirm(&mut producers, *offset).await?;
+            return Ok(LoadedProducers { producers, snapshot: Some(*offset) });
         }
-        Ok((ProducerState::default(), None))
+        Ok(LoadedProducers { producers: ProducerState::default(), snapshot: None })
     }
 
     /// The offset of the newest intact snapshot in `range`, and the transactions that it has open.
     pub(in crate::log) async fn snapshot_within(
         &self,
         range: Range<Offset>,
-    ) -> Result<Option<(Offset, OpenTransactions)>, StorageError> {
+    ) -> Result<Option<OpenAt>, StorageError> {
         for offset in self.snapshots.iter().rev().filter(|offset| range.contains(offset)) {
             if let Some(producers) = self.read_snapshot(*offset).await? {
-                return Ok(Some((*offset, producers.open_transactions())));
+                return Ok(Some(OpenAt { offset: *offset, transactions: producers.open_transactions() }));
             }
         }
         Ok(None)
@@ -86,10 +92,11 @@ impl<E: Env> LogFiles<E> {
     async fn confirm(&self, producers: &mut ProducerState, end: Offset) -> Result<(), StorageError> {
         for (id, first) in producers.open_transactions() {
             // Retention does not wait for a transaction to end, and leaves its marker.
-            let is_deleted = self.segments.first().is_none_or(|(base, _)| first < *base);
+            let is_deleted = self.segments.first().is_none_or(|oldest| first < oldest.base);
             if is_deleted && !self.may_be_compacted(first) {
                 continue;
             }
+
             match self.find_producer(id, first..end).await? {
                 Found::At(offset) => producers.set_transaction_start(id, Some(offset)),
                 Found::Nothing => producers.set_transaction_start(id, None),
@@ -101,17 +108,17 @@ impl<E: Env> LogFiles<E> {
 
     /// The first batch of a producer in `range`.
     async fn find_producer(&self, id: ProducerId, range: Range<Offset>) -> Result<Found, StorageError> {
-        let first = self.segments.partition_point(|(base, _)| *base <= range.start).saturating_sub(1);
-        let mut bytes_left = SEARCH_BYTES_MAX;
-        for segment in self.segments[first..].iter().take_while(|(base, _)| *base < range.end) {
-            let position = self.indexed_position(segment.0, range.start).await;
-            let found = match self.find_in_segment(*segment, position, id, (&range, &mut bytes_left)).await? {
-                // The offset index has no checksum.
-                Found::Unknown if position > 0 => {
-                    self.find_in_segment(*segment, 0, id, (&range, &mut bytes_left)).await?
-                }
-                found => found,
-            };
+        let first = self.segments.partition_point(|segment| segment.base <= range.start).saturating_sub(1);
+        let mut search = Search { producer_id: id, offsets: range.clone(), bytes_left: SEARCH_BYTES_MAX };
+
+        for segment in self.segments[first..].iter().take_while(|segment| segment.base < range.end) {
+            let position = self.indexed_position(segment.base, range.start).await;
+            let mut found = self.find_in_segment(*segment, position, &mut search).await?;
+            if matches!(found, Found::Unknown) && position > 0 {
+                // The offset index has no checksum, so the position may have been wrong.
+                found = self.find_in_segment(*segment, 0, &mut search).await?;
+            }
+
             if !matches!(found, Found::Nothing) {
                 return Ok(found);
             }
@@ -127,17 +134,20 @@ impl<E: Env> LogFiles<E> {
         before.map(|entry| u64::from(entry.position)).max().unwrap_or(0)
     }
 
+    /// Continues a search in one segment, from `position` on.
     async fn find_in_segment(
         &self,
-        (base, size_bytes): (Offset, u64),
+        segment: SegmentFile,
         position: u64,
-        id: ProducerId,
-        (range, bytes_left): (&Range<Offset>, &mut u64),
+        search: &mut Search,
     ) -> Result<Found, StorageError> {
+        let SegmentFile { base, size_bytes } = segment;
         let file = self.location.file(base, FileKind::Log)?;
         let mut batches = BatchScanner::new(&*file, position, size_bytes, Some(Offset(i64::MIN)));
+
+        // Whether the scan is known to have begun early enough, so that it has skipped none of the offsets.
         let mut has_start = position == 0;
-        let mut next_offset = (position == 0).then_some(base);
+        let mut next_offset = if position == 0 { Some(base) } else { None };
         loop {
             let header = match batches.next().await {
                 Ok(Scanned::Batch { header, .. }) => header,
@@ -147,16 +157,20 @@ impl<E: Env> LogFiles<E> {
                 }
                 _ => return Ok(Found::Unknown),
             };
-            has_start |= header.base_offset <= range.start;
-            // The CRC does not cover the base offset, so one beyond the range does not end the search either.
-            let has_jumped = next_offset.replace(header.next_offset()).is_some_and(|next| {
-                header.base_offset < next || header.base_offset > next && !self.may_be_compacted(next)
+            has_start |= header.base_offset <= search.offsets.start;
+
+            // The CRC does not cover the base offset. So an unexplained jump makes the result unknown, and an offset beyond
+            // the range does not end the search.
+            let has_jumped = next_offset.is_some_and(|next| {
+                header.base_offset < next || (header.base_offset > next && !self.may_be_compacted(next))
             });
-            *bytes_left = bytes_left.saturating_sub(header.size_bytes() as u64);
-            if !has_start || has_jumped || *bytes_left == 0 {
+            next_offset = Some(header.next_offset());
+
+            search.bytes_left = search.bytes_left.saturating_sub(header.size_bytes() as u64);
+            if !has_start || has_jumped || search.bytes_left == 0 {
                 return Ok(Found::Unknown);
             }
-            if header.producer_id == id && range.contains(&header.base_offset) {
+            if header.producer_id == search.producer_id && search.offsets.contains(&header.base_offset) {
                 return Ok(Found::At(header.base_offset));
             }
         }
