@@ -173,6 +173,20 @@ impl ClientError {
         }
     }
 
+    /// Whether the client lacks a permission.
+    pub fn is_denied(&self) -> bool {
+        matches!(
+            self.code(),
+            Some(
+                ErrorCode::TopicAuthorizationFailed
+                    | ErrorCode::GroupAuthorizationFailed
+                    | ErrorCode::ClusterAuthorizationFailed
+                    | ErrorCode::TransactionalIdAuthorizationFailed
+                    | ErrorCode::DelegationTokenAuthorizationFailed
+            )
+        )
+    }
+
     /// Whether and how the call can be retried.
     pub fn retry_class(&self) -> RetryClass {
         match self {

@@ -33,12 +33,14 @@ pub struct CommandError {
     pub next: String,
     /// The exit code.
     pub exit: u8,
+    /// Whether the cluster has denied a request for lack of a permission.
+    pub is_denied: bool,
 }
 
 impl CommandError {
     /// An error.
     pub fn new(message: impl Into<String>, next: impl Into<String>) -> Self {
-        Self { message: message.into(), next: next.into(), exit: ERROR }
+        Self { message: message.into(), next: next.into(), exit: ERROR, is_denied: false }
     }
 
     /// The reader of standard output closed the pipe. The command stops and exits 0.
@@ -58,7 +60,7 @@ impl CommandError {
 
     /// A cluster that is being restored closes a writer's connection without a reason, so this asks for it.
     pub async fn or_restoring(self, client: &Client<Machine>) -> Self {
-        if self.exit == 0 || self.message.contains("_AUTHORIZATION_FAILED") {
+        if self.exit == 0 || self.is_denied {
             return self;
         }
 
@@ -81,7 +83,7 @@ impl CommandError {
     /// If the cluster has denied a request, adds the `right` that the command needs, and the `options` of
     /// `ottla acls add` that grant it.
     pub fn with_needed_right(self, right: &str, options: &str) -> Self {
-        if !self.message.contains("_AUTHORIZATION_FAILED") {
+        if !self.is_denied {
             return self;
         }
         let message =
@@ -93,7 +95,7 @@ impl CommandError {
 impl From<ClientError> for CommandError {
     fn from(error: ClientError) -> Self {
         let exit = if error.is_timeout() { TIMEOUT } else { ERROR };
-        Self { message: error.to_string(), next: hints::after(&error), exit }
+        Self { message: error.to_string(), next: hints::after(&error), exit, is_denied: error.is_denied() }
     }
 }
 
@@ -162,6 +164,17 @@ mod tests {
     fn a_failure_without_a_next_step_has_no_hint() {
         assert_eq!(line(&CommandError::new("a\nb", "")), "ottla: a b");
         assert_eq!(line(&CommandError::new("it failed.", "df -h")), "ottla: it failed; try: df -h");
+    }
+
+    #[test]
+    fn a_topic_that_is_named_like_an_error_code_is_no_denial() {
+        let subject = "topic CARD_AUTHORIZATION_FAILED".to_owned();
+        let error =
+            client::BrokerError { subject, code: model::ErrorCode::UnknownTopicOrPartition, message: None };
+
+        let failure = CommandError::from(ClientError::Broker(error)).with_needed_right("it needs WRITE", "");
+
+        assert!(!failure.message.contains("WRITE"), "{failure:?}");
     }
 
     #[test]

@@ -17,7 +17,7 @@ use security::acl::{
 };
 
 use crate::link::{Link, Session};
-use crate::problem::{Side, for_link, is_denied, is_unsupported, some_of};
+use crate::problem::{Side, for_link, is_unsupported, some_of};
 use crate::retries;
 use crate::route::{Route, Routes};
 
@@ -49,7 +49,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
                 problems = vec![sync_failed(failure)];
                 warnings = Some(Vec::new());
             }
-            Err((_, error)) if is_denied(&error) => {
+            Err((_, error)) if error.is_denied() => {
                 let message = "the link may not describe both clusters, so it cannot tell whether the target has the \
                                source's users and ACLs; compare them yourself before a switch";
                 let warning = for_link(Reason::AccessNotCompared, message.to_owned());

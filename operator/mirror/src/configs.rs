@@ -19,7 +19,7 @@ use crate::findings::Finding;
 use crate::lag::offsets;
 use crate::link::{Link, Session};
 use crate::partition::Progress;
-use crate::problem::{Side, for_link, for_topic, is_denied, some_of};
+use crate::problem::{Side, for_link, for_topic, some_of};
 use crate::route::Route;
 use rules::{Applied, COMPARED, deletes_more, essential, plan, value};
 
@@ -192,7 +192,7 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
         let mut failed = |side: Side, action: &str, error: ClientError| {
             failures.push((
                 Problem { topic: Some(route.source.clone()), ..side.failed(action, &error) },
-                is_denied(&error),
+                error.is_denied(),
             ));
         };
 
@@ -259,7 +259,7 @@ async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: 
                     continue;
                 };
                 set.extend(applied.get_key_value(&change.name).map(|(key, was)| (key.clone(), *was)));
-                if error.retry_class() == RetryClass::Never && error.code().is_some() && !is_denied(&error) {
+                if error.retry_class() == RetryClass::Never && error.code().is_some() && !error.is_denied() {
                     if !error.is_timeout() {
                         warn(&change.name, error.to_string())
                     } else {

@@ -27,7 +27,7 @@ use crate::flush::flush;
 use crate::link::caches::Comparisons;
 use crate::link::{Session, has_members, positions_of};
 use crate::mm2;
-use crate::problem::{Side, for_link, is_denied, some_of};
+use crate::problem::{Side, for_link, some_of};
 use crate::returning::RETURNED_PREFIX;
 use crate::route::Route;
 use offset::{Copied, Translation};
@@ -100,7 +100,7 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
 
 fn failure(side: Side, action: &str, error: &ClientError) -> Problem {
     let problem = side.failed(action, error);
-    if is_denied(error) { problem } else { Problem { reason: Reason::GroupSyncFailed, ..problem } }
+    if error.is_denied() { problem } else { Problem { reason: Reason::GroupSyncFailed, ..problem } }
 }
 
 /// Copies the offsets in these topics now. The final copy of a promotion fails while an open transaction has any of them.

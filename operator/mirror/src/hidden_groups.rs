@@ -12,7 +12,7 @@ use model::ErrorCode;
 use security::acl::{AclFilter, ResourceType};
 
 use crate::link::{Link, Session};
-use crate::problem::{for_link, is_denied, is_unsupported, some_of};
+use crate::problem::{for_link, is_unsupported, some_of};
 use crate::retries;
 
 /// Brokers log every denial.
@@ -43,7 +43,7 @@ async fn check<E: Env>(link: &Link<E>) -> Result<Option<Problem>, ClientError> {
 
     let for_cluster = AclFilter { resource_type: ResourceType::Cluster, ..AclFilter::default() };
     match link.source.describe_acls(&for_cluster).await {
-        Err(error) if is_denied(&error) => {}
+        Err(error) if error.is_denied() => {}
         Err(error) if error.code() != Some(ErrorCode::SecurityDisabled) && !is_unsupported(&error) => {
             return Err(error);
         }
@@ -58,7 +58,7 @@ async fn check<E: Env>(link: &Link<E>) -> Result<Option<Problem>, ClientError> {
                 continue;
             }
             match link.source.fetch_offsets(&name, None).await {
-                Err(error) if is_denied(&error) => {
+                Err(error) if error.is_denied() => {
                     hidden.push(format!("'{expression}'"));
                     break;
                 }

@@ -1,4 +1,7 @@
 //! The state of a topic in mode OffsetPreserving, which is stored in its mirror mark.
+//!
+//! A mark is part of a topic's metadata, and changes only by compare-and-set. It has an owner, `link`, whose records alone
+//! the brokers accept, and a text that they do not interpret, which is [`Info`] as JSON.
 
 use client::MirrorMark;
 use model::Uuid;
@@ -11,7 +14,7 @@ pub(crate) const STOPPING_SUFFIX: &str = "/stopping";
 /// Follows a link's id while a former source waits for its truncation.
 pub(crate) const DIVERGED_SUFFIX: &str = "/diverged";
 
-/// Limits on [`Info::end_offsets`], which leave room for a fence around the info and for the brokers' list of cuts.
+/// Limits on [`Info::end_offsets`], which leave room for a fence around the info and for the brokers' list of truncations.
 const END_OFFSETS_MAX: usize = 1000;
 const INFO_BYTES_MAX: usize = 6500;
 
@@ -91,7 +94,7 @@ impl Info {
             end_offsets: offsets.unwrap_or_default().to_vec(),
             ..self
         };
-        if info.end_offsets.len() > END_OFFSETS_MAX || info.mark("").info.len() > INFO_BYTES_MAX {
+        if info.end_offsets.len() > END_OFFSETS_MAX || info.writable_mark().info.len() > INFO_BYTES_MAX {
             info.end_offsets.clear();
         }
         info
@@ -113,6 +116,11 @@ impl Info {
     /// Identifies the copy that is the topic with this id and this info.
     pub(crate) fn copy_id(&self, topic_id: Uuid) -> String {
         format!("{topic_id}.{}", self.generation)
+    }
+
+    /// The mark of a topic with this info that no link owns.
+    pub(crate) fn writable_mark(&self) -> MirrorMark {
+        self.mark(String::new())
     }
 
     /// The mark with this info; the topic is writable if `link` is empty.
@@ -165,7 +173,7 @@ mod tests {
     #[test]
     fn the_stored_format_is_stable() {
         let stored = r#"{"link":"dr","stage":"Promoted","sourceClusterId":"c","sourceTopicId":"t","origins":["c"],"generation":1,"ends":{"sum":7,"digest":9},"latest":0}"#;
-        assert_eq!(Info::parse(stored).unwrap().mark("").info, stored);
+        assert_eq!(Info::parse(stored).unwrap().writable_mark().info, stored);
         assert_eq!(digest("a"), 0xaf63_dc4c_8601_ec8c);
     }
 }

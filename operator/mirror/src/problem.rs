@@ -31,22 +31,6 @@ pub(crate) fn cause(error: &ClientError) -> &ClientError {
     }
 }
 
-pub(crate) fn is_denied(error: &ClientError) -> bool {
-    use ErrorCode::{
-        ClusterAuthorizationFailed, GroupAuthorizationFailed, TopicAuthorizationFailed,
-        TransactionalIdAuthorizationFailed,
-    };
-    matches!(
-        error.code(),
-        Some(
-            TopicAuthorizationFailed
-                | GroupAuthorizationFailed
-                | ClusterAuthorizationFailed
-                | TransactionalIdAuthorizationFailed
-        )
-    )
-}
-
 pub(crate) fn is_unsupported(error: &ClientError) -> bool {
     matches!(cause(error), ClientError::Unsupported { .. })
         || error.code() == Some(ErrorCode::UnsupportedVersion)
@@ -73,7 +57,7 @@ impl Side {
                 pick(Reason::SourceAuthenticationFailed, Reason::TargetAuthenticationFailed),
                 "check the credentials and the TLS settings",
             ),
-            _ if is_denied(error) => (
+            _ if error.is_denied() => (
                 pick(Reason::SourceAuthorizationFailed, Reason::TargetAuthorizationFailed),
                 "give the link's user the missing right",
             ),

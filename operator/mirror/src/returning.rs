@@ -18,7 +18,7 @@ use model::{ErrorCode, Offset, TopicPartition, Uuid};
 use crate::link::{Link, Session, has_members, offsets_of};
 use crate::mm2::formats::{parse_checkpoint, parse_sync};
 use crate::offset_map::OffsetMap;
-use crate::problem::{for_link, is_denied, some_of};
+use crate::problem::{for_link, some_of};
 use crate::store::{first_partition, read_to_end};
 use crate::{lag, retries};
 
@@ -168,13 +168,13 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
         let mut next = link.env().now() + interval;
         let originals = session.returning.lock().clone();
         let failures = round(link, names, &originals, &mut opposite).await.unwrap_or_else(|failure| {
-            if is_denied(&failure.error) {
+            if failure.error.is_denied() {
                 next = next.max(link.env().now() + DENIED_INTERVAL);
             }
             vec![failure]
         });
         let (denials, others): (Vec<_>, Vec<_>) =
-            failures.into_iter().partition(|failure| is_denied(&failure.error));
+            failures.into_iter().partition(|failure| failure.error.is_denied());
         // A group with members on the target keeps its own offsets.
         let error = others.iter().map(|failure| &failure.error).find(|error| !has_members(error));
         retries::note(link, "translate group offsets back", error);

@@ -1,4 +1,8 @@
 //! Makes mirror topics writable without a worker or a source.
+//!
+//! A failover changes each topic's mark twice. The first change gives the topic an owner that nothing writes as, which shuts
+//! out the workers. Its log ends are then final, and the second change stores them and removes the owner. A failback later
+//! truncates the former source to those ends. Anyone can finish a failover that was interrupted between the two.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,10 +18,12 @@ use crate::mark::{DIVERGED_SUFFIX, Info, STOPPING_SUFFIX, Stage};
 /// How long a failover waits for a topic's final offsets. Without them, a link in the other direction copies afresh.
 const ENDS_WAIT: Duration = Duration::from_secs(3);
 /// How often, and at what interval, a leader is asked whether it has seen a change of the mark.
-const PROPAGATION: (u32, Duration) = (40, Duration::from_millis(50));
+const PROPAGATION_ATTEMPTS: u32 = 40;
+const PROPAGATION_INTERVAL: Duration = Duration::from_millis(50);
 /// How often a failover starts again because a mark has changed.
 const CONFLICTS_MAX: u32 = 5;
 
+/// Sets `mark` if the topic still has the one that was read.
 pub(crate) fn change(topic: &MirrorTopic, mark: MirrorMark) -> MirrorChange {
     MirrorChange {
         name: topic.name.clone(),
@@ -50,7 +56,7 @@ pub(crate) async fn all_final_ends<E: Env>(
     mut topics: Vec<String>,
 ) -> TopicEnds {
     let mut ends = TopicEnds::new();
-    let mut attempts = PROPAGATION.0;
+    let mut attempts = PROPAGATION_ATTEMPTS;
     while !topics.is_empty() {
         let mut all = Vec::new();
         for (name, described) in client.describe_topics(&topics).await {
@@ -69,7 +75,7 @@ pub(crate) async fn all_final_ends<E: Env>(
         });
         if !topics.is_empty() {
             attempts -= 1;
-            client.env().sleep(PROPAGATION.1).await;
+            client.env().sleep(PROPAGATION_INTERVAL).await;
         }
     }
     ends
@@ -96,10 +102,10 @@ pub(crate) async fn wait_until_writable<E: Env>(client: &Client<E>, link: &str, 
             let probed = client.mirror_end_offsets(link, &open).await;
             open =
                 probed.into_iter().filter(|(_, end)| end.is_ok()).map(|(partition, _)| partition).collect();
-            client.env().sleep(if open.is_empty() { Duration::ZERO } else { PROPAGATION.1 }).await;
+            client.env().sleep(if open.is_empty() { Duration::ZERO } else { PROPAGATION_INTERVAL }).await;
         }
     };
-    env::timeout(client.env(), PROPAGATION.1 * PROPAGATION.0, wait).await;
+    env::timeout(client.env(), PROPAGATION_INTERVAL * PROPAGATION_ATTEMPTS, wait).await;
 }
 
 /// Makes the link's mirror topics that `selects` accepts writable for good, and returns their names. It first shuts out
@@ -164,23 +170,8 @@ async fn try_fail_over<E: Env>(
 
     let mut releases = Vec::new();
     for (topic, ends) in stopped.iter().zip(join_all(probes).await) {
-        let info = Info::parse(&topic.mark.info).unwrap_or_default();
-        let mut ends = ends.and_then(Result::ok);
-        // A diverged topic is a copy only up to the earlier switch.
-        for (index, end) in ends.iter_mut().flatten().enumerate().filter(|_| info.truncations.is_some()) {
-            *end = info.end_offsets.get(index).map_or(0, |common| *common.min(end));
-        }
-
-        let info = Info {
-            link: link.to_owned(),
-            stage: Stage::FailedOver,
-            // The records that a diverged topic has of its own are older than this failover.
-            switched_at_ms: info.truncations.is_none().then(|| target.env().wall_clock().0),
-            is_promoting: false,
-            groups: Vec::new(),
-            ..info.adopted()
-        };
-        releases.push(change(topic, info.ending_at(ends.as_deref()).mark("")));
+        let info = failed_over_info(target.env(), link, topic, ends.and_then(Result::ok));
+        releases.push(change(topic, info.writable_mark()));
     }
 
     let mut names = Vec::new();
@@ -200,6 +191,31 @@ async fn try_fail_over<E: Env>(
     errors.into_iter().next().map_or(Ok(()), |(_, error)| Err(error))
 }
 
+/// The info of a topic that is failed over with these log ends, if they are known.
+fn failed_over_info<E: Env>(env: &E, link: &str, topic: &MirrorTopic, mut ends: Option<Vec<i64>>) -> Info {
+    let earlier = Info::parse(&topic.mark.info).unwrap_or_default();
+    let has_diverged = earlier.truncations.is_some();
+
+    if has_diverged && let Some(ends) = &mut ends {
+        // A diverged topic is a copy only up to the earlier switch.
+        for (index, end) in ends.iter_mut().enumerate() {
+            *end = earlier.end_offsets.get(index).map_or(0, |common| *common.min(end));
+        }
+    }
+
+    // The records that a diverged topic has of its own are older than this failover.
+    let switched_at_ms = if has_diverged { None } else { Some(env.wall_clock().0) };
+    let info = Info {
+        link: link.to_owned(),
+        stage: Stage::FailedOver,
+        switched_at_ms,
+        is_promoting: false,
+        groups: Vec::new(),
+        ..earlier.adopted()
+    };
+    info.ending_at(ends.as_deref())
+}
+
 /// Takes out of `errors` the topics whose mark changed because another caller has failed them over. A running worker does
 /// that when it sees the first step of a failover.
 async fn failed_over_by_others<E: Env>(
@@ -209,11 +225,11 @@ async fn failed_over_by_others<E: Env>(
 ) -> Vec<String> {
     let is_conflict = |error: &ClientError| error.code() == Some(ErrorCode::InvalidUpdateVersion);
     let mut names = Vec::new();
-    for _ in 0..PROPAGATION.0 {
+    for _ in 0..PROPAGATION_ATTEMPTS {
         if !errors.iter().any(|(_, error)| is_conflict(error)) {
             break;
         }
-        target.env().sleep(PROPAGATION.1).await;
+        target.env().sleep(PROPAGATION_INTERVAL).await;
         let Ok(states) = switched_topics(target, link).await else { break };
         let done = errors.extract_if(.., |(name, error)| {
             is_conflict(error) && states.get(name) == Some(&TopicState::FailedOver)
@@ -266,7 +282,7 @@ async fn release_one<E: Env>(client: &Client<E>, name: &str) -> Result<(), Clien
 
     let mark = match Info::parse(&topic.mark.info) {
         Some(info) if topic.mark.link.ends_with(DIVERGED_SUFFIX) => {
-            info.replaced.map(|earlier| earlier.mark("")).unwrap_or_default()
+            info.replaced.map(|earlier| earlier.writable_mark()).unwrap_or_default()
         }
         Some(info) if info.stage != Stage::Fenced => {
             let link = topic.mark.link.trim_end_matches(STOPPING_SUFFIX);

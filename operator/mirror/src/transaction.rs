@@ -20,7 +20,7 @@ use model::{ErrorCode, Offset, TopicPartition};
 use crate::findings::{Difference, Finding, finding};
 use crate::link::{Link, Session};
 use crate::partition::Progress;
-use crate::problem::{Side, cause, for_link, is_denied, is_unsupported};
+use crate::problem::{Side, cause, for_link, is_unsupported};
 use crate::route::Route;
 use crate::store::{Pair, Store, to_batches};
 
@@ -317,7 +317,7 @@ fn aborted(action: &str, error: &ClientError) -> TransactionError {
             "the previous transaction ends only when all its partitions are available; the worker retries"
                 .to_owned(),
         ),
-        _ if concerns_transaction(error) && !is_denied(error) => {
+        _ if concerns_transaction(error) && !error.is_denied() => {
             (Reason::TargetUnavailable, "the worker retries with a new transaction".to_owned())
         }
         _ => return TransactionError::Aborted(Side::Target.failed(action, error)),

@@ -14,7 +14,7 @@ use super::{counterparts, describe, has_effect};
 use crate::link::caches::DerivedAcls;
 use crate::link::{Link, Session};
 use crate::mark::digest;
-use crate::problem::{Side, for_link, is_denied, some_of};
+use crate::problem::{Side, for_link, some_of};
 use crate::route::Routes;
 use crate::store::{links, read_report, read_values};
 
@@ -56,7 +56,7 @@ async fn created<E: Env>(
 
     for id in ids {
         let digests: Vec<Digests> = match read_values(cluster, &id, |key| key == CREATED.as_bytes()).await {
-            Err(error) if is_denied(&error) => continue,
+            Err(error) if error.is_denied() => continue,
             digests => digests?,
         };
         if digests.is_empty() {

@@ -16,7 +16,7 @@ use crate::clock::Now;
 use crate::lag::{Offsets, offsets, stable_offsets};
 use crate::link::Session;
 use crate::partition::Progress;
-use crate::problem::{Side, cause, is_denied};
+use crate::problem::{Side, cause};
 use crate::route::Route;
 
 pub(super) const RETENTION: [&str; 2] = ["retention.ms", "retention.bytes"];
@@ -79,7 +79,7 @@ fn readable<V: Clone>(
     side: Side,
 ) -> Result<Option<V>, Problem> {
     let is_lasting = |error: &ClientError| {
-        is_denied(error)
+        error.is_denied()
             || matches!(cause(error), ClientError::Corrupt { .. })
             || error.code() == Some(ErrorCode::CorruptMessage)
     };
@@ -264,7 +264,7 @@ pub(super) async fn observe<E: Env>(
 
             // Otherwise a compacted topic would be copied without the check for missed tombstones.
             if let Some(Err(error)) = source_configs.get(&topic_partition.topic)
-                && !is_denied(error)
+                && !error.is_denied()
             {
                 return Err(Side::Source.failed("describe the topic's configs", error));
             }

@@ -1,88 +1,118 @@
-//! Lowers a cut until no batch and no transaction spans it. A transaction that lost its marker would stay open for good.
+//! Lowers a truncation offset until no batch and no transaction spans it.
+//!
+//! Brokers remove batches whole, and a transaction that lost only its marker would stay open for good. So the log is read
+//! backwards from its end. Each batch that reaches the offset, itself or through its transaction's marker, lowers the offset
+//! to its own start. That may bring further markers into the removed part. The search ends once it has passed the offset,
+//! and has seen the start of every transaction whose marker is removed.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use client::{Client, ClientError, IsolationLevel};
 use env::Env;
-use model::{Offset, TopicPartition};
+use model::{Offset, ProducerId, TopicPartition};
 use records::{BatchHeader, Batches};
 
-/// How many offsets are read first, and at most, before their batches are passed in reverse.
-const WINDOW: (i64, i64) = (1 << 10, 1 << 16);
+/// A log can only be fetched forwards, so it is read in windows. The first has this many offsets, and each next twice as many.
+const WINDOW_OFFSETS_MIN: i64 = 1 << 10;
+const WINDOW_OFFSETS_MAX: i64 = 1 << 16;
 
-/// A walk from the end of a log towards its start.
-struct Walk {
-    truncation: i64,
-    /// The marker of each producer's transaction that may have earlier batches.
-    markers: BTreeMap<i64, i64>,
-}
-
-impl Walk {
-    fn pass(&mut self, header: &BatchHeader) {
-        let producer = header.producer_id.0;
-        let first = header.base_offset.0;
-        let mut last = header.last_offset().0;
-        if header.attributes.is_control() {
-            self.markers.insert(producer, first);
-        } else if header.attributes.is_transactional() {
-            last = self.markers.get(&producer).copied().unwrap_or(last);
-            // A producer epoch begins with a new transaction.
-            if header.base_sequence == 0 {
-                self.markers.remove(&producer);
-            }
-        }
-
-        if last >= self.truncation {
-            self.truncation = self.truncation.min(first);
-        }
-    }
-
-    fn may_be_spanned(&self) -> bool {
-        self.markers.values().any(|marker| *marker >= self.truncation)
-    }
-}
-
-/// The highest such offset up to `truncation` in a log without open transactions; `None` if it may lie before the log's start.
+/// The highest boundary up to `limit` in a log without open transactions; `None` if it may lie before the log's start.
 pub(super) async fn at_or_before<E: Env>(
     client: &Client<E>,
     partition: &TopicPartition,
-    log: Range<i64>,
-    truncation: i64,
-) -> Result<Option<i64>, ClientError> {
-    let mut walk = Walk { truncation, markers: BTreeMap::new() };
-    let mut end = log.end;
-    let mut size = WINDOW.0;
-    while end > log.start && (end > walk.truncation || walk.may_be_spanned()) {
-        let start = (end - size).max(if end > walk.truncation { walk.truncation } else { 0 }).max(log.start);
-        let headers = headers(client, partition, start..end).await?;
-        headers.iter().rev().for_each(|header| walk.pass(header));
-        end = headers.first().map_or(start, |first| first.base_offset.0.min(start));
-        size = (size * 2).min(WINDOW.1);
-    }
+    log: Range<Offset>,
+    limit: Offset,
+) -> Result<Option<Offset>, ClientError> {
+    let mut search = Search::new(limit);
+    let mut unread_end = log.end;
+    let mut window_offsets = WINDOW_OFFSETS_MIN;
 
-    Ok((walk.truncation >= log.start && (log.start == 0 || !walk.may_be_spanned()))
-        .then_some(walk.truncation))
+    while unread_end > log.start && (unread_end > search.boundary || search.may_be_spanned()) {
+        let mut start = unread_end.plus(-window_offsets).max(log.start).max(Offset(0));
+        if unread_end > search.boundary {
+            // Without transactions, nothing before the boundary is needed.
+            start = start.max(search.boundary);
+        }
+
+        let headers = read_headers(client, partition, start..unread_end).await?;
+        for header in headers.iter().rev() {
+            search.pass(header);
+        }
+
+        unread_end = headers.first().map_or(start, |first| first.base_offset.min(start));
+        window_offsets = (window_offsets * 2).min(WINDOW_OFFSETS_MAX);
+    }
+    assert!(search.boundary <= limit, "a boundary must not keep diverged records");
+
+    let may_begin_in_deleted_records = log.start != Offset(0) && search.may_be_spanned();
+    if search.boundary < log.start || may_begin_in_deleted_records {
+        return Ok(None);
+    }
+    Ok(Some(search.boundary))
 }
 
-async fn headers<E: Env>(
+/// What the batches that have been passed say about the boundary.
+struct Search {
+    boundary: Offset,
+    /// For each producer, the marker of its transaction that may have earlier batches.
+    markers: BTreeMap<ProducerId, Offset>,
+}
+
+impl Search {
+    fn new(limit: Offset) -> Self {
+        Self { boundary: limit, markers: BTreeMap::new() }
+    }
+
+    /// Takes in the batch that precedes those passed so far.
+    fn pass(&mut self, header: &BatchHeader) {
+        // The last offset that must stay or go together with this batch.
+        let mut reach = header.last_offset();
+
+        if header.attributes.is_control() {
+            self.markers.insert(header.producer_id, header.base_offset);
+        } else if header.attributes.is_transactional() {
+            if let Some(marker) = self.markers.get(&header.producer_id) {
+                reach = *marker;
+            }
+            // The first batch of a producer epoch is also the first of its transaction.
+            if header.base_sequence == 0 {
+                self.markers.remove(&header.producer_id);
+            }
+        }
+
+        if reach >= self.boundary {
+            self.boundary = self.boundary.min(header.base_offset);
+        }
+    }
+
+    /// Whether a transaction that loses its marker may have batches that have not been passed.
+    fn may_be_spanned(&self) -> bool {
+        self.markers.values().any(|marker| *marker >= self.boundary)
+    }
+}
+
+/// The headers of the batches that overlap `offsets`, in log order.
+async fn read_headers<E: Env>(
     client: &Client<E>,
     partition: &TopicPartition,
-    mut offsets: Range<i64>,
+    offsets: Range<Offset>,
 ) -> Result<Vec<BatchHeader>, ClientError> {
     let mut headers = Vec::new();
-    while !offsets.is_empty() {
-        let fetched = client
-            .fetch_batches_at(IsolationLevel::ReadUncommitted, partition, Offset(offsets.start))
-            .await?;
-        if fetched.next_offset.0 <= offsets.start {
+    let mut position = offsets.start;
+
+    while position < offsets.end {
+        let fetched = client.fetch_batches_at(IsolationLevel::ReadUncommitted, partition, position).await?;
+        if fetched.next_offset <= position {
             return Err(ClientError::NotAvailable(format!("{partition} is not readable to its end yet")));
         }
-        let all = Batches::new(&fetched.bytes).map_while(Result::ok).map(|batch| batch.header);
-        headers.extend(
-            all.filter(|header| header.next_offset().0 > offsets.start && header.base_offset.0 < offsets.end),
-        );
-        offsets.start = fetched.next_offset.0;
+
+        for batch in Batches::new(&fetched.bytes).map_while(Result::ok) {
+            if batch.header.next_offset() > position && batch.header.base_offset < offsets.end {
+                headers.push(batch.header);
+            }
+        }
+        position = fetched.next_offset;
     }
     Ok(headers)
 }

@@ -13,7 +13,7 @@ use super::offset::Copied;
 use super::translate::{key, key_prefix};
 use super::{CONCURRENT_GROUPS, Synced, failure};
 use crate::link::{Session, offsets_of, positions_of};
-use crate::problem::{Side, cause, for_link, is_denied, is_unsupported, some_of};
+use crate::problem::{Side, cause, for_link, is_unsupported, some_of};
 use crate::route::Route;
 
 /// For each group, partitions of the source.
@@ -85,7 +85,7 @@ pub(super) async fn remove<E: Env>(
     {
         match outcome {
             Ok(()) => {}
-            Err(error) if is_denied(&error) || is_unsupported(&error) => kept.push(group),
+            Err(error) if error.is_denied() || is_unsupported(&error) => kept.push(group),
             Err(error) => synced.problems.push(failure(Side::Target, "delete offsets", &error)),
         }
     }

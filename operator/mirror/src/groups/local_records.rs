@@ -12,7 +12,6 @@ use records::BatchHeader;
 use crate::findings::Finding;
 use crate::link::Session;
 use crate::partition::Progress;
-use crate::problem::is_denied;
 use crate::retries;
 use crate::route::Route;
 
@@ -38,7 +37,7 @@ async fn first_local<E: Env>(
                 continue;
             }
             // Such a link cannot commit offsets in the copy either.
-            Err(error) if is_denied(&error) => return Ok(None),
+            Err(error) if error.is_denied() => return Ok(None),
             fetched => fetched?,
         };
 

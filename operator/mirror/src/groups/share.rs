@@ -11,7 +11,7 @@ use model::ErrorCode;
 
 use super::{CONCURRENT_GROUPS, Fetched, Synced, failure};
 use crate::link::Session;
-use crate::problem::{Side, cause, for_link, is_denied, is_unsupported, some_of};
+use crate::problem::{Side, cause, for_link, is_unsupported, some_of};
 use crate::route::Route;
 
 /// Followed by a group's id, the key of its configs as they were last copied.
@@ -33,8 +33,8 @@ impl LeftOut {
         let remedy = match side {
             Side::Source if is_unsupported(error) => "enable share.version 1 on the source",
             Side::Target if is_unsupported(error) => "enable share.version 1 on the target",
-            Side::Source if is_denied(error) => "grant Describe on them and their topics on the source",
-            Side::Target if is_denied(error) => "grant Read on them and on the copies on the target",
+            Side::Source if error.is_denied() => "grant Describe on them and their topics on the source",
+            Side::Target if error.is_denied() => "grant Read on them and on the copies on the target",
             Side::Target if error.code() == Some(ErrorCode::GroupIdNotFound) => {
                 "delete the target's groups of another type that have these ids"
             }
@@ -248,8 +248,8 @@ async fn alter<E: Env>(
 fn fail(synced: &mut Synced, group: &str, side: Side, error: &ClientError) {
     let is_refused = error.code().is_some() && cause(error).retry_class() == RetryClass::Never;
     let remedy = match side {
-        Side::Source if is_denied(error) => "grant DescribeConfigs on them on the source",
-        Side::Target if is_denied(error) => {
+        Side::Source if error.is_denied() => "grant DescribeConfigs on them on the source",
+        Side::Target if error.is_denied() => {
             "grant AlterConfigs on them and Write on their dead-letter topics on the target"
         }
         _ if is_refused || is_unsupported(error) => "set values that both clusters accept",

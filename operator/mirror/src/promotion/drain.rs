@@ -1,5 +1,7 @@
-//! Finds out whether the copies of fenced topics are complete. Neither cluster takes writes meanwhile, so each request
-//! covers all topics.
+//! Finds out whether the copies of fenced topics are *drained*: whether they have the source's log ends.
+//!
+//! The source's ends are read first, from leaders that have seen the fence, so no record can follow them. Neither cluster
+//! takes writes meanwhile, so each request covers all topics.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +10,7 @@ use client::OffsetSpec;
 use env::Env;
 use model::{ErrorCode, TopicPartition};
 
-use super::Candidate;
+use super::candidate::Candidate;
 use crate::lag::{held_back, offsets};
 use crate::link::Link;
 use crate::mark::{Ends, FENCE_SUFFIX};
@@ -22,50 +24,64 @@ pub(super) async fn measure<E: Env>(
     found: &Discovery,
     candidates: &mut [Candidate],
 ) -> Vec<Problem> {
-    let mut by_fence: BTreeMap<Option<String>, Vec<String>> = BTreeMap::new();
-    for it in candidates.iter().filter(|it| it.topic.is_fenced() && it.route.is_some()) {
-        let owner = it.source.as_ref().map(|source| source.mark.link.clone());
-        by_fence
-            .entry(owner.filter(|owner| owner.ends_with(FENCE_SUFFIX)))
-            .or_default()
-            .push(it.copy.name.clone());
-    }
-
-    let mut sources = TopicEnds::new();
-    for (fence, names) in by_fence {
-        sources.extend(match fence {
-            Some(fence) => all_final_ends(&link.source, &fence, names).await,
-            None => {
-                let topics = names.iter().filter_map(|name| found.source.metadata.topics.get(name));
-                let all: Vec<TopicPartition> =
-                    topics.flat_map(|topic| partitions(&topic.name, topic.partitions.len())).collect();
-                by_topic(offsets(&link.source, &all, OffsetSpec::Latest).await)
-            }
-        });
-    }
-
+    let mut sources = source_ends(link, found, candidates).await;
     let mut copies = all_final_ends(&link.target, link.id(), sources.keys().cloned().collect()).await;
+
     let mut problems = Vec::new();
     let mut behind = BTreeMap::new();
-    for it in candidates {
-        let name = &it.copy.name;
-        let mut fail = |problem| problems.push(Problem { topic: Some(name.clone()), ..problem });
-        match sources.remove(name).zip(copies.remove(name)) {
-            None => {}
-            Some((Err(error), _)) => fail(Side::Source.failed("find the final offsets", &error)),
-            Some((_, Err(error))) if error.code() == Some(ErrorCode::ProducerFenced) => {}
-            Some((_, Err(error))) => fail(Side::Target.failed("find the log ends", &error)),
-            Some((Ok(ends), Ok(copied))) => {
-                it.ends = Some(copied.clone());
-                it.topic.is_drained =
-                    copied.len() >= ends.len() && Ends::from_offsets(&copied) == Ends::from_offsets(&ends);
-                let positions = partitions(name, ends.len()).into_iter().zip(copied.into_iter().zip(ends));
-                behind.extend(positions.filter(|(_, (copied, end))| copied < end));
+    for candidate in candidates {
+        let name = &candidate.copy.name;
+        let mut report = |problem| problems.push(Problem { topic: Some(name.clone()), ..problem });
+
+        let Some(both_ends) = sources.remove(name).zip(copies.remove(name)) else { continue };
+        match both_ends {
+            (Err(error), _) => report(Side::Source.failed("find the final offsets", &error)),
+            // A leader does not have this link as the copy's owner. The next round reads the mark again.
+            (_, Err(error)) if error.code() == Some(ErrorCode::ProducerFenced) => {}
+            (_, Err(error)) => report(Side::Target.failed("find the log ends", &error)),
+            (Ok(source_ends), Ok(copy_ends)) => {
+                let has_all_partitions = copy_ends.len() >= source_ends.len();
+                candidate.topic.is_drained =
+                    has_all_partitions && Ends::from_offsets(&copy_ends) == Ends::from_offsets(&source_ends);
+                candidate.ends = Some(copy_ends.clone());
+
+                let partitions = partitions(name, source_ends.len());
+                let positions = partitions.into_iter().zip(copy_ends.into_iter().zip(source_ends));
+                behind.extend(positions.filter(|(_, (copy_end, source_end))| copy_end < source_end));
             }
         }
     }
 
-    let mut held = if behind.is_empty() { Vec::new() } else { held_back(&link.source, &behind).await };
-    held.dedup_by(|a, b| a.topic == b.topic);
-    [problems, held].concat()
+    if !behind.is_empty() {
+        let mut open_transactions = held_back(&link.source, &behind).await;
+        open_transactions.dedup_by(|next, previous| next.topic == previous.topic);
+        problems.extend(open_transactions);
+    }
+    problems
+}
+
+/// The log ends of the fenced sources that are being copied.
+async fn source_ends<E: Env>(link: &Link<E>, found: &Discovery, candidates: &[Candidate]) -> TopicEnds {
+    let mut by_fence: BTreeMap<Option<&str>, Vec<String>> = BTreeMap::new();
+    for candidate in candidates {
+        if candidate.topic.is_fenced() && candidate.route.is_some() {
+            let owner = candidate.source.as_ref().map(|source| source.mark.link.as_str());
+            let fence = owner.filter(|owner| owner.ends_with(FENCE_SUFFIX));
+            by_fence.entry(fence).or_default().push(candidate.copy.name.clone());
+        }
+    }
+
+    let mut ends = TopicEnds::new();
+    for (fence, names) in by_fence {
+        if let Some(fence) = fence {
+            ends.extend(all_final_ends(&link.source, fence, names).await);
+        } else {
+            // These have no fence, only a person's word that their producers are stopped.
+            let topics = names.iter().filter_map(|name| found.source.metadata.topics.get(name));
+            let all: Vec<TopicPartition> =
+                topics.flat_map(|topic| partitions(&topic.name, topic.partitions.len())).collect();
+            ends.extend(by_topic(offsets(&link.source, &all, OffsetSpec::Latest).await));
+        }
+    }
+    ends
 }

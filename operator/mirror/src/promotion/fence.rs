@@ -1,4 +1,9 @@
 //! Makes the source's topic read-only for a promotion, and writable again after a cancellation.
+//!
+//! A fence is a mark whose owner is the link's id with [`FENCE_SUFFIX`]. Brokers accept only the owner's records, and
+//! nothing writes under that name. Two links that promote one source share its fence, which neither lifts any more.
+
+use std::collections::BTreeMap;
 
 use api::kafka_mirror_link::LinkState;
 use api::mirror_worker::{Problem, Reason};
@@ -11,37 +16,53 @@ use crate::mark::{FENCE_SUFFIX, Info, Stage};
 use crate::problem::for_topic;
 use crate::switch::change;
 
-/// The state of a source topic, and for [`Fence::Impossible`] the problem. `marked` is `None` on a source without marks,
-/// and `refusal` is why the last attempt to fence it failed for good.
+/// For each source topic, why the last attempt to fence it failed for good.
+pub(super) type FenceRefusals = BTreeMap<String, &'static str>;
+
+/// The state of a source topic. `marked` is `None` on a source without marks.
+///
+/// # Errors
+/// Why the state is [`Fence::Impossible`].
 pub(super) fn state<E: Env>(
     link: &Link<E>,
     name: &str,
     marked: Option<&MirrorTopic>,
     copy: &Info,
     refusal: Option<&str>,
-) -> (Fence, Option<Problem>) {
-    let settings = &link.config.settings;
-    let obstacle = match marked
-        .map(|marked| (&marked.mark.link, Info::parse(&marked.mark.info).unwrap_or_default()))
-    {
-        None => "it is not an Ottla cluster with mirror links".to_owned(),
-        Some((owner, fence)) if owner.strip_suffix(FENCE_SUFFIX) == Some(link.id()) => {
-            return (if fence.attempt == copy.attempt { Fence::Own } else { Fence::Void }, None);
-        }
-        // The other link must not lift it while this one relies on it.
-        Some((owner, fence)) if owner.ends_with(FENCE_SUFFIX) => {
-            let may_share = !fence.is_shared && refusal.is_none() && link.config.source.fence != Some(false);
-            return (if may_share { Fence::Absent } else { Fence::Other }, None);
-        }
-        Some((owner, _)) if !owner.is_empty() => format!("link {owner} still writes to it"),
-        Some(_) if link.config.source.fence == Some(false) => "the link has no Fence access there".to_owned(),
-        Some(_) => match refusal {
-            Some(refusal) => refusal.to_owned(),
-            None => return (Fence::Absent, None),
-        },
+) -> Result<Fence, Problem> {
+    let Some(marked) = marked else {
+        return without_fence(link, name, "it is not an Ottla cluster with mirror links");
     };
+    let owner = &marked.mark.link;
+    let may_fence = link.config.source.fence != Some(false);
+
+    if let Some(fencing_link) = owner.strip_suffix(FENCE_SUFFIX) {
+        let fence = Info::parse(&marked.mark.info).unwrap_or_default();
+        if fencing_link == link.id() {
+            return Ok(if fence.attempt == copy.attempt { Fence::Own } else { Fence::Void });
+        }
+
+        // The other link must not lift its fence while this one relies on it, so `raise` first marks it as shared.
+        let must_share = !fence.is_shared && refusal.is_none() && may_fence;
+        return Ok(if must_share { Fence::Absent } else { Fence::Other });
+    }
+
+    if !owner.is_empty() {
+        without_fence(link, name, &format!("link {owner} still writes to it"))
+    } else if !may_fence {
+        without_fence(link, name, "the link has no Fence access there")
+    } else if let Some(refusal) = refusal {
+        without_fence(link, name, refusal)
+    } else {
+        Ok(Fence::Absent)
+    }
+}
+
+/// A topic that cannot be fenced is promoted only once a person has confirmed that its producers are stopped.
+fn without_fence<E: Env>(link: &Link<E>, name: &str, obstacle: &str) -> Result<Fence, Problem> {
+    let settings = &link.config.settings;
     if settings.are_writers_stopped(name) {
-        return (Fence::Other, None);
+        return Ok(Fence::Other);
     }
 
     let place = match settings.state {
@@ -52,17 +73,15 @@ pub(super) fn state<E: Env>(
         "topic {name} cannot be made read-only on the source, because {obstacle}; stop its producers, then set \
          writersStopped: true {place}"
     );
-    (Fence::Impossible, Some(for_topic(Reason::WritersNotStopped, name, message)))
+    Err(for_topic(Reason::WritersNotStopped, name, message))
 }
 
 /// The change that fences a topic for the promotion of `copy`.
 pub(super) fn raise(marked: &MirrorTopic, copy: &Info) -> MirrorChange {
     let current = Info::parse(&marked.mark.info);
     if marked.mark.link.ends_with(FENCE_SUFFIX) {
-        return change(
-            marked,
-            Info { is_shared: true, ..current.unwrap_or_default() }.mark(&marked.mark.link),
-        );
+        let shared = Info { is_shared: true, ..current.unwrap_or_default() };
+        return change(marked, shared.mark(&marked.mark.link));
     }
 
     let info = Info {
@@ -89,9 +108,9 @@ pub(super) fn lift(marked: &MirrorTopic) -> Result<MirrorChange, Problem> {
     }
 
     let mark = match fence.replaced {
-        Some(replaced) => replaced.mark(""),
+        Some(replaced) => replaced.writable_mark(),
         None if fence.generation == 0 => MirrorMark::default(),
-        None => fence.mark(""),
+        None => fence.writable_mark(),
     };
     Ok(change(marked, mark))
 }

@@ -15,15 +15,15 @@ const TRANSACTION_LIMIT: Duration = Duration::from_secs(15 * 60);
 /// Whether the source's topic takes writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Fence {
-    /// It does, and this link can change that.
+    /// The topic is writable, and this link can change that.
     Absent,
-    /// It does, and only a person can change that.
+    /// The topic is writable, and only a person can change that.
     Impossible,
-    /// It has this promotion's fence.
+    /// The topic has this promotion's fence.
     Own,
-    /// It has the fence of a promotion that was cancelled.
+    /// The topic has the fence of a promotion that was cancelled.
     Void,
-    /// It has another link's fence, or a person has confirmed that its writers are stopped.
+    /// The topic has another link's fence, or a person has confirmed that its writers are stopped.
     Other,
 }
 
@@ -48,16 +48,25 @@ pub(super) struct Topic {
     pub(super) is_drained: bool,
 }
 
+/// Whether every topic that is to be promoted has a working copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Readiness {
+    AllCopied,
+    CopyMissing,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Wait,
     /// Mark the copy, so that the link keeps its right to lift the fence.
     Begin,
+    /// Make the source read-only.
     Fence,
     /// Copy the configs and the groups' offsets once more, and make the copy writable.
     Release,
-    /// Raise the copy's `attempt`.
+    /// Raise the copy's `attempt`, which voids the fence.
     Cancel,
+    /// Make the source writable again.
     Lift,
     /// Take back [`Step::Begin`].
     End,
@@ -66,7 +75,7 @@ pub(super) enum Step {
 impl Topic {
     /// Whether the source is read-only for this promotion.
     pub(super) fn is_fenced(&self) -> bool {
-        self.fence == Fence::Own || self.fence == Fence::Other && self.is_desired && self.is_promoting
+        self.fence == Fence::Own || (self.fence == Fence::Other && self.is_desired && self.is_promoting)
     }
 
     fn is_stuck(&self) -> bool {
@@ -81,28 +90,53 @@ impl Topic {
     }
 }
 
-/// The step of each topic. `is_complete` is false while a topic that is to be promoted has no working copy.
+/// The step of each topic.
 ///
 /// The members are fenced when all are healthy, and released when all are drained, because a transaction can span them.
-pub(super) fn next_steps(topics: &[Topic], is_complete: bool) -> Vec<Step> {
+pub(super) fn next_steps(topics: &[Topic], readiness: Readiness) -> Vec<Step> {
     let members = || topics.iter().filter(|topic| topic.is_member());
     let is_refused = members().any(|topic| topic.fence == Fence::Impossible);
-    let is_ready = is_complete && !is_refused && members().all(|topic| topic.health == Health::Copying);
+    let is_ready = readiness == Readiness::AllCopied
+        && !is_refused
+        && members().all(|topic| topic.health == Health::Copying);
     let is_drained = is_ready && members().all(|topic| topic.is_fenced() && topic.is_drained);
     let is_stuck = members().any(Topic::is_stuck);
 
     // Finishing a reverted promotion would leave these behind.
     let is_partial = topics.iter().any(|topic| topic.is_promoting && !topic.is_member());
-    let step = |topic: &Topic| match topic.fence {
-        Fence::Void => Step::Lift,
-        Fence::Own if !topic.is_promoting => Step::Begin,
-        Fence::Own if is_refused || !topic.is_desired && (is_stuck || is_partial) => Step::Cancel,
-        _ if !topic.is_member() && topic.is_promoting && !topic.is_desired => Step::End,
-        _ if !topic.is_member() || !is_ready => Step::Wait,
-        _ if !topic.is_promoting => Step::Begin,
-        Fence::Absent => Step::Fence,
-        _ if is_drained => Step::Release,
-        _ => Step::Wait,
+
+    let step = |topic: &Topic| {
+        if topic.fence == Fence::Void {
+            return Step::Lift;
+        }
+
+        if topic.fence == Fence::Own {
+            // The first release set fences without marking the copy.
+            if !topic.is_promoting {
+                return Step::Begin;
+            }
+            // A reverted promotion still finishes if it can.
+            let is_abandoned = !topic.is_desired && (is_stuck || is_partial);
+            if is_refused || is_abandoned {
+                return Step::Cancel;
+            }
+        }
+
+        if !topic.is_member() {
+            return if topic.is_promoting { Step::End } else { Step::Wait };
+        }
+
+        if !is_ready {
+            Step::Wait
+        } else if !topic.is_promoting {
+            Step::Begin
+        } else if topic.fence == Fence::Absent {
+            Step::Fence
+        } else if is_drained {
+            Step::Release
+        } else {
+            Step::Wait
+        }
     };
     topics.iter().map(step).collect()
 }
@@ -174,9 +208,9 @@ mod tests {
             ("cancelled, and requested again", &[Topic { fence: Fence::Void, ..DRAINED }], &[Lift]),
         ];
         for (name, topics, expected) in cases {
-            assert_eq!(next_steps(topics, true), *expected, "{name}");
+            assert_eq!(next_steps(topics, Readiness::AllCopied), *expected, "{name}");
         }
 
-        assert_eq!(next_steps(&[NEW], false), [Wait], "another topic has no copy yet");
+        assert_eq!(next_steps(&[NEW], Readiness::CopyMissing), [Wait], "another topic has no copy yet");
     }
 }

@@ -158,7 +158,7 @@ pub(super) async fn prepare<E: Env>(
                     }
                     Ok(_) if *is_reversal => {
                         match failback::fence(link, topic, copy, &marked, info).boxed().await {
-                            Ok(false) => diverged.push(Diverged {
+                            Ok(failback::FenceOutcome::NotTruncatable) => diverged.push(Diverged {
                                 source: topic,
                                 copy,
                                 cause: Cause::Reversal(Box::new(info.clone())),
