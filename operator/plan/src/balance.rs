@@ -3,6 +3,11 @@
 //! Every partition gets its replication factor, on distinct remaining brokers, in as many racks as possible. The other
 //! rules follow in the order of [`Cause`], and none undoes an earlier one. So a plan that is made without traffic, as after
 //! a restart of the operator, leaves the moves for traffic in place.
+//!
+//! A plan starts as a draft of the current assignment. Each rule compares every broker's *load* (bytes, replicas, leaders or
+//! traffic) with its *share*, and changes the draft greedily from the fullest broker, the *donor*, to the emptiest, the
+//! *receiver*. The plan is the difference between the final draft and the current assignment, so a replica that several
+//! rules have moved is copied once. The same input always gives the same plan.
 
 mod balancer;
 mod draft;
@@ -22,11 +27,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::RebalanceStrategy;
 use model::{NodeId, TopicPartition, VolumeSpace};
 
-pub use self::balancer::{Balancer, Observed, Policy, Trigger};
+pub use self::balancer::{Activity, Balancer, Observed, Policy, Trigger};
 use self::draft::Draft;
 pub use self::explain::{Cause, loads, warnings};
 use self::level::Measure;
-pub use self::log_dirs::{Destinations, LogDirs};
+pub use self::log_dirs::{Destinations, ExistingReplicas, LogDirs};
 pub use self::shares::Threshold;
 pub use self::traffic::{Meter, Rates, Traffic};
 
@@ -47,7 +52,7 @@ pub struct Options {
     pub strategy: RebalanceStrategy,
     /// How far a broker must be off its share.
     pub threshold: Threshold,
-    /// They count only if those of all brokers are known.
+    /// The volumes, which count only if those of all brokers are known.
     pub volumes: Volumes,
     /// The measured traffic.
     pub traffic: Option<Traffic>,
@@ -65,8 +70,9 @@ impl Options {
                 space.other_bytes += placed.bytes;
             }
         }
-        for rates in self.traffic.iter_mut().flat_map(|it| [&mut it.recent, &mut it.usual]) {
-            rates.fix(partition, &placed.replicas);
+        if let Some(traffic) = &mut self.traffic {
+            traffic.recent.charge_to_brokers(partition, &placed.replicas);
+            traffic.usual.charge_to_brokers(partition, &placed.replicas);
         }
     }
 }
@@ -74,7 +80,7 @@ impl Options {
 /// A partition's current assignment, desired replication factor and size.
 #[derive(Clone, Debug)]
 pub struct PlacedPartition {
-    /// Its replicas, the preferred leader first.
+    /// The replicas, the preferred leader first.
     pub replicas: Vec<NodeId>,
     /// The desired replication factor.
     pub replication_factor: usize,
@@ -111,7 +117,7 @@ pub struct Moves {
     pub relocations: Destinations,
     /// The total number of bytes to copy.
     pub bytes: u64,
-    /// Those of them that count against [`Options::traffic_bytes_max`].
+    /// The part of those bytes that counts against [`Options::traffic_bytes_max`].
     pub traffic_bytes: u64,
     /// The most important reason for which each partition moves.
     pub causes: BTreeMap<TopicPartition, Cause>,
@@ -142,6 +148,14 @@ pub fn balance(
         if draft.journal.is_empty() {
             break;
         }
+    }
+
+    for partition in &draft.partitions {
+        assert_eq!(
+            partition.replicas.len(),
+            partition.placed.replication_factor,
+            "a rule has added or dropped a replica"
+        );
     }
     Ok(draft.moves(|_| true))
 }

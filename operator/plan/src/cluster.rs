@@ -24,7 +24,8 @@ pub use build::Held;
 pub use build::configuration::ConfigChange;
 pub use build::exposure::{SLICE_MANAGER, may_have_routes, nodes_with_addresses, route_ids};
 pub use build::listeners::{CertificateStep, certificate_ids, certificate_step, clients_ca, needs_polling};
-pub use build::restarts::{Restart, RestartReason, may_restart};
+pub use build::restart_reasons::RestartReason;
+pub use build::restarts::{Restart, may_restart};
 pub use build::stateful_set::{scales_down, stopped_sets};
 pub use change::ObjectChange;
 pub use compare::Plan;
@@ -69,10 +70,10 @@ pub use scale::batches::{
     PartitionState, batch_bytes, no_disk_space, reassignment_batch, relocation_batch, without_copies,
 };
 pub use scale::expansion::{Shortage, shortage};
-pub use scale::reassignment::{Backlog, Reassignment, may_start_reassignments};
+pub use scale::reassignment::{Backlog, Clearance, Reassignment, may_start_reassignments};
 pub use scale::{
-    Retired, Shrink, balanced_brokers, controllers, has_enough_brokers, lost_rack, may_need_reassignment,
-    release_pvcs, retired, running_brokers, shrinks,
+    Retired, Shrink, balanced_brokers, brokers_after_rebalance, controllers, has_enough_brokers, lost_rack,
+    may_need_reassignment, release_pvcs, retired, running_brokers, shrinks,
 };
 pub use status::preview::{preview, preview_annotation, preview_request};
 pub use status::served::{facts_for_users, grants};

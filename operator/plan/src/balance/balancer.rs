@@ -1,5 +1,9 @@
 //! Decides when a cluster gets a new plan, and keeps a plan unchanged from its first move to its last.
 //!
+//! Until it begins, a plan is only a proposal, and is made anew at every call. From then on, each call returns what is left of
+//! it. It ends early if the policy or a replication factor changes, or if a receiver's volume fills up unexpectedly. What it
+//! has moved is then *pinned* for a cooldown. A mere drift is corrected only while the cluster is otherwise at rest.
+//!
 //! Only the history survives the operator. A new process has no traffic for a window, and so moves nothing for it.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,8 +17,8 @@ use super::history::History;
 use super::traffic::WINDOW;
 use super::volumes::FULL_PERCENT;
 use super::{
-    Brokers, Cause, LogDirs, Meter, Moves, Options, Partitions, Threshold, TooFewBrokers, Volumes, balance,
-    loads, resize, warnings,
+    Brokers, Cause, ExistingReplicas, LogDirs, Meter, Moves, Options, Partitions, Threshold, TooFewBrokers,
+    Volumes, balance, loads, resize, warnings,
 };
 
 const SAMPLE_INTERVAL: Duration = Duration::from_secs(60);
@@ -45,9 +49,9 @@ pub struct Observed {
 /// Why the brokers may be balanced now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trigger {
-    /// They may not; only replication factors change.
+    /// Balancing is not allowed; only replication factors change.
     None,
-    /// Their loads may have drifted apart.
+    /// The loads may have drifted apart.
     Drift,
     /// Brokers were added, or are being removed.
     Scaling,
@@ -66,6 +70,15 @@ pub struct Policy {
     pub traffic_bytes_per_day: u64,
 }
 
+/// What is going on in the cluster, according to its status.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Activity {
+    /// Whether a rebalance has begun, possibly in an earlier process.
+    pub is_rebalancing: bool,
+    /// Whether pods need a restart.
+    pub is_rolling: bool,
+}
+
 /// What is remembered of one cluster.
 #[derive(Clone, Debug, Default)]
 pub struct Balancer {
@@ -76,11 +89,14 @@ pub struct Balancer {
     /// False while a rebalance that was interrupted, or begun by an earlier process, may have to be completed.
     has_caught_up: bool,
     history: History,
-    /// The volumes as they were before the last copies, and until when they count.
-    settled_volumes: (Volumes, Instant),
+    /// The volumes as they were before the last copies.
+    settled_volumes: Volumes,
+    /// Until when the files of moved replicas may still be on the volumes.
+    unsettled_until: Instant,
     warnings: Vec<String>,
 }
 
+/// The plan that is proposed or running.
 #[derive(Clone, Debug)]
 struct Current {
     policy: Policy,
@@ -120,58 +136,100 @@ impl Balancer {
         }
     }
 
-    /// The moves that have not begun. `is_under_way` says whether a rebalance has begun, and `is_rolling` whether pods
-    /// need a restart.
+    /// The moves that have not begun.
     pub fn moves(
         &mut self,
         observed: &Observed,
         policy: Policy,
-        is_under_way: bool,
-        is_rolling: bool,
+        activity: Activity,
     ) -> Result<Moves, TooFewBrokers> {
-        let Observed { now, partitions, log_dirs, .. } = observed;
-        self.history.expire(*now);
-        self.has_caught_up |= !is_under_way;
+        self.history.expire(observed.now);
+        self.has_caught_up |= !activity.is_rebalancing;
+
         let mut options = self.options(observed, &policy);
-        let before = loads(partitions, &policy.brokers, &options, &Moves::default());
-        let full = BTreeSet::from_iter(
-            before.iter().filter(|it| it.before.volume_percent > Some(FULL_PERCENT)).map(|it| NodeId(it.id)),
-        );
-        if let Some(current) = self.current.take().filter(|it| it.has_begun) {
-            if current.moves.bytes > 0 {
-                self.settled_volumes.1 = *now + DELETION_DELAY;
-            }
+        let full = full_brokers(observed, &policy, &options);
 
-            let remainder = current.remainder(partitions, &full).filter(|_| current.policy == policy);
-            self.has_caught_up = remainder.is_some() || !is_under_way;
-            if let Some(mut moves) = remainder {
-                moves.choose_log_dirs(partitions, log_dirs, &options, !current.moves.relocations.is_empty());
-                if observed.is_moving || !moves.partitions().is_empty() {
-                    // The operator may restart before the plan ends.
-                    self.history.pin(current.moved(partitions), *now);
-                    self.current = Some(current);
-                    return Ok(moves);
-                }
+        if let Some(current) = self.current.take()
+            && current.has_begun
+        {
+            let remainder =
+                if current.policy == policy { current.remainder(&observed.partitions, &full) } else { None };
+            self.has_caught_up = remainder.is_some() || !activity.is_rebalancing;
+            if let Some(moves) = self.continue_plan(current, remainder, observed, &options) {
+                return Ok(moves);
             }
-
-            // Counted from the end of the plan, and only for what has moved.
-            self.history.pin_again(current.moved(partitions), *now);
         }
 
-        options.pinned = self.history.pinned(partitions);
-        options.traffic = self.meter.traffic(WINDOW, *now);
-        let mut balances = policy.trigger != Trigger::None;
+        options.pinned = self.history.pinned(&observed.partitions);
+        options.traffic = self.meter.traffic(WINDOW, observed.now);
+
+        let mut may_balance = policy.trigger != Trigger::None;
         if policy.trigger == Trigger::Drift && self.has_caught_up {
             options.threshold = Threshold::Start;
-            // A full volume may be why its replicas lag.
-            balances = !is_rolling && !observed.is_moving && observed.lagging.is_subset(&full);
+            // A full broker's replicas may lag just because it is full, so they do not keep it from being relieved.
+            may_balance = !activity.is_rolling && !observed.is_moving && observed.lagging.is_subset(&full);
         }
-        let mut moves = (if balances { balance } else { resize })(partitions, &policy.brokers, &options)?;
-        moves.choose_log_dirs(partitions, log_dirs, &options, balances);
-        let loads = loads(partitions, &policy.brokers, &options, &moves);
-        if balances {
-            self.warnings = warnings(partitions, &policy.brokers, &options, &moves, &loads);
+
+        let existing = if may_balance { ExistingReplicas::MayMove } else { ExistingReplicas::Stay };
+        self.propose(observed, policy, &options, existing)
+    }
+
+    /// The rest of a plan that has begun; `None` if it has ended. Without a `remainder`, it ends early.
+    fn continue_plan(
+        &mut self,
+        current: Current,
+        remainder: Option<Moves>,
+        observed: &Observed,
+        options: &Options,
+    ) -> Option<Moves> {
+        let Observed { now, partitions, log_dirs, .. } = observed;
+        if current.moves.bytes > 0 {
+            self.unsettled_until = *now + DELETION_DELAY;
         }
+
+        if let Some(mut moves) = remainder {
+            let existing = if current.moves.relocations.is_empty() {
+                ExistingReplicas::Stay
+            } else {
+                ExistingReplicas::MayMove
+            };
+            moves.choose_log_dirs(partitions, log_dirs, options, existing);
+
+            if observed.is_moving || !moves.partitions().is_empty() {
+                // Pin now, because the operator may restart before the plan ends.
+                self.history.pin(current.moved(partitions), *now);
+                self.current = Some(current);
+                return Some(moves);
+            }
+        }
+
+        // The cooldown counts from the end of the plan, and only for what has moved.
+        self.history.pin_again(current.moved(partitions), *now);
+        None
+    }
+
+    /// Makes a new plan, and keeps it if it moves anything.
+    fn propose(
+        &mut self,
+        observed: &Observed,
+        policy: Policy,
+        options: &Options,
+        existing: ExistingReplicas,
+    ) -> Result<Moves, TooFewBrokers> {
+        assert!(self.current.is_none(), "a running plan is never replaced");
+        let Observed { partitions, log_dirs, .. } = observed;
+
+        let mut moves = match existing {
+            ExistingReplicas::MayMove => balance(partitions, &policy.brokers, options)?,
+            ExistingReplicas::Stay => resize(partitions, &policy.brokers, options)?,
+        };
+        moves.choose_log_dirs(partitions, log_dirs, options, existing);
+
+        let loads = loads(partitions, &policy.brokers, options, &moves);
+        if existing == ExistingReplicas::MayMove {
+            self.warnings = warnings(partitions, &policy.brokers, options, &moves, &loads);
+        }
+
         if !moves.partitions().is_empty() {
             let origins =
                 moves.targets.keys().map(|partition| partitions[partition].replicas.clone()).collect();
@@ -180,29 +238,35 @@ impl Balancer {
         Ok(moves)
     }
 
-    fn options(&mut self, Observed { now, volumes, .. }: &Observed, policy: &Policy) -> Options {
-        let mut volumes = volumes.clone();
-        let (settled, until) = &mut self.settled_volumes;
-        for (broker, dirs) in volumes.iter_mut().filter(|_| *now < *until) {
-            for (path, space) in dirs {
-                let settled = settled.get(broker).and_then(|dirs| dirs.get(path));
-                space.other_bytes =
-                    settled.map_or(space.other_bytes, |it| it.other_bytes.min(space.other_bytes));
-            }
+    fn options(&mut self, observed: &Observed, policy: &Policy) -> Options {
+        let mut volumes = observed.volumes.clone();
+        if observed.now < self.unsettled_until {
+            self.discount_moved_files(&mut volumes);
         }
+        self.settled_volumes.clone_from(&volumes);
 
-        settled.clone_from(&volumes);
         let traffic_bytes_max = policy.traffic_bytes_per_day.saturating_sub(self.history.spent_bytes());
         Options { strategy: policy.strategy, volumes, traffic_bytes_max, ..Options::default() }
+    }
+
+    /// Ignores any growth of the space that no replica accounts for. It is taken to be files that await their deletion.
+    fn discount_moved_files(&self, volumes: &mut Volumes) {
+        for (broker, dirs) in volumes {
+            for (path, space) in dirs {
+                if let Some(settled) = self.settled_volumes.get(broker).and_then(|dirs| dirs.get(path)) {
+                    space.other_bytes = space.other_bytes.min(settled.other_bytes);
+                }
+            }
+        }
     }
 
     /// Freezes the last result of [`Self::moves`], and returns whether its moves may begin now. A plan that has just been
     /// charged to the daily budget waits for the next call, so that the status stores the charge first.
     pub fn begin(&mut self, now: Instant) -> bool {
-        let Some(current) = self.current.as_mut().filter(|it| !it.has_begun) else { return true };
+        let Some(current) = self.current.as_mut().filter(|current| !current.has_begun) else { return true };
         current.has_begun = true;
         if current.moves.bytes > 0 {
-            self.settled_volumes.1 = now + DELETION_DELAY;
+            self.unsettled_until = now + DELETION_DELAY;
         }
 
         let is_charged = current.moves.traffic_bytes > 0;
@@ -219,7 +283,10 @@ impl Balancer {
 
     /// The reasons and the loads of the whole current plan.
     pub fn explanation(&self) -> (Vec<MoveReasonStatus>, Vec<BrokerLoadStatus>) {
-        self.current.as_ref().map(|it| (it.moves.reasons(), it.loads.clone())).unwrap_or_default()
+        self.current
+            .as_ref()
+            .map(|current| (current.moves.reasons(), current.loads.clone()))
+            .unwrap_or_default()
     }
 
     /// The status of a cluster that is balanced continuously.
@@ -235,13 +302,19 @@ impl Balancer {
     }
 }
 
+fn full_brokers(observed: &Observed, policy: &Policy, options: &Options) -> BTreeSet<NodeId> {
+    let loads = loads(&observed.partitions, &policy.brokers, options, &Moves::default());
+    let full = loads.iter().filter(|broker| broker.before.volume_percent > Some(FULL_PERCENT));
+    full.map(|broker| NodeId(broker.id)).collect()
+}
+
 impl Current {
     /// The partitions that have reached their targets or are on their way, and need a cooldown.
     fn moved(&self, partitions: &Partitions) -> Vec<TopicPartition> {
         let moved = self.moves.targets.iter().filter(|&(partition, target)| {
             let cause = self.moves.causes[partition];
             (cause.copies() || cause == Cause::LeaderTraffic)
-                && partitions.get(partition).is_some_and(|it| it.replicas == *target)
+                && partitions.get(partition).is_some_and(|placed| placed.replicas == *target)
         });
         moved.map(|(partition, _)| partition.clone()).collect()
     }
@@ -249,23 +322,26 @@ impl Current {
     /// The reassignments that have not begun. `None` if the plan would leave a partition with the wrong replication factor,
     /// or copy to a broker that has become `full`.
     fn remainder(&self, partitions: &Partitions, full: &BTreeSet<NodeId>) -> Option<Moves> {
-        let expected_free = self
-            .loads
-            .iter()
-            .filter(|it| it.before.volume_percent.max(it.after.volume_percent) <= Some(FULL_PERCENT));
-        let filled =
-            BTreeSet::from_iter(expected_free.map(|it| NodeId(it.id)).filter(|id| full.contains(id)));
+        let mut unexpectedly_full = BTreeSet::new();
+        for broker in &self.loads {
+            let expected_percent = broker.before.volume_percent.max(broker.after.volume_percent);
+            if full.contains(&NodeId(broker.id)) && expected_percent <= Some(FULL_PERCENT) {
+                unexpectedly_full.insert(NodeId(broker.id));
+            }
+        }
 
         let mut moves = Moves::default();
         for ((partition, target), origin) in self.moves.targets.iter().zip(&self.origins) {
-            // Otherwise it has begun, or a user has moved or deleted the partition.
-            if let Some(placed) = partitions.get(partition).filter(|it| it.replicas == *origin) {
-                if target.iter().any(|id| filled.contains(id) && !origin.contains(id)) {
-                    return None;
-                }
-                moves.bytes += placed.copied_bytes(target);
-                moves.targets.insert(partition.clone(), target.clone());
+            let Some(placed) = partitions.get(partition).filter(|placed| placed.replicas == *origin) else {
+                // The reassignment has begun, or a user has moved or deleted the partition.
+                continue;
+            };
+            if target.iter().any(|id| unexpectedly_full.contains(id) && !origin.contains(id)) {
+                return None;
             }
+
+            moves.bytes += placed.copied_bytes(target);
+            moves.targets.insert(partition.clone(), target.clone());
         }
 
         let is_valid = partitions.iter().all(|(partition, placed)| {

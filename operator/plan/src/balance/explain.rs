@@ -92,14 +92,14 @@ pub fn loads(
     for (partition, placed) in partitions {
         let target = moves.targets.get(partition).unwrap_or(&placed.replicas);
         for (when, replicas) in [&placed.replicas, target].into_iter().enumerate() {
-            let burden = rates.map(|it| it.burden(partition, replicas.len())).unwrap_or_default();
+            let traffic_load = rates.map(|it| it.traffic_load(partition, replicas.len())).unwrap_or_default();
             for (position, id) in replicas.iter().enumerate() {
                 let load = &mut loads.entry(*id).or_insert_with(|| empty(*id))[when];
                 load.replicas += 1;
                 load.leaders += u64::from(position == 0);
                 load.bytes += placed.bytes;
                 load.bytes_per_second =
-                    load.bytes_per_second.map(|it| it + burden.for_role(position == 0) as u64);
+                    load.bytes_per_second.map(|it| it + traffic_load.on_replica(position) as u64);
             }
         }
     }
@@ -161,7 +161,7 @@ pub fn warnings(
     if let Some(traffic) = &options.traffic {
         let rate_max = tolerated(remaining().filter_map(|it| it.after.bytes_per_second).sum()) as i64;
         report("traffic", &|partition, placed| {
-            traffic.recent.burden(partition, placed.replication_factor).for_role(true)
+            traffic.recent.traffic_load(partition, placed.replication_factor).on_leader()
                 > rate_max.max(IGNORED_BYTES_PER_SECOND)
         });
     }

@@ -1,4 +1,8 @@
 //! Balances the number of preferred leaders, within each topic and then in total. That copies nothing.
+//!
+//! A leadership can only go to a follower. Direct handovers come first: those that help both brokers, then those that harm
+//! neither, then all that help on the whole. Two brokers that share no partition are evened out by a *chain* of handovers
+//! through others. Every step lowers the cost, so this ends.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -19,6 +23,14 @@ struct Scope {
     cause: Cause,
 }
 
+/// How the search for a chain has come to a broker.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reached {
+    Not,
+    AsDonor,
+    ByHandover { partition: usize, from: usize },
+}
+
 impl Draft<'_> {
     pub(super) fn balance_leaders(&mut self) {
         for topic in 0..self.topics.len() {
@@ -33,7 +45,9 @@ impl Draft<'_> {
     }
 
     fn leaders(&self, scope: &Scope, broker: usize) -> Gauge {
-        scope.topic.map_or(self.brokers[broker].leaders, |topic| self.for_topic(topic, Role::Leader, broker))
+        scope
+            .topic
+            .map_or(self.brokers[broker].leaders, |topic| self.topic_gauge(topic, Role::Leader, broker))
     }
 
     fn is_off(&self, scope: &Scope, threshold: Threshold) -> bool {
@@ -47,22 +61,28 @@ impl Draft<'_> {
 
         // Quiet partitions first, whose moves disturb the fewest clients.
         let mut order = Vec::from_iter(scope.partitions.clone());
-        order.sort_by_key(|it| self.partitions[*it].burden.leadership);
+        order.sort_by_key(|partition| self.partitions[*partition].traffic.leadership);
 
         if self.options.strategy == RebalanceStrategy::Size {
-            while self.hand_over(scope, &order, |from, to| from.load >= to.load + 2 + from.share as i64 / 10)
-            {
-            }
+            let is_far_apart = |from: Gauge, to: Gauge| from.load >= to.load + 2 + from.share as i64 / 10;
+            while self.hand_over(scope, &order, is_far_apart) {}
             return;
         }
 
         let helps = |from: Gauge, to: Gauge| from.cost_of_giving(1, to) < 0;
-        self.hand_over(scope, &order, |from, to| from.cost(-1) < 0 && to.cost(1) < 0);
-        self.hand_over(scope, &order, |from, to| helps(from, to) && from.cost(-1) <= 0 && to.cost(1) <= 0);
-        while self.is_off(scope, Threshold::Stop)
-            && (self.hand_over(scope, &order, helps)
-                || order.len() <= CHAINED_PARTITIONS_MAX && self.chain(scope, &order))
-        {}
+        let helps_both = |from: Gauge, to: Gauge| from.cost(-1) < 0 && to.cost(1) < 0;
+        let harms_neither = |from: Gauge, to: Gauge| helps(from, to) && from.cost(-1) <= 0 && to.cost(1) <= 0;
+        self.hand_over(scope, &order, helps_both);
+        self.hand_over(scope, &order, harms_neither);
+
+        while self.is_off(scope, Threshold::Stop) {
+            if self.hand_over(scope, &order, helps) {
+                continue;
+            }
+            if order.len() > CHAINED_PARTITIONS_MAX || !self.chain(scope, &order) {
+                break;
+            }
+        }
     }
 
     /// The followers that may become the partition's leader.
@@ -80,7 +100,7 @@ impl Draft<'_> {
         for &partition in order {
             let load = |to: &usize| (self.leaders(scope, *to).load, self.brokers[*to].leaders.load);
             let Some(to) = self.successors(scope, partition).min_by_key(load) else { continue };
-            let from = self.partitions[partition].replicas[0];
+            let from = self.leader(partition);
             if helps(self.leaders(scope, from), self.leaders(scope, to)) {
                 self.transfer(partition, from, to, scope.cause);
             }
@@ -90,38 +110,47 @@ impl Draft<'_> {
 
     /// Passes one leadership on through brokers whose counts stay the same. Returns whether there was such a path.
     fn chain(&mut self, scope: &Scope, order: &[usize]) -> bool {
-        let mut edges = vec![Vec::new(); self.brokers.len()];
+        let mut handovers_by_leader = vec![Vec::new(); self.brokers.len()];
         for &partition in order {
             for to in self.successors(scope, partition) {
-                edges[self.partitions[partition].replicas[0]].push((partition, to));
+                handovers_by_leader[self.leader(partition)].push((partition, to));
             }
         }
 
-        let gauges = Vec::from_iter((0..edges.len()).map(|broker| self.leaders(scope, broker)));
-        let mut sources = Vec::from_iter(0..edges.len());
-        sources.sort_by_key(|it| -gauges[*it].load);
+        let gauges: Vec<Gauge> = (0..self.brokers.len()).map(|broker| self.leaders(scope, broker)).collect();
+        let mut fullest_first: Vec<usize> = (0..self.brokers.len()).collect();
+        fullest_first.sort_by_key(|broker| -gauges[*broker].load);
 
-        // What a fuller broker has reached in vain is of no use to the next.
-        let mut reached_by: Vec<Option<(usize, usize)>> = vec![None; edges.len()];
-        for source in sources {
-            reached_by[source].get_or_insert((0, source));
-            let mut queue = VecDeque::from([source]);
-            while let Some(mut broker) = queue.pop_front() {
-                if gauges[source].cost_of_giving(1, gauges[broker]) < 0 {
-                    while let Some((partition, from)) = reached_by[broker].filter(|_| broker != source) {
-                        self.transfer(partition, from, broker, scope.cause);
-                        broker = from;
-                    }
+        // One breadth-first search for each donor. They share their marks, because a broker that could not relieve a fuller donor
+        // cannot relieve the next.
+        let mut reached = vec![Reached::Not; self.brokers.len()];
+        for donor in fullest_first {
+            reached[donor] = Reached::AsDonor;
+
+            let mut queue = VecDeque::from([donor]);
+            while let Some(broker) = queue.pop_front() {
+                if gauges[donor].cost_of_giving(1, gauges[broker]) < 0 {
+                    self.apply_chain(&reached, broker, scope.cause);
                     return true;
                 }
-                for &(partition, to) in &edges[broker] {
-                    if reached_by[to].is_none() {
-                        reached_by[to] = Some((partition, broker));
-                        queue.push_back(to);
+
+                for &(partition, follower) in &handovers_by_leader[broker] {
+                    if reached[follower] == Reached::Not {
+                        reached[follower] = Reached::ByHandover { partition, from: broker };
+                        queue.push_back(follower);
                     }
                 }
             }
         }
         false
+    }
+
+    /// Makes the handovers that have led to `receiver`, the last one first.
+    fn apply_chain(&mut self, reached: &[Reached], mut receiver: usize, cause: Cause) {
+        while let Reached::ByHandover { partition, from } = reached[receiver] {
+            self.transfer(partition, from, receiver, cause);
+            receiver = from;
+        }
+        assert!(reached[receiver] == Reached::AsDonor, "a chain starts at its donor");
     }
 }

@@ -8,30 +8,26 @@ use super::draft::{Broker, Draft, Role};
 impl Draft<'_> {
     /// Gives every partition its replication factor. The largest are placed first, so that smaller ones fill the gaps.
     pub(super) fn resize(&mut self) {
-        let resized = self
-            .partitions
-            .iter()
-            .enumerate()
-            .filter(|(_, it)| it.replicas.len() != it.placed.replication_factor);
-        let mut order = Vec::from_iter(
-            resized.map(|(index, it)| (Reverse(it.bytes), index, it.placed.replication_factor)),
-        );
-        order.sort_unstable();
+        let mut order: Vec<usize> = (0..self.partitions.len()).collect();
+        order.retain(|index| {
+            let partition = &self.partitions[*index];
+            partition.replicas.len() != partition.placed.replication_factor
+        });
+        order.sort_by_key(|index| Reverse(self.partitions[*index].bytes));
 
-        for (_, partition, replication_factor) in order {
-            while self.partitions[partition].replicas.len() > replication_factor {
-                // Keep the preferred leader above all, and then replicas that are alone in their rack.
-                let replicas = self.partitions[partition].replicas.iter().copied().enumerate();
-                let dropped = replicas.max_by_key(|&(position, broker)| {
-                    let in_rack = self.count_in_rack_of(partition, broker);
-                    let surplus = self.brokers[broker].bytes.surplus();
-                    (position > 0, in_rack, -self.cost_for_topic(partition, broker, -1), surplus)
+        for partition in order {
+            let replication_factor = self.partitions[partition].placed.replication_factor;
+
+            while self.partitions[partition].replicas.len() > replication_factor
+                && let Some(position) = self.most_dispensable_replica(partition)
+            {
+                self.change(partition, Cause::ReplicationFactor, |replicas| {
+                    replicas.remove(position);
                 });
-                let Some((position, _)) = dropped else { break };
-                self.change(partition, Cause::ReplicationFactor, |replicas| _ = replicas.remove(position));
             }
-            while self.partitions[partition].replicas.len() < replication_factor {
-                let Some(broker) = self.best_host(partition) else { break };
+            while self.partitions[partition].replicas.len() < replication_factor
+                && let Some(broker) = self.best_host(partition)
+            {
                 self.change(partition, Cause::ReplicationFactor, |replicas| replicas.push(broker));
             }
         }
@@ -41,45 +37,71 @@ impl Draft<'_> {
     /// broker.
     pub(super) fn spread_over_racks(&mut self) {
         self.crowded.clear();
-        let rack_count = self.brokers.iter().enumerate().filter(|(index, it)| it.rack == *index).count();
-        for partition in (0..self.partitions.len()).filter(|_| rack_count > 1) {
-            loop {
-                let in_rack = |broker: &usize| self.count_in_rack_of(partition, *broker);
-                let crowded = self.partitions[partition].replicas.iter().copied().max_by_key(in_rack);
-                let Some(from) = crowded.filter(|from| in_rack(from) >= 2) else { break };
-                let Some(to) = self.best_host(partition).filter(|to| in_rack(&from) >= in_rack(to) + 2)
-                else {
-                    break;
-                };
+        if self.brokers.iter().all(|broker| broker.rack == self.brokers[0].rack) {
+            return;
+        }
 
-                if self.brokers[to].bytes.load + self.partitions[partition].bytes
-                    > self.brokers[to].limits.full
-                {
+        for partition in 0..self.partitions.len() {
+            while let Some((from, to)) = self.move_to_emptier_rack(partition) {
+                let receiver = &self.brokers[to];
+                if receiver.bytes.load + self.partitions[partition].bytes > receiver.limits.full {
                     self.crowded.push(partition);
                     break;
                 }
-
                 self.transfer(partition, from, to, Cause::Racks);
             }
         }
     }
 
-    fn cost_for_topic(&self, partition: usize, broker: usize, added: i64) -> i128 {
-        self.partitions[partition]
-            .topic
-            .map_or(0, |topic| self.for_topic(topic, Role::Replica, broker).cost(added))
+    /// The donor and the receiver of a move that spreads a partition better.
+    fn move_to_emptier_rack(&self, partition: usize) -> Option<(usize, usize)> {
+        let in_rack = |broker: usize| self.count_in_rack_of(partition, broker);
+
+        let from = *self.partitions[partition].replicas.iter().max_by_key(|broker| in_rack(**broker))?;
+        if in_rack(from) < 2 {
+            return None;
+        }
+
+        let to = self.best_host(partition)?;
+        if in_rack(from) < in_rack(to) + 2 {
+            return None;
+        }
+        Some((from, to))
     }
 
-    /// The broker for one more replica.
+    /// The position of the replica to drop. The criteria are listed by importance.
+    fn most_dispensable_replica(&self, partition: usize) -> Option<usize> {
+        let replicas = &self.partitions[partition].replicas;
+
+        (0..replicas.len()).max_by_key(|&position| {
+            let broker = replicas[position];
+            let is_follower = position > 0;
+            let replicas_in_rack = self.count_in_rack_of(partition, broker);
+            let gain_for_topic = -self.cost_for_topic(partition, broker, -1);
+            (is_follower, replicas_in_rack, gain_for_topic, self.brokers[broker].bytes.surplus())
+        })
+    }
+
+    /// The broker for one more replica. The criteria are listed by importance.
     fn best_host(&self, partition: usize) -> Option<usize> {
         let others =
             (0..self.brokers.len()).filter(|broker| !self.partitions[partition].replicas.contains(broker));
+
         others.min_by_key(|&broker| {
             let Broker { bytes, replicas, limits, .. } = &self.brokers[broker];
-            let overflow =
-                (bytes.load + self.partitions[partition].bytes).saturating_sub(limits.relieved).max(0);
-            let cost = self.cost_for_topic(partition, broker, 1);
-            (self.count_in_rack_of(partition, broker), overflow, cost, bytes.surplus(), replicas.surplus())
+            let replicas_in_rack = self.count_in_rack_of(partition, broker);
+            let bytes_after = bytes.load + self.partitions[partition].bytes;
+            let overflow_bytes = bytes_after.saturating_sub(limits.relieved).max(0);
+            let cost_for_topic = self.cost_for_topic(partition, broker, 1);
+            (replicas_in_rack, overflow_bytes, cost_for_topic, bytes.surplus(), replicas.surplus())
         })
+    }
+
+    /// How much worse the partition's topic is spread if `broker` gets this many more of its replicas.
+    fn cost_for_topic(&self, partition: usize, broker: usize, added_count: i64) -> i128 {
+        match self.partitions[partition].topic {
+            Some(topic) => self.topic_gauge(topic, Role::Replica, broker).cost(added_count),
+            None => 0,
+        }
     }
 }

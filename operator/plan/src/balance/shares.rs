@@ -25,24 +25,40 @@ pub(super) struct Gauge {
     pub(super) share: f64,
 }
 
+/// A range of amounts, with both ends.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Bounds<T> {
+    pub(super) min: T,
+    pub(super) max: T,
+}
+
+/// What a broker's share depends on.
+#[derive(Clone, Copy)]
+pub(super) struct Capacity {
+    pub(super) rack: usize,
+    /// The size of its volumes, or 1 for all brokers.
+    pub(super) weight: f64,
+}
+
 impl Gauge {
     /// The lowest and highest tolerated load. They include the whole numbers next to the share.
-    pub(super) fn bounds(self, threshold: Threshold) -> (i64, i64) {
+    pub(super) fn bounds(self, threshold: Threshold) -> Bounds<i64> {
         // Keeps a whole share whole despite rounding errors.
         const EPSILON: f64 = 1e-6;
-        let floor = |it: f64| (it + EPSILON) as i64;
-        let ceil = |it: f64| (it + 1.0 - EPSILON) as i64;
+        let floor = |share: f64| (share + EPSILON) as i64;
+        let ceil = |share: f64| (share + 1.0 - EPSILON) as i64;
+
         let tolerance = self.share * threshold.tolerance();
-        (
-            ceil(self.share - tolerance).min(floor(self.share)),
-            floor(self.share + tolerance).max(ceil(self.share)),
-        )
+        Bounds {
+            min: ceil(self.share - tolerance).min(floor(self.share)),
+            max: floor(self.share + tolerance).max(ceil(self.share)),
+        }
     }
 
     /// How far the load is above its bounds; negative if it is below them.
     pub(super) fn excess(self, threshold: Threshold) -> i64 {
-        let (least, most) = self.bounds(threshold);
-        self.load - self.load.clamp(least, most)
+        let Bounds { min, max } = self.bounds(threshold);
+        self.load - self.load.clamp(min, max)
     }
 
     /// How far the load is above the share.
@@ -50,10 +66,10 @@ impl Gauge {
         self.load - (self.share + 0.5) as i64
     }
 
-    /// How much worse it gets by `amount` more: the growth of the squared excess.
+    /// How much worse the balance gets by `amount` more load: the growth of the squared excess. Negative is better.
     pub(super) fn cost(self, amount: i64) -> i128 {
-        let (least, most) = self.bounds(Threshold::Stop);
-        let penalty = |load: i64| i128::from(load - load.clamp(least, most)).pow(2);
+        let Bounds { min, max } = self.bounds(Threshold::Stop);
+        let penalty = |load: i64| i128::from(load - load.clamp(min, max)).pow(2);
         penalty(self.load + amount) - penalty(self.load)
     }
 
@@ -63,39 +79,58 @@ impl Gauge {
     }
 }
 
-/// Divides a load among `brokers`, each with its rack and weight. `loads` has the sum over one replica of each partition,
-/// by replication factor. Racks come before weights: if every partition has a replica in every rack, the brokers of a small
-/// rack carry more than the others.
-pub(super) fn divide(loads: &BTreeMap<usize, f64>, brokers: &[(usize, f64)]) -> Vec<f64> {
-    let mut racks: BTreeMap<usize, Vec<f64>> = BTreeMap::new();
-    brokers.iter().for_each(|(rack, weight)| racks.entry(*rack).or_default().push(*weight));
-    let sizes = Vec::from_iter(racks.values().map(Vec::len));
-    let ranges = Vec::from_iter(sizes.iter().map(|size| {
-        loads.iter().fold((0.0, 0.0), |sum, (count, load)| {
-            let (least, most) = replicas_in_rack(*count, *size, &sizes);
-            (sum.0 + least as f64 * load, sum.1 + most as f64 * load)
-        })
-    }));
+/// Divides a load among `brokers`. `loads` has the sum over one replica of each partition, by replication factor.
+///
+/// This works like pouring water. A broker's share is its weight times a *level*, which rises until all of the load is
+/// placed. Racks come before weights: the spread of replicas gives each rack a minimum and a maximum, and a rack that is held
+/// at one of them gets a level of its own. So if every partition has a replica in every rack, the brokers of a small rack
+/// carry more than the others.
+pub(super) fn divide(loads: &BTreeMap<usize, f64>, brokers: &[Capacity]) -> Vec<f64> {
+    let racks = racks(loads, brokers);
 
     // A broker has at most one replica of each partition.
     let share_max: f64 = loads.values().sum();
     let share = |level: f64, weight: f64| (level * weight).min(share_max);
-    let held = |level: f64, weights: &[f64]| weights.iter().map(|weight| share(level, *weight)).sum::<f64>();
-    let of_racks = |level: f64| {
-        racks
-            .values()
-            .zip(&ranges)
-            .map(move |(weights, (least, most))| held(level, weights).clamp(*least, *most))
-    };
+    let share_sum =
+        |level: f64, rack: &Rack| rack.weights.iter().map(|weight| share(level, *weight)).sum::<f64>();
+    let rack_share = |level: f64, rack: &Rack| share_sum(level, rack).clamp(rack.load.min, rack.load.max);
 
-    let level_max = brokers.iter().map(|(_, weight)| share_max / weight).fold(0.0, f64::max);
-    let total = loads.iter().map(|(count, load)| *count as f64 * load).sum();
-    let level = solve(level_max, total, |level| of_racks(level).sum());
-    let levels = racks.iter().zip(of_racks(level));
-    let levels = BTreeMap::from_iter(
-        levels.map(|((rack, weights), load)| (*rack, solve(level_max, load, |it| held(it, weights)))),
-    );
-    brokers.iter().map(|(rack, weight)| share(levels[rack], *weight)).collect()
+    let level_max = brokers.iter().map(|broker| share_max / broker.weight).fold(0.0, f64::max);
+    let total = loads.iter().map(|(replication_factor, load)| *replication_factor as f64 * load).sum();
+    let common_level =
+        solve(level_max, total, |level| racks.values().map(|rack| rack_share(level, rack)).sum());
+
+    let mut levels = BTreeMap::new();
+    for (index, rack) in &racks {
+        let level = solve(level_max, rack_share(common_level, rack), |level| share_sum(level, rack));
+        levels.insert(index, level);
+    }
+    brokers.iter().map(|broker| share(levels[&broker.rack], broker.weight)).collect()
+}
+
+#[derive(Default)]
+struct Rack {
+    /// One for each broker.
+    weights: Vec<f64>,
+    /// What the spread of replicas over racks allows.
+    load: Bounds<f64>,
+}
+
+fn racks(loads: &BTreeMap<usize, f64>, brokers: &[Capacity]) -> BTreeMap<usize, Rack> {
+    let mut racks: BTreeMap<usize, Rack> = BTreeMap::new();
+    for broker in brokers {
+        racks.entry(broker.rack).or_default().weights.push(broker.weight);
+    }
+
+    let sizes: Vec<usize> = racks.values().map(|rack| rack.weights.len()).collect();
+    for rack in racks.values_mut() {
+        for (replication_factor, load) in loads {
+            let replicas = replicas_in_rack(*replication_factor, rack.weights.len(), &sizes);
+            rack.load.min += replicas.min as f64 * load;
+            rack.load.max += replicas.max as f64 * load;
+        }
+    }
+    racks
 }
 
 /// The lowest level up to `high` at which a rising function reaches `total`.
@@ -110,9 +145,11 @@ fn solve(mut high: f64, total: f64, function: impl Fn(f64) -> f64) -> f64 {
 
 /// The minimum and maximum number of a partition's `count` replicas in a rack of `size` brokers, when they are spread
 /// over as many racks as possible.
-fn replicas_in_rack(count: usize, size: usize, sizes: &[usize]) -> (usize, usize) {
-    let held = |level: usize| sizes.iter().map(|size| level.min(*size)).sum::<usize>();
-    let level = (0..count).take_while(|level| held(level + 1) <= count).count();
-    let most = if held(level) < count { level + 1 } else { level };
-    (level.min(size), most.min(size))
+fn replicas_in_rack(count: usize, size: usize, all_sizes: &[usize]) -> Bounds<usize> {
+    // Replicas are dealt in rounds, in each of which every rack with a free broker gets one.
+    let dealt_after = |rounds: usize| all_sizes.iter().map(|size| rounds.min(*size)).sum::<usize>();
+    let full_rounds = (1..=count).take_while(|rounds| dealt_after(*rounds) <= count).count();
+    let begun_rounds = if dealt_after(full_rounds) < count { full_rounds + 1 } else { full_rounds };
+
+    Bounds { min: full_rounds.min(size), max: begun_rounds.min(size) }
 }

@@ -170,7 +170,7 @@ proptest! {
         let brokers = brokers(removed..count + added, racks);
         let ids: Vec<NodeId> = brokers.keys().copied().collect();
         let drafted = Draft::new(&partitions, &brokers, &Options::default()).brokers;
-        let shares = drafted.iter().map(|it| it.bytes.bounds(Threshold::Stop));
+        let shares = drafted.iter().map(|it| it.bytes.bounds(Threshold::Stop)).map(|bounds| (bounds.min, bounds.max));
         let shares = Vec::from_iter(shares.map(|(least, most)| (least as u64, most as u64)));
         let needed = bound::bytes_min(&partitions, &brokers, &shares);
         let moves = balance(&partitions, &brokers).unwrap();
@@ -217,7 +217,8 @@ proptest! {
         }
         let mut moves = balance(&partitions, &brokers).unwrap();
         let between_brokers = moves.bytes;
-        moves.choose_log_dirs(&partitions, &log_dirs, &Options::default(), rebalance);
+let existing = if rebalance { ExistingReplicas::MayMove } else { ExistingReplicas::Stay };
+        moves.choose_log_dirs(&partitions, &log_dirs, &Options::default(), existing);
         execute(&mut partitions, &moves);
 
         let mut needed = 0;
@@ -241,7 +242,7 @@ proptest! {
         let needed = if rebalance { needed } else { 0 };
         prop_assert!((needed..=needed + needed / 20).contains(&within), "{} for {}", within, needed);
         let mut again = Moves::default();
-        again.choose_log_dirs(&partitions, &log_dirs, &Options::default(), rebalance);
+        again.choose_log_dirs(&partitions, &log_dirs, &Options::default(), existing);
         prop_assert_eq!(again, Moves::default());
     }
 }

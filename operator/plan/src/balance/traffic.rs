@@ -1,4 +1,7 @@
 //! Turns the brokers' counters into average rates. They are kept by partition, so a partition's history follows its moves.
+//!
+//! Each counter has two averages. The *recent* one is over a sliding window of five-minute buckets. The *usual* one decays
+//! exponentially over hours, which hides bursts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +15,7 @@ pub(super) const WINDOW: Duration = Duration::from_secs(30 * 60);
 /// The time constant of the usual traffic.
 const USUAL_SECONDS: f64 = 6.0 * 3600.0;
 const BUCKET_SECONDS: f64 = 300.0;
-/// Those of a window, and the one that is being filled.
+/// The buckets of a window, and the one that is being filled.
 const BUCKET_COUNT: usize = 7;
 
 /// Bytes per second between clients and brokers.
@@ -35,16 +38,21 @@ pub struct Traffic {
 
 /// The bytes per second that a partition causes on its brokers.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Burden {
+pub(super) struct TrafficLoad {
     /// Every replica receives the records.
-    replica: i64,
+    pub(super) replica: i64,
     /// The leader also sends them to its followers and consumers.
     pub(super) leadership: i64,
 }
 
-impl Burden {
-    pub(super) fn for_role(self, is_leader: bool) -> i64 {
-        self.replica + if is_leader { self.leadership } else { 0 }
+impl TrafficLoad {
+    pub(super) fn on_leader(self) -> i64 {
+        self.replica + self.leadership
+    }
+
+    /// The load on the broker at this position in the list of replicas.
+    pub(super) fn on_replica(self, position: usize) -> i64 {
+        if position == 0 { self.on_leader() } else { self.replica }
     }
 
     pub(super) fn total(self, replica_count: usize) -> i64 {
@@ -53,10 +61,10 @@ impl Burden {
 }
 
 impl Rates {
-    pub(super) fn burden(&self, partition: &TopicPartition, replica_count: usize) -> Burden {
+    pub(super) fn traffic_load(&self, partition: &TopicPartition, replica_count: usize) -> TrafficLoad {
         let [bytes_in, bytes_out] =
             self.partitions.get(partition).map_or([0; 2], |it| it.map(|rate| rate as i64));
-        Burden { replica: bytes_in, leadership: bytes_out + bytes_in * (replica_count as i64 - 1) }
+        TrafficLoad { replica: bytes_in, leadership: bytes_out + bytes_in * (replica_count as i64 - 1) }
     }
 
     pub(super) fn for_broker(&self, broker: NodeId) -> i64 {
@@ -64,10 +72,10 @@ impl Rates {
     }
 
     /// Charges the traffic of a partition that is not planned to its brokers.
-    pub(super) fn fix(&mut self, partition: &TopicPartition, replicas: &[NodeId]) {
-        let burden = self.burden(partition, replicas.len());
+    pub(super) fn charge_to_brokers(&mut self, partition: &TopicPartition, replicas: &[NodeId]) {
+        let traffic_load = self.traffic_load(partition, replicas.len());
         for (position, broker) in replicas.iter().enumerate() {
-            *self.brokers.entry(*broker).or_default() += burden.for_role(position == 0) as u64;
+            *self.brokers.entry(*broker).or_default() += traffic_load.on_replica(position) as u64;
         }
     }
 }
@@ -160,9 +168,15 @@ impl Meter {
 
     /// The averages, if the samples cover `duration`.
     pub fn traffic(&self, duration: Duration, now: Instant) -> Option<Traffic> {
+        if !self.covers(duration, now) {
+            return None;
+        }
+
+        // The fewest buckets that make a window.
         let covered = |count: usize| self.seconds[..count].iter().sum::<f64>();
         let count =
             (1..BUCKET_COUNT).find(|count| covered(*count) >= WINDOW.as_secs_f64()).unwrap_or(BUCKET_COUNT);
+
         let rates = |rate: &dyn Fn(History) -> u64| Rates {
             partitions: self
                 .partitions
@@ -171,13 +185,16 @@ impl Meter {
                 .collect(),
             brokers: self.followers.iter().map(|(broker, history)| (*broker, rate(*history))).collect(),
         };
-        self.covers(duration, now).then(|| Traffic {
-            recent: rates(&|it| (f64::from(it.bytes[..count].iter().sum::<f32>()) / covered(count)) as u64),
-            usual: rates(&|it| it.usual_rate as u64),
+        let recent_rate =
+            |history: History| f64::from(history.bytes[..count].iter().sum::<f32>()) / covered(count);
+        Some(Traffic {
+            recent: rates(&|history| recent_rate(history) as u64),
+            usual: rates(&|history| history.usual_rate as u64),
         })
     }
 }
 
+/// Drops the oldest bucket, and starts an empty one.
 fn roll<T: Default>(buckets: &mut [T]) {
     buckets.rotate_right(1);
     buckets[0] = T::default();

@@ -9,6 +9,7 @@ pub(super) mod pod_settings;
 pub(super) mod pod_template;
 pub(super) mod pvcs;
 pub(super) mod registry;
+pub(super) mod restart_reasons;
 pub(super) mod restarts;
 pub(super) mod retention;
 pub(super) mod secrets;

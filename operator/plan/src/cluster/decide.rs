@@ -1,4 +1,8 @@
 //! The third step of a plan: what may change now.
+//!
+//! The facts are first reduced to a [`Situation`], from which alone [`allowed`] decides. A *hold* (a pause, a missing
+//! approval or a closed maintenance window) defers all that could disturb clients. No pod gets a new template or a restart
+//! unless the brokers have accepted its configuration and it can start.
 
 pub(super) mod features;
 pub(super) mod replacements;
@@ -30,6 +34,16 @@ pub(super) enum Pods {
     All,
 }
 
+/// Whether a new image has to wait for a change of Kafka's state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ImageWait {
+    None,
+    /// Only pods that are not failing would get the image.
+    ForHealthyPods,
+    /// A failing pod would get it too.
+    ForFailingPods,
+}
+
 /// Everything that decides what may change.
 #[derive(Clone, Copy, Debug)]
 struct Situation {
@@ -40,8 +54,7 @@ struct Situation {
     has_changes: bool,
     /// Whether a pod is failing or refused, and its new template would disconnect no client of the others.
     may_repair: bool,
-    /// Whether a new image has to wait for a change of Kafka's state, and whether a failing pod would get that image.
-    image_waits: Option<bool>,
+    image_wait: ImageWait,
     loses_controllers: bool,
     awaits_restore: bool,
 }
@@ -81,44 +94,78 @@ impl Situation {
             Reason::WaitingForWindow => Hold::Window,
             _ => Hold::Approval,
         });
-        let replicas = |object: &Object| StatefulSet::from_object(object)?.replicas();
-        let is_missing = |object: &Object| {
-            facts.objects.get(&object.id()).is_none_or(|live| replicas(live) < replicas(object))
-        };
-        let restarts = || desired.restarts.iter();
-        let is_disturbing =
-            |restart: &Restart| !restart.is_failing && restart.reasons.contains(&RestartReason::Listeners);
 
-        // A refused pod does not exist, so it has no restart; it needs only the corrected template.
-        let needs_repair = restarts().any(|restart| restart.is_failing) || diagnosis::has_refused_pod(facts);
-        let with_image = restarts().filter(|restart| restart.has_new_image() && features::holds_image(facts));
+        let has_changes = !desired.restarts.is_empty()
+            || desired.changes != Held::default()
+            || !features::changes(facts).is_empty()
+            || is_reassigning(facts)
+            || (hold == Some(Hold::Paused) && desired.objects.iter().any(|object| is_missing(facts, object)));
+
         Self {
             hold,
             config: valid.config,
             can_start_pods: valid.can_start_pods,
-            has_changes: !desired.restarts.is_empty()
-                || desired.changes != Held::default()
-                || !features::changes(facts).is_empty()
-                || is_reassigning(facts)
-                || (hold == Some(Hold::Paused) && desired.objects.iter().any(is_missing)),
-            may_repair: needs_repair
-                && !restarts().any(is_disturbing)
-                && desired.changes.addresses.is_empty(),
-            image_waits: with_image.map(|restart| restart.is_failing).max(),
+            has_changes,
+            may_repair: may_repair(facts, desired),
+            image_wait: image_wait(facts, &desired.restarts),
             loses_controllers: pools::loses_controllers(facts),
             awaits_restore: restore::holds_scaling(facts),
         }
     }
 }
 
+/// Whether an object does not exist, or is a StatefulSet with fewer replicas than desired.
+fn is_missing(facts: &Facts, desired: &Object) -> bool {
+    let replicas = |object: &Object| StatefulSet::from_object(object)?.replicas();
+    facts.objects.get(&desired.id()).is_none_or(|live| replicas(live) < replicas(desired))
+}
+
+fn may_repair(facts: &Facts, desired: &Desired) -> bool {
+    // A refused pod does not exist, so it has no restart; it needs only the corrected template.
+    let needs_repair =
+        desired.restarts.iter().any(|restart| restart.is_failing) || diagnosis::has_refused_pod(facts);
+
+    let changes_working_listeners = desired
+        .restarts
+        .iter()
+        .any(|restart| !restart.is_failing && restart.reasons.contains(&RestartReason::Listeners));
+    needs_repair && !changes_working_listeners && desired.changes.addresses.is_empty()
+}
+
+fn image_wait(facts: &Facts, restarts: &[Restart]) -> ImageWait {
+    let with_new_image: Vec<&Restart> = restarts.iter().filter(|restart| restart.has_new_image()).collect();
+    if with_new_image.is_empty() || !features::holds_image(facts) {
+        ImageWait::None
+    } else if with_new_image.iter().any(|restart| restart.is_failing) {
+        ImageWait::ForFailingPods
+    } else {
+        ImageWait::ForHealthyPods
+    }
+}
+
 fn allowed(situation: &Situation) -> Allowed {
     let Situation { hold, config, can_start_pods, .. } = *situation;
     let is_paused = hold == Some(Hold::Paused);
+
     // Failing pods are restarted even outside a maintenance window, but nothing else changes then.
     let repairs = hold == Some(Hold::Window) && situation.may_repair;
     let defers = hold.is_some() && situation.has_changes && !repairs;
     let is_blocked = config != Config::Accepted || !can_start_pods;
-    let image_waits = situation.image_waits.is_some_and(|for_failing| for_failing || !repairs);
+
+    let image_waits = match situation.image_wait {
+        ImageWait::None => false,
+        // A repair restarts none of those pods.
+        ImageWait::ForHealthyPods => !repairs,
+        ImageWait::ForFailingPods => true,
+    };
+    let restarts = if is_blocked {
+        Pods::None
+    } else if repairs {
+        Pods::Failing
+    } else {
+        Pods::All
+    };
+
     Allowed {
         defers,
         creates: !is_paused,
@@ -126,11 +173,7 @@ fn allowed(situation: &Situation) -> Allowed {
         updates: !(defers || is_blocked || image_waits),
         grows: !defers && can_start_pods,
         changes_online: !defers && !repairs,
-        restarts: match (is_blocked, repairs) {
-            (true, _) => Pods::None,
-            (false, true) => Pods::Failing,
-            (false, false) => Pods::All,
-        },
+        restarts,
         scales: hold.is_none() && !situation.awaits_restore,
         // A controller that is not a voter reduces the quorum's fault tolerance, so only a pause defers adding it. But if
         // other controllers are being removed, all voter changes wait together: stopping halfway could leave two voters.
@@ -150,7 +193,7 @@ mod tests {
             can_start_pods: true,
             has_changes: true,
             may_repair: false,
-            image_waits: None,
+            image_wait: ImageWait::None,
             loses_controllers: false,
             awaits_restore: false,
         };
@@ -183,19 +226,19 @@ mod tests {
             ("window, with a failing pod", repairing, "creates sets updates grows voters", Pods::Failing),
             (
                 "the same, and others' image waits",
-                Situation { image_waits: Some(false), ..repairing },
+                Situation { image_wait: ImageWait::ForHealthyPods, ..repairing },
                 "creates sets updates grows voters",
                 Pods::Failing,
             ),
             (
                 "the same, and its image waits",
-                Situation { image_waits: Some(true), ..repairing },
+                Situation { image_wait: ImageWait::ForFailingPods, ..repairing },
                 "creates sets grows voters",
                 Pods::Failing,
             ),
             (
                 "the image waits",
-                Situation { image_waits: Some(false), ..free },
+                Situation { image_wait: ImageWait::ForHealthyPods, ..free },
                 "creates sets grows online scales voters",
                 Pods::All,
             ),

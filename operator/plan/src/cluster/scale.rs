@@ -41,11 +41,11 @@ pub struct Shrink {
 /// The remains of a removed node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Retired {
-    /// Its id.
+    /// The node's id.
     pub node: NodeId,
-    /// Its first PVC, whose annotations record the node's state.
+    /// The node's first PVC, whose annotations record the node's state.
     pub pvc: ObjectId,
-    /// Its other PVCs.
+    /// The node's other PVCs.
     pub other_pvcs: Vec<ObjectId>,
     /// Whether the volume may hold data that is still needed.
     pub is_formed: bool,
@@ -66,33 +66,44 @@ impl Facts {
 /// The removed nodes that still have PVCs, last first. Their IDs directly follow those of a pool.
 pub fn retired(facts: &Facts, cluster_id: &str) -> Vec<Retired> {
     let pools = &facts.cluster.spec.pools;
-    let is_ours = |pvc: &Object| pvc.annotation(CLUSTER_ID) == Some(cluster_id);
+    let is_in_use = |id: i32| pools.iter().flat_map(node_ids).any(|used| used == id);
+
     let mut retired = Vec::new();
-    for (index, pool) in pools.iter().enumerate() {
-        let beyond = pool.first_node_id.saturating_add_unsigned(pool.replicas)..;
-        let unused = beyond.take_while(|id| !pools.iter().flat_map(node_ids).any(|used| used == *id));
-        retired.extend(unused.map_while(|id| {
-            // PVCs are created and deleted one by one, so the first may be missing.
-            let mut pvcs = Names(&facts.cluster).pvcs(pool, id);
-            let pvc = pvcs.find(|pvc| facts.own(pvc).is_some())?;
-            let live = &facts.objects[&pvc];
-            let is_formed = live.annotation(FORMED) == Some("true");
-            let is_broker = pool.roles.contains(&Role::Broker);
-            let other_pvcs = pvcs.filter(|pvc| facts.own(pvc).is_some_and(is_ours)).collect();
-            is_ours(live).then_some(Retired {
-                node: NodeId(id),
-                pvc,
-                other_pvcs,
-                is_formed,
-                is_broker,
-                pool: index,
-            })
-        }));
+    for (pool_index, pool) in pools.iter().enumerate() {
+        let first_removed = pool.first_node_id.saturating_add_unsigned(pool.replicas);
+        for id in (first_removed..).take_while(|id| !is_in_use(*id)) {
+            let Some(node) = retired_node(facts, cluster_id, pool_index, id) else { break };
+            if !facts.objects[&node.pvc].is_terminating() {
+                retired.push(node);
+            }
+        }
     }
 
     retired.reverse();
-    retired.retain(|retired| !facts.objects[&retired.pvc].is_terminating());
     retired
+}
+
+/// `None` if the node has no PVC, or if its volume is not this cluster's.
+fn retired_node(facts: &Facts, cluster_id: &str, pool_index: usize, id: i32) -> Option<Retired> {
+    let pool = &facts.cluster.spec.pools[pool_index];
+    let has_cluster_id = |pvc: &Object| pvc.annotation(CLUSTER_ID) == Some(cluster_id);
+
+    // PVCs are created and deleted one by one, so the first may be missing.
+    let mut pvcs = Names(&facts.cluster).pvcs(pool, id);
+    let pvc = pvcs.find(|pvc| facts.own(pvc).is_some())?;
+    let live = &facts.objects[&pvc];
+    if !has_cluster_id(live) {
+        return None;
+    }
+
+    Some(Retired {
+        node: NodeId(id),
+        pvc,
+        other_pvcs: pvcs.filter(|pvc| facts.own(pvc).is_some_and(has_cluster_id)).collect(),
+        is_formed: live.annotation(FORMED) == Some("true"),
+        is_broker: pool.roles.contains(&Role::Broker),
+        pool: pool_index,
+    })
 }
 
 /// Marks the PVCs of a removed node as safe to delete. The first PVC is patched last, so its mark implies all others.
@@ -106,18 +117,21 @@ pub fn release_pvcs(retired: &Retired) -> Vec<ObjectChange> {
 pub fn shrinks(facts: &Facts) -> Vec<Shrink> {
     let mut shrinks = Vec::new();
     for pool in &facts.cluster.spec.pools {
-        let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
-        let leaving = node_ids(pool).filter(|id| facts.leaving.contains(id));
-        let nodes: BTreeSet<NodeId> = leaving.map(NodeId).collect();
-        if let Some(live) = facts.own_as(&id).filter(|_| !nodes.is_empty()) {
-            let replicas = facts.desired_replicas(pool);
-            let mut object = stateful_set::with_replicas(&id, live, replicas.cast_signed());
-            if replicas == 0 {
-                object.metadata.annotations = Some(string_map([(DRAINED, "true")]));
-            }
-            let object = owned(facts, object);
-            shrinks.push(Shrink { id, object, nodes });
+        let nodes: BTreeSet<NodeId> =
+            node_ids(pool).filter(|id| facts.leaving.contains(id)).map(NodeId).collect();
+        if nodes.is_empty() {
+            continue;
         }
+
+        let id = ObjectId::new(Kind::StatefulSet, Names(&facts.cluster).stateful_set(pool));
+        let Some(live) = facts.own_as(&id) else { continue };
+
+        let replicas = facts.desired_replicas(pool);
+        let mut set = stateful_set::with_replicas(&id, live, replicas.cast_signed());
+        if replicas == 0 {
+            set.metadata.annotations = Some(string_map([(DRAINED, "true")]));
+        }
+        shrinks.push(Shrink { id, object: owned(facts, set), nodes });
     }
     shrinks
 }
@@ -130,29 +144,37 @@ pub fn running_brokers(facts: &Facts) -> BTreeSet<NodeId> {
 
 /// Whether a reassignment may be needed, so that the partition assignments are worth fetching.
 pub fn may_need_reassignment(facts: &Facts) -> bool {
-    let became_ready = || !were_all_nodes_ready(&facts.status) && pods::are_all_ready(facts);
-    is_reassigning(facts)
-        || !facts.replication_factors.is_empty()
-        || match facts.cluster.spec.rebalance.mode {
-            RebalanceMode::Off => false,
-            RebalanceMode::Always => true,
-            RebalanceMode::OnScale => loses_brokers(facts) || gains_brokers(facts) || became_ready(),
-        }
-}
+    if is_reassigning(facts) || !facts.replication_factors.is_empty() {
+        return true;
+    }
 
-/// The brokers that have their share of partitions; all desired brokers if the partitions `have_arrived`. The status
-/// stores them, so a new broker is rebalanced even if the operator missed its start or a new topic already uses it.
-pub fn balanced_brokers(facts: &Facts, have_arrived: bool) -> Vec<i32> {
-    let before = &facts.status.balanced_brokers;
-    if have_arrived || before.is_empty() || facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
-        desired_brokers(facts).map(|id| id.0).collect()
-    } else {
-        before.clone()
+    match facts.cluster.spec.rebalance.mode {
+        RebalanceMode::Off => false,
+        RebalanceMode::Always => true,
+        RebalanceMode::OnScale => {
+            let became_ready = !were_all_nodes_ready(&facts.status) && pods::are_all_ready(facts);
+            loses_brokers(facts) || gains_brokers(facts) || became_ready
+        }
     }
 }
 
+/// The brokers that are known to have their share of partitions. The status stores them, so a new broker is rebalanced
+/// even if the operator missed its start or a new topic already uses it.
+pub fn balanced_brokers(facts: &Facts) -> Vec<i32> {
+    let stored = &facts.status.balanced_brokers;
+    if stored.is_empty() || facts.cluster.spec.rebalance.mode == RebalanceMode::Off {
+        return brokers_after_rebalance(facts);
+    }
+    stored.clone()
+}
+
+/// What [`balanced_brokers`] becomes once every partition is in place.
+pub fn brokers_after_rebalance(facts: &Facts) -> Vec<i32> {
+    desired_brokers(facts).map(|id| id.0).collect()
+}
+
 fn gains_brokers(facts: &Facts) -> bool {
-    let balanced = balanced_brokers(facts, false);
+    let balanced = balanced_brokers(facts);
     desired_brokers(facts).any(|id| !balanced.contains(&id.0))
 }
 
@@ -191,17 +213,27 @@ pub fn lost_rack(
     }
 
     let rack = |id: &NodeId| brokers.get(id)?.as_ref();
-    // A broker whose rack is not known yet may be in any.
-    let left: BTreeSet<&String> = desired_brokers(facts).map(|id| rack(&id)).collect::<Option<_>>()?;
-    partitions.iter().filter(|(_, placed)| placed.replication_factor > left.len()).find_map(|(partition, placed)| {
-        let now: BTreeSet<&String> = placed.replicas.iter().filter_map(rack).collect();
-        let lost = now.difference(&left).next().filter(|_| now.len() > left.len())?;
+
+    let mut racks_left = BTreeSet::new();
+    for id in desired_brokers(facts) {
+        // A broker whose rack is not known yet may be in any, so no rack is known to be lost.
+        racks_left.insert(rack(&id)?);
+    }
+
+    for (partition, placed) in partitions {
+        let racks_now: BTreeSet<&String> = placed.replicas.iter().filter_map(rack).collect();
+        if racks_now.len().min(placed.replication_factor) <= racks_left.len() {
+            continue;
+        }
+
+        let lost = racks_now.difference(&racks_left).next().expect("the larger set has a rack of its own");
         let message = format!(
             "cannot scale down: partition {partition} is in {} racks, and without rack {lost} only {} would be left: keep a \
             broker in that rack, lower the replication factor, or reassign the partitions with ottla reassign",
-            now.len(),
-            left.len()
+            racks_now.len(),
+            racks_left.len()
         );
-        Some(Problem::stalled(Reason::TooFewRacks, message))
-    })
+        return Some(Problem::stalled(Reason::TooFewRacks, message));
+    }
+    None
 }

@@ -123,7 +123,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         // The reconciler fills this in when it chooses the next pod to restart.
         upgrading_to: None,
         // The reconciler updates this when the reassignments are complete.
-        balanced_brokers: balanced_brokers(facts, false),
+        balanced_brokers: balanced_brokers(facts),
         // The reconciler adds what its balancer knows.
         balancing: super::balancing_status(facts, None, Default::default()),
         balancing_history: facts.status.balancing_history.clone(),

@@ -50,7 +50,11 @@ pub(super) async fn report<E: Env>(
         balancing,
         balancing_history,
         preview: preview::preview(worker, key, facts, client.as_ref()).await,
-        balanced_brokers: plan::cluster::balanced_brokers(facts, outcome.is_balanced),
+        balanced_brokers: if outcome.is_balanced {
+            plan::cluster::brokers_after_rebalance(facts)
+        } else {
+            plan::cluster::balanced_brokers(facts)
+        },
         upgrading_to: is_upgrading.then(|| facts.image()),
         ..status
     };

@@ -12,71 +12,96 @@ use crate::balance::{Cause, Threshold};
 /// The most leaders that move for one busy partition.
 const LENGTH_MAX: usize = 6;
 
+/// One step of a rotation.
+#[derive(Clone, Copy)]
+struct Handover {
+    partition: usize,
+    new_leader: usize,
+}
+
 impl Draft<'_> {
+    /// Rotates the broker's leaderships, busiest first, until it is no longer overloaded. The `fixed` partitions stay.
     pub(super) fn rotate_leaders(&mut self, broker: usize, fixed: &[usize]) {
-        let is_overloaded = |draft: &Self| {
-            let traffic = draft.brokers[broker].traffic;
-            traffic.excess(Threshold::Stop) > 0 && traffic.load >= IGNORED_BYTES_PER_SECOND
-        };
-        if !is_overloaded(self) {
+        if !self.is_overloaded(broker) {
             return;
         }
 
-        let hosted = self.brokers[broker]
-            .hosted
-            .iter()
-            .map(|(_, index)| (self.partitions[*index].burden.leadership, *index));
-
-        // A rotation takes several moves, so the partition must be well above the average.
+        // A rotation takes several moves, so the partition must have at least the traffic of an average replica.
         let busy_min = 10 * self.amount_min(Measure::LeaderTraffic, broker);
-        let mut busy = Vec::from_iter(
-            hosted.filter(|it| it.0 >= busy_min && self.partitions[it.1].replicas[0] == broker),
-        );
-        busy.sort_unstable();
+        let mut busy: Vec<usize> =
+            self.brokers[broker].hosted.iter().map(|(_, partition)| *partition).collect();
+        busy.retain(|partition| {
+            self.leader_load(*partition) >= busy_min && self.leader(*partition) == broker
+        });
+        busy.sort_unstable_by_key(|partition| (self.leader_load(*partition), *partition));
 
-        while is_overloaded(self)
-            && let Some((_, partition)) = busy.pop()
+        while self.is_overloaded(broker)
+            && let Some(busiest) = busy.pop()
         {
-            for (partition, to) in self.find_rotation(partition, fixed).unwrap_or_default() {
-                self.transfer(partition, self.partitions[partition].replicas[0], to, Cause::LeaderTraffic);
+            for Handover { partition, new_leader } in self.find_rotation(busiest, fixed).unwrap_or_default() {
+                self.transfer(partition, self.leader(partition), new_leader, Cause::LeaderTraffic);
             }
         }
     }
 
-    /// The partitions with their new leaders, none of which becomes overloaded.
-    fn find_rotation(&self, busy: usize, fixed: &[usize]) -> Option<Vec<(usize, usize)>> {
-        let source = self.partitions[busy].replicas[0];
-        let weight = |it: usize| self.partitions[it].burden.leadership;
-        let is_free = |it: &usize| !self.partitions[*it].is_pinned && !fixed.contains(it);
-        let topic = self.topics[self.partitions[busy].topic?].partitions.clone();
-        if !is_free(&busy) || topic.len() > CHAINED_PARTITIONS_MAX {
+    /// Searches breadth first for a circle of handovers that starts with `busy`, and in which no broker becomes overloaded.
+    fn find_rotation(&self, busy: usize, fixed: &[usize]) -> Option<Vec<Handover>> {
+        let may_move =
+            |partition: usize| !self.partitions[partition].is_pinned && !fixed.contains(&partition);
+        let siblings = self.topics[self.partitions[busy].topic?].partitions.clone();
+        if !may_move(busy) || siblings.len() > CHAINED_PARTITIONS_MAX {
             return None;
         }
 
-        let mut led = vec![Vec::new(); self.brokers.len()];
-        for quiet in topic.filter(|it| weight(*it) * 4 <= weight(busy) * 3).filter(is_free) {
-            led[self.partitions[quiet].replicas[0]].push(quiet);
+        // A partition is quiet if it has at most three quarters of the busy one's traffic.
+        let mut quiet_by_leader = vec![Vec::new(); self.brokers.len()];
+        for partition in siblings {
+            if self.leader_load(partition) * 4 <= self.leader_load(busy) * 3 && may_move(partition) {
+                quiet_by_leader[self.leader(partition)].push(partition);
+            }
         }
 
-        let mut paths =
-            VecDeque::from_iter(self.partitions[busy].replicas[1..].iter().map(|to| vec![(busy, *to)]));
-        while let Some(path) = paths.pop_front().filter(|it| it.len() < LENGTH_MAX) {
-            let (received, broker) = path[path.len() - 1];
-            let traffic = self.brokers[broker].traffic;
-            // Taking the partitions visits each broker once.
-            for given in std::mem::take(&mut led[broker])
-                .into_iter()
-                .filter(|it| traffic.cost(weight(received) - weight(*it)) <= 0)
-            {
-                for &to in &self.partitions[given].replicas[1..] {
-                    let longer = || [&path[..], &[(given, to)]].concat();
-                    if to == source {
-                        return Some(longer());
+        let mut paths: VecDeque<Vec<Handover>> = self.handovers(busy).map(|first| vec![first]).collect();
+        while let Some(path) = paths.pop_front()
+            && path.len() < LENGTH_MAX
+        {
+            let Handover { partition: received, new_leader: broker } = path[path.len() - 1];
+
+            // Taking the list makes the search visit each broker once.
+            for given in std::mem::take(&mut quiet_by_leader[broker]) {
+                let added_load = self.leader_load(received) - self.leader_load(given);
+                if self.brokers[broker].traffic.cost(added_load) > 0 {
+                    continue;
+                }
+
+                for next in self.handovers(given) {
+                    let extended = || [&path[..], &[next]].concat();
+                    if next.new_leader == self.leader(busy) {
+                        return Some(extended());
                     }
-                    paths.extend((!led[to].is_empty()).then(longer));
+                    if !quiet_by_leader[next.new_leader].is_empty() {
+                        paths.push_back(extended());
+                    }
                 }
             }
         }
         None
+    }
+
+    /// A handover to each of the partition's followers.
+    fn handovers(&self, partition: usize) -> impl Iterator<Item = Handover> {
+        self.partitions[partition].replicas[1..]
+            .iter()
+            .map(move |&new_leader| Handover { partition, new_leader })
+    }
+
+    /// The traffic that moves with a partition's leadership.
+    fn leader_load(&self, partition: usize) -> i64 {
+        self.partitions[partition].traffic.leadership
+    }
+
+    fn is_overloaded(&self, broker: usize) -> bool {
+        let traffic = self.brokers[broker].traffic;
+        traffic.excess(Threshold::Stop) > 0 && traffic.load >= IGNORED_BYTES_PER_SECOND
     }
 }

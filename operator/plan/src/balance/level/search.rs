@@ -1,4 +1,7 @@
 //! Finds what one broker can give to another without undoing an earlier rule.
+//!
+//! An *amount* is in the unit of the measure: bytes, replicas, or bytes per second. A rule counts as kept if the exchange does
+//! not raise its [cost](crate::balance::shares::Gauge::cost).
 
 use super::Measure;
 use crate::balance::Threshold;
@@ -7,6 +10,7 @@ use crate::balance::draft::{Draft, Role};
 /// A swap is sought for this many of the donor's heaviest partitions.
 const SWAP_CANDIDATE_COUNT: usize = 32;
 
+/// What a donor, `from`, should give to a receiver, `to`.
 pub(super) struct Need<'a> {
     pub(super) measure: Measure,
     pub(super) from: usize,
@@ -14,154 +18,246 @@ pub(super) struct Need<'a> {
     /// The amount that would bring a broker within its bounds.
     pub(super) desired: i64,
     /// The largest amount that helps.
-    pub(super) most: i64,
-    /// For moves of leaders: the partitions of each leader and follower when the pass began.
-    pub(super) links: &'a [Vec<Vec<usize>>],
+    pub(super) amount_max: i64,
+    /// The candidates if leaders move. Otherwise all replicas are.
+    pub(super) led: Option<&'a LedPartitions>,
     /// The partitions that must stay.
     pub(super) fixed: &'a [usize],
 }
 
-/// The partition that the donor gives, and the one that it gets for it.
-type Exchange = (usize, Option<usize>);
+/// A replica or leadership that the donor gives, and in a swap the one that it gets back.
+#[derive(Clone, Copy)]
+pub(super) struct Exchange {
+    pub(super) from: usize,
+    pub(super) to: usize,
+    pub(super) given: usize,
+    pub(super) returned: Option<usize>,
+}
+
+/// The partitions by leader and then by follower, as they were when a pass began.
+pub(super) struct LedPartitions(Vec<Vec<Vec<usize>>>);
+
+/// A partition that a broker could give, and the amount that would move with it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Offer {
+    amount: i64,
+    partition: usize,
+}
+
+impl LedPartitions {
+    pub(super) fn new(draft: &Draft<'_>) -> Self {
+        let broker_count = draft.brokers.len();
+        let mut led = vec![vec![Vec::new(); broker_count]; broker_count];
+        for (index, partition) in draft.partitions.iter().enumerate() {
+            for follower in partition.replicas.iter().skip(1) {
+                led[draft.leader(index)][*follower].push(index);
+            }
+        }
+        Self(led)
+    }
+}
 
 impl Need<'_> {
-    /// How well an amount meets it; lower is better. Of those that suffice, the best leaves both brokers level.
+    /// How far an amount is from the ideal. Bytes are expensive to copy, so just enough should move. Traffic should leave both
+    /// brokers level.
     fn misfit(&self, amount: i64) -> u64 {
-        amount.abs_diff(if self.measure == Measure::Bytes { self.desired } else { self.most / 2 })
+        let ideal = if self.measure == Measure::Bytes { self.desired } else { self.amount_max / 2 };
+        amount.abs_diff(ideal)
+    }
+
+    fn giving(&self, given: usize) -> Exchange {
+        Exchange { from: self.from, to: self.to, given, returned: None }
     }
 }
 
 impl Draft<'_> {
     pub(super) fn find_move(&self, need: &Need<'_>) -> Option<Exchange> {
-        let Need { measure, from, to, desired, most, .. } = *need;
-        let is_allowed = |it| self.may_move(it, from, to) && self.keeps_topic(it, Role::Replica, from, to);
-        let partition = match measure {
-            Measure::Bytes => self.best_fit(from, desired, most, is_allowed),
-            Measure::Replicas => {
-                let donor = self.brokers[from].bytes;
-                let receiver = self.brokers[to].bytes;
-                let spare = (donor.load - donor.bounds(Threshold::Stop).0)
-                    .min(receiver.bounds(Threshold::Stop).1 - receiver.load);
-                let smallest =
-                    self.brokers[from].hosted.iter().take_while(|(bytes, _)| *bytes <= spare.max(0));
-                smallest.map(|(_, partition)| *partition).find(|it| is_allowed(*it))
-            }
-            Measure::LeaderTraffic | Measure::ReplicaTraffic => {
-                let offers = self
-                    .offers(need, from, to)
-                    .filter(|it| (self.amount_min(need.measure, need.from)..=most).contains(&it.0));
-                let mut offers =
-                    Vec::from_iter(offers.map(|(amount, partition)| (need.misfit(amount), partition)));
-                offers.sort_unstable();
-                offers.into_iter().map(|it| it.1).find(|it| self.keeps_rules(need, (*it, None)))
-            }
+        let Need { from, to, .. } = *need;
+        let is_allowed = |partition| {
+            self.may_move(partition, from, to) && self.keeps_topic(partition, Role::Replica, from, to)
         };
-        partition.map(|partition| (partition, None))
+
+        let given = match need.measure {
+            Measure::Bytes => self.best_fit(from, need.desired, need.amount_max, is_allowed)?,
+            Measure::Replicas => self.small_replicas(from, to).find(|partition| is_allowed(*partition))?,
+            Measure::LeaderTraffic | Measure::ReplicaTraffic => self.best_traffic_offer(need)?.partition,
+        };
+        Some(need.giving(given))
     }
 
-    /// Exchanges a heavy partition for a clearly lighter one, which keeps the counts.
+    /// Exchanges a heavy partition for one that is at least a quarter lighter, which keeps the counts.
     pub(super) fn find_swap(&self, need: &Need<'_>) -> Option<Exchange> {
-        let mut given = Vec::from_iter(self.offers(need, need.from, need.to));
-        given.sort_unstable_by(|a, b| b.cmp(a));
-        given.first()?;
-        let returned = Vec::from_iter(self.offers(need, need.to, need.from));
-        given.into_iter().take(SWAP_CANDIDATE_COUNT).find_map(|(heavy, given)| {
-            let useful = self.amount_min(need.measure, need.from).max(heavy / 4)..=need.most;
-            let swaps = returned.iter().map(|(light, returned)| (heavy - light, (given, Some(*returned))));
-            let swaps =
-                swaps.filter(|(amount, swap)| useful.contains(amount) && self.keeps_rules(need, *swap));
-            swaps.min_by_key(|(amount, _)| need.misfit(*amount)).map(|(_, swap)| swap)
-        })
+        let mut donor_offers = self.offers(need, need.from, need.to);
+        if donor_offers.is_empty() {
+            return None;
+        }
+        donor_offers.sort_unstable();
+        let receiver_offers = self.offers(need, need.to, need.from);
+
+        for heavy in donor_offers.iter().rev().take(SWAP_CANDIDATE_COUNT) {
+            let useful = self.amount_min(need.measure, need.from).max(heavy.amount / 4)..=need.amount_max;
+            let swap_with =
+                |light: &Offer| Exchange { returned: Some(light.partition), ..need.giving(heavy.partition) };
+
+            let best = receiver_offers
+                .iter()
+                .filter(|light| useful.contains(&(heavy.amount - light.amount)))
+                .filter(|light| self.keeps_rules(need.measure, swap_with(light)))
+                .min_by_key(|light| need.misfit(heavy.amount - light.amount));
+            if let Some(light) = best {
+                return Some(swap_with(light));
+            }
+        }
+        None
     }
 
     /// Less than this is not worth a move: a tenth of the donor's average replica.
     pub(super) fn amount_min(&self, measure: Measure, from: usize) -> i64 {
-        (self.gauge(measure, from).load / self.brokers[from].replicas.load.max(1) / 10).max(1)
+        let average = self.gauge(measure, from).load / self.brokers[from].replicas.load.max(1);
+        (average / 10).max(1)
     }
 
-    /// The partitions that one broker could give to the other, each with the amount that would move.
-    fn offers<'a>(
-        &'a self,
-        need: &'a Need<'a>,
-        from: usize,
-        to: usize,
-    ) -> impl Iterator<Item = (i64, usize)> {
-        let linked = need.links.get(from).into_iter().flat_map(move |it| &it[to]);
-        let hosted = self.brokers[from].hosted.iter().take_while(|_| need.links.is_empty()).map(|it| &it.1);
-        linked.chain(hosted).filter_map(move |&index| {
-            let partition = &self.partitions[index];
-            let is_leader = partition.replicas[0] == from;
-            let (is_possible, amount) = match need.measure {
-                Measure::Bytes | Measure::Replicas => (self.may_move(index, from, to), partition.bytes),
-                _ if partition.is_pinned || need.fixed.contains(&index) => return None,
-                Measure::LeaderTraffic => (is_leader, partition.burden.leadership),
-                Measure::ReplicaTraffic => {
-                    (self.may_move(index, from, to), partition.burden.for_role(is_leader))
-                }
-            };
-            is_possible.then_some((amount, index))
-        })
+    /// The donor's replicas that would leave the bytes of both brokers within their bounds, smallest first.
+    fn small_replicas(&self, from: usize, to: usize) -> impl Iterator<Item = usize> {
+        let donor = self.brokers[from].bytes;
+        let receiver = self.brokers[to].bytes;
+        let dispensable_bytes = donor.load - donor.bounds(Threshold::Stop).min;
+        let acceptable_bytes = receiver.bounds(Threshold::Stop).max - receiver.load;
+        let bytes_max = dispensable_bytes.min(acceptable_bytes).max(0);
+
+        let small = self.brokers[from].hosted.iter().take_while(move |(bytes, _)| *bytes <= bytes_max);
+        small.map(|(_, partition)| *partition)
     }
 
-    fn keeps_rules(&self, need: &Need<'_>, (given, returned): Exchange) -> bool {
-        let Need { measure, from, to, .. } = *need;
-        let donor = &self.brokers[from];
-        let receiver = &self.brokers[to];
-        let keeps_topics = |role, given: Option<usize>, returned: Option<usize>| {
-            let topic = |partition: Option<usize>| self.partitions[partition?].topic;
-            topic(given) == topic(returned)
-                || given.is_none_or(|it| self.keeps_topic(it, role, from, to))
-                    && returned.is_none_or(|it| self.keeps_topic(it, role, to, from))
-        };
+    fn best_traffic_offer(&self, need: &Need<'_>) -> Option<Offer> {
+        let useful = self.amount_min(need.measure, need.from)..=need.amount_max;
 
-        let keeps_leaders = || {
-            let led = |partition: Option<usize>, broker| {
-                partition.filter(|it| self.partitions[*it].replicas[0] == broker)
-            };
-            let given = led(Some(given), from);
-            let returned = led(returned, to);
-            let count = i64::from(given.is_some()) - i64::from(returned.is_some());
-            donor.leaders.cost_of_giving(count, receiver.leaders) <= 0
-                && keeps_topics(Role::Leader, given, returned)
+        let mut offers = self.offers(need, need.from, need.to);
+        offers.retain(|offer| useful.contains(&offer.amount));
+        offers.sort_unstable_by_key(|offer| (need.misfit(offer.amount), offer.partition));
+        offers.into_iter().find(|offer| self.keeps_rules(need.measure, need.giving(offer.partition)))
+    }
+
+    /// What the broker `from` could give to `to`.
+    fn offers(&self, need: &Need<'_>, from: usize, to: usize) -> Vec<Offer> {
+        let offer = |partition: usize| self.offer(need, partition, from, to);
+        match need.led {
+            Some(LedPartitions(led)) => led[from][to].iter().copied().filter_map(offer).collect(),
+            None => self.brokers[from].hosted.iter().filter_map(|(_, partition)| offer(*partition)).collect(),
+        }
+    }
+
+    fn offer(&self, need: &Need<'_>, index: usize, from: usize, to: usize) -> Option<Offer> {
+        let partition = &self.partitions[index];
+        if need.measure.is_traffic() && (partition.is_pinned || need.fixed.contains(&index)) {
+            return None;
+        }
+
+        let is_leader = self.leader(index) == from;
+        let is_possible =
+            if need.measure == Measure::LeaderTraffic { is_leader } else { self.may_move(index, from, to) };
+        if !is_possible {
+            return None;
+        }
+
+        let amount = match need.measure {
+            Measure::Bytes | Measure::Replicas => partition.bytes,
+            Measure::LeaderTraffic => partition.traffic.leadership,
+            Measure::ReplicaTraffic if is_leader => partition.traffic.on_leader(),
+            Measure::ReplicaTraffic => partition.traffic.replica,
         };
+        Some(Offer { amount, partition: index })
+    }
+
+    /// Whether an exchange keeps the rules that come before `measure`.
+    fn keeps_rules(&self, measure: Measure, exchange: Exchange) -> bool {
+        let keeps_replicas_spread = || self.keeps_topics(Role::Replica, exchange);
+        let keeps_leaders =
+            || self.keeps_leader_counts(exchange) && self.keeps_topics(Role::Leader, exchange);
 
         match measure {
-            Measure::Bytes | Measure::Replicas => keeps_topics(Role::Replica, Some(given), returned),
+            Measure::Bytes | Measure::Replicas => keeps_replicas_spread(),
             Measure::LeaderTraffic => keeps_leaders(),
             Measure::ReplicaTraffic => {
-                let out = self.partitions[given].bytes;
-                let back = returned.map_or(0, |it| self.partitions[it].bytes);
-                self.traffic_bytes + (out + back) as u64 <= self.options.traffic_bytes_max
-                    && donor.bytes.cost_of_giving(out - back, receiver.bytes) <= 0
-                    && donor.replicas.cost_of_giving(returned.is_none().into(), receiver.replicas) <= 0
-                    && keeps_topics(Role::Replica, Some(given), returned)
-                    && keeps_leaders()
+                self.may_copy_for_traffic(exchange) && keeps_replicas_spread() && keeps_leaders()
             }
         }
     }
 
-    /// Finds a replica of at most `desired` bytes, or else one that exceeds that as little as possible and has at `most`
-    /// that size. An average size is preferred, which keeps replica counts proportional.
+    /// The given and the returned partition, each only if this role moves with it.
+    fn moving(&self, role: Role, exchange: Exchange) -> (Option<usize>, Option<usize>) {
+        let has_role =
+            |partition: usize, broker: usize| role == Role::Replica || self.leader(partition) == broker;
+        let given = Some(exchange.given).filter(|given| has_role(*given, exchange.from));
+        let returned = exchange.returned.filter(|returned| has_role(*returned, exchange.to));
+        (given, returned)
+    }
+
+    fn keeps_topics(&self, role: Role, exchange: Exchange) -> bool {
+        let Exchange { from, to, .. } = exchange;
+        let (given, returned) = self.moving(role, exchange);
+
+        // A swap within one topic changes none of its counts.
+        let topic = |partition: Option<usize>| self.partitions[partition?].topic;
+        if topic(given) == topic(returned) {
+            return true;
+        }
+
+        given.is_none_or(|given| self.keeps_topic(given, role, from, to))
+            && returned.is_none_or(|returned| self.keeps_topic(returned, role, to, from))
+    }
+
+    fn keeps_leader_counts(&self, exchange: Exchange) -> bool {
+        let (given, returned) = self.moving(Role::Leader, exchange);
+        let net_count = i64::from(given.is_some()) - i64::from(returned.is_some());
+        self.brokers[exchange.from].leaders.cost_of_giving(net_count, self.brokers[exchange.to].leaders) <= 0
+    }
+
+    /// Whether the copies are within the budget, and leave bytes and replica counts as even as they are.
+    fn may_copy_for_traffic(&self, exchange: Exchange) -> bool {
+        let given_bytes = self.partitions[exchange.given].bytes;
+        let returned_bytes = exchange.returned.map_or(0, |returned| self.partitions[returned].bytes);
+        if self.traffic_bytes + (given_bytes + returned_bytes) as u64 > self.options.traffic_bytes_max {
+            return false;
+        }
+
+        let donor = &self.brokers[exchange.from];
+        let receiver = &self.brokers[exchange.to];
+        let net_count = if exchange.returned.is_some() { 0 } else { 1 };
+        donor.bytes.cost_of_giving(given_bytes - returned_bytes, receiver.bytes) <= 0
+            && donor.replicas.cost_of_giving(net_count, receiver.replicas) <= 0
+    }
+
+    /// Finds a replica that is not empty and has at most `desired_bytes`, or else the smallest one up to `bytes_max`. An average
+    /// size is preferred, which keeps replica counts proportional.
     pub(in crate::balance) fn best_fit(
         &self,
         from: usize,
-        desired: i64,
-        most: i64,
+        desired_bytes: i64,
+        bytes_max: i64,
         is_allowed: impl Fn(usize) -> bool,
     ) -> Option<usize> {
         let hosted = &self.brokers[from].hosted;
-        let most = most.max(0);
-        let middle = desired.min(self.brokers[from].bytes.load / hosted.len().max(1) as i64).min(most);
-        let mut smaller = hosted.range((1, 0)..(middle + 1, 0)).rev().peekable();
-        let mut larger = hosted.range((middle, usize::MAX)..=(most, usize::MAX)).peekable();
-        std::iter::from_fn(|| match (smaller.peek(), larger.peek()) {
-            (Some((less, _)), Some((more, _))) if *more > desired || middle - less <= more - middle => {
-                smaller.next()
+        let bytes_max = bytes_max.max(0);
+        let average_bytes = self.brokers[from].bytes.load / hosted.len().max(1) as i64;
+        let ideal_bytes = desired_bytes.min(average_bytes).min(bytes_max);
+
+        // Walk outwards from the ideal size. The set is ordered by size and then by index.
+        let mut smaller = hosted.range((1, 0)..(ideal_bytes + 1, 0)).rev().peekable();
+        let mut larger = hosted.range((ideal_bytes, usize::MAX)..=(bytes_max, usize::MAX)).peekable();
+        loop {
+            let prefers_smaller = match (smaller.peek(), larger.peek()) {
+                (Some((less, _)), Some((more, _))) => {
+                    *more > desired_bytes || ideal_bytes - less <= more - ideal_bytes
+                }
+                (Some(_), None) => true,
+                (None, _) => false,
+            };
+
+            let &(_, partition) = if prefers_smaller { smaller.next()? } else { larger.next()? };
+            if is_allowed(partition) {
+                return Some(partition);
             }
-            (Some(_), None) => smaller.next(),
-            _ => larger.next(),
-        })
-        .map(|(_, partition)| *partition)
-        .find(|partition| is_allowed(*partition))
+        }
     }
 }

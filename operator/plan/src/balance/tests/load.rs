@@ -151,7 +151,7 @@ fn a_full_log_directory_is_relieved_within_its_broker() {
         .entry(NodeId(0))
         .or_default()
         .insert("/1".to_owned(), VolumeSpace { total_bytes: 1000, other_bytes: 0 });
-    moves.choose_log_dirs(&partitions, &log_dirs, &options, true);
+    moves.choose_log_dirs(&partitions, &log_dirs, &options, ExistingReplicas::MayMove);
     assert_eq!((causes(&moves), moves.bytes), (vec![("VolumeFull".to_owned(), 7)], 70));
 }
 

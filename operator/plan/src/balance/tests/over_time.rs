@@ -48,7 +48,7 @@ impl Cluster {
     }
 
     fn moves(&mut self) -> Moves {
-        self.balancer.moves(&self.observed, self.policy.clone(), false, false).unwrap()
+        self.balancer.moves(&self.observed, self.policy.clone(), Activity::default()).unwrap()
     }
 
     fn restart_operator(&mut self) {
@@ -226,7 +226,14 @@ fn a_plan_waits_for_a_calm_cluster_and_is_frozen_once_it_begins() {
     let mut cluster = Cluster::new(3);
     cluster.policy.brokers = brokers(0..9, 3);
     assert_eq!(
-        cluster.balancer.moves(&cluster.observed, cluster.policy.clone(), false, true).unwrap(),
+        cluster
+            .balancer
+            .moves(
+                &cluster.observed,
+                cluster.policy.clone(),
+                Activity { is_rolling: true, is_rebalancing: false }
+            )
+            .unwrap(),
         Moves::default()
     );
 

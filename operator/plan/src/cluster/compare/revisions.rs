@@ -7,7 +7,7 @@
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use crate::cluster::Facts;
-use crate::cluster::build::restarts;
+use crate::cluster::build::restart_reasons;
 use crate::cluster::change::ObjectChange;
 use crate::cluster::live::pods;
 use crate::cluster::names::{Names, node_ids};
@@ -35,7 +35,7 @@ pub fn revised_pods(facts: &Facts) -> Vec<ObjectChange> {
             let Some(pod) = pods::find(facts, &name) else { continue };
             if pod.label(REVISION) == Some(revision)
                 || !pods::is_ready(pod)
-                || !restarts::reasons(facts, node_id, &name, pod, template).is_empty()
+                || !restart_reasons::reasons(facts, node_id, &name, pod, template).is_empty()
             {
                 continue;
             }

@@ -1,5 +1,8 @@
 //! Which of the pods that need a restart get one.
+//!
+//! A running pod is never deleted if a quota or LimitRange of its namespace would refuse the replacement.
 
+use api::Pool;
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::Pods;
@@ -18,20 +21,25 @@ pub(in crate::cluster) fn listed(
     allowed: Pods,
 ) -> (Vec<Restart>, Vec<Problem>) {
     let mut restarts = desired.restarts.clone();
-    let mut problems = Vec::new();
-    restarts.retain(|restart| allowed == Pods::All || allowed == Pods::Failing && restart.is_failing);
+    restarts.retain(|restart| match allowed {
+        Pods::None => false,
+        Pods::Failing => restart.is_failing,
+        Pods::All => true,
+    });
 
+    let mut problems = Vec::new();
     for (index, pool) in facts.cluster.spec.pools.iter().enumerate() {
-        let id = set_id(facts, pool);
-        let set = desired.objects.iter().find(|object| object.id() == id).and_then(StatefulSet::from_object);
-        let missing =
-            set.and_then(|set| facts.namespace_policy.missing_limit(set.template()?.spec.as_ref()?));
-        let Some(MissingLimit { container, resource, required_by }) = missing else { continue };
-        let count = restarts.len();
-        restarts.retain(|restart| !restart.is_running || node_ids(pool).all(|id| id != restart.node_id));
-        if restarts.len() == count {
+        let Some(MissingLimit { container, resource, required_by }) = missing_limit(facts, desired, pool)
+        else {
+            continue;
+        };
+
+        let runs_in_pool =
+            |restart: &Restart| restart.is_running && node_ids(pool).any(|id| id == restart.node_id);
+        if !restarts.iter().any(runs_in_pool) {
             continue;
         }
+        restarts.retain(|restart| !runs_in_pool(restart));
 
         let field = match container.as_str() {
             "broker" => format!("spec.pools[{index}].resources.limits.{resource}"),
@@ -45,4 +53,12 @@ pub(in crate::cluster) fn listed(
         problems.push(Problem::stalled(Reason::Refused, message).concerning(Concern::Restarts));
     }
     (restarts, problems)
+}
+
+/// A limit that the namespace requires, and that the pool's desired pods lack.
+fn missing_limit(facts: &Facts, desired: &Desired, pool: &Pool) -> Option<MissingLimit> {
+    let id = set_id(facts, pool);
+    let object = desired.objects.iter().find(|object| object.id() == id)?;
+    let template = StatefulSet::from_object(object)?.template()?;
+    facts.namespace_policy.missing_limit(template.spec.as_ref()?)
 }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use api::{BalancingHistory, BalancingStatus, RebalanceMode, RebalanceStrategy};
+use api::{BalancingHistory, BalancingStatus, Pool, RebalanceMode, RebalanceStrategy};
 use model::{Instant, NodeId, VolumeSpace};
 
 use super::{desired_brokers, gains_brokers, loses_brokers, running_brokers};
 use crate::Reason;
-use crate::balance::{Balancer, Moves, Observed, Partitions, Policy, TooFewBrokers, Trigger};
+use crate::balance::{Activity, Balancer, Moves, Observed, Partitions, Policy, TooFewBrokers, Trigger};
 use crate::cluster::build::configuration::THROTTLES;
-use crate::cluster::names::{broker_pools, node_ids};
-use crate::cluster::{Facts, Problem};
+use crate::cluster::names::brokers;
+use crate::cluster::{Facts, Problem, Restart};
 
 /// The status remembers the strategy, so an operator upgrade changes none.
 fn strategy(facts: &Facts) -> RebalanceStrategy {
@@ -29,15 +29,22 @@ pub fn measured_brokers(facts: &Facts) -> Vec<NodeId> {
     let is_used = brokers.len() > 1
         && strategy(facts) == RebalanceStrategy::Load
         && facts.cluster.spec.rebalance.mode != RebalanceMode::Off;
-    brokers.into_iter().filter(|_| is_used).collect()
+    if is_used { brokers.into_iter().collect() } else { Vec::new() }
 }
 
 /// For `status.balancing`.
 pub fn balancing_status(facts: &Facts, balancer: Option<&Balancer>, now: Instant) -> Option<BalancingStatus> {
+    if strategy(facts) != RebalanceStrategy::Load {
+        return None;
+    }
+
     let is_continuous =
         facts.cluster.spec.rebalance.mode == RebalanceMode::Always && !measured_brokers(facts).is_empty();
-    (strategy(facts) == RebalanceStrategy::Load)
-        .then(|| balancer.filter(|_| is_continuous).map(|it| it.status(now)).unwrap_or_default())
+    match balancer {
+        Some(balancer) if is_continuous => Some(balancer.status(now)),
+        // Even an empty status records the strategy.
+        _ => Some(BalancingStatus::default()),
+    }
 }
 
 /// The balancer of a cluster that this process sees for the first time.
@@ -59,34 +66,44 @@ pub fn balancing_history(facts: &Facts, balancer: &Balancer, now: Instant) -> Op
 /// Gives volumes that expand by themselves their largest size, or each expansion would shift all shares. Estimates the
 /// volumes of brokers that do not run yet, for a preview.
 pub fn adjust_volumes(facts: &Facts, observed: &mut Observed) {
-    let brokers =
-        || broker_pools(&facts.cluster).flat_map(|pool| node_ids(pool).map(move |id| (NodeId(id), pool)));
-    for (id, pool) in brokers().filter(|(id, _)| !observed.brokers.contains_key(id)) {
-        // A volume need not have the size that its PVC requests.
-        let known =
-            brokers().filter_map(|(id, other)| Some((other, *observed.volumes.get(&id)?.values().next()?)));
-        let Some((other, space)) = known.min_by_key(|(other, _)| other.name != pool.name) else { continue };
-        let scaled = |bytes: u64| {
-            (bytes as f64 * pool.storage.size.bytes() as f64 / other.storage.size.bytes().max(1) as f64)
-                as u64
-        };
-        let space = VolumeSpace {
-            total_bytes: scaled(space.total_bytes).max(1),
-            other_bytes: scaled(space.other_bytes),
-        };
-        observed
-            .volumes
-            .insert(id, (0..pool.storage.volumes).map(|index| (index.to_string(), space)).collect());
+    for (pool, id) in brokers(&facts.cluster) {
+        if !observed.brokers.contains_key(&NodeId(id))
+            && let Some(space) = estimate_volume(facts, observed, pool)
+        {
+            let volumes = (0..pool.storage.volumes).map(|index| (index.to_string(), space));
+            observed.volumes.insert(NodeId(id), volumes.collect());
+        }
     }
-    for (id, expansion) in brokers().filter_map(|(id, pool)| Some((id, pool.storage.auto_expand.as_ref()?))) {
-        let Some(volumes) = observed.volumes.get_mut(&id) else { continue };
-        observed.expandable_volumes.insert(id, volumes.clone());
+
+    for (pool, id) in brokers(&facts.cluster) {
+        let Some(expansion) = &pool.storage.auto_expand else { continue };
+        let Some(volumes) = observed.volumes.get_mut(&NodeId(id)) else { continue };
+
+        observed.expandable_volumes.insert(NodeId(id), volumes.clone());
         for space in volumes.values_mut() {
             space.total_bytes = space.total_bytes.max(expansion.max_size.bytes());
         }
     }
 }
 
+/// A volume need not have the size that its PVC requests, so this scales a known one, if possible of the same pool.
+fn estimate_volume(facts: &Facts, observed: &Observed, pool: &Pool) -> Option<VolumeSpace> {
+    let known = brokers(&facts.cluster).filter_map(|(other, id)| {
+        let first_volume = observed.volumes.get(&NodeId(id))?.values().next()?;
+        Some((other, first_volume))
+    });
+    let (other, space) = known.min_by_key(|(other, _)| other.name != pool.name)?;
+
+    let requested_bytes = pool.storage.size.bytes() as f64;
+    let other_requested_bytes = other.storage.size.bytes().max(1) as f64;
+    let scaled = |bytes: u64| (bytes as f64 * requested_bytes / other_requested_bytes) as u64;
+    Some(VolumeSpace {
+        total_bytes: scaled(space.total_bytes).max(1),
+        other_bytes: scaled(space.other_bytes),
+    })
+}
+
+/// Whether the status lists a rebalance.
 fn is_reported(facts: &Facts) -> bool {
     facts.status.plan.as_ref().and_then(|plan| plan.moves.as_ref()).is_some_and(|moves| moves.rebalance)
 }
@@ -94,19 +111,25 @@ fn is_reported(facts: &Facts) -> bool {
 /// Whether the rebalance in the status is more than a proposal. Its throttle is set from the first move to the last.
 fn has_begun(facts: &Facts) -> bool {
     let is_throttle = |key: &String| THROTTLES.iter().any(|suffix| key.ends_with(suffix));
-    is_reported(facts) && facts.configs.as_ref().is_none_or(|it| it.defaults.keys().any(is_throttle))
+    is_reported(facts)
+        && facts.configs.as_ref().is_none_or(|configs| configs.defaults.keys().any(is_throttle))
 }
 
 fn trigger(facts: &Facts, partitions: &Partitions) -> Trigger {
-    let is_empty = |id: NodeId| !partitions.values().any(|placed| placed.replicas.contains(&id));
-    match facts.cluster.spec.rebalance.mode {
-        RebalanceMode::Off => Trigger::None,
-        _ if loses_brokers(facts) || gains_brokers(facts) => Trigger::Scaling,
-        RebalanceMode::OnScale if !is_reported(facts) && !desired_brokers(facts).any(is_empty) => {
-            Trigger::None
-        }
-        RebalanceMode::OnScale | RebalanceMode::Always => Trigger::Drift,
+    let mode = facts.cluster.spec.rebalance.mode;
+    if mode == RebalanceMode::Off {
+        return Trigger::None;
     }
+    if loses_brokers(facts) || gains_brokers(facts) {
+        return Trigger::Scaling;
+    }
+
+    // With `OnScale`, a listed rebalance is still finished, and an empty broker is still filled.
+    let is_empty = |id: NodeId| !partitions.values().any(|placed| placed.replicas.contains(&id));
+    if mode == RebalanceMode::Always || is_reported(facts) || desired_brokers(facts).any(is_empty) {
+        return Trigger::Drift;
+    }
+    Trigger::None
 }
 
 /// Whether to balance replicas across brokers now, in addition to changing replication factors.
@@ -114,12 +137,12 @@ pub fn rebalances(facts: &Facts, partitions: &Partitions) -> bool {
     trigger(facts, partitions) != Trigger::None
 }
 
-/// The reassignments to make. `is_rolling` says whether pods need a restart.
+/// The reassignments to make. `restarts` are the pods that need a restart.
 pub fn moves(
     facts: &Facts,
     observed: &Observed,
     balancer: &mut Balancer,
-    is_rolling: bool,
+    restarts: &[Restart],
 ) -> Result<Moves, Problem> {
     let mut brokers = BTreeMap::new();
     for id in desired_brokers(facts) {
@@ -130,20 +153,16 @@ pub fn moves(
         brokers.insert(id, rack.clone());
     }
 
+    let daily_budget = facts.cluster.spec.rebalance.traffic_bytes_per_day.as_ref();
     let policy = Policy {
         brokers,
         trigger: trigger(facts, &observed.partitions),
         strategy: strategy(facts),
-        traffic_bytes_per_day: facts
-            .cluster
-            .spec
-            .rebalance
-            .traffic_bytes_per_day
-            .as_ref()
-            .map_or(0, |it| it.bytes()),
+        traffic_bytes_per_day: daily_budget.map_or(0, |budget| budget.bytes()),
     };
+    let activity = Activity { is_rebalancing: has_begun(facts), is_rolling: !restarts.is_empty() };
 
-    let moves = balancer.moves(observed, policy, has_begun(facts), is_rolling);
+    let moves = balancer.moves(observed, policy, activity);
     let moves = moves.map_err(|TooFewBrokers { partition, replication_factor, brokers }| {
         let message = format!(
             "partition {partition} has {replication_factor} replicas, but only {brokers} broker(s) would be left: keep more \
@@ -151,5 +170,9 @@ pub fn moves(
         );
         Problem::stalled(Reason::TooFewBrokers, message)
     })?;
-    balancer.overflow().map_or(Ok(moves), |message| Err(Problem::stalled(Reason::VolumeFull, message)))
+
+    if let Some(message) = balancer.overflow() {
+        return Err(Problem::stalled(Reason::VolumeFull, message));
+    }
+    Ok(moves)
 }

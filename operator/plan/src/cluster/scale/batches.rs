@@ -18,7 +18,7 @@ const BATCH_COUNT_MAX: usize = 1000;
 /// A partition as the brokers report it.
 #[derive(Clone, Copy, Debug)]
 pub struct PartitionState<'a> {
-    /// Its replicas; during a reassignment, those of the target.
+    /// The replicas; during a reassignment, those of the target.
     pub replicas: &'a [NodeId],
     /// The replicas that already have its records.
     pub origin: &'a [NodeId],
@@ -42,21 +42,20 @@ pub fn reassignment_batch(
     bytes_max: u64,
 ) -> BTreeMap<TopicPartition, Vec<NodeId>> {
     let in_progress = partitions.values().filter_map(|partition| partition.remaining_bytes);
-    let (mut count, mut bytes) = in_progress.fold((0, 0), |(count, all), left| (count + 1, all + left));
+    let mut count = in_progress.clone().count();
+    let mut bytes: u64 = in_progress.sum();
+
     let mut batch = BTreeMap::new();
     for (topic_partition, target) in targets {
         let Some(partition) = partitions.get(&topic_partition) else { continue };
         if partition.remaining_bytes.is_some() {
-            // A copy to a leaving broker, for another replication factor, or that would be undone, is wasted. It may
-            // also never end, if the volume is full.
-            let targets_leaving = partition.replicas.iter().any(|id| leaving.contains(&id.0));
-            let is_undone = target.iter().all(|id| partition.origin.contains(id));
-            if targets_leaving || is_undone || target.len() != partition.replicas.len() {
+            if is_wasted(partition, &target, leaving) {
                 batch.insert(topic_partition, target);
             }
             continue;
         }
 
+        // A partition that does not fit counts too, so that no smaller one overtakes it.
         let added = target.iter().filter(|id| !partition.origin.contains(id)).count();
         bytes += added as u64 * partition.bytes;
         if count == 0 || (bytes <= bytes_max && count < BATCH_COUNT_MAX) {
@@ -67,7 +66,15 @@ pub fn reassignment_batch(
     batch
 }
 
-/// Those of `moves` that need no disk space, such as the cancellation of a running copy.
+/// Whether a running reassignment should get its new `target` at once. It may otherwise never end, if a volume is full.
+fn is_wasted(running: &PartitionState<'_>, target: &[NodeId], leaving: &BTreeSet<i32>) -> bool {
+    let copies_to_leaving_broker = running.replicas.iter().any(|id| leaving.contains(&id.0));
+    let would_be_undone = target.iter().all(|id| running.origin.contains(id));
+    let has_other_replication_factor = target.len() != running.replicas.len();
+    copies_to_leaving_broker || would_be_undone || has_other_replication_factor
+}
+
+/// The moves that need no disk space, such as the cancellation of a running copy.
 pub fn without_copies(moves: Moves, partitions: &BTreeMap<&TopicPartition, PartitionState<'_>>) -> Moves {
     let mut targets = moves.targets;
     targets.retain(|partition, target| {
@@ -85,31 +92,47 @@ pub fn relocation_batch(
     fits: impl Fn(&TopicPartition, NodeId, &str) -> bool,
     bytes_max: u64,
 ) -> Destinations {
-    relocations.retain(|broker, paths| {
+    relocations.retain(|broker, _| !busy.contains(broker));
+
+    for (broker, paths) in &mut relocations {
         paths.retain(|partition, path| fits(partition, *broker, path));
+
         let mut count = 0;
         let mut bytes = 0;
         paths.retain(|partition, _| {
-            count = count + 1;
-            bytes = bytes + partitions[partition].bytes;
+            count += 1;
+            bytes += partitions[partition].bytes;
             count == 1 || (bytes <= bytes_max && count <= BATCH_COUNT_MAX)
         });
-        !busy.contains(broker) && !paths.is_empty()
-    });
+    }
+
+    relocations.retain(|_, paths| !paths.is_empty());
     relocations
 }
 
 /// Why no batch can begin, if only moves between log directories are left and no replica `fits` into its destination.
 pub fn no_disk_space(moves: &Moves, fits: impl Fn(&TopicPartition, NodeId, &str) -> bool) -> Option<Problem> {
-    let all = moves.relocations.iter().flat_map(|(broker, paths)| paths.iter().map(move |to| (*broker, to)));
-    let (broker, (partition, path)) = all.clone().next().filter(|_| moves.targets.is_empty())?;
+    if !moves.targets.is_empty() {
+        return None;
+    }
+
+    let mut first_blocked = None;
+    for (broker, paths) in &moves.relocations {
+        for (partition, path) in paths {
+            if fits(partition, *broker, path) {
+                return None;
+            }
+            first_blocked.get_or_insert((broker, partition, path));
+        }
+    }
+
+    let (broker, partition, path) = first_blocked?;
     let message = format!(
         "broker {broker} has too little free disk space for partition {partition} in {path}; if that lasts, raise storage.size of its pool, or \
          set spec.rebalance.mode to \"Off\""
     );
-    let any_fits = all.into_iter().any(|(broker, (partition, path))| fits(partition, broker, path));
     // Not a stall: replicas that have just moved away free their disk space a minute later.
-    (!any_fits).then(|| Problem::transient(Reason::VolumeFull, message))
+    Some(Problem::transient(Reason::VolumeFull, message))
 }
 
 #[cfg(test)]

@@ -1,4 +1,6 @@
 //! The next step of a cluster's partition reassignments.
+//!
+//! No reassignment begins before the status has announced it, and no node is scaled away while one is running.
 
 use crate::Reason;
 use crate::cluster::compare::Plan;
@@ -18,6 +20,15 @@ pub struct Backlog {
     pub lacks_space: bool,
     /// Whether this process has written the reassignments to the status.
     pub is_announced: bool,
+}
+
+/// What the rest of the cluster's state allows.
+#[derive(Clone, Copy, Debug)]
+pub struct Clearance {
+    /// The result of [`may_start_reassignments`].
+    pub may_start: bool,
+    /// `spec.paused`, which also leaves the throttles of running reassignments alone.
+    pub is_paused: bool,
 }
 
 /// What happens to the partitions in this reconciliation.
@@ -45,16 +56,24 @@ pub enum Reassignment {
 }
 
 impl Reassignment {
-    /// The step for a backlog. `may_start` is the result of [`may_start_reassignments`].
-    pub fn next(backlog: Backlog, may_start: bool, is_paused: bool) -> Self {
-        match backlog {
-            Backlog { is_running: false, is_waiting: false, is_refused: true, .. } => Self::Refused,
-            Backlog { is_running: false, is_waiting: false, .. } => Self::Complete,
-            Backlog { is_running: false, .. } if !may_start => Self::Held,
-            Backlog { is_running: false, lacks_space: true, .. } => Self::OutOfSpace,
-            _ if !backlog.is_announced || is_paused => Self::Reported,
-            _ => Self::Advancing { starts: may_start },
+    /// The step for a backlog.
+    pub fn next(backlog: Backlog, clearance: Clearance) -> Self {
+        if !backlog.is_running {
+            if !backlog.is_waiting {
+                return if backlog.is_refused { Self::Refused } else { Self::Complete };
+            }
+            if !clearance.may_start {
+                return Self::Held;
+            }
+            if backlog.lacks_space {
+                return Self::OutOfSpace;
+            }
         }
+
+        if !backlog.is_announced || clearance.is_paused {
+            return Self::Reported;
+        }
+        Self::Advancing { starts: clearance.may_start }
     }
 
     /// Whether the nodes that are being removed may be checked for replicas, and scaled away.
@@ -86,33 +105,46 @@ mod tests {
 
     use super::*;
 
+    const FREE: Clearance = Clearance { may_start: true, is_paused: false };
+    const ON_HOLD: Clearance = Clearance { may_start: false, is_paused: false };
+    const PAUSED: Clearance = Clearance { may_start: false, is_paused: true };
+
+    fn waiting() -> Backlog {
+        Backlog { is_waiting: true, is_announced: true, ..Backlog::default() }
+    }
+
+    fn running() -> Backlog {
+        Backlog { is_running: true, ..waiting() }
+    }
+
     #[test]
-    fn the_next_step_of_a_backlog() {
-        let waiting = Backlog { is_waiting: true, is_announced: true, ..Backlog::default() };
-        let running = Backlog { is_running: true, ..waiting };
-        for (backlog, may_start, is_paused, expected) in [
-            (Backlog::default(), false, true, Complete),
-            (Backlog { is_refused: true, ..Backlog::default() }, true, false, Refused),
-            (
-                Backlog { is_refused: true, is_waiting: false, ..running },
-                true,
-                false,
-                Advancing { starts: true },
-            ),
-            (Backlog { is_announced: false, ..waiting }, true, false, Reported),
-            (waiting, true, false, Advancing { starts: true }),
-            (waiting, false, false, Held),
-            (running, false, false, Advancing { starts: false }),
-            (running, false, true, Reported),
-            (Backlog { lacks_space: true, ..waiting }, true, false, OutOfSpace),
-            (Backlog { lacks_space: true, ..waiting }, false, false, Held),
-            (Backlog { lacks_space: true, ..running }, true, false, Advancing { starts: true }),
-        ] {
-            assert_eq!(
-                Reassignment::next(backlog, may_start, is_paused),
-                expected,
-                "{backlog:?} {may_start} {is_paused}"
-            );
-        }
+    fn reassignments_begin_once_they_are_announced_and_allowed() {
+        assert_eq!(Reassignment::next(Backlog { is_announced: false, ..waiting() }, FREE), Reported);
+        assert_eq!(Reassignment::next(waiting(), ON_HOLD), Held);
+        assert_eq!(Reassignment::next(waiting(), FREE), Advancing { starts: true });
+    }
+
+    #[test]
+    fn a_hold_lets_running_reassignments_finish_and_a_pause_only_reports_them() {
+        assert_eq!(Reassignment::next(running(), ON_HOLD), Advancing { starts: false });
+        assert_eq!(Reassignment::next(running(), PAUSED), Reported);
+        assert_eq!(Reassignment::next(Backlog::default(), PAUSED), Complete);
+    }
+
+    #[test]
+    fn a_refused_spec_does_not_stop_what_is_running() {
+        let refused = Backlog { is_refused: true, is_waiting: false, ..running() };
+
+        assert_eq!(Reassignment::next(refused, FREE), Advancing { starts: true });
+        assert_eq!(Reassignment::next(Backlog { is_refused: true, ..Backlog::default() }, FREE), Refused);
+    }
+
+    #[test]
+    fn a_lack_of_space_counts_only_if_nothing_else_is_awaited() {
+        let without_space = |backlog| Backlog { lacks_space: true, ..backlog };
+
+        assert_eq!(Reassignment::next(without_space(waiting()), FREE), OutOfSpace);
+        assert_eq!(Reassignment::next(without_space(waiting()), ON_HOLD), Held);
+        assert_eq!(Reassignment::next(without_space(running()), FREE), Advancing { starts: true });
     }
 }

@@ -72,7 +72,7 @@ pub fn preview(
 
     let mut progress = Progress { unavailable, ..Progress::default() };
     if rebalances(proposed, &observed.partitions) {
-        let moves = moves(proposed, &observed, &mut balancer, false);
+        let moves = moves(proposed, &observed, &mut balancer, &[]);
         match moves.and_then(|moves| {
             lost_rack(proposed, &observed.brokers, &observed.partitions).map_or(Ok(moves), Err)
         }) {

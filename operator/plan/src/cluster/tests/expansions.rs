@@ -50,7 +50,7 @@ fn observe(world: &World, counts: [usize; 3], total_gib: u64) -> Observed {
 }
 
 fn planned_shortage(world: &World, observed: &Observed) -> Option<Shortage> {
-    let moves = moves(&world.facts, observed, &mut Balancer::default(), false).unwrap();
+    let moves = moves(&world.facts, observed, &mut Balancer::default(), &[]).unwrap();
     assert!(moves.bytes > 0);
     shortage(&world.facts, observed, &moves)
 }

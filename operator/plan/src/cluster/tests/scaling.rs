@@ -10,7 +10,7 @@ use crate::cluster::names::POOL;
 fn moves(facts: &Facts, brokers: &Brokers, partitions: &Partitions) -> Result<Moves, Problem> {
     let observed =
         Observed { brokers: brokers.clone(), partitions: partitions.clone(), ..Observed::default() };
-    crate::cluster::moves(facts, &observed, &mut Balancer::default(), false)
+    crate::cluster::moves(facts, &observed, &mut Balancer::default(), &[])
 }
 
 /// Partitions of `orders`, each on these brokers.
@@ -200,7 +200,7 @@ fn replicas_that_do_not_fit_are_not_copied() {
             volumes,
             ..Observed::default()
         };
-        let planned = crate::cluster::moves(&world.facts, &observed, &mut Balancer::default(), false);
+        let planned = crate::cluster::moves(&world.facts, &observed, &mut Balancer::default(), &[]);
         assert_eq!(planned.map(|it| it.targets.len()).map_err(|it| (it.reason, it.is_stalled)), expected);
     }
 }
@@ -347,7 +347,7 @@ fn new_brokers_are_rebalanced_even_if_the_operator_missed_their_start() {
         world.reconcile();
     }
 
-    world.facts.status.balanced_brokers = balanced_brokers(&world.facts, true);
+    world.facts.status.balanced_brokers = crate::cluster::brokers_after_rebalance(&world.facts);
     assert!(!may_need_reassignment(&world.facts));
 }
 

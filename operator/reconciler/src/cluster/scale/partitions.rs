@@ -36,7 +36,7 @@ pub(super) async fn move_partitions<E: Env>(
     let (moves, (reasons, brokers)) = {
         let mut balancers = worker.balancers.lock();
         let balancer = balancers.entry(key.clone()).or_default();
-        (plan::cluster::moves(facts, &observed, balancer, !plan.restarts.is_empty()), balancer.explanation())
+        (plan::cluster::moves(facts, &observed, balancer, &plan.restarts), balancer.explanation())
     };
     let (moves, refusal) = match moves.and_then(|moves| lost_rack(facts, &layout).map_or(Ok(moves), Err)) {
         Ok(moves) => (moves, None),
@@ -86,7 +86,8 @@ pub(super) async fn move_partitions<E: Env>(
         None => moves,
     };
 
-    let step = Reassignment::next(backlog, may_start, facts.cluster.spec.paused);
+    let clearance = plan::cluster::Clearance { may_start, is_paused: facts.cluster.spec.paused };
+    let step = Reassignment::next(backlog, clearance);
     match step {
         Reassignment::Complete | Reassignment::Refused => {
             if plan::cluster::is_reassigning(facts) || has_seen_moves(worker, key) {
