@@ -14,6 +14,7 @@ pub mod properties;
 mod subnet;
 mod time;
 mod uuid;
+pub mod volume_failure;
 
 pub use config_value::{ConfigType, ConfigValue};
 pub use error_code::ErrorCode;

@@ -1,6 +1,7 @@
 //! The context that all parts of a node share: the environment, the configuration, the node's identity and its tasks.
 
 mod expiry_clock;
+mod failure;
 mod peer_failures;
 mod stall_lock;
 mod turn;
@@ -19,6 +20,7 @@ use crate::config::{DynamicConfig, NodeConfig};
 use crate::metrics::Metrics;
 use expiry_clock::ExpiryClock;
 
+pub use failure::NodeFailure;
 pub(crate) use peer_failures::PeerFailures;
 pub(crate) use stall_lock::{STALL_CHECK_INTERVAL, StallLock};
 pub(crate) use turn::Turn;
@@ -39,7 +41,7 @@ pub(crate) struct NodeContext<E: Env> {
     registered: Notify,
     stopping: watch::Sender<bool>,
     /// The first reason why the node must stop.
-    failure: watch::Sender<Option<String>>,
+    failure: watch::Sender<Option<NodeFailure>>,
 }
 
 impl<E: Env> NodeContext<E> {
@@ -185,7 +187,7 @@ impl<E: Env> NodeContext<E> {
     }
 
     /// Makes the node stop.
-    pub(crate) fn fail(&self, reason: String) {
+    pub(crate) fn fail(&self, reason: NodeFailure) {
         self.failure.send_if_modified(|known| {
             let is_first = known.is_none();
             if is_first {
@@ -196,7 +198,7 @@ impl<E: Env> NodeContext<E> {
     }
 
     /// Completes with the reason once the node must stop.
-    pub(crate) async fn failed(&self) -> String {
+    pub(crate) async fn failed(&self) -> NodeFailure {
         let mut reason = self.failure.subscribe();
         // The guard must be dropped before the next await, so that the future is `Send`.
         let reason = reason.wait_for(Option::is_some).await.ok().and_then(|reason| reason.clone());

@@ -35,6 +35,7 @@ pub use config::{
     ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
     REQUEST_MEMORY_BYTES_DEFAULT, RemoteConfig, RestoreConfig, SecurityConfig, SecurityProtocol,
 };
+pub use context::NodeFailure;
 pub use coordinators::GroupPositions;
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{

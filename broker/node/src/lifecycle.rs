@@ -28,7 +28,7 @@ use storage::{
 };
 
 use crate::config::{ListenerRole, NodeConfig};
-use crate::context::NodeContext;
+use crate::context::{NodeContext, NodeFailure};
 use crate::handlers::BrokerParts;
 use crate::logs::{LogDirs, ShutdownState, lock_directories, prepare_space};
 use crate::network::{BoundListener, ListenerOf, SocketServer, env_of_listener};
@@ -88,7 +88,7 @@ pub enum StartError {
     Record(#[from] RecordFailure),
     /// Something failed while logs were opened.
     #[error("{0}")]
-    Failed(String),
+    Failed(NodeFailure),
 }
 
 /// The first names of a list, for one line.
@@ -191,7 +191,7 @@ impl<E: Env> Node<E> {
             reason = node.context.failed() => return Err(StartError::Failed(reason)),
             () = node.raft.ended() => return Err(match node.raft.take_failure() {
                 Some(error) => StartError::Metadata(error),
-                None => StartError::Failed("the metadata log was stopped".to_owned()),
+                None => StartError::Failed(NodeFailure::new("the metadata log was stopped")),
             }),
             joined = node.join_cluster(previous_epoch, is_clean) => joined?,
         }
@@ -256,13 +256,13 @@ impl<E: Env> Node<E> {
     }
 
     /// Completes, with the reason, when the node cannot continue and must be stopped.
-    pub async fn failed(&self) -> String {
+    pub async fn failed(&self) -> NodeFailure {
         tokio::select! {
             biased;
             reason = self.context.failed() => reason,
             () = self.raft.ended() => match self.raft.take_failure() {
-                Some(error) => format!("metadata log failed: {error}"),
-                None => "the metadata log was stopped".to_owned(),
+                Some(error) => NodeFailure::caused_by(format!("metadata log failed: {error}"), error.storage_error()),
+                None => NodeFailure::new("the metadata log was stopped"),
             },
         }
     }

@@ -1,8 +1,10 @@
 //! The exit codes of `ottla-broker`: one for each kind of failure, for users and supervisors.
 
 use std::io;
+use std::path::Path;
 
-use node::{MetadataLogError, StartError};
+use model::volume_failure::{VolumeFailure, is_disk_error, quotes_disk_error};
+use node::{MetadataLogError, NodeFailure, StartError};
 use quorum::QuorumError;
 use storage::{FileError, LogDirError, StorageError};
 
@@ -40,7 +42,34 @@ pub type FatalError = process::ExitError<ExitCode>;
 
 /// The failure for a node that could not start.
 pub fn start_failure(error: StartError) -> FatalError {
-    FatalError::new(code_of(&error), error)
+    fatal_error(code_of(&error), &error.to_string(), failed_path(&error))
+}
+
+/// The failure for a node that had started.
+pub fn run_failure(failure: &NodeFailure) -> FatalError {
+    fatal_error(ExitCode::Running, &format!("the node failed: {failure}"), failure.failed_path.as_deref())
+}
+
+fn fatal_error(code: ExitCode, message: &str, failed_path: Option<&Path>) -> FatalError {
+    match failed_path {
+        Some(path) => FatalError::new(code, VolumeFailure { message, path }),
+        None => FatalError::new(code, message),
+    }
+}
+
+/// A path on the volume whose disk error has stopped the start, if that is the cause.
+fn failed_path(error: &StartError) -> Option<&Path> {
+    let cause = match error {
+        StartError::Failed(failure) => return failure.failed_path.as_deref(),
+        StartError::LogDir(LogDirError::NotWritable { dir, reason }) if quotes_disk_error(reason) => {
+            return Some(dir);
+        }
+        StartError::LogDir(LogDirError::File(FileError::Storage(cause)))
+        | StartError::File(FileError::Storage(cause)) => cause,
+        StartError::Metadata(error) => error.storage_error()?,
+        _ => return None,
+    };
+    is_disk_error(&cause.source).then_some(&cause.path)
 }
 
 fn code_of(error: &StartError) -> ExitCode {
@@ -83,5 +112,23 @@ fn code_of_storage_error(error: &StorageError) -> ExitCode {
         | io::ErrorKind::StorageFull
         | io::ErrorKind::QuotaExceeded => ExitCode::NotWritable,
         _ => ExitCode::Metadata,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rustix::io::Errno;
+
+    use super::*;
+
+    fn last_line(errno: Errno) -> String {
+        let cause = StorageError::of("read", Path::new("/data/quorum-state"))(errno.into());
+        start_failure(StartError::Metadata(FileError::Storage(cause).into())).to_string()
+    }
+
+    #[test]
+    fn only_a_disk_error_ends_with_the_code_of_a_failed_volume() {
+        assert!(last_line(Errno::IO).ends_with(" [VolumeFailed path=/data/quorum-state]"));
+        assert_eq!(VolumeFailure::parse(&last_line(Errno::NOSPC)), None);
     }
 }

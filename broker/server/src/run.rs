@@ -17,7 +17,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::Notify;
 
 use crate::config::{Remark, SecuritySources, Settings};
-use crate::exit::{ExitCode, FatalError, start_failure};
+use crate::exit::{ExitCode, FatalError, run_failure, start_failure};
 use crate::http;
 use crate::observer::Observer;
 use crate::properties::{self, Place};
@@ -147,12 +147,12 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
             None
         }
         reason = node.failed() => {
-            tracing::error!(reason, "the node failed; shutting down");
+            tracing::error!(reason = reason.message, "the node failed; shutting down");
             Some(reason)
         }
         () = crate::advertised::follow(&node, &options, &certificates), if reloads_advertised_listeners => None,
     };
-    observer.stopping(failure.clone());
+    observer.stopping(failure.as_ref().map(ToString::to_string));
     let first = env.now();
     let clock = env.clone();
     tokio::spawn(async move {
@@ -224,7 +224,11 @@ fn start_http(socket: TcpListener, observer: &Arc<Observer<Machine>>) {
     tokio::spawn(http::serve(socket, Arc::clone(observer)));
 }
 
-async fn stop(env: &Machine, node: Arc<Node<Machine>>, failure: Option<String>) -> Result<(), FatalError> {
+async fn stop(
+    env: &Machine,
+    node: Arc<Node<Machine>>,
+    failure: Option<node::NodeFailure>,
+) -> Result<(), FatalError> {
     let began = Instant::now();
     // The observer has dropped its reference, and never clones it.
     let node = Arc::into_inner(node).ok_or_else(|| {
@@ -241,7 +245,7 @@ async fn stop(env: &Machine, node: Arc<Node<Machine>>, failure: Option<String>) 
     tracing::info!(is_clean, stop_ms = began.elapsed().as_millis() as u64, "stopped");
 
     match failure {
-        Some(reason) => Err(FatalError::new(ExitCode::Running, format_args!("the node failed: {reason}"))),
+        Some(reason) => Err(run_failure(&reason)),
         None if is_clean => Ok(()),
         None => Err(FatalError::new(
             ExitCode::Running,

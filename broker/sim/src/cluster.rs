@@ -184,7 +184,7 @@ impl Cluster {
             let delayed_count = node.metrics().delayed_replica_fetches.get();
             let is_healed = self.is_healed.load(Ordering::Relaxed);
             if let Some(reason) = env::timeout(&env, POLL_INTERVAL, node.failed()).await {
-                tracing::info!(node = member.id.0, reason, "the node failed; exiting");
+                tracing::info!(node = member.id.0, %reason, "the node failed; exiting");
                 return;
             }
 

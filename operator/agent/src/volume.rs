@@ -9,6 +9,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 
+use model::volume_failure::{VolumeFailure, quotes_disk_error};
 use serde::Deserialize;
 use tokio::process::Command;
 
@@ -251,7 +252,11 @@ impl Volume {
     }
 
     fn failure(&self, reason: impl std::fmt::Display) -> FatalError {
-        FatalError::new(ExitCode::Volume, format_args!("cannot use {}: {reason}", self.dir.display()))
+        let message = format!("cannot use {}: {reason}", self.dir.display());
+        if quotes_disk_error(&message) {
+            return FatalError::new(ExitCode::Volume, VolumeFailure { message: &message, path: &self.dir });
+        }
+        FatalError::new(ExitCode::Volume, message)
     }
 }
 

@@ -173,7 +173,7 @@ impl Pod {
         loop {
             self.harness.pause(1500..2500).await;
             if let Some(reason) = self.harness.nodes.lock()[&id].failed().now_or_never() {
-                return reason;
+                return reason.message;
             }
 
             let is_node_ready = self.harness.nodes.lock()[&id].unready_reason().is_none();

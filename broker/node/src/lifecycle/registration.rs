@@ -16,7 +16,7 @@ use wire::{broker_registration_request, controller_registration_request};
 
 use super::{Node, StartError};
 use crate::config::{ListenerConfig, ListenerRole};
-use crate::context::NodeContext;
+use crate::context::{NodeContext, NodeFailure};
 use crate::network::BoundListener;
 use crate::raft::{ControllerChannel, MetadataCache, MetadataLog, RecordError};
 use crate::replicas::Logs;
@@ -47,8 +47,9 @@ impl<E: Env> Node<E> {
     pub async fn advertise(&self, listeners: &[ListenerConfig]) -> Result<(), StartError> {
         let amending = self.membership.amend_registration(listeners);
         let outcome = env::timeout(&self.context.env, self.context.config.request_timeout, amending).await;
-        outcome
-            .unwrap_or_else(|| Err(StartError::Failed("no active controller responded in time".to_owned())))
+        outcome.unwrap_or_else(|| {
+            Err(StartError::Failed(NodeFailure::new("no active controller responded in time")))
+        })
     }
 }
 

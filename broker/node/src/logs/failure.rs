@@ -12,7 +12,7 @@ use storage::{AppendError, LogError, ReadError, StorageError};
 use tokio::sync::Notify;
 
 use super::LogOwner;
-use crate::context::NodeContext;
+use crate::context::{NodeContext, NodeFailure};
 
 /// Collects the disk errors of a node, and decides which of them stop it.
 pub(crate) struct DiskFailures<E: Env> {
@@ -72,7 +72,10 @@ impl<E: Env> DiskFailures<E> {
             .iter()
             .find(|dir| error.path.starts_with(dir))
             .unwrap_or(&self.node.config.log_dirs[0]);
-        self.node.fail(format!("log directory {} failed: {error}", dir.display()));
+        self.node.fail(NodeFailure {
+            message: format!("log directory {} failed: {error}", dir.display()),
+            failed_path: Some(dir.clone()),
+        });
     }
 
     /// Reports a failed append, if the disk caused it.

@@ -16,7 +16,7 @@ use super::checkpoints::Offsets;
 use super::remove::delete_now;
 use super::shutdown_state::Checkpointed;
 use super::{LogManager, LogOwner, LogPlacement, ShutdownState};
-use crate::context::spawn_detached;
+use crate::context::{NodeFailure, spawn_detached};
 
 /// How many logs are created at once.
 const CREATE_CONCURRENCY: usize = 16;
@@ -50,11 +50,15 @@ impl From<StorageError> for OpenFailure {
 impl OpenFailure {
     /// Whether a retry may succeed.
     fn is_transient(&self) -> bool {
+        self.storage_error().is_some_and(StorageError::is_transient)
+    }
+
+    fn storage_error(&self) -> Option<&StorageError> {
         match self {
             OpenFailure::Log(OpenError::Storage(error)) | OpenFailure::File(FileError::Storage(error)) => {
-                error.is_transient()
+                Some(error)
             }
-            _ => false,
+            _ => None,
         }
     }
 }
@@ -160,7 +164,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             }
             reason => {
                 tracing::error!(partition = %partition, %reason, "failed to open the log; stopping the node");
-                self.node.fail(format!("log of {partition} cannot be opened: {reason}"));
+                let message = format!("log of {partition} cannot be opened: {reason}");
+                self.node.fail(NodeFailure::caused_by(message, reason.storage_error()));
             }
         }
     }

@@ -246,7 +246,8 @@ fn a_node_fails_if_it_cannot_checkpoint_a_truncation() {
         host.fail_disk(DiskFault::Sync, 1);
         world.sleep(Duration::from_secs(2)).await;
         let reason = node.failed().now_or_never().expect("the node has failed");
-        assert!(reason.contains("recovery-point-offset-checkpoint"), "{reason}");
+        assert!(reason.message.contains("recovery-point-offset-checkpoint"), "{reason}");
+        assert!(reason.failed_path.is_some(), "{reason:?}");
     });
 }
 
@@ -406,7 +407,7 @@ fn deleted_records_stay_deleted_when_a_log_cannot_be_closed() {
         world.sleep(Duration::from_secs(61)).await;
         host.fail_disk(DiskFault::Sync, 1);
         assert_ne!(produce_one(&client).await, ErrorCode::None);
-        assert!(node.failed().await.contains(TOPIC));
+        assert!(node.failed().await.message.contains(TOPIC));
         assert!(!node.stop().await);
 
         host.kill();

@@ -81,6 +81,20 @@ pub enum MetadataLogError {
     Log(#[from] storage::LogError),
 }
 
+impl MetadataLogError {
+    /// The failed disk operation, if that is the cause.
+    pub fn storage_error(&self) -> Option<&storage::StorageError> {
+        match self {
+            Self::File(FileError::Storage(error))
+            | Self::Open(OpenError::Storage(error))
+            | Self::Read(ReadError::Storage(error))
+            | Self::Append(storage::AppendError::Storage(error))
+            | Self::Log(storage::LogError::Storage(error)) => Some(error),
+            _ => None,
+        }
+    }
+}
+
 impl From<StorageError> for MetadataLogError {
     fn from(error: StorageError) -> Self {
         MetadataLogError::File(error.into())
