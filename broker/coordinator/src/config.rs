@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::consumer::Assignor;
+use crate::groups::consumer::assignor::Assignor;
 
 /// The settings of every [`GroupCoordinator`](crate::GroupCoordinator) of a broker, under Kafka's names and defaults.
 #[derive(Clone, Debug, PartialEq, Eq)]

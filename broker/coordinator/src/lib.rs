@@ -5,50 +5,49 @@
 //! [`Decision`]: the caller appends its records, accepts it, and sends its replies once the records are committed.
 //!
 //! Invariant: this crate sees records, not segments, and uses no clock, network or log.
+//!
+//! The modules are layers, and each uses only those below it:
+//!
+//! ```text
+//! dispatch    hands a request or a timer to its handler
+//! handlers/   the rules of each request: from the state to a decision
+//! state/      all groups, offsets and timers; applies records and accepts decisions
+//! config      the broker's settings
+//! groups/     one group of each type, its records and its assignors
+//! protocol/   requests, responses, errors and the settings of a group
+//! ```
 
-mod administration;
 mod config;
-mod consumer;
-mod consumer_protocol;
-mod coordinator;
-mod decision;
-mod draft;
-mod expiry;
-mod group;
-mod join;
-mod membership;
-mod misplaced;
-mod offset_commit;
-pub mod offset_fetch;
-mod offsets;
-mod record;
-mod request;
-mod share;
-mod spread;
-mod streams;
-mod timers;
-mod transition;
-pub mod txn_offset_commit;
+mod dispatch;
+mod groups;
+mod handlers;
+mod protocol;
+mod state;
 
 #[cfg(test)]
 mod tests;
 
-pub use administration::{GroupCounts, GroupOffsetsView};
 pub use config::{ConsumerGroupConfig, GroupCoordinatorConfig};
-pub use consumer::{
-    Assignor, ClusterMetadata, ConsumerGroupSettings, ConsumerGroupState, ConsumerRecord, Job, JobResult,
-    TopicPattern, validate_consumer_heartbeat,
+pub use groups::classic::GroupState;
+pub use groups::consumer::assignor::Assignor;
+pub use groups::consumer::group::ConsumerGroupState;
+pub use groups::consumer::job::{Job, JobResult};
+pub use groups::consumer::pattern::TopicPattern;
+pub use groups::consumer::record::ConsumerRecord;
+pub use groups::offsets::CommittedOffset;
+pub use groups::record::{GroupRecord, KindRecord};
+pub use groups::share::partitions::StateChange;
+pub use handlers::administration::{GroupCounts, GroupOffsetsView};
+pub use handlers::consumer::heartbeat::validate_consumer_heartbeat;
+pub use handlers::misplaced::MisplacedOffset;
+pub use handlers::share::heartbeat::is_share_member_id;
+pub use handlers::{offset_fetch, txn_offset_commit};
+pub use protocol::request::{
+    GroupRequest, GroupResponse, Reply, RequestContext, RequestToken, TopicInfo, TopicLookup, error_of_append,
 };
-pub use coordinator::{GroupCoordinator, RecordPosition};
-pub use decision::{Decision, PendingReplies};
-pub use draft::{GroupKind, KindSettings};
-pub use group::GroupState;
-pub use misplaced::MisplacedOffset;
-pub use offsets::CommittedOffset;
-pub use record::{GroupRecord, KindRecord};
-pub use request::{
-    GroupRequest, GroupResponse, Now, Reply, RequestContext, RequestToken, TopicInfo, TopicLookup,
-    error_of_append,
+pub use protocol::settings::{
+    ClusterMetadata, ConsumerGroupSettings, GroupKind, KindSettings, StreamsSettings,
 };
-pub use share::{StateChange, is_share_member_id};
-pub use streams::StreamsSettings;
+pub use protocol::time::Now;
+pub use state::coordinator::{GroupCoordinator, RecordPosition};
+pub use state::decision::{Decision, PendingReplies};

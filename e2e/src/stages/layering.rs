@@ -1,8 +1,8 @@
 //! Stage `layering`: dependencies between crates match the table in `docs/ARCHITECTURE.md`, and the rules within crates hold.
 
 mod injected_bugs;
+mod layers;
 mod modules;
-mod node;
 mod plan;
 mod unrun_tests;
 
@@ -20,8 +20,9 @@ const FRAME_USERS: [&str; 4] = ["wire", "client", "node", "fuzz"];
 /// The test of the node's framing, which is in `server` to share its compiled node.
 const FRAME_TEST: &str = "server/tests/start/in_process.rs";
 /// The crates that may use `env`'s feature `machine`: the programs and their shared code. The others are given an `Env`.
-const MACHINE_USERS: [&str; 14] = [
+const MACHINE_USERS: [&str; 15] = [
     "bucket",
+    "http-client",
     "console",
     "registry",
     "registry-client",
@@ -124,7 +125,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
 
     checks.check("the table has no cycle", acyclic(&rows));
-    checks.check("no folder of node uses one above it", node::check(&context.root().join("broker/node/src")));
+    for (name, layers) in [("node", layers::NODE), ("coordinator", layers::COORDINATOR)] {
+        let sources = context.root().join("broker").join(name).join("src");
+        checks.check(format_args!("no folder of {name} uses one above it"), layers::check(&sources, layers));
+    }
     checks.check(
         "no step of a plan uses a later one",
         plan::check(&context.root().join("operator/plan/src/cluster")),
@@ -182,7 +186,7 @@ fn rows(text: &str) -> BTreeMap<String, Row> {
         .lines()
         .filter_map(|line| {
             let cells: Vec<&str> = line.strip_prefix("| `")?.split('|').map(str::trim).collect();
-            let [name, folder, may_use, ..] = cells[..] else { return None };
+            let [name, _purpose, _invariant, folder, may_use, ..] = cells[..] else { return None };
             Some((
                 name.trim_end_matches('`').to_owned(),
                 Row { folder: folder.to_owned(), may_use: names(may_use) },
@@ -318,7 +322,8 @@ mod tests {
 
     #[test]
     fn a_cycle_is_found() {
-        let text = "\n## Crates\n| `a` | x | `b` | |\n| `b` | x | `a` | |\n";
+        let text =
+            "\n## Crates\n| `a` | for `e` | holds | x | `b` | |\n| `b` | for `e` | holds | x | `a` | |\n";
         assert!(acyclic(&rows(text)).is_err());
     }
 
@@ -342,7 +347,7 @@ mod tests {
     #[test]
     fn rows_are_read() {
         let rows = rows(
-            "# t\n\n## Crates\n\n| crate | where |\n|---|---|\n| `a` | x | `b` `c` | text `d` |\n\n## More\n| `z` | x | | |\n",
+            "# t\n\n## Crates\n\n| crate | where |\n|---|---|\n| `a` | for `e` | holds | x | `b` `c` | text `d` |\n\n## More\n| `z` | for `e` | holds | x | | |\n",
         );
         let may_use = ["b".to_owned(), "c".to_owned()].into();
         assert_eq!(rows, [("a".to_owned(), Row { folder: "x".to_owned(), may_use })].into());

@@ -285,7 +285,7 @@ fn a_classic_group_is_converted_and_back_while_its_member_keeps_running() {
     harness.advance_ms(3_000);
     let joined = harness.joined(token).unwrap();
     let both = consumer_protocol_assignment::TopicPartition { topic: "t".to_owned(), partitions: vec![0, 1] };
-    let both = crate::consumer_protocol::encode_assignment(vec![both], &[]);
+    let both = crate::protocol::consumer_protocol::encode_assignment(vec![both], &[]);
     harness.start_sync(&joined, "g", &[(&id, std::str::from_utf8(&both[..both.len() - 4]).unwrap())]);
     let mut new = Consumer::new("new", &["t"]);
     assert_eq!(new.beat(&mut harness), ErrorCode::GroupIdNotFound, "the assignment is truncated");
@@ -306,7 +306,8 @@ fn a_classic_group_is_converted_and_back_while_its_member_keeps_running() {
     assert_eq!(harness.heartbeat("g", joined.generation_id, &id), ErrorCode::RebalanceInProgress);
     let joined = harness.join(Join::new("g").member(&id));
     let token = harness.start_sync(&joined, "g", &[]);
-    let assigned = crate::consumer_protocol::assignment(harness.synced(token).unwrap().assignment).unwrap();
+    let assigned =
+        crate::protocol::consumer_protocol::assignment(harness.synced(token).unwrap().assignment).unwrap();
     assert_eq!(assigned.assigned_partitions[0].partitions, [0]);
     harness.converge(&mut [&mut new]);
     assert_eq!(new.owned, [(topic("t").id, 1)].into());

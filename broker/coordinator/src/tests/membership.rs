@@ -420,7 +420,7 @@ fn a_group_above_a_lowered_bound_shrinks() {
 #[test]
 fn pending_members_are_bounded() {
     let mut harness = Harness::new();
-    for _ in 0..crate::join::PENDING_MEMBERS_MAX {
+    for _ in 0..crate::handlers::classic::join::PENDING_MEMBERS_MAX {
         assert_eq!(code(&harness.join(Join::new("g"))), ErrorCode::MemberIdRequired);
     }
     assert_eq!(code(&harness.join(Join::new("g"))), ErrorCode::CoordinatorNotAvailable);

@@ -10,7 +10,7 @@ use wire::consumer_protocol_assignment::TopicPartition;
 
 use super::consumer_groups::{Consumer, Owned, assignment_of};
 use super::*;
-use crate::consumer_protocol;
+use crate::protocol::consumer_protocol;
 
 const TOPICS: [&str; 3] = ["t", "u", "v"];
 

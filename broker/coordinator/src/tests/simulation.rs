@@ -7,7 +7,7 @@
 use std::collections::VecDeque;
 
 use super::*;
-use crate::timers::Timer;
+use crate::state::timers::Timer;
 
 const GROUP: &str = "g";
 const SESSION_MS: i32 = 10_000;

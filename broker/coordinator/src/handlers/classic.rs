@@ -1,0 +1,5 @@
+//! The classic rebalance protocol, in which a member assigns the partitions.
+
+pub(crate) mod join;
+pub(crate) mod membership;
+pub(crate) mod transition;
