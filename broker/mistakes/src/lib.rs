@@ -1,4 +1,5 @@
-//! Deliberate bugs that test the simulator: `ottla-sim --mistake` enables one for a whole process, and the run must fail.
+//! Deliberate bugs that test the tests. `ottla-sim --mistake NAME`, or `OTTLA_MISTAKE=NAME` for `cargo test`, enables one
+//! for a whole process, and the run must fail.
 //!
 //! Each bug is an [`inject!`] call on a line of its own, so deleting those lines leaves the correct code. Without debug
 //! assertions the calls compile to nothing.
@@ -335,23 +336,34 @@ impl FromStr for Mistake {
     }
 }
 
-static CHOSEN: OnceLock<Mistake> = OnceLock::new();
+/// The environment variable that names a mistake, for processes that do not call [`choose`].
+pub const VARIABLE: &str = "OTTLA_MISTAKE";
+
+static CHOSEN: OnceLock<Option<Mistake>> = OnceLock::new();
 
 /// Enables `mistake` for the rest of this process.
 ///
 /// # Panics
-/// If a mistake is already enabled, or in a build without debug assertions.
+/// If it is called twice or after [`is_made`], or in a build without debug assertions.
 pub fn choose(mistake: Mistake) {
     if !cfg!(debug_assertions) {
         panic!("mistakes need a build with debug assertions");
     }
-    assert!(CHOSEN.set(mistake).is_ok(), "only one mistake can be enabled per process");
+    assert!(CHOSEN.set(Some(mistake)).is_ok(), "a mistake must be chosen once, before any node runs");
 }
 
 /// Whether this mistake is enabled.
 #[inline]
 pub fn is_made(mistake: Mistake) -> bool {
-    cfg!(debug_assertions) && CHOSEN.get() == Some(&mistake)
+    cfg!(debug_assertions) && *CHOSEN.get_or_init(from_environment) == Some(mistake)
+}
+
+fn from_environment() -> Option<Mistake> {
+    let name = std::env::var(VARIABLE).ok()?;
+    match name.parse() {
+        Ok(mistake) => Some(mistake),
+        Err(error) => panic!("{VARIABLE} is `{name}`: {error}"),
+    }
 }
 
 /// Injects a bug if it is the chosen one. A call takes exactly one line.

@@ -13,11 +13,6 @@ pub(super) fn with_backup(test: impl AsyncFnOnce(&mut Cluster)) {
 
 /// Like [`with_backup`], at this level of `ottla.remote.version`.
 pub(super) fn with_backup_in(world: World, level: i16, test: impl AsyncFnOnce(&mut Cluster)) {
-    // The stage `sim-mutations` runs single tests with a deliberate mistake, and expects them to fail.
-    if let Ok(name) = std::env::var("OTTLA_MISTAKE") {
-        mistakes::choose(name.parse().unwrap());
-    }
-
     world.limit_time(1800 * SECOND);
     world.block_on(async {
         let mut cluster = Cluster::start_at_level(&world, "a", &SimBucket::new(&world), level, |_| {}).await;
