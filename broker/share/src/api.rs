@@ -1,82 +1,119 @@
-//! The five requests to a share coordinator, as [`Operation`]s.
+//! Translates between [`Operation`]s and the five requests to a share coordinator.
+//!
+//! All five requests have the same shape: a group, its topics, and their partitions. So do their responses. A macro
+//! implements that shape once, and each use of it lists only the fields of a partition.
 
 use std::sync::Arc;
 
-use model::ErrorCode;
+use model::{ErrorCode, LeaderEpoch, Offset, Uuid};
 
-use crate::state::batches;
-use crate::{Operation, Outcome, ShareKey, ShareState, StateBatch};
+use crate::state::convert_batches;
+use crate::{Operation, OperationResult, ShareKey, ShareState};
 
 /// A request with one kind of operation, for partitions of one group.
 pub trait StateApi: wire::Request<Response: Send + Sync> + Send + Sync + 'static {
-    /// The request for operations of its kind, which are sorted by key.
-    fn of(operations: &[(ShareKey, Operation)]) -> Self;
+    /// Builds the request. The operations must be of its kind, and sorted by key.
+    fn from_operations(operations: &[(ShareKey, Operation)]) -> Self;
 
-    /// What it requests.
+    /// The operations in the request.
     fn operations(&self) -> Vec<(ShareKey, Operation)>;
 
-    /// Its response.
-    fn response(outcomes: &[(ShareKey, Outcome)]) -> Self::Response;
+    /// Builds the response.
+    fn response(results: &[(ShareKey, OperationResult)]) -> Self::Response;
 
-    /// The outcome for one key in a response.
-    fn outcome(response: &Self::Response, key: &ShareKey) -> Outcome;
+    /// The result for one key in a response.
+    fn result_for(response: &Self::Response, key: &ShareKey) -> OperationResult;
 }
 
-/// `requests` and `responds` each have the fields of a message's partition, and then the way back.
+/// Groups neighbouring entries of the same topic.
+fn by_topic<T>(entries: &[(ShareKey, T)]) -> impl Iterator<Item = (Uuid, &[(ShareKey, T)])> {
+    entries.chunk_by(|(key, _), (next, _)| key.topic_id == next.topic_id).map(|run| {
+        let (first_key, _) = &run[0];
+        (first_key.topic_id, run)
+    })
+}
+
+/// Implements [`StateApi`] from the names of the wire types and four conversions for one partition:
+///
+/// - `encode_request`: from an operation to the fields of a `PartitionData`.
+/// - `decode_request`: from a `PartitionData` to the operation.
+/// - `encode_response`: from a state to the fields of a `PartitionResult`.
+/// - `decode_response`: from a `PartitionResult` to the fields of the state.
 macro_rules! state_api {
     (
-        $request:ident, $requests:ident::$topic:ident, $responses:ident::$result:ident;
-        requests $operation:pat => { $($field:tt)* }, $data:ident => $decode:expr;
-        responds $state:pat => { $($result_field:tt)* }, $found:ident => { $($state_field:tt)* }
+        request: $request:ident,
+        request_topic: $requests:ident::$request_topic:ident,
+        response_topic: $responses:ident::$response_topic:ident,
+        encode_request: $operation:pat => { $($request_field:tt)* },
+        decode_request: $data:ident => $decoded_operation:expr,
+        encode_response: $state:pat => { $($response_field:tt)* },
+        decode_response: $result:ident => { $($state_field:tt)* },
     ) => {
         impl StateApi for wire::$request {
-            fn of(operations: &[(ShareKey, Operation)]) -> Self {
-                let partition = |(key, operation): &(ShareKey, Operation)| match operation {
-                    $operation => Some(wire::$requests::PartitionData { partition: key.partition, $($field)* }),
+            fn from_operations(operations: &[(ShareKey, Operation)]) -> Self {
+                use wire::$requests::{PartitionData, $request_topic};
+
+                let encode = |(key, operation): &(ShareKey, Operation)| match operation {
+                    $operation => Some(PartitionData { partition: key.partition, $($request_field)* }),
                     _ => None,
                 };
-                let topics = operations.chunk_by(|a, b| a.0.topic_id == b.0.topic_id).map(|all| {
-                    wire::$requests::$topic {
-                        topic_id: all[0].0.topic_id,
-                        partitions: all.iter().filter_map(partition).collect(),
-                    }
+                let topics = by_topic(operations).map(|(topic_id, operations)| $request_topic {
+                    topic_id,
+                    partitions: operations.iter().filter_map(encode).collect(),
                 });
-                let group_id = operations.first().map(|(key, _)| key.group_id.to_string()).unwrap_or_default();
-                Self { group_id, topics: topics.collect() }
+
+                let group_id = operations.first().map(|(key, _)| key.group_id.to_string());
+                Self { group_id: group_id.unwrap_or_default(), topics: topics.collect() }
             }
 
             fn operations(&self) -> Vec<(ShareKey, Operation)> {
-                let (group_id, mut operations) = (Arc::<str>::from(&*self.group_id), Vec::new());
+                let group_id = Arc::<str>::from(&*self.group_id);
+                let mut operations = Vec::new();
                 for topic in &self.topics {
                     for $data in &topic.partitions {
-                        let (group_id, partition) = (Arc::clone(&group_id), $data.partition);
-                        operations.push((ShareKey { group_id, topic_id: topic.topic_id, partition }, $decode));
+                        let key = ShareKey {
+                            group_id: Arc::clone(&group_id),
+                            topic_id: topic.topic_id,
+                            partition: $data.partition,
+                        };
+                        operations.push((key, $decoded_operation));
                     }
                 }
                 operations
             }
 
-            fn response(outcomes: &[(ShareKey, Outcome)]) -> Self::Response {
-                use wire::$responses::PartitionResult;
-                let partition = |&(ShareKey { partition, .. }, ref outcome): &(ShareKey, Outcome)| match outcome {
-                    Ok($state) => PartitionResult { partition, $($result_field)* ..Default::default() },
-                    Err(error) => {
-                        let (error_code, error_message) = (error.code(), Some(error.to_string()));
-                        PartitionResult { error_code, error_message, ..PartitionResult { partition, ..Default::default() } }
+            fn response(results: &[(ShareKey, OperationResult)]) -> Self::Response {
+                use wire::$responses::{PartitionResult, $response_topic};
+                type Response = <wire::$request as wire::Request>::Response;
+
+                let encode = |(key, result): &(ShareKey, OperationResult)| {
+                    let empty = PartitionResult { partition: key.partition, ..Default::default() };
+                    match result {
+                        Ok($state) => PartitionResult { $($response_field)* ..empty },
+                        Err(error) => PartitionResult {
+                            error_code: error.code(),
+                            error_message: Some(error.to_string()),
+                            ..empty
+                        },
                     }
                 };
-                let results = outcomes.chunk_by(|a, b| a.0.topic_id == b.0.topic_id).map(|all| {
-                    wire::$responses::$result { topic_id: all[0].0.topic_id, partitions: all.iter().map(partition).collect() }
+                let topics = by_topic(results).map(|(topic_id, results)| $response_topic {
+                    topic_id,
+                    partitions: results.iter().map(encode).collect(),
                 });
-                type Response = <wire::$request as wire::Request>::Response;
-                Response { results: results.collect() }
+                Response { results: topics.collect() }
             }
 
-            fn outcome(response: &Self::Response, key: &ShareKey) -> Outcome {
-                let topics = response.results.iter().filter(|topic| topic.topic_id == key.topic_id);
-                let found = topics.flat_map(|topic| &topic.partitions).find(|it| it.partition == key.partition);
-                let $found = found.ok_or(ErrorCode::UnknownServerError)?;
-                match ErrorCode::from_code($found.error_code) {
+            fn result_for(response: &Self::Response, key: &ShareKey) -> OperationResult {
+                let $result = response
+                    .results
+                    .iter()
+                    .filter(|topic| topic.topic_id == key.topic_id)
+                    .flat_map(|topic| &topic.partitions)
+                    .find(|result| result.partition == key.partition)
+                    .ok_or(ErrorCode::UnknownServerError)?;
+
+                match ErrorCode::from_code($result.error_code) {
                     ErrorCode::None => Ok(ShareState { $($state_field)* ..ShareState::default() }),
                     error => Err(error),
                 }
@@ -86,72 +123,87 @@ macro_rules! state_api {
 }
 
 state_api! {
-    InitializeShareGroupStateRequest,
-    initialize_share_group_state_request::InitializeStateData,
-    initialize_share_group_state_response::InitializeStateResult;
-    requests &Operation::Initialize { state_epoch, start_offset } => { state_epoch, start_offset },
-        it => Operation::Initialize { state_epoch: it.state_epoch, start_offset: it.start_offset };
-    responds _ => {}, it => {}
+    request: InitializeShareGroupStateRequest,
+    request_topic: initialize_share_group_state_request::InitializeStateData,
+    response_topic: initialize_share_group_state_response::InitializeStateResult,
+    encode_request: Operation::Initialize { state_epoch, start_offset } => {
+        state_epoch: *state_epoch,
+        start_offset: start_offset.0,
+    },
+    decode_request: data => Operation::Initialize {
+        state_epoch: data.state_epoch,
+        start_offset: Offset(data.start_offset),
+    },
+    encode_response: _ => {},
+    decode_response: result => {},
 }
 
 state_api! {
-    ReadShareGroupStateRequest,
-    read_share_group_state_request::ReadStateData,
-    read_share_group_state_response::ReadStateResult;
-    requests &Operation::Read { leader_epoch } => { leader_epoch }, it => Operation::Read { leader_epoch: it.leader_epoch };
-    responds it => {
-        state_epoch: it.state_epoch,
-        start_offset: it.start_offset,
-        state_batches: batches!(it.batches => wire::read_share_group_state_response::StateBatch),
-    }, it => {
-        state_epoch: it.state_epoch,
-        start_offset: it.start_offset,
-        batches: batches!(it.state_batches => StateBatch),
-    }
+    request: ReadShareGroupStateRequest,
+    request_topic: read_share_group_state_request::ReadStateData,
+    response_topic: read_share_group_state_response::ReadStateResult,
+    encode_request: Operation::Read { leader_epoch } => { leader_epoch: leader_epoch.0 },
+    decode_request: data => Operation::Read { leader_epoch: LeaderEpoch(data.leader_epoch) },
+    encode_response: state => {
+        state_epoch: state.state_epoch,
+        start_offset: state.start_offset.0,
+        state_batches: convert_batches(&state.batches),
+    },
+    decode_response: result => {
+        state_epoch: result.state_epoch,
+        start_offset: Offset(result.start_offset),
+        batches: convert_batches(&result.state_batches),
+    },
 }
 
 state_api! {
-    WriteShareGroupStateRequest,
-    write_share_group_state_request::WriteStateData,
-    write_share_group_state_response::WriteStateResult;
-    requests Operation::Write(it) => {
-        state_epoch: it.state_epoch,
-        leader_epoch: it.leader_epoch,
-        start_offset: it.start_offset,
-        delivery_complete_count: it.complete_count,
-        state_batches: batches!(it.batches => wire::write_share_group_state_request::StateBatch),
-    }, it => Operation::Write(ShareState {
-        state_epoch: it.state_epoch,
-        leader_epoch: it.leader_epoch,
-        start_offset: it.start_offset,
-        complete_count: it.delivery_complete_count,
-        batches: batches!(it.state_batches => StateBatch),
-    });
-    responds _ => {}, it => {}
+    request: WriteShareGroupStateRequest,
+    request_topic: write_share_group_state_request::WriteStateData,
+    response_topic: write_share_group_state_response::WriteStateResult,
+    encode_request: Operation::Write(change) => {
+        state_epoch: change.state_epoch,
+        leader_epoch: change.leader_epoch.0,
+        start_offset: change.start_offset.0,
+        delivery_complete_count: change.complete_count,
+        state_batches: convert_batches(&change.batches),
+    },
+    decode_request: data => Operation::Write(ShareState {
+        state_epoch: data.state_epoch,
+        leader_epoch: LeaderEpoch(data.leader_epoch),
+        start_offset: Offset(data.start_offset),
+        complete_count: data.delivery_complete_count,
+        batches: convert_batches(&data.state_batches),
+    }),
+    encode_response: _ => {},
+    decode_response: result => {},
 }
 
 state_api! {
-    DeleteShareGroupStateRequest,
-    delete_share_group_state_request::DeleteStateData,
-    delete_share_group_state_response::DeleteStateResult;
-    requests Operation::Delete => {}, it => Operation::Delete;
-    responds _ => {}, it => {}
+    request: DeleteShareGroupStateRequest,
+    request_topic: delete_share_group_state_request::DeleteStateData,
+    response_topic: delete_share_group_state_response::DeleteStateResult,
+    encode_request: Operation::Delete => {},
+    decode_request: data => Operation::Delete,
+    encode_response: _ => {},
+    decode_response: result => {},
 }
 
 state_api! {
-    ReadShareGroupStateSummaryRequest,
-    read_share_group_state_summary_request::ReadStateSummaryData,
-    read_share_group_state_summary_response::ReadStateSummaryResult;
-    requests Operation::ReadSummary => { leader_epoch: 0 }, it => Operation::ReadSummary;
-    responds it => {
-        state_epoch: it.state_epoch,
-        leader_epoch: it.leader_epoch,
-        start_offset: it.start_offset,
-        delivery_complete_count: it.complete_count,
-    }, it => {
-        state_epoch: it.state_epoch,
-        leader_epoch: it.leader_epoch,
-        start_offset: it.start_offset,
-        complete_count: it.delivery_complete_count,
-    }
+    request: ReadShareGroupStateSummaryRequest,
+    request_topic: read_share_group_state_summary_request::ReadStateSummaryData,
+    response_topic: read_share_group_state_summary_response::ReadStateSummaryResult,
+    encode_request: Operation::ReadSummary => { leader_epoch: 0 },
+    decode_request: data => Operation::ReadSummary,
+    encode_response: state => {
+        state_epoch: state.state_epoch,
+        leader_epoch: state.leader_epoch.0,
+        start_offset: state.start_offset.0,
+        delivery_complete_count: state.complete_count,
+    },
+    decode_response: result => {
+        state_epoch: result.state_epoch,
+        leader_epoch: LeaderEpoch(result.leader_epoch),
+        start_offset: Offset(result.start_offset),
+        complete_count: result.delivery_complete_count,
+    },
 }

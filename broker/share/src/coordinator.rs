@@ -1,79 +1,66 @@
-//! The share coordinator of one partition of `__share_group_state`. That log is not compacted: each key has a snapshot and
-//! then updates, and whatever precedes the oldest needed snapshot can be deleted.
+//! The share coordinator of one partition of `__share_group_state`.
+//!
+//! [`ShareCoordinator::decide`] turns an operation into a result and at most one record. The caller appends that record,
+//! passes it to [`ShareCoordinator::apply`], and responds once it is committed. Loading applies the same records.
+//!
+//! Two epochs fence late requests. A partition's new leader reads the state with its leader epoch, after which no
+//! earlier leader can write. A reset of the group's offsets raises the state epoch, after which no leader can write
+//! until it has read the state again.
+//!
+//! The log is not compacted. Each key has a snapshot, then updates, and after some of those a new snapshot. Whatever
+//! precedes the last snapshot of every key can be deleted. The snapshot of an idle key is repeated from time to time,
+//! so that it does not hold the log's start.
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
-use model::{ErrorCode, Offset, TimestampMs};
-use wire::{DecodeError, EncodeError, ShareRecordKey, ShareRecordValue, ShareSnapshotKey, ShareUpdateKey};
+use model::{ErrorCode, LeaderEpoch, Offset, TimestampMs};
+use wire::{ShareRecordValue, ShareSnapshotValue, ShareUpdateValue};
 
-use crate::state::{ShareKey, ShareState, StateBatch, UNSET_OFFSET, batches, combine};
+use crate::StateRecord;
+use crate::state::{ShareKey, ShareState, UNKNOWN_COUNT, UNSET_OFFSET, combine, convert_batches};
 
-/// In a request, it passes every fence.
-const ANY_EPOCH: i32 = -1;
+/// The state epoch of a request that is never fenced.
+const ANY_STATE_EPOCH: i32 = -1;
 
 /// What a request does with one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[allow(missing_docs)] // the names are the protocol's
+#[allow(missing_docs)] // the names of the fields are the protocol's
 pub enum Operation {
-    /// Without a start offset it changes no existing state, so that a retry skips no record.
-    Initialize {
-        state_epoch: i32,
-        start_offset: i64,
-    },
-    /// Fences earlier leaders.
-    Read {
-        leader_epoch: i32,
-    },
+    /// Creates or resets the state. With [`UNSET_OFFSET`] it changes no existing state, so that a retry skips no record.
+    Initialize { state_epoch: i32, start_offset: Offset },
+    /// Returns the state, and fences earlier leaders.
+    Read { leader_epoch: LeaderEpoch },
+    /// Merges a leader's changes into the state.
     Write(ShareState),
+    /// Deletes the state, if there is one.
     Delete,
+    /// Returns the state without its batches, and fences no leader.
     ReadSummary,
 }
 
-/// The state that was read, or else the default.
-pub type Outcome = Result<ShareState, ErrorCode>;
+/// The state that an operation has read. Operations that read nothing return the default state.
+pub type OperationResult = Result<ShareState, ErrorCode>;
 
-/// A record of the log.
-#[derive(Clone, Debug, PartialEq)]
-pub struct StateRecord {
-    /// What it is about.
-    pub key: ShareKey,
-    value: Option<ShareRecordValue>,
+/// The effect of an [`Operation`].
+#[derive(Debug)]
+pub struct StateDecision {
+    /// The record to append, if the state changes.
+    pub record: Option<StateRecord>,
+    /// The result, which is valid once the record and all before it are committed.
+    pub result: OperationResult,
 }
 
-impl StateRecord {
-    /// Fails if the record is corrupt, or of a newer version.
-    pub fn decode(key: Bytes, value: Option<Bytes>) -> Result<Self, DecodeError> {
-        let key = ShareRecordKey::decode(key)?;
-        let value = value.map(|value| ShareRecordValue::decode(key.key_type(), value)).transpose()?;
-        let (ShareRecordKey::ShareSnapshot(ShareSnapshotKey { group_id, topic_id, partition })
-        | ShareRecordKey::ShareUpdate(ShareUpdateKey { group_id, topic_id, partition })) = key;
-        Ok(Self { key: ShareKey { group_id: group_id.into(), topic_id, partition }, value })
+impl StateDecision {
+    fn unchanged() -> Self {
+        Self { record: None, result: Ok(ShareState::default()) }
     }
 
-    /// Fails if the group id is too long.
-    pub fn encode(&self) -> Result<(Bytes, Option<Bytes>), EncodeError> {
-        let group_id = self.key.group_id.to_string();
-        let topic_id = self.key.topic_id;
-        let partition = self.key.partition;
-        let key: ShareRecordKey = match self.value {
-            Some(ShareRecordValue::ShareUpdate(_)) => ShareUpdateKey { group_id, topic_id, partition }.into(),
-            _ => ShareSnapshotKey { group_id, topic_id, partition }.into(),
-        };
-        Ok((key.encode()?, self.value.as_ref().map(|value| value.encode(0)).transpose()?))
+    fn append(record: StateRecord) -> Self {
+        Self { record: Some(record), result: Ok(ShareState::default()) }
     }
 }
 
-#[derive(Debug, Default)]
-struct Entry {
-    state: ShareState,
-    snapshot_epoch: i32,
-    snapshot_offset: Offset,
-    /// Since the snapshot.
-    update_count: usize,
-}
-
-/// The states in one partition. The caller appends the record of a decision, and then applies it.
+/// The states of all keys in one partition of `__share_group_state`.
 #[derive(Debug, Default)]
 pub struct ShareCoordinator {
     updates_per_snapshot: usize,
@@ -81,130 +68,53 @@ pub struct ShareCoordinator {
     log_end: Offset,
 }
 
+#[derive(Debug, Default)]
+struct Entry {
+    state: ShareState,
+    snapshot_epoch: i32,
+    /// The offset in `__share_group_state` from which the records of this key are needed.
+    snapshot_offset: Offset,
+    updates_since_snapshot: usize,
+}
+
 impl ShareCoordinator {
-    /// The state of an empty log.
+    /// The coordinator of an empty log.
     pub fn new(updates_per_snapshot: usize) -> Self {
         Self { updates_per_snapshot, ..Self::default() }
     }
 
+    /// Decides on an operation, without changing anything.
+    pub fn decide(&self, key: &ShareKey, operation: &Operation, now: TimestampMs) -> StateDecision {
+        let decision = match operation {
+            Operation::Initialize { state_epoch, start_offset } => {
+                self.initialize(key, *state_epoch, *start_offset, now)
+            }
+            Operation::Read { leader_epoch } => self.read(key, *leader_epoch, now),
+            Operation::Write(change) => self.write(key, change, now),
+            Operation::Delete => Ok(self.delete(key)),
+            Operation::ReadSummary => Ok(StateDecision { record: None, result: Ok(self.summary(key)) }),
+        };
+        decision.unwrap_or_else(|error| StateDecision { record: None, result: Err(error) })
+    }
+
     /// Applies the next record of the log.
-    pub fn apply(&mut self, StateRecord { key, value }: StateRecord, offset: Offset) {
+    pub fn apply(&mut self, record: StateRecord, offset: Offset) {
         self.log_end = offset.plus(1);
-        let Some(value) = value else { return drop(self.entries.remove(&key)) };
-        let entry =
-            self.entries.entry(key).or_insert_with(|| Entry { snapshot_offset: offset, ..Entry::default() });
+
+        let Some(value) = record.value else {
+            self.entries.remove(&record.key);
+            return;
+        };
+
+        // In a pruned log, the first record of a key can be an update.
+        let entry = self
+            .entries
+            .entry(record.key)
+            .or_insert_with(|| Entry { snapshot_offset: offset, ..Entry::default() });
         match value {
-            ShareRecordValue::ShareSnapshot(it) => {
-                let state = ShareState {
-                    state_epoch: it.state_epoch,
-                    leader_epoch: it.leader_epoch.max(entry.state.leader_epoch),
-                    start_offset: it.start_offset,
-                    complete_count: it.delivery_complete_count,
-                    batches: batches!(it.state_batches => StateBatch),
-                };
-                *entry = Entry {
-                    state,
-                    snapshot_epoch: it.snapshot_epoch,
-                    snapshot_offset: offset,
-                    update_count: 0,
-                };
-            }
-            ShareRecordValue::ShareUpdate(it) => {
-                entry.update_count += 1;
-                entry.state.merge(&ShareState {
-                    state_epoch: ANY_EPOCH,
-                    leader_epoch: it.leader_epoch,
-                    start_offset: it.start_offset,
-                    complete_count: it.delivery_complete_count,
-                    batches: batches!(it.state_batches => StateBatch),
-                });
-            }
+            ShareRecordValue::ShareSnapshot(snapshot) => entry.apply_snapshot(&snapshot, offset),
+            ShareRecordValue::ShareUpdate(update) => entry.apply_update(&update),
         }
-    }
-
-    /// The outcome counts once the record, and all before it, are committed.
-    pub fn decide(
-        &self,
-        key: &ShareKey,
-        operation: &Operation,
-        now: TimestampMs,
-    ) -> (Option<StateRecord>, Outcome) {
-        let entry = self.entries.get(key);
-        let initial = ShareState::default();
-        let state = entry.map_or(&initial, |entry| &entry.state);
-        let is_fenced = |epoch: i32, stored: i32| epoch != ANY_EPOCH && epoch < stored;
-        let done = |record| (record, Ok(ShareState::default()));
-        match (operation, entry) {
-            (Operation::ReadSummary, _) => (None, Ok(ShareState { batches: Vec::new(), ..*state })),
-            (Operation::Delete, _) => done(entry.map(|_| StateRecord { key: key.clone(), value: None })),
-            (Operation::Read { .. } | Operation::Write(_), None) => (None, Err(ErrorCode::InvalidRequest)),
-            (Operation::Read { leader_epoch } | Operation::Write(ShareState { leader_epoch, .. }), _)
-                if is_fenced(*leader_epoch, state.leader_epoch) =>
-            {
-                (None, Err(ErrorCode::FencedLeaderEpoch))
-            }
-            (
-                Operation::Initialize { state_epoch, .. } | Operation::Write(ShareState { state_epoch, .. }),
-                Some(_),
-            ) if is_fenced(*state_epoch, state.state_epoch) => (None, Err(ErrorCode::FencedStateEpoch)),
-            (Operation::Initialize { start_offset: UNSET_OFFSET, .. }, Some(_)) => done(None),
-            (&Operation::Initialize { state_epoch, start_offset }, _) => {
-                let state_epoch = state_epoch.max(state.state_epoch);
-                let complete_count = -i32::from(start_offset == UNSET_OFFSET);
-                let state =
-                    ShareState { state_epoch, start_offset, complete_count, batches: Vec::new(), ..*state };
-                done(Some(self.snapshot(key, &state, now)))
-            }
-            (&Operation::Read { leader_epoch }, Some(entry)) => {
-                let change = ShareState { leader_epoch, batches: Vec::new(), ..*state };
-                (
-                    (leader_epoch > state.leader_epoch).then(|| self.update(key, entry, &change, now)),
-                    Ok(state.clone()),
-                )
-            }
-            (Operation::Write(change), Some(entry)) => {
-                // A write that was overtaken must not bring finished records back.
-                let ShareState { start_offset, complete_count, .. } =
-                    *if change.start_offset < state.start_offset { state } else { change };
-                let change = ShareState {
-                    start_offset,
-                    complete_count,
-                    batches: combine(&change.batches, start_offset),
-                    ..*state
-                };
-                done(Some(self.update(key, entry, &change, now)))
-            }
-        }
-    }
-
-    fn update(&self, key: &ShareKey, entry: &Entry, change: &ShareState, now: TimestampMs) -> StateRecord {
-        if entry.update_count >= self.updates_per_snapshot {
-            let mut state = entry.state.clone();
-            state.merge(change);
-            return self.snapshot(key, &state, now);
-        }
-        let value = wire::ShareUpdateValue {
-            snapshot_epoch: entry.snapshot_epoch,
-            leader_epoch: change.leader_epoch,
-            start_offset: change.start_offset,
-            delivery_complete_count: change.complete_count,
-            state_batches: batches!(change.batches => wire::share_update_value::StateBatch),
-        };
-        StateRecord { key: key.clone(), value: Some(ShareRecordValue::ShareUpdate(value)) }
-    }
-
-    fn snapshot(&self, key: &ShareKey, state: &ShareState, now: TimestampMs) -> StateRecord {
-        let value = wire::ShareSnapshotValue {
-            snapshot_epoch: self.entries.get(key).map_or(0, |entry| entry.snapshot_epoch.wrapping_add(1)),
-            state_epoch: state.state_epoch,
-            leader_epoch: state.leader_epoch,
-            start_offset: state.start_offset,
-            delivery_complete_count: state.complete_count,
-            create_timestamp: now.0,
-            write_timestamp: now.0,
-            state_batches: batches!(state.batches => wire::share_snapshot_value::StateBatch),
-        };
-        StateRecord { key: key.clone(), value: Some(ShareRecordValue::ShareSnapshot(value)) }
     }
 
     /// All keys, in order.
@@ -212,24 +122,188 @@ impl ShareCoordinator {
         self.entries.keys()
     }
 
-    /// The offset before which snapshots are worth repeating. The log then has about two records for each key at most, and an
-    /// idle one does not grow.
+    /// The offset before which a snapshot is cold: old enough to be worth repeating.
+    ///
+    /// A pruned log keeps about two records for each key. Repeating every snapshot takes only one, which makes none of
+    /// the new snapshots cold, so an idle log does not grow.
     pub fn cold_end(&self) -> Offset {
-        self.log_end.plus(-2 * self.entries.len() as i64)
+        let kept_record_count = 2 * self.entries.len() as i64;
+        self.log_end.plus(-kept_record_count)
     }
 
     /// A new snapshot of a key, if its last one is before `cold_end`.
-    pub fn refresh(&self, key: &ShareKey, cold_end: Offset, now: TimestampMs) -> Option<StateRecord> {
-        self.entries
-            .get(key)
-            .filter(|entry| entry.snapshot_offset < cold_end)
-            .map(|entry| self.snapshot(key, &entry.state, now))
+    pub fn repeat_cold_snapshot(
+        &self,
+        key: &ShareKey,
+        cold_end: Offset,
+        now: TimestampMs,
+    ) -> Option<StateRecord> {
+        let entry = self.entries.get(key)?;
+        if entry.snapshot_offset >= cold_end {
+            return None;
+        }
+        Some(self.snapshot_record(key, &entry.state, now))
     }
 
-    /// The first offset that a load needs.
-    pub fn needed_from(&self) -> Offset {
+    /// The first offset that loading needs. Earlier records can be deleted.
+    pub fn first_needed_offset(&self) -> Offset {
         let snapshots = self.entries.values().map(|entry| entry.snapshot_offset);
         mistakes::inject!(NeededSnapshotsArePruned => return snapshots.max().unwrap_or_default());
         snapshots.min().unwrap_or(self.log_end)
+    }
+
+    fn initialize(
+        &self,
+        key: &ShareKey,
+        state_epoch: i32,
+        start_offset: Offset,
+        now: TimestampMs,
+    ) -> Result<StateDecision, ErrorCode> {
+        if let Some(entry) = self.entries.get(key) {
+            entry.check_state_epoch(state_epoch)?;
+            if start_offset == UNSET_OFFSET {
+                return Ok(StateDecision::unchanged());
+            }
+        }
+
+        let previous = self.summary(key);
+        let state = ShareState {
+            state_epoch: state_epoch.max(previous.state_epoch),
+            leader_epoch: previous.leader_epoch,
+            start_offset,
+            complete_count: if start_offset == UNSET_OFFSET { UNKNOWN_COUNT } else { 0 },
+            batches: Vec::new(),
+        };
+        Ok(StateDecision::append(self.snapshot_record(key, &state, now)))
+    }
+
+    fn read(
+        &self,
+        key: &ShareKey,
+        leader_epoch: LeaderEpoch,
+        now: TimestampMs,
+    ) -> Result<StateDecision, ErrorCode> {
+        let entry = self.entries.get(key).ok_or(ErrorCode::InvalidRequest)?;
+        entry.check_leader_epoch(leader_epoch)?;
+
+        let mut record = None;
+        if leader_epoch > entry.state.leader_epoch {
+            let change = ShareState { leader_epoch, ..entry.state.summary() };
+            record = Some(self.change_record(key, entry, &change, now));
+        }
+        Ok(StateDecision { record, result: Ok(entry.state.clone()) })
+    }
+
+    fn write(
+        &self,
+        key: &ShareKey,
+        requested: &ShareState,
+        now: TimestampMs,
+    ) -> Result<StateDecision, ErrorCode> {
+        let entry = self.entries.get(key).ok_or(ErrorCode::InvalidRequest)?;
+        entry.check_leader_epoch(requested.leader_epoch)?;
+        entry.check_state_epoch(requested.state_epoch)?;
+
+        // A write that a later one has overtaken must not move the start offset back to finished records.
+        let mut change = entry.state.summary();
+        if requested.start_offset >= entry.state.start_offset {
+            change.start_offset = requested.start_offset;
+            change.complete_count = requested.complete_count;
+        }
+        change.batches = combine(&requested.batches, change.start_offset);
+
+        Ok(StateDecision::append(self.change_record(key, entry, &change, now)))
+    }
+
+    fn delete(&self, key: &ShareKey) -> StateDecision {
+        if !self.entries.contains_key(key) {
+            return StateDecision::unchanged();
+        }
+        StateDecision::append(StateRecord { key: key.clone(), value: None })
+    }
+
+    /// The state of a key without its batches; the default state if it has none.
+    fn summary(&self, key: &ShareKey) -> ShareState {
+        self.entries.get(key).map(|entry| entry.state.summary()).unwrap_or_default()
+    }
+
+    /// The record that stores a change: an update, or a snapshot if one is due.
+    fn change_record(
+        &self,
+        key: &ShareKey,
+        entry: &Entry,
+        change: &ShareState,
+        now: TimestampMs,
+    ) -> StateRecord {
+        assert!(change.start_offset >= entry.state.start_offset, "only a reset lowers the start offset");
+
+        if entry.updates_since_snapshot >= self.updates_per_snapshot {
+            let mut state = entry.state.clone();
+            state.merge(change);
+            return self.snapshot_record(key, &state, now);
+        }
+
+        let update = ShareUpdateValue {
+            snapshot_epoch: entry.snapshot_epoch,
+            leader_epoch: change.leader_epoch.0,
+            start_offset: change.start_offset.0,
+            delivery_complete_count: change.complete_count,
+            state_batches: convert_batches(&change.batches),
+        };
+        StateRecord { key: key.clone(), value: Some(ShareRecordValue::ShareUpdate(update)) }
+    }
+
+    fn snapshot_record(&self, key: &ShareKey, state: &ShareState, now: TimestampMs) -> StateRecord {
+        let snapshot = ShareSnapshotValue {
+            snapshot_epoch: self.entries.get(key).map_or(0, |entry| entry.snapshot_epoch.wrapping_add(1)),
+            state_epoch: state.state_epoch,
+            leader_epoch: state.leader_epoch.0,
+            start_offset: state.start_offset.0,
+            delivery_complete_count: state.complete_count,
+            create_timestamp: now.0,
+            write_timestamp: now.0,
+            state_batches: convert_batches(&state.batches),
+        };
+        StateRecord { key: key.clone(), value: Some(ShareRecordValue::ShareSnapshot(snapshot)) }
+    }
+}
+
+impl Entry {
+    fn check_leader_epoch(&self, epoch: LeaderEpoch) -> Result<(), ErrorCode> {
+        if epoch != LeaderEpoch::NONE && epoch < self.state.leader_epoch {
+            return Err(ErrorCode::FencedLeaderEpoch);
+        }
+        Ok(())
+    }
+
+    fn check_state_epoch(&self, epoch: i32) -> Result<(), ErrorCode> {
+        if epoch != ANY_STATE_EPOCH && epoch < self.state.state_epoch {
+            return Err(ErrorCode::FencedStateEpoch);
+        }
+        Ok(())
+    }
+
+    fn apply_snapshot(&mut self, snapshot: &ShareSnapshotValue, offset: Offset) {
+        self.state = ShareState {
+            state_epoch: snapshot.state_epoch,
+            leader_epoch: LeaderEpoch(snapshot.leader_epoch).max(self.state.leader_epoch),
+            start_offset: Offset(snapshot.start_offset),
+            complete_count: snapshot.delivery_complete_count,
+            batches: convert_batches(&snapshot.state_batches),
+        };
+        self.snapshot_epoch = snapshot.snapshot_epoch;
+        self.snapshot_offset = offset;
+        self.updates_since_snapshot = 0;
+    }
+
+    fn apply_update(&mut self, update: &ShareUpdateValue) {
+        self.state.merge(&ShareState {
+            state_epoch: ANY_STATE_EPOCH,
+            leader_epoch: LeaderEpoch(update.leader_epoch),
+            start_offset: Offset(update.start_offset),
+            complete_count: update.delivery_complete_count,
+            batches: convert_batches(&update.state_batches),
+        });
+        self.updates_since_snapshot += 1;
     }
 }

@@ -1,25 +1,44 @@
-//! The records of one partition that a group has in flight.
+//! The records of one partition that a group has in flight, as the partition's leader tracks them.
 //!
-//! A change takes effect at once, and belongs to the next write. The caller repeats that write until it succeeds, or drops the
-//! whole delivery. Only then may it confirm an acknowledgement, and only then can a released record be acquired again.
+//! A record starts as available. A fetch acquires it, which locks it for one member and counts one delivery. Then:
+//!
+//! - If the member accepts the record, it is finished.
+//! - If the member releases it, or the lock ends, it is available again. After its last allowed delivery it fails instead.
+//! - If the member rejects it, it fails.
+//!
+//! A failed record is finished at once, unless it has to go to the group's dead-letter queue first. The start offset
+//! passes only finished records, so every record is delivered at least once while the log has it.
+//!
+//! # Storing changes
+//!
+//! A change takes effect in memory at once, and belongs to the next write to the share coordinator. The caller gets that
+//! write from [`Delivery::begin_write`], and calls [`Delivery::confirm_write`] once it is committed. After a failure it
+//! begins again, or drops the whole delivery. Two things wait for the confirmation: the response to an acknowledgement,
+//! and the next delivery of a released record.
+//!
+//! Acquiring a record and renewing its lock are not stored. A new leader therefore delivers locked records again.
 
 mod acquisition;
 mod archiving;
+mod spans;
+mod writes;
 
-use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::Arc;
 use std::time::Duration;
 
-use model::{ErrorCode, Instant};
+use model::{ErrorCode, Instant, LeaderEpoch, Offset};
 
-use crate::acknowledgement::{Acknowledgements, Verdict};
-use crate::state::{ACKNOWLEDGED, ARCHIVED, ARCHIVING, AVAILABLE, ShareState, StateBatch, combine};
-pub use acquisition::{Acquired, Batch, Demand};
+use crate::ShareError;
+use crate::acknowledgement::{AcknowledgeType, AcknowledgedRange, Acknowledgements};
+use crate::state::{DeliveryState, ShareState, StateBatch, combine};
+pub use acquisition::{AcquireMode, AcquireRequest, Acquired, LogBatch};
 pub use archiving::{DeadLetter, DeadLetterCause};
+use spans::{Lock, Span, Spans, Status, offset_count};
+pub use writes::WriteNumber;
+use writes::Writes;
 
-/// An error for a client, with its message.
-pub type Refusal = (ErrorCode, &'static str);
+const RENEWAL_DISABLED: ShareError =
+    ShareError::new(ErrorCode::InvalidRecordState, "The group has share.renew.acknowledge.enable=false.");
 
 /// A group's configs.
 #[derive(Clone, Copy, Debug)]
@@ -36,272 +55,229 @@ pub struct Limits {
     pub has_dead_letter_queue: bool,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-enum Status {
-    #[default]
-    Available,
-    /// By this member, until then.
-    Acquired(Arc<str>, Instant),
-    /// On its way to the dead-letter queue. The cause is not stored, so a new leader lacks it.
-    Archiving(Option<DeadLetterCause>),
-    /// With its stored state.
-    Finished(i8),
-}
-
-impl Status {
-    fn from_stored(state: i8) -> Self {
-        match state {
-            ARCHIVING => Self::Archiving(None),
-            ACKNOWLEDGED.. => Self::Finished(state),
-            _ => Self::Available,
-        }
-    }
-
-    fn to_stored(&self) -> i8 {
-        match self {
-            Self::Available | Self::Acquired(..) => AVAILABLE,
-            Self::Archiving(_) => ARCHIVING,
-            Self::Finished(state) => *state,
-        }
-    }
-
-    /// The status of a record that no member has accepted, and that is not delivered again.
-    fn failed(cause: DeadLetterCause, limits: &Limits) -> Self {
-        if limits.has_dead_letter_queue { Self::Archiving(Some(cause)) } else { Self::Finished(ARCHIVED) }
-    }
-}
-
-#[derive(Clone, Debug, Default)]
-struct Span {
-    end: i64,
-    status: Status,
-    delivery_count: i16,
-    /// How many records its last delivery had.
-    delivered_with: i64,
-    /// The write that stores its status.
-    write: u64,
-}
-
 /// The state of each record from the start offset on.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Delivery {
     state_epoch: i32,
-    /// What `spans` cover, without holes. The first record is not finished.
-    offsets: Range<i64>,
-    spans: BTreeMap<i64, Span>,
-    /// The numbers of the last writes that are needed, begun and confirmed.
-    needed: u64,
-    begun: u64,
-    stored: u64,
+    spans: Spans,
+    writes: Writes,
 }
 
 impl Delivery {
-    /// Continues from a state that has a start offset.
+    /// Continues from a stored state that has a start offset. The records between its batches are available.
     pub fn new(state: &ShareState) -> Self {
-        let start = state.start_offset.max(0);
-        let mut this = Self { state_epoch: state.state_epoch, offsets: start..start, ..Self::default() };
-        for batch in combine(&state.batches, start) {
-            let range = batch.first_offset..batch.last_offset + 1;
-            mistakes::inject!(HolesAreArchived => this.archive(this.offsets.end..range.start));
-            this.change(range.clone(), |span| {
-                span.status =
-                    Status::from_stored(batch.delivery_state);
-                mistakes::inject!(ArchivingIsNotResumed if batch.delivery_state == ARCHIVING => span.status = Status::Finished(ARCHIVED));
+        let start_offset = state.start_offset.max(Offset(0));
+        let mut delivery = Self {
+            state_epoch: state.state_epoch,
+            spans: Spans::new(start_offset),
+            writes: Writes::default(),
+        };
+
+        for batch in combine(&state.batches, start_offset) {
+            let offsets = batch.first_offset..batch.last_offset.plus(1);
+            let status = Status::from_stored(batch.delivery_state);
+            mistakes::inject!(HolesAreArchived => delivery.archive_available(delivery.spans.end()..offsets.start));
+            mistakes::inject!(ArchivingIsNotResumed if status.is_archiving() => let status = Status::ARCHIVED);
+
+            delivery.spans.edit(offsets.clone(), |span| {
+                span.status = status.clone();
                 span.delivery_count = batch.delivery_count;
-                span.delivered_with = range.end - range.start;
+                span.last_delivery_size = offset_count(&offsets);
             });
         }
-        this
+        delivery
     }
 
-    /// From the start offset to the end of the records that were ever acquired.
-    pub fn offsets(&self) -> Range<i64> {
-        self.offsets.clone()
+    /// The offsets in flight: from the start offset to the end of the records that were ever acquired.
+    pub fn offsets(&self) -> Range<Offset> {
+        self.spans.start()..self.spans.end()
     }
 
-    /// The memory that grows with its records.
+    /// An estimate of the memory that grows with the records in flight.
     pub fn size_bytes(&self) -> usize {
-        self.spans.len() * 2 * size_of::<(i64, Span)>()
+        self.spans.size_bytes()
     }
 
-    /// Applies all of a member's acknowledgements, or none. They are stored with [`Delivery::needed_write`].
+    /// Applies all of a member's acknowledgements, or none. [`Delivery::needed_write`] then names the write that stores
+    /// them. Offsets before the start offset are already finished, and are ignored.
     pub fn acknowledge(
         &mut self,
         member_id: &str,
-        all: &Acknowledgements,
+        acknowledgements: &Acknowledgements,
         limits: &Limits,
         now: Instant,
-    ) -> Result<(), Refusal> {
-        let is_held = |span: &Span| matches!(&span.status, Status::Acquired(holder, until) if **holder == *member_id && now < *until);
-        for (range, verdict) in &all.0 {
-            if range.end > self.offsets.end || !self.overlapping(range.clone()).all(|(_, span)| is_held(span))
-            {
-                return Err(Self::NOT_HELD);
+    ) -> Result<(), ShareError> {
+        for range in &acknowledgements.ranges {
+            if !self.is_held_by(member_id, range.offsets.clone(), now) {
+                return Err(ShareError::NOT_HELD);
             }
-            if *verdict == Verdict::Renew && !limits.allows_renewal {
-                return Err((
-                    ErrorCode::InvalidRecordState,
-                    "The group has share.renew.acknowledge.enable=false.",
-                ));
+            if range.kind == AcknowledgeType::Renew && !limits.allows_renewal {
+                return Err(RENEWAL_DISABLED);
             }
         }
-        for (range, verdict) in all.0.iter().cloned() {
-            match verdict {
-                Verdict::Accept => self.store(range, |_| Status::Finished(ACKNOWLEDGED)),
-                Verdict::Reject => self.store(range, |_| Status::failed(DeadLetterCause::Rejected, limits)),
-                Verdict::Gap => self.store(range, |_| Status::Finished(ARCHIVED)),
-                Verdict::Release => self.release(range, limits),
-                Verdict::Renew => self.change(range, |span| {
-                    if let Status::Acquired(_, until) = &mut span.status {
-                        *until = now + limits.lock_duration;
-                    }
-                }),
+
+        for AcknowledgedRange { offsets, kind } in acknowledgements.ranges.iter().cloned() {
+            match kind {
+                AcknowledgeType::Accept => {
+                    self.transition(offsets, |_| Status::Finished(DeliveryState::Acknowledged))
+                }
+                AcknowledgeType::Reject => {
+                    self.transition(offsets, |_| failed_status(DeadLetterCause::Rejected, limits))
+                }
+                AcknowledgeType::Gap => self.transition(offsets, |_| Status::ARCHIVED),
+                AcknowledgeType::Release => self.release(offsets, limits),
+                AcknowledgeType::Renew => self.renew(offsets, now + limits.lock_duration),
             }
         }
         Ok(())
     }
 
-    /// The error for the acknowledgement of a record that is not the member's.
-    pub const NOT_HELD: Refusal = (
-        ErrorCode::InvalidRecordState,
-        "The member holds no lock on these records: it has expired, or the leader or the session has changed.",
-    );
-
-    /// Releases the locks that `is_over` selects by their member and deadline.
-    pub fn release_locks(&mut self, limits: &Limits, is_over: impl Fn(&str, Instant) -> bool) {
-        let over = self.spans.iter().filter(
-            |(_, span)| matches!(&span.status, Status::Acquired(holder, until) if is_over(holder, *until)),
-        );
-        for range in Vec::from_iter(over.map(|(start, span)| *start..span.end)) {
-            self.release(range, limits);
-        }
+    /// Releases the records whose locks have expired.
+    pub fn release_expired_locks(&mut self, limits: &Limits, now: Instant) {
+        self.release_locks(limits, |lock| lock.deadline <= now);
     }
 
-    /// When the next lock expires.
-    pub fn deadline(&self) -> Option<Instant> {
-        let until =
-            |span: &Span| if let Status::Acquired(_, until) = span.status { Some(until) } else { None };
-        self.spans.values().filter_map(until).min()
+    /// Releases all records that a member holds.
+    pub fn release_member_locks(&mut self, limits: &Limits, member_id: &str) {
+        self.release_locks(limits, |lock| *lock.member_id == *member_id);
     }
 
-    /// Gives up the records before the log start offset, except those that the dead-letter queue still needs.
-    pub fn start_at(&mut self, offset: i64) {
-        let deleted = self
-            .overlapping(self.offsets.start..offset)
-            .filter(|(_, span)| matches!(span.status, Status::Available | Status::Acquired(..)));
-        for range in Vec::from_iter(deleted.map(|(range, _)| range)) {
-            self.store(range, |_| Status::Finished(ARCHIVED));
+    /// The time at which the next lock expires; `None` if no record is locked.
+    pub fn next_lock_deadline(&self) -> Option<Instant> {
+        let locks = self.spans.iter().filter_map(|(_, span)| span.status.lock());
+        locks.map(|lock| lock.deadline).min()
+    }
+
+    /// Archives the records that the log has deleted, except those that still go to the dead-letter queue.
+    pub fn archive_deleted(&mut self, log_start_offset: Offset) {
+        let deleted_in_flight: Vec<_> = self
+            .spans
+            .overlapping(self.spans.start()..log_start_offset)
+            .filter(|(_, span)| matches!(span.status, Status::Available | Status::Acquired(_)))
+            .map(|(offsets, _)| offsets)
+            .collect();
+        for offsets in deleted_in_flight {
+            self.transition(offsets, |_| Status::ARCHIVED);
         }
 
-        self.store(self.offsets.end..offset, |_| Status::Finished(ARCHIVED));
+        let never_acquired = self.spans.end()..log_start_offset;
+        self.transition(never_acquired, |_| Status::ARCHIVED);
     }
 
-    /// Needs a write even without a change. That write fails if the group's offsets were reset or deleted.
+    /// Requests a write even without a change. That write fails if the group's offsets were reset or deleted.
     pub fn request_write(&mut self) {
-        self.needed = self.begun + 1;
+        self.writes.request();
     }
 
-    /// The number of the write that stores all changes so far.
-    pub fn needed_write(&self) -> u64 {
-        self.needed
+    /// The write that stores all changes so far.
+    pub fn needed_write(&self) -> WriteNumber {
+        self.writes.needed()
     }
 
-    /// The number of the last confirmed write.
-    pub fn stored_write(&self) -> u64 {
-        self.stored
+    /// The last confirmed write.
+    pub fn stored_write(&self) -> WriteNumber {
+        self.writes.stored()
     }
 
-    /// The changes that are not confirmed yet, if any. Only one write may be on its way.
-    pub fn begin_write(&mut self, leader_epoch: i32) -> Option<ShareState> {
-        if self.needed == self.stored {
+    /// Whether dropping the delivery loses nothing: it has no lock, no dead letter and no change to store.
+    pub fn is_idle(&self) -> bool {
+        self.next_lock_deadline().is_none() && !self.is_archiving() && self.writes.are_all_stored()
+    }
+
+    /// Returns all changes that are not confirmed yet, if there are any. Only one write may be in flight.
+    pub fn begin_write(&mut self, leader_epoch: LeaderEpoch) -> Option<ShareState> {
+        if self.writes.are_all_stored() {
             return None;
         }
-        self.begun = self.needed;
+        debug_assert!(self.spans.are_contiguous(), "every record in flight has exactly one state");
+        self.writes.begin();
+
         let mut batches = Vec::new();
         let mut complete_count = 0;
-        for (&first_offset, &Span { end, ref status, delivery_count, write, .. }) in &self.spans {
-            let delivery_state = status.to_stored();
-            if matches!(status, Status::Finished(_)) {
-                complete_count += end - first_offset;
+        for (offsets, span) in self.spans.iter() {
+            if span.status.is_finished() {
+                complete_count += offset_count(&offsets);
             }
-            batches.extend((write > self.stored).then_some(StateBatch {
-                first_offset,
-                last_offset: end - 1,
-                delivery_state,
-                delivery_count,
-            }));
+            if !self.writes.is_stored(span.write) {
+                batches.push(StateBatch {
+                    first_offset: offsets.start,
+                    last_offset: offsets.end.plus(-1),
+                    delivery_state: span.status.to_stored(),
+                    delivery_count: span.delivery_count,
+                });
+            }
         }
-        let start_offset = self.offsets.start;
-        let complete_count = i32::try_from(complete_count).unwrap_or(i32::MAX);
+
         Some(ShareState {
             state_epoch: self.state_epoch,
             leader_epoch,
-            start_offset,
-            complete_count,
+            start_offset: self.spans.start(),
+            complete_count: i32::try_from(complete_count).unwrap_or(i32::MAX),
             batches,
         })
     }
 
-    /// The last begun write is committed.
+    /// Records that the share coordinator has committed the write that was begun last.
     pub fn confirm_write(&mut self) {
-        self.stored = self.begun;
+        self.writes.confirm();
     }
 
-    fn release(&mut self, range: Range<i64>, limits: &Limits) {
-        self.store(range, |span| {
-            if span.delivery_count < limits.delivery_count_max {
-                Status::Available
-            } else {
-                Status::failed(DeadLetterCause::Exhausted, limits)
+    fn is_held_by(&self, member_id: &str, offsets: Range<Offset>, now: Instant) -> bool {
+        if offsets.end > self.spans.end() {
+            return false;
+        }
+        self.spans.overlapping(offsets).all(|(_, span)| {
+            span.status.lock().is_some_and(|lock| *lock.member_id == *member_id && now < lock.deadline)
+        })
+    }
+
+    fn renew(&mut self, offsets: Range<Offset>, deadline: Instant) {
+        self.spans.edit(offsets, |span| {
+            if let Status::Acquired(lock) = &mut span.status {
+                lock.deadline = deadline;
             }
         });
     }
 
-    /// The spans in a range, each cut to it.
-    fn overlapping(&self, range: Range<i64>) -> impl Iterator<Item = (Range<i64>, &Span)> {
-        let first = self.spans.range(..=range.start).next_back().map_or(range.start, |(start, _)| *start);
-        let cut = self
+    fn release_locks(&mut self, limits: &Limits, has_ended: impl Fn(&Lock) -> bool) {
+        let ended: Vec<_> = self
             .spans
-            .range(first..)
-            .map(move |(start, span)| (range.start.max(*start)..range.end.min(span.end), span));
-        cut.take_while(|(range, _)| !range.is_empty())
-    }
-
-    fn store(&mut self, range: Range<i64>, status: impl Fn(&Span) -> Status) {
-        if range.end > range.start.max(self.offsets.start) {
-            let write = self.begun + 1;
-            self.needed = write;
-            self.change(range, |span| {
-                span.status = status(span);
-                span.write = write;
-            });
+            .iter()
+            .filter(|(_, span)| span.status.lock().is_some_and(&has_ended))
+            .map(|(offsets, _)| offsets)
+            .collect();
+        for offsets in ended {
+            self.release(offsets, limits);
         }
     }
 
-    /// Edits the part of a range from the start offset on, which then passes the finished records.
-    fn change(&mut self, range: Range<i64>, edit: impl Fn(&mut Span)) {
-        let range = range.start.max(self.offsets.start)..range.end;
-        if range.is_empty() {
+    fn release(&mut self, offsets: Range<Offset>, limits: &Limits) {
+        self.transition(offsets, |span| {
+            assert!(span.status.lock().is_some(), "only a locked record is released");
+            if span.delivery_count < limits.delivery_count_max {
+                Status::Available
+            } else {
+                failed_status(DeadLetterCause::Exhausted, limits)
+            }
+        });
+    }
+
+    /// Gives records a new status, which the next write stores. Offsets before the start offset are ignored.
+    fn transition(&mut self, offsets: Range<Offset>, new_status: impl Fn(&Span) -> Status) {
+        if offsets.is_empty() || offsets.end <= self.spans.start() {
             return;
         }
-        if range.end > self.offsets.end {
-            self.spans.insert(self.offsets.end, Span { end: range.end, ..Span::default() });
-            self.offsets.end = range.end;
-        }
-        for offset in [range.start, range.end] {
-            if let Some((_, span)) =
-                self.spans.range_mut(..offset).next_back().filter(|(_, span)| span.end > offset)
-            {
-                let rest = span.clone();
-                span.end = offset;
-                self.spans.insert(offset, rest);
-            }
-        }
-        self.spans.range_mut(range).for_each(|(_, span)| edit(span));
-        while let Some(first) =
-            self.spans.first_entry().filter(|it| matches!(it.get().status, Status::Finished(_)))
-        {
-            self.offsets.start = first.remove().end;
-        }
+
+        let write = self.writes.request();
+        self.spans.edit(offsets, |span| {
+            assert!(!span.status.is_finished(), "a finished record keeps its state");
+            span.status = new_status(span);
+            span.write = write;
+        });
     }
+}
+
+/// The status of a record that no member has accepted, and that is not delivered again.
+fn failed_status(cause: DeadLetterCause, limits: &Limits) -> Status {
+    if limits.has_dead_letter_queue { Status::Archiving(Some(cause)) } else { Status::ARCHIVED }
 }

@@ -76,7 +76,7 @@ impl<E: Env> LagReader<E> {
         for (key, state) in keys.iter().zip(coordinators.store.summaries(&keys, WAIT_MAX).await) {
             let known = image.topic_by_id(key.topic_id).zip(state.ok().and_then(|it| it.position()));
             if let Some((group, (topic, position))) = share_groups.get_mut(&key.group_id).zip(known) {
-                group.offsets.push((Arc::clone(&topic.name), key.partition, position));
+                group.offsets.push((Arc::clone(&topic.name), key.partition, position.0));
             }
         }
 

@@ -1,4 +1,7 @@
-//! DescribeShareGroupOffsets: start offsets from the share coordinators, and lag from the partitions' leaders (KIP-1226).
+//! DescribeShareGroupOffsets, with the lag of KIP-1226.
+//!
+//! The response combines three sources. The group coordinator, on this broker, knows in which partitions the group has
+//! state. The share coordinators have the start offsets. The partitions' leaders have the high watermarks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -6,7 +9,8 @@ use std::time::Duration;
 
 use coordinator::GroupKind;
 use env::Env;
-use model::{ErrorCode, Uuid};
+use image::MetadataImage;
+use model::{ErrorCode, Offset, Uuid};
 use security::acl::{Operation, ResourceType};
 use share::ShareKey;
 use wire::describe_share_group_offsets_request::DescribeShareGroupOffsetsRequestGroup as Requested;
@@ -16,12 +20,19 @@ use wire::describe_share_group_offsets_response::{
 };
 use wire::{DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse};
 
+use super::authorization::Access;
 use super::group_kinds::why_disabled;
 use super::groups::at_most_twice;
 use super::{BrokerParts, Call};
 use crate::logs::LogOwner;
 
-const STATE_LIMIT: Duration = Duration::from_secs(5);
+const STATE_TIMEOUT: Duration = Duration::from_secs(5);
+const UNKNOWN_LAG: i64 = -1;
+
+/// The partitions in which a group has state, by topic id and index.
+type Initialized = BTreeSet<(Uuid, i32)>;
+/// The indexes of the partitions to describe, by the name of their topic.
+type Selection<'a> = BTreeMap<&'a str, BTreeSet<i32>>;
 
 pub(crate) async fn describe<E: Env>(
     parts: BrokerParts<E>,
@@ -30,11 +41,12 @@ pub(crate) async fn describe<E: Env>(
 ) -> DescribeShareGroupOffsetsResponse {
     let disabled = why_disabled(&call, GroupKind::Share);
     let mut response = DescribeShareGroupOffsetsResponse::default();
-    for requested in at_most_twice(request.groups, |it| Some(&it.group_id)) {
+
+    for requested in at_most_twice(request.groups, |group| Some(&group.group_id)) {
         let described = if disabled.is_some() {
             Err(ErrorCode::UnsupportedVersion)
         } else {
-            topics(&parts, &call, &requested).await
+            describe_group(&parts, &call, &requested).await
         };
         response.groups.push(Group {
             group_id: requested.group_id,
@@ -46,7 +58,7 @@ pub(crate) async fn describe<E: Env>(
     response
 }
 
-async fn topics<E: Env>(
+async fn describe_group<E: Env>(
     parts: &BrokerParts<E>,
     call: &Call<E>,
     requested: &Requested,
@@ -54,67 +66,124 @@ async fn topics<E: Env>(
     let image = call.image();
     let access = call.access();
     let group_id = Arc::<str>::from(&*requested.group_id);
-    let known = parts.coordinators.groups.with_coordinator(&group_id, &image, |coordinator| {
-        coordinator.share_groups_from(&group_id).next().filter(|it| *it.0 == group_id).map(|it| it.2.clone())
+
+    let initialized = parts.coordinators.groups.with_coordinator(&group_id, &image, |coordinator| {
+        match coordinator.share_groups_from(&group_id).next() {
+            Some((id, _, partitions)) if *id == group_id => partitions.clone(),
+            _ => Initialized::new(),
+        }
     });
-    let known = known.await?.unwrap_or_default();
-    let mut wanted = BTreeMap::<&str, BTreeSet<i32>>::new();
-    for topic in requested.topics.iter().flatten() {
-        wanted.entry(&topic.topic_name).or_default().extend(&topic.partitions);
-    }
-    if requested.topics.is_none() {
-        for (topic, index) in known.iter().filter_map(|(id, index)| Some((image.topic_by_id(*id)?, *index))) {
-            wanted.entry(&topic.name).or_default().insert(index);
-        }
-        wanted.retain(|name, _| {
-            access.as_ref().is_none_or(|it| it.reveals(Operation::Describe, ResourceType::Topic, name))
-        });
-    }
-    let mut topics = Vec::from_iter(wanted.into_iter().map(|(name, indexes)| {
-        let denial =
-            access.as_ref().and_then(|it| it.check_topic(Operation::Describe, name, Uuid::ZERO).err());
-        let error_code = denial.map_or(0, |error| error.code());
-        let partitions = indexes.into_iter().map(|partition_index| Partition {
-            partition_index,
-            start_offset: -1,
-            error_code,
-            ..Default::default()
-        });
-        let topic_id = image.topic(name).filter(|_| denial.is_none()).map_or(Uuid::ZERO, |topic| topic.id);
-        Topic { topic_name: name.to_owned(), topic_id, partitions: partitions.collect() }
-    }));
-    let mut keys = Vec::new();
-    let mut results = Vec::new();
-    for Topic { topic_name, topic_id, partitions } in &mut topics {
-        let name = Arc::<str>::from(&**topic_name);
-        for result in partitions.iter_mut().filter(|it| known.contains(&(*topic_id, it.partition_index))) {
-            keys.push(ShareKey {
-                group_id: Arc::clone(&group_id),
-                topic_id: *topic_id,
-                partition: result.partition_index,
-            });
-            results.push(((Arc::clone(&name), result.partition_index), result));
-        }
-    }
-    let states = parts.coordinators.groups.store.summaries(&keys, STATE_LIMIT).await;
-    let ends = parts.coordinators.lag.remote_ends(results.iter().map(|(at, _)| at.clone()).collect()).await;
-    for ((at, result), state) in results.into_iter().zip(states) {
-        let local = || {
-            parts
-                .replicas
-                .partition(&at.0, at.1)
-                .ok()
-                .filter(|it| it.leader_epoch().is_some())?
-                .try_with(|log| log.high_watermark().0)
-        };
-        let lag = state.and_then(|state| {
-            result.start_offset = state.start_offset;
-            result.leader_epoch = state.leader_epoch;
-            let Some(position) = state.position() else { return Ok(-1) };
-            Ok(0.max(ends.get(&at).copied().or_else(local).ok_or(ErrorCode::LeaderNotAvailable)? - position))
-        });
-        result.lag = lag.unwrap_or(-1);
-        result.error_code = lag.err().map_or(0, |error| error.code());
-    }
+    let initialized = initialized.await?;
+
+    let mut topics: Vec<_> = select_partitions(requested, &initialized, &image, access.as_ref())
+        .into_iter()
+        .map(|(name, indexes)| topic_without_offsets(name, indexes, &image, access.as_ref()))
+        .collect();
+    fill_in_offsets(parts, &group_id, &initialized, &mut topics).await;
     Ok(topics)
+}
+
+/// The partitions that the request lists. Without a list, all of the group's that the client may see.
+fn select_partitions<'a>(
+    requested: &'a Requested,
+    initialized: &Initialized,
+    image: &'a MetadataImage,
+    access: Option<&Access>,
+) -> Selection<'a> {
+    let mut selection = Selection::new();
+    if let Some(topics) = &requested.topics {
+        for topic in topics {
+            selection.entry(&topic.topic_name).or_default().extend(&topic.partitions);
+        }
+        return selection;
+    }
+
+    for &(topic_id, index) in initialized {
+        if let Some(topic) = image.topic_by_id(topic_id) {
+            selection.entry(&topic.name).or_default().insert(index);
+        }
+    }
+    if let Some(access) = access {
+        selection.retain(|name, _| access.reveals(Operation::Describe, ResourceType::Topic, name));
+    }
+    selection
+}
+
+/// A topic of the response. One that the client may not describe gets no id, and therefore no offsets later.
+fn topic_without_offsets(
+    name: &str,
+    indexes: BTreeSet<i32>,
+    image: &MetadataImage,
+    access: Option<&Access>,
+) -> Topic {
+    let denial = access.and_then(|access| access.check_topic(Operation::Describe, name, Uuid::ZERO).err());
+    let topic_id = match image.topic(name) {
+        Some(topic) if denial.is_none() => topic.id,
+        _ => Uuid::ZERO,
+    };
+
+    let partitions = indexes.into_iter().map(|partition_index| Partition {
+        partition_index,
+        start_offset: Offset::UNKNOWN.0,
+        lag: UNKNOWN_LAG,
+        error_code: denial.unwrap_or(ErrorCode::None).code(),
+        ..Default::default()
+    });
+    Topic { topic_name: name.to_owned(), topic_id, partitions: partitions.collect() }
+}
+
+/// Sets the start offset and the lag, or an error, for each partition in which the group has state.
+async fn fill_in_offsets<E: Env>(
+    parts: &BrokerParts<E>,
+    group_id: &Arc<str>,
+    initialized: &Initialized,
+    topics: &mut [Topic],
+) {
+    let mut keys = Vec::new();
+    let mut entries = Vec::new();
+    for topic in topics {
+        let name = Arc::<str>::from(&*topic.topic_name);
+        for entry in &mut topic.partitions {
+            let partition = entry.partition_index;
+            if initialized.contains(&(topic.topic_id, partition)) {
+                keys.push(ShareKey { group_id: Arc::clone(group_id), topic_id: topic.topic_id, partition });
+                entries.push((Arc::clone(&name), entry));
+            }
+        }
+    }
+
+    let states = parts.coordinators.groups.store.summaries(&keys, STATE_TIMEOUT).await;
+    let partitions =
+        entries.iter().map(|(topic, entry)| (Arc::clone(topic), entry.partition_index)).collect();
+    let remote_ends = parts.coordinators.lag.remote_ends(partitions).await;
+
+    for ((topic, entry), state) in entries.into_iter().zip(states) {
+        let state = match state {
+            Ok(state) => state,
+            Err(error) => {
+                entry.error_code = error.code();
+                continue;
+            }
+        };
+        entry.start_offset = state.start_offset.0;
+        entry.leader_epoch = state.leader_epoch.0;
+
+        let Some(position) = state.position() else { continue };
+        let index = entry.partition_index;
+        let remote_end = remote_ends.get(&(Arc::clone(&topic), index)).copied().map(Offset);
+        match remote_end.or_else(|| local_high_watermark(parts, &topic, index)) {
+            Some(end) => entry.lag = (end.0 - position.0).max(0),
+            None => entry.error_code = ErrorCode::LeaderNotAvailable.code(),
+        }
+    }
+}
+
+/// The high watermark of a partition, if this broker leads it.
+fn local_high_watermark<E: Env>(parts: &BrokerParts<E>, topic: &str, index: i32) -> Option<Offset> {
+    let partition = parts.replicas.partition(topic, index).ok()?;
+    let is_leader = partition.leader_epoch().is_some();
+    if !is_leader {
+        return None;
+    }
+    partition.try_with(|log| log.high_watermark())
 }

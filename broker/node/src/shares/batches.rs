@@ -1,4 +1,7 @@
 //! Finds the batches of a read by their headers alone, so that their records are sent without a copy.
+//!
+//! A read of the log returns a range of a file, or bytes from the bucket. A share fetch needs the offsets of each batch
+//! in it to acquire records, and then sends only the batches in which it has acquired some.
 
 use std::io;
 use std::ops::Range;
@@ -6,101 +9,150 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use env::{File, Part};
+use model::Offset;
 use records::{BATCH_HEADER_SIZE_BYTES, BatchHeader};
-use share::{Acquired, Batch};
+use share::{Acquired, LogBatch};
 use storage::AbortedTransaction;
 
-/// After a batch below the first size, the next headers are read together in the second.
+/// After a batch below this size, more small ones are likely, and reading each header alone would be slow.
 const SMALL_BATCH_BYTES: u64 = 2 << 10;
-const WINDOW_BYTES: u64 = 32 << 10;
+/// The size of a read that follows a small batch.
+const READ_AHEAD_BYTES: u64 = 32 << 10;
 
-pub(super) struct Batches<F> {
+/// The offsets and positions of the batches in a part of a log.
+pub(super) struct BatchIndex<F> {
     part: Part<F>,
-    pub(super) batches: Vec<Batch>,
-    /// Those of each batch within the part.
-    bytes: Vec<Range<u64>>,
+    pub(super) batches: Vec<LogBatch>,
+    /// The bytes of `part` that each of `batches` takes.
+    byte_ranges: Vec<Range<u64>>,
 }
 
-/// Up to `count` bytes from a position in the part on.
-pub(super) async fn read<F: File>(part: &Part<F>, from: u64, count: u64) -> io::Result<Bytes> {
-    match part {
-        Part::Bytes(bytes) => Ok(bytes.slice(bytes.len().min(from as usize)..)),
-        Part::File { file, position, size_bytes } => {
-            let mut buffer = vec![0; count.min(size_bytes - from) as usize];
-            match file.read_cached_at(&mut buffer, position + from)? {
-                Some(count) if count == buffer.len() => Ok(buffer.into()),
-                _ => file.read_at(position + from, buffer.len()).await,
-            }
-        }
-    }
+/// Runs of whole batches.
+pub(super) struct SelectedBatches<F> {
+    pub(super) parts: Vec<Part<F>>,
+    pub(super) size_bytes: u64,
 }
 
-impl<F: File> Batches<F> {
-    /// The first batches of `part`, up to the one that reaches the offset `end`.
-    pub(super) async fn of(
+impl<F: File> BatchIndex<F> {
+    /// Indexes the first batches of `part`, up to the one that reaches `end_offset`. Fails if a header is corrupt.
+    pub(super) async fn scan(
         part: Part<F>,
-        mut aborted: Vec<AbortedTransaction>,
-        end: i64,
+        aborted: Vec<AbortedTransaction>,
+        end_offset: Offset,
     ) -> io::Result<Self> {
-        aborted.sort_by_key(|it| (it.producer_id, it.last_offset));
+        let aborted = AbortedTransactions::new(aborted);
         let part_bytes = match &part {
             Part::Bytes(bytes) => bytes.len() as u64,
             Part::File { size_bytes, .. } => *size_bytes,
         };
-        let mut this = Self { part, batches: Vec::new(), bytes: Vec::new() };
-        let mut window = Bytes::new();
+        let mut index = Self { part, batches: Vec::new(), byte_ranges: Vec::new() };
+
         let mut position = 0;
-        let mut size_bytes = u64::MAX;
-        let mut next_offset = i64::MIN;
-        while position < part_bytes && next_offset < end {
-            if window.len() < BATCH_HEADER_SIZE_BYTES {
-                let count = if size_bytes < SMALL_BATCH_BYTES {
-                    WINDOW_BYTES
-                } else {
-                    BATCH_HEADER_SIZE_BYTES as u64
-                };
-                window = read(&this.part, position, count).await?;
+        // The bytes from `position` on that are already read.
+        let mut buffer = Bytes::new();
+        let mut follows_small_batch = false;
+        let mut next_offset = Offset(i64::MIN);
+        while position < part_bytes && next_offset < end_offset {
+            if buffer.len() < BATCH_HEADER_SIZE_BYTES {
+                let read_bytes =
+                    if follows_small_batch { READ_AHEAD_BYTES } else { BATCH_HEADER_SIZE_BYTES as u64 };
+                buffer = read_part(&index.part, position, read_bytes).await?;
             }
-            let header = BatchHeader::parse(&window).map_err(io::Error::other)?;
-            size_bytes = header.size_bytes() as u64;
-            if position + size_bytes > part_bytes || header.base_offset.0 < next_offset {
+
+            let header = BatchHeader::parse(&buffer).map_err(io::Error::other)?;
+            let batch_bytes = header.size_bytes() as u64;
+            if position + batch_bytes > part_bytes || header.base_offset < next_offset {
                 return Err(io::Error::other("the header of a batch is corrupt"));
             }
-            let next_abort = aborted.get(aborted.partition_point(|it| {
-                (it.producer_id, it.last_offset) < (header.producer_id, header.base_offset)
-            }));
-            let is_aborted = header.attributes.is_transactional()
-                && next_abort.is_some_and(|it| {
-                    it.producer_id == header.producer_id && it.first_offset <= header.last_offset()
-                });
-            next_offset = header.next_offset().0;
-            let is_skipped = is_aborted || header.attributes.is_control() || header.record_count == 0;
-            this.batches.push(Batch { offsets: header.base_offset.0..next_offset, is_skipped });
-            this.bytes.push(position..position + size_bytes);
-            position = position + size_bytes;
-            window = window.slice(window.len().min(size_bytes as usize)..);
+
+            next_offset = header.next_offset();
+            let is_skipped =
+                aborted.contain(&header) || header.attributes.is_control() || header.record_count == 0;
+            index.batches.push(LogBatch { offsets: header.base_offset..next_offset, is_skipped });
+            index.byte_ranges.push(position..position + batch_bytes);
+
+            position += batch_bytes;
+            buffer = buffer.slice(buffer.len().min(batch_bytes as usize)..);
+            follows_small_batch = batch_bytes < SMALL_BATCH_BYTES;
         }
-        Ok(this)
+        Ok(index)
     }
 
-    /// The batches that have acquired records, and their size.
-    pub(super) fn with(&self, acquired: &[Acquired]) -> (Vec<Part<F>>, u64) {
-        let mut ranges = Vec::<Range<u64>>::new();
-        for (Batch { offsets, .. }, bytes) in self.batches.iter().zip(&self.bytes) {
-            let next = acquired.get(acquired.partition_point(|it| it.offsets.end <= offsets.start));
-            match ranges.last_mut() {
-                _ if next.is_none_or(|it| it.offsets.start >= offsets.end) => {}
-                Some(last) if last.end == bytes.start => last.end = bytes.end,
-                _ => ranges.push(bytes.clone()),
+    /// Whether no batch reaches beyond `offset`.
+    pub(super) fn ends_by(&self, offset: Offset) -> bool {
+        self.batches.iter().all(|batch| batch.offsets.end <= offset)
+    }
+
+    /// The batches that contain a record of `acquired`, whose ranges must ascend.
+    pub(super) fn select(&self, acquired: &[Acquired]) -> SelectedBatches<F> {
+        let mut runs = Vec::<Range<u64>>::new();
+        for (batch, bytes) in self.batches.iter().zip(&self.byte_ranges) {
+            if !has_acquired_record(batch, acquired) {
+                continue;
+            }
+            match runs.last_mut() {
+                Some(run) if run.end == bytes.start => run.end = bytes.end,
+                _ => runs.push(bytes.clone()),
             }
         }
-        let parts = ranges.iter().map(|&Range { start, end }| match &self.part {
+
+        SelectedBatches {
+            parts: runs.iter().map(|run| self.extract(run.clone())).collect(),
+            size_bytes: runs.iter().map(|run| run.end - run.start).sum(),
+        }
+    }
+
+    fn extract(&self, Range { start, end }: Range<u64>) -> Part<F> {
+        match &self.part {
             // A slice would keep a whole downloaded block alive.
             Part::Bytes(bytes) => Part::Bytes(Bytes::copy_from_slice(&bytes[start as usize..end as usize])),
             Part::File { file, position, .. } => {
                 Part::File { file: Arc::clone(file), position: position + start, size_bytes: end - start }
             }
+        }
+    }
+}
+
+/// The bytes of `part` from the position `start` on. Of a file, at most `bytes_max` are read.
+pub(super) async fn read_part<F: File>(part: &Part<F>, start: u64, bytes_max: u64) -> io::Result<Bytes> {
+    match part {
+        Part::Bytes(bytes) => Ok(bytes.slice(bytes.len().min(start as usize)..)),
+        Part::File { file, position, size_bytes } => {
+            let mut buffer = vec![0; bytes_max.min(size_bytes - start) as usize];
+            let cached_bytes = file.read_cached_at(&mut buffer, position + start)?;
+            if cached_bytes == Some(buffer.len()) {
+                return Ok(buffer.into());
+            }
+            file.read_at(position + start, buffer.len()).await
+        }
+    }
+}
+
+fn has_acquired_record(batch: &LogBatch, acquired: &[Acquired]) -> bool {
+    let earlier_count = acquired.partition_point(|range| range.offsets.end <= batch.offsets.start);
+    acquired.get(earlier_count).is_some_and(|range| range.offsets.start < batch.offsets.end)
+}
+
+/// The aborted transactions of a read, sorted by producer and then by offset.
+struct AbortedTransactions(Vec<AbortedTransaction>);
+
+impl AbortedTransactions {
+    fn new(mut transactions: Vec<AbortedTransaction>) -> Self {
+        transactions.sort_by_key(|transaction| (transaction.producer_id, transaction.last_offset));
+        Self(transactions)
+    }
+
+    fn contain(&self, batch: &BatchHeader) -> bool {
+        if !batch.attributes.is_transactional() {
+            return false;
+        }
+
+        // A producer's transactions do not overlap, so only the first that ends after the batch can contain it.
+        let candidate = self.0.partition_point(|transaction| {
+            (transaction.producer_id, transaction.last_offset) < (batch.producer_id, batch.base_offset)
         });
-        (parts.collect(), ranges.iter().map(|range| range.end - range.start).sum())
+        self.0.get(candidate).is_some_and(|transaction| {
+            transaction.producer_id == batch.producer_id && transaction.first_offset <= batch.last_offset()
+        })
     }
 }

@@ -41,7 +41,7 @@ pub(super) struct QueueConfig {
     copies_records: bool,
 }
 
-/// Counts a share partition as blocked until it is dropped.
+/// A guard that counts a share partition as blocked until it is dropped.
 struct Blocked<'a>(&'a Gauge);
 
 impl<'a> Blocked<'a> {
@@ -57,12 +57,25 @@ impl Drop for Blocked<'_> {
     }
 }
 
+/// A failure that was logged.
+struct Warning {
+    error: DeadLetterError,
+    time: Instant,
+}
+
+impl Warning {
+    fn is_outdated(&self, error: &DeadLetterError, now: Instant) -> bool {
+        self.error != *error || now >= self.time + REPORT_INTERVAL
+    }
+}
+
 /// The topic to which brokers write once a group has this config, if it names one.
 pub(crate) fn dead_letter_topic(key: &str, value: &str) -> Option<String> {
     if key != TOPIC_KEY {
         return None;
     }
-    topic_name(controller::config::group_key(key)?.parse(value).ok()?)
+    let definition = controller::config::group_key(key)?;
+    topic_name(definition.parse(value).ok()?)
 }
 
 fn topic_name(value: ConfigValue) -> Option<String> {
@@ -73,6 +86,7 @@ fn topic_name(value: ConfigValue) -> Option<String> {
 }
 
 impl<E: Env> Shares<E> {
+    /// The group's queue, if it names one and the cluster's `share.version` allows queues.
     pub(super) fn dead_letter_queue(&self, group_id: &str) -> Option<QueueConfig> {
         if !self.allows_queues() {
             return None;
@@ -99,38 +113,43 @@ impl<E: Env> Shares<E> {
         self.replicas.metadata.image().features.level("share.version") >= FEATURE_LEVEL
     }
 
-    /// Runs beside the partition's task, so that a slow queue delays no acknowledgement.
-    pub(super) async fn forward_dead_letters(&self, shared: &SharePartition<E>) -> Infallible {
+    /// Writes dead letters as they become due. This runs beside the writes of the state, so that a slow queue delays
+    /// no acknowledgement.
+    pub(super) async fn forward_dead_letters(&self, partition: &SharePartition<E>) -> Infallible {
         loop {
-            let limits = self.limits(&shared.key.group_id);
-            let letters = shared.change(|it| it.dead_letters(LETTER_COUNT_MAX, &limits)).unwrap_or_default();
+            let limits = self.limits(&partition.key.group_id);
+            let letters = partition
+                .with_delivery(|delivery| delivery.dead_letters(LETTER_COUNT_MAX, &limits))
+                .unwrap_or_default();
             if letters.is_empty() {
-                shared.archiving.notified().await;
+                partition.archiving.notified().await;
                 continue;
             }
 
             // The box keeps the task of a partition without dead letters small.
-            let count = Box::pin(self.write_with_retries(shared, &letters)).await;
+            let count = Box::pin(self.write_with_retries(partition, &letters)).await;
             assert!(count > 0, "every write finishes a record");
-            shared.change(|delivery| delivery.finish_archiving(&letters[..count]));
+            partition.with_delivery(|delivery| delivery.finish_archiving(&letters[..count]));
         }
     }
 
-    /// Returns how many of the first `letters` can be finished.
-    async fn write_with_retries(&self, shared: &SharePartition<E>, letters: &[DeadLetter]) -> usize {
+    /// Retries until a write succeeds or the queue is switched off. Returns how many of the first `letters` can be
+    /// finished.
+    async fn write_with_retries(&self, partition: &SharePartition<E>, letters: &[DeadLetter]) -> usize {
         let env = self.env();
-        let group_id = &*shared.key.group_id;
+        let group_id = &*partition.key.group_id;
         let metrics = &self.replicas.node.metrics.dead_letters;
         let mut backoff = BACKOFF_MIN;
-        let mut check_at = env.now() + REPORT_DELAY;
-        let mut reported: Option<(DeadLetterError, Instant)> = None;
+        let mut next_check = env.now() + REPORT_DELAY;
+        let mut last_warning: Option<Warning> = None;
         let mut blocked = None;
 
         while let Some(queue) = self.dead_letter_queue(group_id) {
-            let error = match self.dead_letters.write(shared, &queue, letters).await {
+            let error = match self.dead_letters.write(partition, &queue, letters).await {
                 Ok(count) => {
                     if blocked.is_some() {
-                        tracing::info!(group_id, partition = %shared.log.topic_partition, "the dead-letter queue accepts records again");
+                        tracing::info!(group_id, partition = %partition.log.topic_partition,
+                            "the dead-letter queue accepts records again");
                     }
                     return count;
                 }
@@ -138,26 +157,29 @@ impl<E: Env> Shares<E> {
             };
 
             let now = env.now();
-            if now >= check_at {
-                check_at = now + REPORT_DELAY;
+            if now >= next_check {
+                next_check = now + REPORT_DELAY;
                 blocked.get_or_insert_with(|| Blocked::new(&metrics.blocked_partitions));
                 // A blocked partition has nothing else to store, and would not notice a reset of its group.
-                shared.change(Delivery::request_write);
+                partition.with_delivery(Delivery::request_write);
 
-                if reported.as_ref().is_none_or(|(last, at)| *last != error || now >= *at + REPORT_INTERVAL) {
-                    tracing::warn!(group_id, partition = %shared.log.topic_partition, offset = letters[0].offset, topic = queue.topic, %error,
+                if last_warning.as_ref().is_none_or(|warning| warning.is_outdated(&error, now)) {
+                    tracing::warn!(group_id, partition = %partition.log.topic_partition,
+                        offset = letters[0].offset.0, topic = queue.topic, %error,
                         "failed to write to the dead-letter queue; retrying, and the record stays unfinished");
-                    reported = Some((error.clone(), now));
+                    last_warning = Some(Warning { error: error.clone(), time: now });
                 }
             }
 
-            // A downloaded block is not kept for long.
-            env.sleep(if error == DeadLetterError::SourcePending { BACKOFF_MIN } else { backoff }).await;
+            // Retry soon while the original is being downloaded: its block is not cached for long.
+            let delay = if error == DeadLetterError::SourcePending { BACKOFF_MIN } else { backoff };
+            env.sleep(delay).await;
             backoff = BACKOFF_MAX.min(2 * backoff);
         }
 
         metrics.discarded.add(letters.len() as u64);
-        tracing::warn!(group_id, partition = %shared.log.topic_partition, offset = letters[0].offset, count = letters.len(),
+        tracing::warn!(group_id, partition = %partition.log.topic_partition,
+            offset = letters[0].offset.0, count = letters.len(),
             "finished records without their dead letters, because the group's queue was switched off while they waited");
         letters.len()
     }

@@ -1,152 +1,209 @@
 //! The task of a share partition: it loads the state, expires locks, and stores all changes in order.
+//!
+//! Loading reads the state from the share coordinator, which fences earlier leaders. A state without a start offset, or
+//! one beyond the end of the log, is corrected at the coordinator and read again before any record is delivered.
+//!
+//! After that the task has one write in flight at a time, which carries all changes made before it began. It retries
+//! every failure except being fenced. It ends when it is fenced, when the leader epoch changes, or when the group has
+//! stopped fetching and nothing is in flight.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use model::{ConfigValue, ErrorCode, TimestampMs};
+use model::{ConfigValue, ErrorCode, Instant, Offset, TimestampMs};
 use share::{Delivery, Operation, ShareState};
 
 use super::Shares;
+use super::group_config::IsolationLevel;
 use super::partition::SharePartition;
 use crate::logs::LogOwner;
 use crate::replicas::by_time;
 
-/// No lock is shorter.
+/// The longest sleep of the task. A new lock does not wake it, which is safe because no lock is shorter than this.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
-const REQUEST_LIMIT: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long an idle share partition is kept after its last fetch.
 const UNUSED_MAX: Duration = Duration::from_secs(60);
 
-/// Removes a share partition when its task ends or is cancelled, so that the log can be closed.
-struct Running<E: Env>(Arc<Shares<E>>, Arc<SharePartition<E>>);
+/// A guard that removes a share partition when its task ends or is cancelled, so that the log can be closed.
+struct TaskGuard<E: Env> {
+    shares: Arc<Shares<E>>,
+    partition: Arc<SharePartition<E>>,
+}
 
-impl<E: Env> Drop for Running<E> {
+impl<E: Env> Drop for TaskGuard<E> {
     fn drop(&mut self) {
-        let Self(shares, shared) = self;
-        shared.close();
-        let mut partitions = shares.partitions.lock();
-        if partitions.get(&shared.key).is_some_and(|it| Arc::ptr_eq(it, shared)) {
-            partitions.remove(&shared.key);
+        self.partition.close();
+
+        // A fetch may already have opened a successor under the same key.
+        let key = &self.partition.key;
+        let mut partitions = self.shares.partitions.lock();
+        if partitions.get(key).is_some_and(|registered| Arc::ptr_eq(registered, &self.partition)) {
+            partitions.remove(key);
         }
     }
 }
 
+/// What the task of a loaded share partition does next.
+enum Step {
+    Write(ShareState),
+    /// Wait for a change, at most this long.
+    Wait(Duration),
+}
+
 impl<E: Env> Shares<E> {
-    pub(super) fn start(self: &Arc<Self>, shared: &Arc<SharePartition<E>>) {
-        let running = Running(Arc::clone(self), Arc::clone(shared));
+    pub(super) fn spawn_task(self: &Arc<Self>, partition: &Arc<SharePartition<E>>) {
+        let guard = TaskGuard { shares: Arc::clone(self), partition: Arc::clone(partition) };
         self.replicas.node.spawn("share-partition", async move {
-            let Running(shares, shared) = &running;
+            let TaskGuard { shares, partition } = &guard;
             tokio::select! {
                 biased;
-                () = shares.run(shared) => {}
-                never = shares.forward_dead_letters(shared) => match never {},
+                () = shares.run(partition) => {}
+                never = shares.forward_dead_letters(partition) => match never {},
             }
         });
     }
 
-    async fn run(&self, shared: &SharePartition<E>) {
+    async fn run(&self, partition: &SharePartition<E>) {
         let env = self.env();
+        let is_unused = || env.now() >= *partition.last_fetch_time.lock() + UNUSED_MAX;
         let mut is_loaded = false;
         let mut has_warned = false;
-        let is_unused = || env.now() >= *shared.used_at.lock() + UNUSED_MAX;
-        while shared.is_current() && (is_loaded || !is_unused()) {
-            let outcome =
-                if is_loaded { self.store_changes(shared).await } else { Box::pin(self.load(shared)).await };
-            match outcome {
+
+        while partition.is_current() {
+            let result = if is_loaded {
+                self.store_changes(partition).await
+            } else if is_unused() {
+                return;
+            } else {
+                // The box keeps the task small once the state is loaded.
+                Box::pin(self.load(partition)).await
+            };
+
+            match result {
                 Ok(()) => {
                     is_loaded = true;
                     has_warned = false;
                 }
-                // There is a new leader, or the group's offsets were reset or deleted.
-                Err(
-                    ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch | ErrorCode::InvalidRequest,
-                ) if is_loaded => break,
+                Err(error) if is_loaded && is_fenced(error) => return,
                 Err(error) => {
-                    if shared.is_current() && !std::mem::replace(&mut has_warned, true) {
-                        tracing::warn!(group_id = &*shared.key.group_id, partition = %shared.log.topic_partition, %error,
+                    if partition.is_current() && !has_warned {
+                        has_warned = true;
+                        tracing::warn!(group_id = &*partition.key.group_id, partition = %partition.log.topic_partition, %error,
                             "failed to read or write the state of a share group; retrying. Check __share_group_state or, \
                              if the group has no state (INVALID_REQUEST), reset its offsets");
                     }
                     env.sleep(CHECK_INTERVAL).await;
                 }
             }
+
             if is_unused() {
-                shared.close_if_idle();
+                partition.close_if_idle();
             }
         }
     }
 
     /// Makes one write, or waits until there may be something to write.
-    async fn store_changes(&self, shared: &SharePartition<E>) -> Result<(), ErrorCode> {
+    async fn store_changes(&self, partition: &SharePartition<E>) -> Result<(), ErrorCode> {
         let now = self.env().now();
-        let due = shared.change(|delivery| {
-            if delivery.deadline().is_some_and(|deadline| deadline <= now) {
-                delivery.release_locks(&self.limits(&shared.key.group_id), |_, deadline| deadline <= now);
+        let step = partition.with_delivery(|delivery| self.next_step(partition, delivery, now));
+
+        match step.unwrap_or(Step::Wait(CHECK_INTERVAL)) {
+            Step::Write(change) => {
+                self.store.call(&partition.key, &Operation::Write(change), REQUEST_TIMEOUT).await?;
+                partition.with_delivery(Delivery::confirm_write);
             }
-            (delivery.begin_write(shared.epoch.0), delivery.deadline())
-        });
-        match due.unwrap_or_default() {
-            (Some(change), _) => {
-                self.store.call(&shared.key, &Operation::Write(change), REQUEST_LIMIT).await?;
-                shared.change(Delivery::confirm_write);
-            }
-            (None, deadline) => {
-                let left = deadline.map_or(CHECK_INTERVAL, |it| it.saturating_since(now).min(CHECK_INTERVAL));
-                env::timeout(self.env(), left, shared.changed.notified()).await;
+            Step::Wait(duration) => {
+                env::timeout(self.env(), duration, partition.changed.notified()).await;
             }
         }
         Ok(())
     }
 
-    async fn load(&self, shared: &SharePartition<E>) -> Result<(), ErrorCode> {
-        let key = &shared.key;
-        let leader_epoch = shared.epoch.0;
-        loop {
-            let state = self.store.call(key, &Operation::Read { leader_epoch }, REQUEST_LIMIT).await?;
-            let end = shared.log.try_with(|log| log.log_end_offset().0).filter(|_| shared.is_current());
-            let end = end.ok_or(ErrorCode::NotLeaderOrFollower)?;
-            let delivery = Delivery::new(&state);
-            let operation = if state.start_offset < 0 {
-                // It is stored before any delivery, or the next leader would choose a later one.
-                Operation::Write(ShareState {
-                    leader_epoch,
-                    start_offset: self.first_offset(shared).await?,
-                    complete_count: 0,
-                    ..state
-                })
-            } else if delivery.offsets().end > end {
-                tracing::warn!(group_id = &*key.group_id, partition = %shared.log.topic_partition, offset = delivery.offsets().end, log_end_offset = end,
-                    "a share group is beyond the end of the log, as after an unclean election; moving it back");
-                Operation::Initialize {
-                    state_epoch: state.state_epoch,
-                    start_offset: state.start_offset.min(end),
-                }
-            } else {
-                self.warn_of_disabled_queue(&key.group_id);
-                shared.set_loaded(delivery);
-                return Ok(());
-            };
-            self.store.call(key, &operation, REQUEST_LIMIT).await?;
+    fn next_step(&self, partition: &SharePartition<E>, delivery: &mut Delivery, now: Instant) -> Step {
+        if delivery.next_lock_deadline().is_some_and(|deadline| deadline <= now) {
+            delivery.release_expired_locks(&self.limits(&partition.key.group_id), now);
+        }
+
+        if let Some(change) = delivery.begin_write(partition.leader_epoch) {
+            return Step::Write(change);
+        }
+        match delivery.next_lock_deadline() {
+            Some(deadline) => Step::Wait(deadline.saturating_since(now).min(CHECK_INTERVAL)),
+            None => Step::Wait(CHECK_INTERVAL),
         }
     }
 
-    /// Applies `share.auto.offset.reset`.
-    async fn first_offset(&self, shared: &SharePartition<E>) -> Result<i64, ErrorCode> {
-        let group_id = &shared.key.group_id;
-        let env = self.env();
-        let ends = shared
-            .log
-            .try_with(|log| (log.log_start_offset(), log.last_stable_offset(), log.high_watermark()));
-        let (start, stable, high) = ends.ok_or(ErrorCode::KafkaStorageError)?;
-        let latest = if self.reads_committed(group_id) { stable.0 } else { high.0 };
-        let Some(ConfigValue::String(reset)) = self.config(group_id, "share.auto.offset.reset") else {
-            return Ok(latest);
-        };
-        let Some(age_ms) = controller::config::reset_duration_ms(&reset) else {
-            return Ok(if reset == "earliest" { start.0 } else { latest });
-        };
-        let time = TimestampMs(env.wall_clock().0.saturating_sub(age_ms).max(0));
-        let found = by_time(&self.replicas, &shared.log, Some(time), env.now() + REQUEST_LIMIT).await?;
-        Ok(found.map_or(latest, |it| it.offset.0.min(latest)))
+    async fn load(&self, partition: &SharePartition<E>) -> Result<(), ErrorCode> {
+        let key = &partition.key;
+        let leader_epoch = partition.leader_epoch;
+
+        loop {
+            let state = self.store.call(key, &Operation::Read { leader_epoch }, REQUEST_TIMEOUT).await?;
+
+            // Check the leadership after reading the log's end: as a follower, this broker may have truncated its log.
+            let log_end =
+                partition.log.try_with(|log| log.log_end_offset()).ok_or(ErrorCode::NotLeaderOrFollower)?;
+            if !partition.is_current() {
+                return Err(ErrorCode::NotLeaderOrFollower);
+            }
+
+            if state.start_offset < Offset(0) {
+                // The start offset is stored before any delivery. Otherwise the next leader could choose a later one.
+                let start_offset = self.auto_reset_offset(partition).await?;
+                let change = ShareState { leader_epoch, start_offset, complete_count: 0, ..state };
+                self.store.call(key, &Operation::Write(change), REQUEST_TIMEOUT).await?;
+                continue;
+            }
+
+            let delivery = Delivery::new(&state);
+            if delivery.offsets().end > log_end {
+                // New records will get these offsets, and must not count as finished.
+                tracing::warn!(group_id = &*key.group_id, partition = %partition.log.topic_partition,
+                    offset = delivery.offsets().end.0, log_end_offset = log_end.0,
+                    "a share group is beyond the end of the log, as after an unclean election; moving it back");
+                let start_offset = state.start_offset.min(log_end);
+                let reset = Operation::Initialize { state_epoch: state.state_epoch, start_offset };
+                self.store.call(key, &reset, REQUEST_TIMEOUT).await?;
+                continue;
+            }
+
+            self.warn_of_disabled_queue(&key.group_id);
+            partition.set_loaded(delivery);
+            return Ok(());
+        }
     }
+
+    /// The start offset that `share.auto.offset.reset` selects.
+    async fn auto_reset_offset(&self, partition: &SharePartition<E>) -> Result<Offset, ErrorCode> {
+        let group_id = &partition.key.group_id;
+        let isolation = self.isolation_level(group_id);
+        let readable = partition.log.try_with(|log| match isolation {
+            IsolationLevel::ReadCommitted => log.log_start_offset()..log.last_stable_offset(),
+            IsolationLevel::ReadUncommitted => log.log_start_offset()..log.high_watermark(),
+        });
+        let readable = readable.ok_or(ErrorCode::KafkaStorageError)?;
+
+        let Some(ConfigValue::String(strategy)) = self.config(group_id, "share.auto.offset.reset") else {
+            return Ok(readable.end);
+        };
+        if strategy == "earliest" {
+            return Ok(readable.start);
+        }
+        let Some(age_ms) = controller::config::reset_duration_ms(&strategy) else {
+            return Ok(readable.end);
+        };
+
+        let env = self.env();
+        let time = TimestampMs(env.wall_clock().0.saturating_sub(age_ms).max(0));
+        let first_record =
+            by_time(&self.replicas, &partition.log, Some(time), env.now() + REQUEST_TIMEOUT).await?;
+        Ok(first_record.map_or(readable.end, |record| record.offset.min(readable.end)))
+    }
+}
+
+/// Whether a write has failed because there is a new leader, or because the group's offsets were reset or deleted.
+fn is_fenced(error: ErrorCode) -> bool {
+    matches!(error, ErrorCode::FencedLeaderEpoch | ErrorCode::FencedStateEpoch | ErrorCode::InvalidRequest)
 }

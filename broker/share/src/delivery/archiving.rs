@@ -4,15 +4,17 @@
 //! step, no later leader delivers a record that is in the queue. Because of the last, a new leader repeats a write that
 //! may not have happened. Until then the record is unfinished, and holds the start offset.
 
-use super::{Delivery, Limits, Status};
-use crate::state::ARCHIVED;
+use model::Offset;
+
+use super::spans::Status;
+use super::{Delivery, Limits};
 
 /// Why a record goes to the dead-letter queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeadLetterCause {
-    /// A member has rejected it.
+    /// A member has rejected the record.
     Rejected,
-    /// Its last delivery has ended without an accept.
+    /// The record's last allowed delivery has ended without an accept.
     Exhausted,
 }
 
@@ -20,7 +22,7 @@ pub enum DeadLetterCause {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DeadLetter {
     /// The record's offset in its own partition.
-    pub offset: i64,
+    pub offset: Offset,
     /// How often the record was delivered.
     pub delivery_count: i16,
     /// Why it is not delivered again.
@@ -30,25 +32,27 @@ pub struct DeadLetter {
 impl Delivery {
     /// Whether a record waits for the dead-letter queue.
     pub fn is_archiving(&self) -> bool {
-        self.spans.values().any(|span| matches!(span.status, Status::Archiving(_)))
+        self.spans.iter().any(|(_, span)| span.status.is_archiving())
     }
 
     /// The first records that are stored as Archiving, in the order of their offsets.
     pub fn dead_letters(&self, count_max: usize, limits: &Limits) -> Vec<DeadLetter> {
         let mut letters = Vec::new();
-        for (&start, span) in &self.spans {
+        for (offsets, span) in self.spans.iter() {
             let Status::Archiving(cause) = span.status else { continue };
-            if span.write > self.stored {
+            if !self.writes.is_stored(span.write) {
                 continue;
             }
 
             let delivery_count = span.delivery_count;
             let cause = match cause {
                 Some(cause) => cause,
+                // An earlier leader knew the cause. The delivery count gives the best guess.
                 None if delivery_count >= limits.delivery_count_max => DeadLetterCause::Exhausted,
                 None => DeadLetterCause::Rejected,
             };
-            let offsets = (start..span.end).take(count_max - letters.len());
+
+            let offsets = (offsets.start.0..offsets.end.0).map(Offset).take(count_max - letters.len());
             letters.extend(offsets.map(|offset| DeadLetter { offset, delivery_count, cause }));
         }
         letters
@@ -56,11 +60,11 @@ impl Delivery {
 
     /// Finishes records that [`Delivery::dead_letters`] has returned.
     pub fn finish_archiving(&mut self, letters: &[DeadLetter]) {
-        for run in letters.chunk_by(|one, next| one.offset + 1 == next.offset) {
+        for run in letters.chunk_by(|letter, next| letter.offset.plus(1) == next.offset) {
             let start = run[0].offset;
-            self.store(start..start + run.len() as i64, |span| {
-                assert!(matches!(span.status, Status::Archiving(_)), "nothing else ends Archiving");
-                Status::Finished(ARCHIVED)
+            self.transition(start..start.plus(run.len() as i64), |span| {
+                assert!(span.status.is_archiving(), "nothing else ends Archiving");
+                Status::ARCHIVED
             });
         }
     }

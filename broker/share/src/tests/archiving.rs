@@ -2,51 +2,61 @@
 
 use super::*;
 use crate::DeadLetterCause::{Exhausted, Rejected};
-use crate::state::{ARCHIVED, ARCHIVING};
 
-const WITH_QUEUE: Limits = Limits { has_dead_letter_queue: true, ..LIMITS };
-const GAP: i8 = 0;
-const ACCEPT: i8 = 1;
-const REJECT: i8 = 3;
+const LETTER_COUNT_MAX: usize = 3;
 
-fn letters(delivery: &Delivery) -> Vec<(i64, DeadLetterCause)> {
-    delivery.dead_letters(3, &WITH_QUEUE).iter().map(|it| (it.offset, it.cause)).collect()
+impl Leader {
+    fn with_queue(mut self) -> Self {
+        self.limits.has_dead_letter_queue = true;
+        self
+    }
+
+    fn due_letters(&self) -> Vec<(Offset, DeadLetterCause)> {
+        let letters = self.delivery.dead_letters(LETTER_COUNT_MAX, &self.limits);
+        letters.iter().map(|letter| (letter.offset, letter.cause)).collect()
+    }
+
+    fn forward_letters(&mut self) {
+        let letters = self.delivery.dead_letters(LETTER_COUNT_MAX, &self.limits);
+        self.delivery.finish_archiving(&letters);
+    }
 }
 
 #[test]
 fn a_rejected_record_is_stored_first_and_unfinished_until_it_is_in_the_queue() {
-    let delivery = &mut Delivery::new(&state(0, &[]));
-    fetch(delivery, 3, true);
-    let mut all = Acknowledgements::default();
-    all.add(0, 2, &[ACCEPT, REJECT, GAP], false).unwrap();
-    delivery.acknowledge("a", &all, &WITH_QUEUE, at(1)).unwrap();
-    assert_eq!(letters(delivery), []);
+    let mut leader = Leader::starting_at(0).with_queue();
+    leader.fetch(at_most(3));
+    leader.acknowledge(&[with_types(0..=2, &[ACCEPT, REJECT, GAP])]).unwrap();
+    assert_eq!(leader.due_letters(), []);
 
-    let expected = state(1, &[(1, 1, ARCHIVING, 1), (2, 2, ARCHIVED, 1)]);
-    assert_eq!(write(delivery), ShareState { complete_count: 1, ..expected });
-    assert_eq!(letters(delivery), [(1, Rejected)]);
+    let expected = state(1, &[stored(1..=1, Archiving), stored(2..=2, Archived)]);
+    assert_eq!(leader.write(), ShareState { complete_count: 1, ..expected });
+    assert_eq!(leader.due_letters(), [(Offset(1), Rejected)]);
 
-    delivery.finish_archiving(&delivery.dead_letters(3, &WITH_QUEUE));
-    assert_eq!(write(delivery).start_offset, 3);
+    leader.forward_letters();
+    assert_eq!(leader.write().start_offset, Offset(3));
 }
 
 #[test]
-fn a_new_leader_resumes_and_does_not_deliver_again() {
-    let delivery = &mut Delivery::new(&state(0, &[(0, 0, ARCHIVING, 5), (1, 9, ARCHIVING, 2)]));
+fn a_new_leader_resumes_archiving_and_does_not_deliver_again() {
+    let batches =
+        [stored(0..=0, Archiving).after_deliveries(5), stored(1..=9, Archiving).after_deliveries(2)];
+    let leader = Leader::load(&state(0, &batches)).with_queue();
 
-    assert_eq!(letters(delivery), [(0, Exhausted), (1, Rejected), (2, Rejected)]);
-    assert_eq!(delivery.next_offset(&WITH_QUEUE), Some(10));
+    assert_eq!(leader.due_letters(), [(Offset(0), Exhausted), (Offset(1), Rejected), (Offset(2), Rejected)]);
+    assert_eq!(leader.next_offset(), Some(Offset(10)));
 }
 
 #[test]
 fn retention_does_not_end_archiving() {
-    let delivery = &mut Delivery::new(&state(0, &[(4, 4, ARCHIVING, 1)]));
+    let mut leader = Leader::load(&state(0, &[stored(4..=4, Archiving)])).with_queue();
+    let log_start_offset = Offset(50);
 
-    delivery.start_at(50);
-    assert_eq!(write(delivery).start_offset, 4);
-    delivery.start_at(50);
-    assert_eq!(delivery.begin_write(0), None);
+    leader.delivery.archive_deleted(log_start_offset);
+    assert_eq!(leader.write().start_offset, Offset(4));
+    leader.delivery.archive_deleted(log_start_offset);
+    assert_eq!(leader.begin_write(), None);
 
-    delivery.finish_archiving(&delivery.dead_letters(3, &WITH_QUEUE));
-    assert_eq!(write(delivery).start_offset, 50);
+    leader.forward_letters();
+    assert_eq!(leader.write().start_offset, log_start_offset);
 }

@@ -153,7 +153,7 @@ impl<E: Env> Groups<E> {
         }));
         let states = self.store.summaries(&keys, self.node.config.request_timeout / 2).await;
         for (offset, state) in page.iter_mut().filter(|it| it.is_share).zip(states) {
-            offset.offset = Offset(state?.start_offset);
+            offset.offset = state?.start_offset;
         }
         Ok(())
     }

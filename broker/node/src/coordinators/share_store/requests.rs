@@ -1,4 +1,8 @@
 //! Takes an operation to its share coordinator, on whichever broker that is.
+//!
+//! A coordinator on this broker is called directly. Operations of one kind and group for another broker share a request.
+//! They are retried while the coordinator moves or loads. If a response is lost, only reads and writes are retried,
+//! because a late duplicate of those does no harm.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -7,8 +11,8 @@ use std::time::Duration;
 use coordinator::StateChange;
 use env::Env;
 use futures::StreamExt;
-use model::{ErrorCode, NodeId};
-use share::{Operation, Outcome, ShareKey, StateApi};
+use model::{ErrorCode, NodeId, Offset};
+use share::{Operation, OperationResult, ShareKey, StateApi};
 use wire::create_topics_request::CreatableTopic;
 
 use super::{SHARE_TOPIC, ShareStore};
@@ -19,35 +23,40 @@ use crate::raft::MetadataCache;
 
 const RETRY_BACKOFF: Duration = Duration::from_millis(50);
 const CONCURRENT_OPERATIONS: usize = 256;
-/// Less than the time after which the group coordinator begins another change.
-const CHANGE_LIMIT: Duration = Duration::from_secs(15);
+/// How long a [`StateChange`] may take: less than the time after which the group coordinator begins another.
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 
-struct Call<R>((ShareKey, Operation), PhantomData<R>);
+/// An operation that waits to be sent in a request of type `R`.
+struct QueuedOperation<R> {
+    key: ShareKey,
+    operation: Operation,
+    request_type: PhantomData<R>,
+}
 
-impl<R: StateApi> Entry for Call<R> {
+impl<R: StateApi> Entry for QueuedOperation<R> {
     type Request = R;
 
     fn has_same_key(&self, other: &Self) -> bool {
-        self.0.0 == other.0.0
+        self.key == other.key
     }
 
     fn combines_with(&self, other: &Self) -> bool {
-        self.0.0.group_id == other.0.0.group_id
+        self.key.group_id == other.key.group_id
     }
 
     /// A state batch takes as much memory as a partition.
     fn partition_count(&self) -> usize {
-        if let Operation::Write(change) = &self.0.1 { 1 + change.batches.len() } else { 1 }
+        if let Operation::Write(change) = &self.operation { 1 + change.batches.len() } else { 1 }
     }
 
     fn request(entries: Vec<Self>, _: i16) -> R {
-        let mut operations = Vec::from_iter(entries.into_iter().map(|call| call.0));
-        operations.sort_by(|a, b| a.0.cmp(&b.0));
-        R::of(&operations)
+        let mut operations = Vec::from_iter(entries.into_iter().map(|entry| (entry.key, entry.operation)));
+        operations.sort_by(|(left, _), (right, _)| left.cmp(right));
+        R::from_operations(&operations)
     }
 }
 
-type Batcher<E, R> = Arc<RequestBatcher<E, Call<R>>>;
+type Batcher<E, R> = Arc<RequestBatcher<E, QueuedOperation<R>>>;
 
 pub(super) struct Batchers<E: Env> {
     initialize: Batcher<E, wire::InitializeShareGroupStateRequest>,
@@ -75,56 +84,69 @@ async fn send<E: Env, R: StateApi>(
     broker: NodeId,
     key: &ShareKey,
     operation: &Operation,
-) -> Outcome {
-    let response = batcher.send(broker, Call((key.clone(), operation.clone()), PhantomData)).await;
-    let response =
-        response.inspect_err(|error| tracing::debug!(%broker, error, "failed to reach a share coordinator"));
-    R::outcome(&*response.map_err(|_| ErrorCode::NetworkException)?, key)
+) -> OperationResult {
+    let entry = QueuedOperation { key: key.clone(), operation: operation.clone(), request_type: PhantomData };
+    match batcher.send(broker, entry).await {
+        Ok(response) => R::result_for(&response, key),
+        Err(error) => {
+            tracing::debug!(%broker, error, "failed to reach a share coordinator");
+            Err(ErrorCode::NetworkException)
+        }
+    }
 }
 
 impl<E: Env> ShareStore<E> {
-    /// Retries for up to `limit`, and then fails with COORDINATOR_NOT_AVAILABLE. The operation may still take effect.
-    pub(crate) async fn call(&self, key: &ShareKey, operation: &Operation, limit: Duration) -> Outcome {
-        use ErrorCode::*;
-        let attempts = async {
-            // An administrator may have deleted it.
-            self.require_topic().await.map_err(|_| CoordinatorNotAvailable)?;
-            loop {
-                match self.attempt(key, operation).await {
-                    // The first request could arrive after the second, and undo what has happened since.
-                    Err(NetworkException)
-                        if matches!(operation, Operation::Initialize { .. } | Operation::Delete) =>
-                    {
-                        return Err(CoordinatorNotAvailable);
-                    }
-                    Err(
-                        NetworkException
-                        | NotCoordinator
-                        | CoordinatorNotAvailable
-                        | CoordinatorLoadInProgress,
-                    ) => {}
-                    Err(UnknownTopicOrPartition) if self.exists(key) => {}
-                    outcome => return outcome,
-                }
-                self.node.env.sleep(RETRY_BACKOFF).await;
-            }
-        };
-        env::timeout(&self.node.env, limit, Box::pin(attempts)).await.unwrap_or(Err(CoordinatorNotAvailable))
+    /// Runs an operation at its coordinator. After `timeout` it fails with COORDINATOR_NOT_AVAILABLE, but may still
+    /// take effect.
+    pub(crate) async fn call(
+        &self,
+        key: &ShareKey,
+        operation: &Operation,
+        timeout: Duration,
+    ) -> OperationResult {
+        let attempts = Box::pin(self.attempt_with_retries(key, operation));
+        let result = env::timeout(&self.node.env, timeout, attempts).await;
+        result.unwrap_or(Err(ErrorCode::CoordinatorNotAvailable))
     }
 
-    async fn attempt(&self, key: &ShareKey, operation: &Operation) -> Outcome {
-        let leader = self.metadata.image().topic(SHARE_TOPIC).and_then(|topic| {
-            Some(
-                topic
-                    .partitions
-                    .get(&model::group_partition(&key.to_string(), topic.partitions.len() as i32))?
-                    .leader,
-            )
-        });
-        let broker = leader.filter(|id| *id != NodeId::NONE).ok_or(ErrorCode::CoordinatorNotAvailable)?;
+    async fn attempt_with_retries(&self, key: &ShareKey, operation: &Operation) -> OperationResult {
+        // An administrator may have deleted the topic.
+        self.require_topic().await.map_err(|_| ErrorCode::CoordinatorNotAvailable)?;
+
+        let discards_state = matches!(operation, Operation::Initialize { .. } | Operation::Delete);
+        loop {
+            match self.attempt(key, operation).await {
+                // The lost request could arrive after its retry, and undo what has happened since.
+                Err(ErrorCode::NetworkException) if discards_state => {
+                    return Err(ErrorCode::CoordinatorNotAvailable);
+                }
+                Err(error) if self.is_retriable(error, key) => {}
+                result => return result,
+            }
+            self.node.env.sleep(RETRY_BACKOFF).await;
+        }
+    }
+
+    fn is_retriable(&self, error: ErrorCode, key: &ShareKey) -> bool {
+        match error {
+            ErrorCode::NetworkException
+            | ErrorCode::NotCoordinator
+            | ErrorCode::CoordinatorNotAvailable
+            | ErrorCode::CoordinatorLoadInProgress => true,
+            // The coordinator's metadata may lag behind this broker's.
+            ErrorCode::UnknownTopicOrPartition => self.partition_exists(key),
+            _ => false,
+        }
+    }
+
+    async fn attempt(&self, key: &ShareKey, operation: &Operation) -> OperationResult {
+        let broker = self.find_coordinator(key).ok_or(ErrorCode::CoordinatorNotAvailable)?;
+        if broker == self.node.config.node_id {
+            return self.handle(key, operation).await;
+        }
+
         let batchers = &self.batchers;
         match operation {
-            _ if broker == self.node.config.node_id => self.handle(key, operation).await,
             Operation::Initialize { .. } => send(&batchers.initialize, broker, key, operation).await,
             Operation::Read { .. } => send(&batchers.read, broker, key, operation).await,
             Operation::Write(_) => send(&batchers.write, broker, key, operation).await,
@@ -133,17 +155,33 @@ impl<E: Env> ShareStore<E> {
         }
     }
 
-    /// The outcomes in the same order, within one limit for all.
-    async fn call_all(&self, operations: Vec<(ShareKey, Operation)>, limit: Duration) -> Vec<Outcome> {
-        let deadline = self.node.env.now() + limit;
+    fn find_coordinator(&self, key: &ShareKey) -> Option<NodeId> {
+        let image = self.metadata.image();
+        let topic = image.topic(SHARE_TOPIC)?;
+        let index = model::group_partition(&key.to_string(), topic.partitions.len() as i32);
+        match topic.partitions.get(&index)?.leader {
+            NodeId::NONE => None,
+            leader => Some(leader),
+        }
+    }
+
+    /// Runs operations concurrently, with one timeout for all. The results are in the order of the operations.
+    async fn call_all(
+        &self,
+        operations: Vec<(ShareKey, Operation)>,
+        timeout: Duration,
+    ) -> Vec<OperationResult> {
+        let deadline = self.node.env.now() + timeout;
         let calls = futures::stream::iter(operations).map(|(key, operation)| async move {
             self.call(&key, &operation, deadline.saturating_since(self.node.env.now())).await
         });
         calls.buffered(CONCURRENT_OPERATIONS).collect().await
     }
 
-    pub(crate) async fn summaries(&self, keys: &[ShareKey], limit: Duration) -> Vec<Outcome> {
-        self.call_all(keys.iter().map(|key| (key.clone(), Operation::ReadSummary)).collect(), limit).await
+    /// The state of each key without its batches, in the order of the keys.
+    pub(crate) async fn summaries(&self, keys: &[ShareKey], timeout: Duration) -> Vec<OperationResult> {
+        let operations = keys.iter().map(|key| (key.clone(), Operation::ReadSummary)).collect();
+        self.call_all(operations, timeout).await
     }
 
     /// Carries out what a group coordinator has decided. The error is a message.
@@ -151,21 +189,27 @@ impl<E: Env> ShareStore<E> {
         self.require_topic().await.map_err(|error| {
             format!("failed to create {SHARE_TOPIC}; check share.coordinator.state.topic.replication.factor: {error}")
         })?;
+
         let key =
             |&(topic_id, partition)| ShareKey { group_id: Arc::clone(&change.group_id), topic_id, partition };
-        let mut operations = Vec::from_iter(change.deleted.iter().map(|it| (key(it), Operation::Delete)));
-        for (partition, &start_offset) in &change.initialized {
-            operations.push((
-                key(partition),
-                Operation::Initialize { state_epoch: change.state_epoch, start_offset },
-            ));
+        let mut operations = Vec::new();
+        for partition in &change.deleted {
+            operations.push((key(partition), Operation::Delete));
         }
-        let mut errors = self.call_all(operations, CHANGE_LIMIT).await.into_iter().filter_map(Result::err);
-        errors.next().map_or(Ok(()), |error| {
-            Err(format!(
-                "failed to write to {SHARE_TOPIC}; check that it has enough replicas in sync: {error}"
-            ))
-        })
+        for (partition, &start_offset) in &change.initialized {
+            let initialize =
+                Operation::Initialize { state_epoch: change.state_epoch, start_offset: Offset(start_offset) };
+            operations.push((key(partition), initialize));
+        }
+
+        for result in self.call_all(operations, CHANGE_TIMEOUT).await {
+            result.map_err(|error| {
+                format!(
+                    "failed to write to {SHARE_TOPIC}; check that it has enough replicas in sync: {error}"
+                )
+            })?;
+        }
+        Ok(())
     }
 
     async fn require_topic(&self) -> Result<(), String> {
@@ -181,11 +225,14 @@ impl<E: Env> ShareStore<E> {
         let sent = self.controller.request(&request, |context| {
             controller::decide_create_topics(context, &request, &mut || self.node.env.random_u64())
         });
-        sent.await.map_err(|error| error.to_string())?.topics.into_iter().try_for_each(|it| {
-            match ErrorCode::from_code(it.error_code) {
-                ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
-                error => Err(it.error_message.unwrap_or(error.to_string())),
+        let response = sent.await.map_err(|error| error.to_string())?;
+
+        for topic in response.topics {
+            match ErrorCode::from_code(topic.error_code) {
+                ErrorCode::None | ErrorCode::TopicAlreadyExists => {}
+                error => return Err(topic.error_message.unwrap_or(error.to_string())),
             }
-        })
+        }
+        Ok(())
     }
 }

@@ -3,13 +3,14 @@
 use bytes::Bytes;
 use coordinator::{Now, RecordPosition, RequestToken, error_of_append};
 use model::{ErrorCode, Instant, Offset, PartitionIndex, ProducerId};
-use share::{Outcome, ShareCoordinator, StateRecord};
+use share::{OperationResult, ShareCoordinator, StateRecord};
 use wire::{DecodeError, EncodeError};
 
 use crate::coordinators::runtime::{EncodedRecord, StateMachine};
 
-type Reply = (RequestToken, Outcome);
+type Reply = (RequestToken, OperationResult);
 
+/// A record to append, and the reply to send once the log is committed that far. Pruning has no reply.
 pub(crate) struct Decision {
     pub(super) record: Option<StateRecord>,
     pub(super) reply: Option<Reply>,
@@ -21,7 +22,7 @@ impl StateMachine for ShareCoordinator {
     type Config = usize;
     type Decision = Decision;
     type Held = Reply;
-    type Response = Outcome;
+    type Response = OperationResult;
 
     fn empty(updates_per_snapshot: &usize, _: PartitionIndex) -> Self {
         Self::new(*updates_per_snapshot)
@@ -33,7 +34,9 @@ impl StateMachine for ShareCoordinator {
         value: Option<Bytes>,
         position: RecordPosition,
     ) -> Result<(), DecodeError> {
-        StateRecord::decode(key, value).map(|record| self.apply(record, position.offset))
+        let record = StateRecord::decode(key, value)?;
+        self.apply(record, position.offset);
+        Ok(())
     }
 
     fn replay_marker(&mut self, _: ProducerId, _: bool) {}
@@ -57,14 +60,19 @@ impl StateMachine for ShareCoordinator {
     }
 
     fn on_appended(&mut self, decision: Decision, offset: Offset) -> Option<Reply> {
-        decision.record.into_iter().for_each(|record| self.apply(record, offset));
+        if let Some(record) = decision.record {
+            self.apply(record, offset);
+        }
         decision.reply
     }
 
     fn on_append_failed(&mut self, _: Decision, _: Now) {}
 
-    fn responses((token, outcome): Reply, committed: Result<(), ErrorCode>) -> Vec<Reply> {
-        vec![(token, committed.map_err(|error| error_of_append(error, false)).and(outcome))]
+    fn responses((token, result): Reply, committed: Result<(), ErrorCode>) -> Vec<Reply> {
+        match committed {
+            Ok(()) => vec![(token, result)],
+            Err(error) => vec![(token, Err(error_of_append(error, false)))],
+        }
     }
 
     fn deadline(&self) -> Option<Instant> {

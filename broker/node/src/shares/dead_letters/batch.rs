@@ -1,9 +1,12 @@
 //! Builds one batch of dead letters, with the headers that Apache Kafka writes.
+//!
+//! The letters and the original records both ascend by offset, and are walked side by side. A letter whose original is
+//! deleted, corrupt or too large gets only its headers, so that no record can block the queue.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
-use model::{TimestampMs, TopicPartition};
+use model::{Offset, TimestampMs, TopicPartition};
 use records::{BATCH_HEADER_SIZE_BYTES, BatchBuilder, Batches, Header, RecordStream, RecordView};
 use share::{DeadLetter, DeadLetterCause};
 
@@ -19,7 +22,7 @@ const DELETED: &str = "the record is deleted or corrupt";
 const UNDECODABLE: &str = "the record's batch is corrupt, or too large to decompress within the memory limit";
 const TOO_LARGE: &str = "the record and its headers exceed the queue's max.message.bytes";
 
-/// Holds the first of some dead letters: as many as fit, and at least one.
+/// A batch under construction. It takes the first of some dead letters: as many as fit, and at least one.
 pub(super) struct LetterBatch {
     group_id: Arc<str>,
     source: TopicPartition,
@@ -27,18 +30,23 @@ pub(super) struct LetterBatch {
     now: TimestampMs,
     bytes_max: usize,
     builder: BatchBuilder,
-    /// The offsets whose key and value could not be copied, each with the reason.
-    uncopied: Vec<(i64, &'static str)>,
+    uncopied: Vec<Uncopied>,
 }
 
 /// A finished [`LetterBatch`].
 pub(super) struct EncodedLetters {
     pub(super) bytes: Bytes,
     pub(super) count: usize,
-    pub(super) uncopied: Vec<(i64, &'static str)>,
+    pub(super) uncopied: Vec<Uncopied>,
 }
 
-/// The batch takes no further letter.
+/// A dead letter that lacks the key and value of its original.
+pub(super) struct Uncopied {
+    pub(super) offset: Offset,
+    pub(super) reason: &'static str,
+}
+
+/// The signal that ends building early: the batch is full, or has all letters.
 struct Complete;
 
 impl LetterBatch {
@@ -57,7 +65,7 @@ impl LetterBatch {
         self.encode()
     }
 
-    /// Decompression holds at most `buffer_bytes_max` of a batch.
+    /// Builds letters with the keys and values of their originals. Decompression holds at most `buffer_bytes_max`.
     pub(super) fn with_copies(mut self, originals: &Originals, buffer_bytes_max: usize) -> EncodedLetters {
         let (Ok(()) | Err(Complete)) = self.copy(originals, buffer_bytes_max);
         self.encode()
@@ -76,38 +84,42 @@ impl LetterBatch {
                 .and_then(|records| records.visit(|record| self.copy_record(record)));
             match visited {
                 Ok(progress) => progress?,
-                Err(_) => self.push_uncopied(batch.header.next_offset().0, UNDECODABLE)?,
+                Err(_) => self.push_uncopied(batch.header.next_offset(), UNDECODABLE)?,
             }
         }
         self.push_uncopied(originals.end, DELETED)
     }
 
+    /// Adds the letters up to the offset of `record`.
     fn copy_record(&mut self, record: RecordView<'_>) -> Result<(), Complete> {
-        let offset = record.offset.0;
+        let offset = record.offset;
         self.push_uncopied(offset, DELETED)?;
 
         let letter = self.next_letter()?;
         if letter.offset != offset {
             return Ok(());
         }
-        if BATCH_HEADER_SIZE_BYTES + size_bytes(Some(record), &self.headers(letter)) > self.bytes_max {
-            return self.push_uncopied(offset + 1, TOO_LARGE);
+
+        let bytes_alone = BATCH_HEADER_SIZE_BYTES + size_bytes(Some(record), &self.headers(letter));
+        if bytes_alone > self.bytes_max {
+            return self.push_uncopied(offset.plus(1), TOO_LARGE);
         }
         self.push(Some(record))
     }
 
     /// Adds the letters before the offset `end` without their keys and values.
-    fn push_uncopied(&mut self, end: i64, reason: &'static str) -> Result<(), Complete> {
+    fn push_uncopied(&mut self, end: Offset, reason: &'static str) -> Result<(), Complete> {
         loop {
             let offset = self.next_letter()?.offset;
             if offset >= end {
                 return Ok(());
             }
             self.push(None)?;
-            self.uncopied.push((offset, reason));
+            self.uncopied.push(Uncopied { offset, reason });
         }
     }
 
+    /// Adds the next letter, if it fits.
     fn push(&mut self, original: Option<RecordView<'_>>) -> Result<(), Complete> {
         let headers = self.headers(self.next_letter()?);
         let fits =
@@ -116,12 +128,9 @@ impl LetterBatch {
             return Err(Complete);
         }
 
-        self.builder.push(
-            self.now,
-            original.and_then(|it| it.key),
-            original.and_then(|it| it.value),
-            &headers,
-        );
+        let key = original.and_then(|record| record.key);
+        let value = original.and_then(|record| record.value);
+        self.builder.push(self.now, key, value, &headers);
         Ok(())
     }
 
@@ -149,7 +158,8 @@ impl LetterBatch {
 /// An upper bound of a dead letter's encoded size.
 fn size_bytes(original: Option<RecordView<'_>>, headers: &[Header]) -> usize {
     let length = |field: Option<&[u8]>| field.map_or(0, <[u8]>::len);
-    let copied_bytes = original.map_or(0, |it| length(it.key) + length(it.value));
-    let header_bytes: usize = headers.iter().map(|it| it.key.len() + length(it.value.as_deref())).sum();
+    let copied_bytes = original.map_or(0, |record| length(record.key) + length(record.value));
+    let header_bytes: usize =
+        headers.iter().map(|header| header.key.len() + length(header.value.as_deref())).sum();
     FRAMING_BYTES_MAX + copied_bytes + header_bytes
 }

@@ -1,4 +1,6 @@
-//! Which partition gets a dead letter, and whether its topic may be used as a queue.
+//! Decides which partition gets a dead letter, and whether its topic may be used as a queue.
+//!
+//! Brokers write dead letters with their own permissions, so a topic must opt in with a config.
 
 use controller::config::NodeConfigs;
 use image::{ConfigResource, MetadataImage};
@@ -12,6 +14,7 @@ pub(super) const ENABLE_KEY: &str = "errors.deadletterqueue.group.enable";
 pub(super) const PREFIX_KEY: &str = "errors.deadletterqueue.topic.name.prefix";
 const AUTO_CREATE_KEY: &str = "errors.deadletterqueue.auto.create.topics.enable";
 
+/// The partition of a queue that gets the dead letters of one source partition.
 pub(super) struct Destination {
     pub(super) topic: String,
     pub(super) topic_id: Uuid,
@@ -40,19 +43,18 @@ impl Destination {
         if configs.topic_value(name, ENABLE_KEY) != Some(ConfigValue::Boolean(true)) {
             return Err(DeadLetterError::NotEnabled);
         }
-        if image
-            .config(&ConfigResource::topic(name))
-            .get(wire::MIRROR_LINK_CONFIG)
-            .is_some_and(|link| !link.is_empty())
-        {
+        let overrides = image.config(&ConfigResource::topic(name));
+        if overrides.get(wire::MIRROR_LINK_CONFIG).is_some_and(|link| !link.is_empty()) {
             return Err(DeadLetterError::MirrorTopic);
         }
 
         let partition = source_partition % topic.partitions.len().max(1) as i32;
-        let leader = topic.partitions.get(&PartitionIndex(partition)).map_or(NodeId::NONE, |it| it.leader);
+        let leader =
+            topic.partitions.get(&PartitionIndex(partition)).map_or(NodeId::NONE, |state| state.leader);
         if leader == NodeId::NONE {
             return Err(DeadLetterError::Refused(ErrorCode::LeaderNotAvailable));
         }
+
         Ok(Self {
             topic: name.to_owned(),
             topic_id: topic.id,

@@ -1,4 +1,7 @@
 //! One attempt to write dead letters: find the partition, build a batch, and produce it with `acks=all`.
+//!
+//! The write is not idempotent, so a retry can duplicate letters. An attempt reserves memory for the worst case before
+//! it reads, and returns most of that once it knows the size of its batch.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +14,7 @@ use tokio::sync::Semaphore;
 use wire::ProduceRequest;
 use wire::produce_request::{PartitionProduceData, TopicProduceData};
 
-use super::batch::{EncodedLetters, LetterBatch};
+use super::batch::{EncodedLetters, LetterBatch, Uncopied};
 use super::destination::{Destination, batch_bytes_max, topic_to_create};
 use super::{DeadLetterError, QueueConfig, source};
 use crate::coordinators::{BrokerConnections, ShareStore};
@@ -21,7 +24,7 @@ use crate::replicas::{PartitionError, ReplicaManager};
 use crate::shares::partition::SharePartition;
 
 /// How long a write waits for the queue's followers.
-const COMMIT_LIMIT: Duration = Duration::from_secs(10);
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The version of Produce by whose rules a local append is validated.
 const PRODUCE_VERSION: i16 = 13;
 /// The most writes in flight. Each may have a connection of its own.
@@ -52,18 +55,19 @@ impl<E: Env> DeadLetterWriter<E> {
     /// Returns how many of the first `letters` the queue has now. After an error, it may have some too.
     pub(super) async fn write(
         &self,
-        shared: &SharePartition<E>,
+        partition: &SharePartition<E>,
         queue: &QueueConfig,
         letters: &[DeadLetter],
     ) -> Result<usize, DeadLetterError> {
         let node = &self.replicas.node;
-        let destination = self.destination(&queue.topic, shared.key.partition).await?;
+        let destination = self.destination(&queue.topic, partition.key.partition).await?;
 
-        let reserved_bytes = self.reservation_bytes(&shared.log.topic_partition.topic, &destination);
+        let reserved_bytes = self.reservation_bytes(&partition.log.topic_partition.topic, &destination);
         let mut reserved = self.memory.acquire_many(reserved_bytes as u32).await.expect("it is never closed");
         let EncodedLetters { bytes, count, uncopied } =
-            self.encode(shared, queue, letters, &destination).await?;
-        // A slow queue holds only what is sent to it.
+            self.encode(partition, queue, letters, &destination).await?;
+
+        // While it waits for the queue, a write keeps only the memory of its batch. The minimum bounds the number of writes.
         let kept_bytes = bytes.len().max(self.memory_bytes / WRITE_COUNT_MAX);
         drop(reserved.split(reserved_bytes.saturating_sub(kept_bytes)));
 
@@ -75,14 +79,16 @@ impl<E: Env> DeadLetterWriter<E> {
 
         node.metrics.dead_letters.written.add(count as u64);
         node.metrics.dead_letters.uncopied.add(uncopied.len() as u64);
-        if let Some((offset, reason)) = uncopied.first() {
-            tracing::warn!(group_id = &*shared.key.group_id, partition = %shared.log.topic_partition, offset, count = uncopied.len(),
-                topic = queue.topic, reason, "failed to copy keys and values; these dead letters have only their headers");
+        if let Some(Uncopied { offset, reason }) = uncopied.first() {
+            tracing::warn!(group_id = &*partition.key.group_id, partition = %partition.log.topic_partition,
+                offset = offset.0, count = uncopied.len(), topic = queue.topic, reason,
+                "failed to copy keys and values; these dead letters have only their headers");
         }
         Ok(count)
     }
 
-    /// A topic that this call creates is found by a later attempt.
+    /// Finds the queue's partition. If the topic is missing, this may create it, but still fails: a later attempt
+    /// finds it.
     async fn destination(&self, topic: &str, source_partition: i32) -> Result<Destination, DeadLetterError> {
         let node = &self.replicas.node;
         let image = self.replicas.metadata.visible_image();
@@ -108,15 +114,15 @@ impl<E: Env> DeadLetterWriter<E> {
 
     async fn encode(
         &self,
-        shared: &SharePartition<E>,
+        partition: &SharePartition<E>,
         queue: &QueueConfig,
         letters: &[DeadLetter],
         destination: &Destination,
     ) -> Result<EncodedLetters, DeadLetterError> {
         let node = &self.replicas.node;
         let batch = LetterBatch::new(
-            Arc::clone(&shared.key.group_id),
-            shared.log.topic_partition.clone(),
+            Arc::clone(&partition.key.group_id),
+            partition.log.topic_partition.clone(),
             letters.to_vec(),
             node.env.wall_clock(),
             destination.batch_bytes_max,
@@ -125,10 +131,11 @@ impl<E: Env> DeadLetterWriter<E> {
             return Ok(batch.with_headers_only());
         }
 
-        let originals = source::read(&self.replicas, shared, letters).await?;
+        let originals = source::read(&self.replicas, partition, letters).await?;
 
         // The broker's memory limit allows for only so many decompression buffers.
-        let buffers = shared.log.try_with(|log| log.large_batches()).ok_or(DeadLetterError::SourcePending)?;
+        let buffers =
+            partition.log.try_with(|log| log.large_batches()).ok_or(DeadLetterError::SourcePending)?;
         let _buffer = buffers.acquire_owned().await;
         let buffer_bytes_max = node.config.memory.logs.buffer_bytes_max;
         Ok(node.env.compute(move || batch.with_copies(&originals, buffer_bytes_max)).await)
@@ -166,7 +173,7 @@ impl<E: Env> DeadLetterWriter<E> {
             logs.flush(&partition, end).await.map_err(|error| error.code())?;
         }
         if written.awaits_followers {
-            partition.wait_for_commit(&node.env, written.epoch, end, node.env.now() + COMMIT_LIMIT).await?;
+            partition.wait_for_commit(&node.env, written.epoch, end, node.env.now() + COMMIT_TIMEOUT).await?;
         }
         Ok(())
     }
@@ -180,7 +187,7 @@ impl<E: Env> DeadLetterWriter<E> {
         };
         let request = ProduceRequest {
             acks: -1,
-            timeout_ms: COMMIT_LIMIT.as_millis() as i32,
+            timeout_ms: COMMIT_TIMEOUT.as_millis() as i32,
             topic_data: vec![topic],
             ..Default::default()
         };
@@ -188,8 +195,9 @@ impl<E: Env> DeadLetterWriter<E> {
         let response = self.connections.request(destination.leader, |_| request).await;
         let response = response.map_err(|error| DeadLetterError::LeaderUnreachable(error.to_string()))?;
 
-        let result = response.responses.first().and_then(|topic| topic.partition_responses.first());
-        match result.map_or(ErrorCode::UnknownServerError, |it| ErrorCode::from_code(it.error_code)) {
+        let partition = response.responses.first().and_then(|topic| topic.partition_responses.first());
+        let partition = partition.ok_or(DeadLetterError::Refused(ErrorCode::UnknownServerError))?;
+        match ErrorCode::from_code(partition.error_code) {
             ErrorCode::None => Ok(()),
             error => Err(DeadLetterError::Refused(error)),
         }
