@@ -3,7 +3,7 @@
 //! Goal: whatever happens to a compacted log while it is cleaned, including crashes and power losses, the newest value of
 //! each key is retained, aborted records are never visible, producers can continue, and offsets and order are unchanged.
 //! Method: random writes, transactions, cleanings and restarts on the simulated disk, with cleanings running
-//! concurrently, and with damage to the files that are derived from the batches. After each step the whole log is read with
+//! concurrently, and with corruption of the files that are derived from the batches. After each step the whole log is read with
 //! both isolation levels. A second replica follows with long pauses and is cleaned too; whenever it has caught up, both must
 //! give a `read_committed` consumer the same table.
 
@@ -28,6 +28,8 @@ use records::{
 use sim::{Host, Rng, SimEnv, World};
 use tokio::sync::oneshot;
 
+use crate::{After, START};
+
 const SEED_COUNT: u64 = 15;
 const STEP_COUNT: usize = 120;
 const SEED_COUNT_ENV: &str = "OTTLA_SEED_COUNT";
@@ -41,8 +43,8 @@ struct Written {
     key: u8,
     value: Option<Bytes>,
     timestamp: i64,
-    /// When it was written.
-    at: i64,
+    /// The wall clock when the record was written.
+    written_ms: i64,
 }
 
 #[derive(Clone)]
@@ -50,6 +52,26 @@ struct Stored {
     header: BatchHeader,
     records: Vec<(i64, Written)>,
     marker: Option<ControlRecordType>,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Crash {
+    Kill,
+    PowerLoss,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Isolation {
+    ReadUncommitted,
+    ReadCommitted,
+}
+
+/// A batch as a fetch has returned it.
+struct FetchedBatch {
+    header: BatchHeader,
+    records: Vec<(i64, Written)>,
+    /// The aborted transactions that the fetch has listed.
+    listed: Vec<AbortedTransaction>,
 }
 
 struct Harness {
@@ -128,14 +150,10 @@ impl Harness {
         });
         // Sometimes the offset map is too small for all keys.
         let key_bytes_max = if rng.one_in(2) { 24 * rng.below(12) } else { 1 << 20 };
-        let checkpoint = LogCheckpoint {
-            recovery_point: Offset(0),
-            log_start_offset: Offset(0),
-            high_watermark: Offset(0),
-            first_dirty_offset: Offset(0),
-        };
-        let log = open(&env, &config, checkpoint, false).await;
-        let follower = open(&world.host("follower").boot(), &config, checkpoint, false).await;
+
+        let checkpoint = START;
+        let log = open(&env, &config, checkpoint, After::Crash).await;
+        let follower = open(&world.host("follower").boot(), &config, checkpoint, After::Crash).await;
         Harness {
             follower,
             host,
@@ -171,14 +189,15 @@ impl Harness {
             88..91 => self.checkpoint = self.log.lock().checkpoint(),
             91..93 => self.epoch += 1,
             93..95 => self.restart_cleanly().await,
-            95..98 => self.crash(false).await,
-            98..100 => self.crash(true).await,
+            95..98 => self.crash(Crash::Kill).await,
+            98..100 => self.crash(Crash::PowerLoss).await,
             100..104 => self.host.flip_random_bits(1, |_, name| name.ends_with(".txnindex")),
             104..106 => self.restart_without_derived_files().await,
             106..110 => self.replicate(2).await,
             110..113 => self.clean_follower().await,
             _ => self.compare_replicas().await,
         }
+
         let log = self.log.lock();
         let active = log.segment_base_offsets().last().unwrap();
         self.cleanable_end = self.cleanable_end.max(log.last_stable_offset().min(active).0);
@@ -190,10 +209,10 @@ impl Harness {
     async fn append(&mut self) {
         let mut bytes = BytesMut::new();
         for _ in 0..1 + self.rng.below(4) {
-            let batch = self.build();
-            bytes.extend_from_slice(&batch.0);
-            self.log_end = batch.1.header.next_offset().0;
-            self.batches.push(batch.1);
+            let (batch_bytes, stored) = self.build();
+            bytes.extend_from_slice(&batch_bytes);
+            self.log_end = stored.header.next_offset().0;
+            self.batches.push(stored);
         }
         ottla_storage::append_as_follower(&*self.log, &bytes.freeze(), &LeaderEpochs::default(), || true)
             .await
@@ -213,9 +232,15 @@ impl Harness {
             *self.rng.choose(&[ControlRecordType::Abort, ControlRecordType::Commit, ControlRecordType::Abort])
         });
         let codec = *self.rng.choose(&[Compression::None, Compression::None, Compression::Lz4]);
-        let of_producer = |batch: &&Stored| batch.header.producer_id.0 == producer && batch.marker.is_none();
-        let sequence =
-            self.batches.iter().rev().find(of_producer).map_or(0, |last| last.header.last_sequence() + 1);
+        let is_from_producer =
+            |batch: &&Stored| batch.header.producer_id.0 == producer && batch.marker.is_none();
+        let sequence = self
+            .batches
+            .iter()
+            .rev()
+            .find(is_from_producer)
+            .map_or(0, |last| last.header.last_sequence() + 1);
+
         let mut builder = match marker {
             Some(_) => BatchBuilder::control().producer(ProducerId(producer), ProducerEpoch(0), -1),
             None => BatchBuilder::new().compression(codec, None).producer(
@@ -228,6 +253,7 @@ impl Harness {
             .base_offset(Offset(self.log_end))
             .leader_epoch(LeaderEpoch(self.epoch))
             .transactional(is_transactional);
+
         let mut records = Vec::new();
         match marker {
             Some(kind) => {
@@ -241,10 +267,11 @@ impl Harness {
                         (!self.rng.one_in(4)).then(|| Bytes::from(vec![key; self.rng.below(80) as usize]));
                     let timestamp = now - self.rng.below(1_000) as i64;
                     builder.push(TimestampMs(timestamp), Some(&[key]), value.as_deref(), &[]);
-                    records.push((self.log_end + delta, Written { key, value, timestamp, at: now }));
+                    records.push((self.log_end + delta, Written { key, value, timestamp, written_ms: now }));
                 }
             }
         }
+
         let bytes = builder.build();
         let header = BatchHeader::parse(&bytes).unwrap();
         (bytes, Stored { header, records, marker })
@@ -309,12 +336,16 @@ impl Harness {
         let replicated_end = self.follower.lock().log_end_offset();
         while ottla_storage::clean(&self.env, &*self.log, &self.cleaner, replicated_end).await.unwrap() {}
         self.check().await;
-        let dirt = ottla_storage::dirtiness(&*self.log, self.env.wall_clock()).await.unwrap();
-        assert!(dirt.is_none_or(|dirt| dirt.ratio == 0.0 && !dirt.is_due), "{dirt:?}");
+
+        let dirtiness = ottla_storage::dirtiness(&*self.log, self.env.wall_clock()).await.unwrap();
+        assert!(
+            dirtiness.is_none_or(|dirtiness| dirtiness.ratio == 0.0 && !dirtiness.is_due),
+            "{dirtiness:?}"
+        );
         let end = self.log.lock().last_stable_offset();
         let clean_end = self.log.lock().checkpoint().first_dirty_offset;
         let mut seen = BTreeSet::new();
-        for (_, records) in self.read_all().await {
+        for FetchedBatch { records, .. } in self.read_all().await {
             for (offset, key) in records.iter().map(|(offset, record)| (*offset, record.key)) {
                 let is_clean = offset < clean_end.0 && offset < end.0;
                 assert!(!is_clean || seen.insert(key), "key {key} appears twice, again at {offset}");
@@ -341,7 +372,7 @@ impl Harness {
             }
             let request =
                 ReadRequest { offset: offset.max(start), bytes_max: 500, upper_bound, at_least_one: true };
-            let bytes = bytes_of(&ottla_storage::read(&*self.log, &request).await.unwrap().parts).await;
+            let bytes = read_parts(&ottla_storage::read(&*self.log, &request).await.unwrap().parts).await;
             if bytes.is_empty() {
                 return;
             }
@@ -362,6 +393,7 @@ impl Harness {
         self.raise_to_end();
         ottla_storage::flush_all(&*self.log).await.unwrap();
         self.replicate(usize::MAX).await;
+
         let logs = [&self.log, &self.follower];
         let start = logs.map(|log| log.lock().log_start_offset()).into_iter().max().unwrap();
         let end = logs.map(|log| log.lock().last_stable_offset()).into_iter().min().unwrap();
@@ -369,6 +401,7 @@ impl Harness {
         if start == Offset(0) {
             assert_eq!(self.log.lock().last_stable_offset(), self.follower.lock().last_stable_offset());
         }
+
         let mut tables = Vec::new();
         for log in logs {
             let records = crate::consumer::read_committed(log).await.unwrap().into_iter();
@@ -396,18 +429,18 @@ impl Harness {
                 self.env.disk().remove_file(&dir.join(entry.name)).await.unwrap();
             }
         }
-        self.log = open(&self.env, &self.config, self.checkpoint, true).await;
+        self.log = open(&self.env, &self.config, self.checkpoint, After::CleanShutdown).await;
     }
 
     async fn restart_cleanly(&mut self) {
         self.shut_down().await;
-        self.log = open(&self.env, &self.config, self.checkpoint, true).await;
+        self.log = open(&self.env, &self.config, self.checkpoint, After::CleanShutdown).await;
     }
 
     async fn shut_down(&mut self) {
         self.finish_cleaning().await;
         let env = self.env.clone();
-        let placeholder = open_at("/data/other-0", &env, &self.config, self.checkpoint, false).await;
+        let placeholder = open_at("/data/other-0", &env, &self.config, self.checkpoint, After::Crash).await;
         let closed = std::mem::replace(&mut self.log, placeholder);
         self.checkpoint = Arc::into_inner(closed).unwrap().into_inner().close().await.unwrap();
         self.host.kill();
@@ -415,26 +448,28 @@ impl Harness {
     }
 
     /// Crashes at any point of a cleaning.
-    async fn crash(&mut self, loses_power: bool) {
+    async fn crash(&mut self, crash: Crash) {
         if self.rng.one_in(2) {
             self.begin_cleaning().await;
             self.env.sleep(Duration::from_micros(self.rng.below(20_000))).await;
         }
+
         let flushed = self.log.lock().recovery_point();
         self.cleaning = None;
-        if loses_power {
-            self.host.lose_power()
-        } else {
-            self.host.kill()
+        match crash {
+            Crash::Kill => self.host.kill(),
+            Crash::PowerLoss => self.host.lose_power(),
         }
+
         self.env = self.host.boot();
-        self.log = open(&self.env, &self.config, self.checkpoint, false).await;
+        self.log = open(&self.env, &self.config, self.checkpoint, After::Crash).await;
         let end = self.log.lock().log_end_offset();
-        if loses_power {
+        if crash == Crash::PowerLoss {
             assert!(end >= flushed, "the log ends at {end}, but was flushed up to {flushed}");
             self.truncate_model(end.0);
         }
         assert_eq!(end, Offset(self.log_end));
+
         let names = self.env.disk().list(Path::new("/data/orders-0")).await.unwrap_or_default();
         let leftover =
             names.iter().find(|entry| entry.name.ends_with(".swap") || entry.name.ends_with(".cleaned"));
@@ -444,36 +479,29 @@ impl Harness {
     // Checking.
 
     /// Every stored batch with its records.
-    async fn read_all(&self) -> Vec<(BatchHeader, Vec<(i64, Written)>)> {
+    async fn read_all(&self) -> Vec<FetchedBatch> {
         let (start, end) = {
             let log = self.log.lock();
             (log.log_start_offset(), log.log_end_offset())
         };
-        let (slices, _) = self.read(start, end, false).await;
-        slices
+        self.read(start, end, Isolation::ReadUncommitted).await
     }
 
-    #[allow(clippy::type_complexity)]
-    async fn read(
-        &self,
-        start: Offset,
-        end: Offset,
-        committed: bool,
-    ) -> (Vec<(BatchHeader, Vec<(i64, Written)>)>, Vec<Vec<AbortedTransaction>>) {
+    async fn read(&self, start: Offset, end: Offset, isolation: Isolation) -> Vec<FetchedBatch> {
         let mut batches = Vec::new();
-        let mut aborted = Vec::new();
         let mut offset = start;
         while offset < end {
             let request = ReadRequest { offset, bytes_max: 1_000, upper_bound: end, at_least_one: true };
-            let (slice, listed) = if committed {
+            let (slice, listed) = if isolation == Isolation::ReadCommitted {
                 ottla_storage::read_committed(&*self.log, &request).await.unwrap()
             } else {
                 (ottla_storage::read(&*self.log, &request).await.unwrap(), Vec::new())
             };
-            let bytes = bytes_of(&slice.parts).await;
+            let bytes = read_parts(&slice.parts).await;
             if bytes.is_empty() {
                 break;
             }
+
             for batch in Batches::new(&bytes) {
                 let batch = batch.expect("intact batches");
                 batch.verify_crc().expect("an intact batch");
@@ -483,16 +511,16 @@ impl Harness {
                 let records = records.map(|record| {
                     let record = record.unwrap();
                     let key = record.key.as_ref().map_or(0, |key| key[0]);
-                    let written = Written { key, value: record.value, timestamp: record.timestamp.0, at: 0 };
+                    let written =
+                        Written { key, value: record.value, timestamp: record.timestamp.0, written_ms: 0 };
                     (record.offset.0, written)
                 });
                 let records =
                     if batch.header.attributes.is_control() { Vec::new() } else { records.collect() };
-                batches.push((batch.header, records));
-                aborted.push(listed.clone());
+                batches.push(FetchedBatch { header: batch.header, records, listed: listed.clone() });
             }
         }
-        (batches, aborted)
+        batches
     }
 
     /// The base offsets of the batches of aborted transactions, and of open ones.
@@ -524,30 +552,60 @@ impl Harness {
             (log.log_start_offset(), log.log_end_offset(), log.last_stable_offset(), epochs)
         };
         assert_eq!(end, Offset(self.log_end));
+
         let (aborted, open) = self.aborted_and_open_batches();
         let mut present = BTreeMap::new();
-        for (header, records) in self.read_all().await {
+        for FetchedBatch { header, records, .. } in self.read_all().await {
             assert_eq!(epochs.epoch_of(header.base_offset.max(start)), Some(header.leader_epoch));
             present.extend(records);
         }
+
+        let newest = self.check_records(start, &present, &(&aborted | &open));
+        self.check_newest_are_retained(newest, &present, &aborted);
+        if start == Offset(0) && self.log.lock().high_watermark() == end {
+            assert_eq!(stable.0, open.first().copied().unwrap_or(end.0), "the last stable offset");
+        }
+        self.check_committed(start, stable, &aborted).await;
+        self.check_producers();
+    }
+
+    /// Checks that the `present` records are as they were written, and that none was cleaned too early. Returns the newest
+    /// record of each key, ignoring the batches whose base offsets are `uncommitted`.
+    fn check_records(
+        &self,
+        start: Offset,
+        present: &BTreeMap<i64, Written>,
+        uncommitted: &BTreeSet<i64>,
+    ) -> BTreeMap<u8, (i64, &Written)> {
         let mut newest: BTreeMap<u8, (i64, &Written)> = BTreeMap::new();
         for batch in &self.batches {
             let base = batch.header.base_offset.0;
             for (offset, record) in batch.records.iter().filter(|(offset, _)| *offset >= start.0) {
                 let found = present.get(offset);
                 if let Some(found) = found {
-                    assert_eq!(found, &Written { at: 0, ..record.clone() }, "the record at {offset}");
+                    assert_eq!(found, &Written { written_ms: 0, ..record.clone() }, "the record at {offset}");
                 }
                 let is_untouched = *offset >= self.cleanable_end;
                 assert!(found.is_some() || !is_untouched, "the record at {offset} was cleaned too early");
-                if !aborted.contains(&base) && !open.contains(&base) {
+                if !uncommitted.contains(&base) {
                     newest.insert(record.key, (*offset, record));
                 }
             }
         }
+
         let count = self.batches.iter().flat_map(|batch| &batch.records);
         let count = count.filter(|(offset, _)| present.contains_key(offset)).count();
         assert_eq!(count, present.len(), "records that were never written");
+        newest
+    }
+
+    /// Checks that the newest record of a key is gone only if it is an expired tombstone, and then with all older ones.
+    fn check_newest_are_retained(
+        &self,
+        newest: BTreeMap<u8, (i64, &Written)>,
+        present: &BTreeMap<i64, Written>,
+        aborted: &BTreeSet<i64>,
+    ) {
         let now = self.env.wall_clock().0;
         for (key, (offset, record)) in newest {
             if present.contains_key(&offset) {
@@ -555,9 +613,10 @@ impl Harness {
             }
             assert!(record.value.is_none(), "the newest value of key {key} at {offset} is gone");
             assert!(
-                now >= record.at + self.config.delete_retention_ms,
+                now >= record.written_ms + self.config.delete_retention_ms,
                 "the tombstone at {offset} was removed too early"
             );
+
             let revived = present.iter().find(|(older, other)| **older < offset && other.key == key);
             let revived = revived.filter(|(older, _)| {
                 let batch =
@@ -566,37 +625,35 @@ impl Harness {
             });
             assert!(revived.is_none(), "key {key}, deleted at {offset}, is back: {revived:?}");
         }
-        if start == Offset(0) && self.log.lock().high_watermark() == end {
-            assert_eq!(stable.0, open.first().copied().unwrap_or(end.0), "the last stable offset");
-        }
-        self.check_committed(start, stable, &aborted).await;
-        self.check_producers();
     }
 
     /// Reads like a `read_committed` consumer.
     async fn check_committed(&self, start: Offset, stable: Offset, aborted: &BTreeSet<i64>) {
         let from = start.plus((stable.0 - start.0) / 3 * i64::from(self.log_end % 2 == 0));
-        let (batches, listed) = self.read(from, stable, true).await;
+        let batches = self.read(from, stable, Isolation::ReadCommitted).await;
+
         // Each fetch lists all aborted transactions that affect its records.
         let mut current: &[AbortedTransaction] = &[];
         let mut aborted_producers: BTreeSet<ProducerId> = BTreeSet::new();
         let mut next = 0;
-        for ((header, _), listed) in batches.iter().zip(&listed) {
+        for FetchedBatch { header, listed, .. } in &batches {
             if listed != current {
                 current = listed;
                 aborted_producers.clear();
                 next = 0;
             }
+
             let mut by_start = current.to_vec();
             by_start.sort_by_key(|transaction| transaction.first_offset);
             while let Some(transaction) =
-                by_start.get(next).filter(|t| t.first_offset <= header.last_offset())
+                by_start.get(next).filter(|aborted| aborted.first_offset <= header.last_offset())
             {
                 if transaction.last_offset >= header.base_offset {
                     aborted_producers.insert(transaction.producer_id);
                 }
                 next += 1;
             }
+
             if header.attributes.is_control() {
                 aborted_producers.remove(&header.producer_id);
                 continue;
@@ -633,9 +690,9 @@ async fn open(
     env: &SimEnv,
     config: &Arc<LogConfig>,
     checkpoint: LogCheckpoint,
-    is_clean: bool,
+    after: After,
 ) -> Arc<Mutex<Log<SimEnv>>> {
-    open_at("/data/orders-0", env, config, checkpoint, is_clean).await
+    open_at("/data/orders-0", env, config, checkpoint, after).await
 }
 
 async fn open_at(
@@ -643,14 +700,14 @@ async fn open_at(
     env: &SimEnv,
     config: &Arc<LogConfig>,
     checkpoint: LogCheckpoint,
-    is_clean: bool,
+    after: After,
 ) -> Arc<Mutex<Log<SimEnv>>> {
     let log = OpenLog {
         env: env.clone(),
         files: FileCache::new(env, 5),
         dir: PathBuf::from(dir),
         config: Arc::clone(config),
-        is_clean,
+        is_clean: after == After::CleanShutdown,
         recovery_point: checkpoint.recovery_point,
         log_start_offset: checkpoint.log_start_offset,
         high_watermark: checkpoint.high_watermark,
@@ -659,7 +716,7 @@ async fn open_at(
     Arc::new(Mutex::new(log.open().await.unwrap()))
 }
 
-async fn bytes_of(parts: &[Part<sim::SimFile>]) -> Bytes {
+async fn read_parts(parts: &[Part<sim::SimFile>]) -> Bytes {
     let mut bytes = BytesMut::new();
     for part in parts {
         match part {

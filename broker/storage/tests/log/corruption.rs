@@ -5,27 +5,34 @@ use ottla_storage::{LeaderEpochs, RepairError};
 use records::Batches;
 
 use super::*;
+use crate::batch_layout::*;
 
 const LOG: &str = "00000000000000000000.log";
 
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum CorruptPart {
+    Records,
+    Header,
+}
+
 /// Three batches of three records from an earlier process, and one from this process. The second batch is corrupt: either
 /// the first byte of its records, or its length and last offset delta.
-async fn corrupt_log(env: &SimEnv, corrupts_header: bool) -> TestLog {
-    let log = open(env, &config(), START, false).await;
+async fn corrupt_log(env: &SimEnv, part: CorruptPart) -> TestLog {
+    let log = open(env, &config(), START, After::Crash).await;
     for _ in 0..3 {
         log.append(&[1, 2, 3]).await;
     }
     let checkpoint = log.close().await;
     let batch_bytes = contents(env, LOG).await.len() as u64 / 3;
-    if corrupts_header {
+    if part == CorruptPart::Header {
         // The length and last offset now reach to the end of the third batch.
         let length = 2 * batch_bytes as u32 - 12;
-        overwrite(env, LOG, batch_bytes + 8, &length.to_be_bytes());
-        overwrite(env, LOG, batch_bytes + 23, &5i32.to_be_bytes());
+        overwrite(env, LOG, batch_bytes + LENGTH_HIGH_BYTE, &length.to_be_bytes());
+        overwrite(env, LOG, batch_bytes + LAST_OFFSET_DELTA_HIGH_BYTE, &5i32.to_be_bytes());
     } else {
-        overwrite(env, LOG, batch_bytes + 61, &[0xff])
+        overwrite(env, LOG, batch_bytes + FIRST_RECORD_BYTE, &[0xff])
     }
-    let log = open(env, &config(), checkpoint, true).await;
+    let log = open(env, &config(), checkpoint, After::CleanShutdown).await;
     log.append(&[4, 5, 6]).await;
     log
 }
@@ -38,12 +45,12 @@ async fn read(log: &TestLog, offset: i64) -> Result<Option<Offset>, ReadError> {
 
 #[test]
 fn a_corrupt_batch_is_never_returned() {
-    for corrupts_header in [false, true] {
+    for part in [CorruptPart::Records, CorruptPart::Header] {
         simulate(|env| async move {
-            let log = corrupt_log(&env, corrupts_header).await;
+            let log = corrupt_log(&env, part).await;
             assert_eq!(read(&log, 0).await.unwrap(), Some(Offset(0)));
-            assert!(matches!(read(&log, 3).await, Err(ReadError::Corrupt { .. })), "{corrupts_header}");
-            assert!(matches!(read(&log, 4).await, Err(ReadError::Corrupt { .. })), "{corrupts_header}");
+            assert!(matches!(read(&log, 3).await, Err(ReadError::Corrupt { .. })), "{part:?}");
+            assert!(matches!(read(&log, 4).await, Err(ReadError::Corrupt { .. })), "{part:?}");
             assert_eq!(read(&log, 9).await.unwrap(), Some(Offset(9)), "the batch that this process wrote");
         });
     }
@@ -53,9 +60,10 @@ fn a_corrupt_batch_is_never_returned() {
 #[test]
 fn recovery_keeps_flushed_records_after_a_corrupt_batch() {
     simulate(|env| async move {
-        let log = corrupt_log(&env, false).await;
+        let log = corrupt_log(&env, CorruptPart::Records).await;
         let checkpoint = log.close().await;
-        let log = open(&env, &config(), checkpoint, false).await;
+
+        let log = open(&env, &config(), checkpoint, After::Crash).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(12));
         assert!(matches!(read(&log, 3).await, Err(ReadError::Corrupt { .. })));
     });
@@ -63,7 +71,7 @@ fn recovery_keeps_flushed_records_after_a_corrupt_batch() {
 
 /// The same batches, as another replica has them.
 async fn replica_contents(env: &SimEnv) -> Bytes {
-    let log = open(env, &config(), START, false).await;
+    let log = open(env, &config(), START, After::Crash).await;
     for _ in 0..3 {
         log.append(&[1, 2, 3]).await;
     }
@@ -74,11 +82,11 @@ async fn replica_contents(env: &SimEnv) -> Bytes {
 
 #[test]
 fn corrupt_batches_are_copied_from_another_replica() {
-    for corrupts_header in [false, true] {
+    for part in [CorruptPart::Records, CorruptPart::Header] {
         simulate(|env| async move {
             let whole = replica_contents(&env).await;
             env.disk().remove_dir_all(Path::new(DIR)).await.unwrap();
-            let log = corrupt_log(&env, corrupts_header).await;
+            let log = corrupt_log(&env, part).await;
             assert_eq!(log.log.lock().unverified_segment(), Some(Offset(0)));
             // The first batch is verified once the next one is consistent with it.
             let found = ottla_storage::scrub_segment(&log.log, Offset(0), u64::MAX).await;
@@ -115,7 +123,7 @@ fn corrupt_batches_are_copied_from_another_replica() {
 #[test]
 fn recovery_keeps_the_segments_after_a_repaired_one() {
     simulate(|env| async move {
-        let log = corrupt_log(&env, false).await;
+        let log = corrupt_log(&env, CorruptPart::Records).await;
         let from_replica = |_| async {
             let mut batch = BatchBuilder::new().base_offset(Offset(12));
             batch.push(TimestampMs(1), Some(b"key"), None, &[]);
@@ -124,7 +132,8 @@ fn recovery_keeps_the_segments_after_a_repaired_one() {
         assert!(ottla_storage::repair_segment(&log.log, Offset(4), Keep, from_replica).await.unwrap());
         log.append(&[7]).await;
         log.close().await;
-        let log = open(&env, &config(), START, false).await;
+
+        let log = open(&env, &config(), START, After::Crash).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(13));
     });
 }
@@ -134,7 +143,7 @@ fn recovery_keeps_the_segments_after_a_repaired_one() {
 #[test]
 fn the_last_batch_of_a_repaired_segment_is_within_one_epoch() {
     simulate(|env| async move {
-        let log = corrupt_log(&env, false).await;
+        let log = corrupt_log(&env, CorruptPart::Records).await;
         let mut batch = BatchBuilder::new().base_offset(Offset(12)).leader_epoch(LeaderEpoch(9));
         batch.push(TimestampMs(1), Some(b"key"), None, &[]);
         ottla_storage::append_as_follower(&log.log, &batch.build(), &LeaderEpochs::default(), || true)
@@ -161,55 +170,64 @@ fn the_last_batch_of_a_repaired_segment_is_within_one_epoch() {
 fn a_changed_base_offset_is_corruption() {
     for offset in [2i64, 5, 100] {
         simulate(|env| async move {
-            let log = open(&env, &config(), START, false).await;
+            let log = open(&env, &config(), START, After::Crash).await;
             for _ in 0..3 {
                 log.append(&[1, 2, 3]).await;
             }
             let checkpoint = log.close().await;
             let position = contents(&env, LOG).await.len() as u64 / 3;
             overwrite(&env, LOG, position, &offset.to_be_bytes());
-            let log = open(&env, &config(), checkpoint, true).await;
-            for wanted in [3, 4, 5] {
-                let found = read(&log, wanted).await;
-                assert!(matches!(found, Err(ReadError::Corrupt { .. })), "{wanted} of {offset}: {found:?}");
+
+            let log = open(&env, &config(), checkpoint, After::CleanShutdown).await;
+            for requested in [3, 4, 5] {
+                let found = read(&log, requested).await;
+                assert!(
+                    matches!(found, Err(ReadError::Corrupt { .. })),
+                    "{requested} of {offset}: {found:?}"
+                );
             }
         });
     }
 }
 
-const OFFSET_LOW_BYTE: u64 = 7;
-const LAST_OFFSET_DELTA_LOW_BYTE: u64 = 26;
-const FIRST_RECORD_BYTE: u64 = 61;
+/// A byte of a batch that is overwritten.
+#[derive(Clone, Copy, Debug)]
+struct Change {
+    batch: u64,
+    position: u64,
+    value: u8,
+}
 
-/// Six flushed batches of three records, one of which has a changed byte at `position`.
-async fn flushed_with(env: &SimEnv, (batch, position, byte): (u64, u64, u8), is_clean: bool) -> TestLog {
-    let log = open(env, &config(), START, false).await;
+/// Recovers six flushed batches of three records, one of which has a changed byte.
+async fn recovered_with(env: &SimEnv, Change { batch, position, value }: Change) -> TestLog {
+    let log = open(env, &config(), START, After::Crash).await;
     for _ in 0..6 {
         log.append(&[1, 2, 3]).await;
     }
     let checkpoint = log.close().await;
     let batch_bytes = contents(env, LOG).await.len() as u64 / 6;
-    overwrite(env, LOG, batch * batch_bytes + position, &[byte]);
-    open(env, &config(), checkpoint, is_clean).await
+
+    overwrite(env, LOG, batch * batch_bytes + position, &[value]);
+    open(env, &config(), checkpoint, After::Crash).await
 }
 
 /// If recovery trusted the header, the log would end within one of the leader's batches, and the replica could neither
 /// follow nor be repaired.
 #[test]
 fn recovery_does_not_take_the_log_end_from_a_corrupt_header() {
-    for damage in [
-        (1, LAST_OFFSET_DELTA_LOW_BYTE, 6),
+    for change in [
+        Change { batch: 1, position: LAST_OFFSET_DELTA_LOW_BYTE, value: 6 },
         // Reaches exactly to the recovery point.
-        (1, LAST_OFFSET_DELTA_LOW_BYTE, 14),
-        (5, LAST_OFFSET_DELTA_LOW_BYTE, 0),
-        (1, OFFSET_LOW_BYTE, 7),
-        (1, OFFSET_LOW_BYTE, 67),
-        (2, OFFSET_LOW_BYTE, 2),
+        Change { batch: 1, position: LAST_OFFSET_DELTA_LOW_BYTE, value: 14 },
+        Change { batch: 5, position: LAST_OFFSET_DELTA_LOW_BYTE, value: 0 },
+        Change { batch: 1, position: OFFSET_LOW_BYTE, value: 7 },
+        Change { batch: 1, position: OFFSET_LOW_BYTE, value: 67 },
+        Change { batch: 2, position: OFFSET_LOW_BYTE, value: 2 },
     ] {
         simulate(|env| async move {
-            let log = flushed_with(&env, damage, false).await;
+            let log = recovered_with(&env, change).await;
             let end = Offset(18);
-            assert_eq!(log.log.lock().log_end_offset(), end, "{damage:?}");
+            assert_eq!(log.log.lock().log_end_offset(), end, "{change:?}");
             assert_eq!(log.append(&[7]).await.first_offset, end);
             assert_eq!(read(&log, 0).await.unwrap(), Some(Offset(0)));
             assert_eq!(read(&log, end.0).await.unwrap(), Some(end));
@@ -221,10 +239,10 @@ fn recovery_does_not_take_the_log_end_from_a_corrupt_header() {
 #[test]
 fn recovery_keeps_a_last_flushed_batch_with_corrupt_records() {
     simulate(|env| async move {
-        let log = flushed_with(&env, (5, FIRST_RECORD_BYTE, 0xff), false).await;
+        let log = recovered_with(&env, Change { batch: 5, position: FIRST_RECORD_BYTE, value: 0xff }).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(18));
         let checkpoint = LogCheckpoint { recovery_point: Offset(30), ..log.close().await };
-        let log = open(&env, &config(), checkpoint, false).await;
+        let log = open(&env, &config(), checkpoint, After::Crash).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(18));
     });
 }
@@ -233,7 +251,7 @@ fn recovery_keeps_a_last_flushed_batch_with_corrupt_records() {
 #[test]
 fn recovery_keeps_a_batch_after_a_gap_when_the_next_base_offset_is_corrupt() {
     simulate(|env| async move {
-        let log = open(&env, &config(), START, false).await;
+        let log = open(&env, &config(), START, After::Crash).await;
         for offset in [10, 11] {
             let mut batch = BatchBuilder::new().base_offset(Offset(offset)).leader_epoch(LeaderEpoch(1));
             batch.push(TimestampMs(1), Some(b"key"), None, &[]);
@@ -242,7 +260,8 @@ fn recovery_keeps_a_batch_after_a_gap_when_the_next_base_offset_is_corrupt() {
         }
         log.close().await;
         overwrite(&env, LOG, contents(&env, LOG).await.len() as u64 / 2, &[0; 8]);
-        let log = open(&env, &config(), START, false).await;
+
+        let log = open(&env, &config(), START, After::Crash).await;
         assert_eq!(log.log.lock().log_end_offset(), Offset(11));
     });
 }

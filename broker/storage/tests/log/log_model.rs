@@ -18,6 +18,8 @@ use parking_lot::Mutex;
 use records::{BatchBuilder, BatchHeader, Batches, Compression};
 use sim::{DiskFault, Host, Rng, SimEnv, World};
 
+use crate::{After, START};
+
 const SEED_COUNT: u64 = 120;
 const STEP_COUNT: usize = 150;
 
@@ -30,6 +32,19 @@ struct Stored {
     header: BatchHeader,
     /// Offset and timestamp of each record.
     records: Vec<(i64, i64)>,
+}
+
+#[derive(Clone, Default)]
+struct ModelProducer {
+    next_sequence: i32,
+    /// The last batch, if the log must recognize a retry of it.
+    last_batch: Option<Stored>,
+}
+
+struct ModelSegment {
+    size_bytes: u64,
+    largest_timestamp: i64,
+    end: i64,
 }
 
 struct Harness {
@@ -48,8 +63,8 @@ struct Harness {
     /// The contents of the checkpoint files.
     checkpoint: LogCheckpoint,
     epoch: i32,
-    /// The next sequence number of each producer, and its last batch.
-    producers: Vec<(i32, Option<Stored>)>,
+    /// The producers, by id.
+    producers: Vec<ModelProducer>,
     clock: i64,
     /// The position of a consumer.
     consumer: i64,
@@ -104,13 +119,9 @@ impl Harness {
             message_timestamp_after_max_ms: i64::MAX,
             ..LogConfig::default()
         });
-        let checkpoint = LogCheckpoint {
-            recovery_point: Offset(0),
-            log_start_offset: Offset(0),
-            high_watermark: Offset(0),
-            first_dirty_offset: Offset(0),
-        };
-        let log = open(&env, &config, checkpoint, false).await;
+
+        let checkpoint = START;
+        let log = open(&env, &config, checkpoint, After::Crash).await;
         let clock = env.wall_clock().0;
         Harness {
             host,
@@ -125,7 +136,7 @@ impl Harness {
             durable: 0,
             checkpoint,
             epoch: 0,
-            producers: vec![(0, None); 3],
+            producers: vec![ModelProducer::default(); 3],
             clock,
             consumer: 0,
         }
@@ -189,7 +200,7 @@ impl Harness {
         let producer = self.rng.one_in(2).then(|| self.rng.below(3) as usize);
         if let Some(index) = producer
             && self.rng.one_in(4)
-            && let Some(repeated) = self.producers[index].1.clone()
+            && let Some(repeated) = self.producers[index].last_batch.clone()
         {
             let info = self.produce(&repeated).await.unwrap();
             assert!(info.is_duplicate);
@@ -197,9 +208,10 @@ impl Harness {
             assert_eq!(info.last_offset, repeated.header.last_offset());
             return;
         }
-        let sequence = producer.map(|index| (index as i64, self.producers[index].0));
+
+        let sequence = producer.map(|index| (index as i64, self.producers[index].next_sequence));
         if let Some((id, sequence)) = sequence
-            && self.producers[id as usize].1.is_some()
+            && self.producers[id as usize].last_batch.is_some()
             && self.rng.one_in(6)
         {
             let batch = self.build(self.log_end, Some((id, sequence + 7)));
@@ -207,6 +219,7 @@ impl Harness {
             assert_eq!(error.code(), ErrorCode::OutOfOrderSequenceNumber);
             return;
         }
+
         let batch = self.build(self.log_end, sequence);
         let info = self.produce(&batch).await.unwrap();
         assert!(!info.is_duplicate);
@@ -239,6 +252,7 @@ impl Harness {
             bytes.extend_from_slice(&batch.bytes);
             batches.push(batch);
         }
+
         let info =
             ottla_storage::append_as_follower(&*self.log, &bytes.freeze(), &LeaderEpochs::default(), || true)
                 .await
@@ -252,7 +266,10 @@ impl Harness {
         self.log_end = batch.header.next_offset().0;
         if batch.header.has_producer_id() {
             let producer = &mut self.producers[batch.header.producer_id.0 as usize];
-            *producer = (batch.header.last_sequence() + 1, Some(batch.clone()));
+            *producer = ModelProducer {
+                next_sequence: batch.header.last_sequence() + 1,
+                last_batch: Some(batch.clone()),
+            };
         }
         self.batches.push(batch);
     }
@@ -285,9 +302,11 @@ impl Harness {
             assert!(matches!(read, Err(ReadError::OffsetOutOfRange { .. })), "{offset}: {read:?}");
             return offset;
         }
+
         let slice = read.unwrap();
-        let bytes = bytes_of(&slice.parts).await;
+        let bytes = read_parts(&slice.parts).await;
         assert_eq!(bytes.len() as u64, slice.size_bytes);
+
         let mut expected = self.batches.iter().filter(|batch| batch.header.last_offset().0 >= offset);
         let mut next = offset;
         let mut count = 0;
@@ -299,13 +318,14 @@ impl Harness {
             next = batch.header.next_offset().0;
             count += 1;
         }
+
         assert!(bytes.len() as u64 <= bytes_max || (count == 1 && at_least_one));
         if let Some(first) = expected.next()
             && count == 0
         {
-            let is_wanted = first.header.last_offset().0 < upper_bound;
+            let is_in_range = first.header.last_offset().0 < upper_bound;
             let fits = at_least_one || first.bytes.len() as u64 <= bytes_max;
-            assert!(!(is_wanted && fits), "nothing was read at {offset}");
+            assert!(!(is_in_range && fits), "nothing was read at {offset}");
         }
         next
     }
@@ -316,6 +336,7 @@ impl Harness {
             .find(|(offset, timestamp)| *offset >= self.log_start && *timestamp >= target);
         let found = ottla_storage::offset_for_timestamp(&*self.log, TimestampMs(target)).await.unwrap();
         assert_eq!(found.map(|found| (found.offset.0, found.timestamp.0)), expected.copied());
+
         let largest = ottla_storage::max_timestamp_offset(&*self.log).await.unwrap();
         // Records before the log's start still count while their segment is there.
         if let Some(largest) = largest {
@@ -368,49 +389,62 @@ impl Harness {
         self.durable = self.durable.max(recovery_point);
     }
 
-    async fn delete_old_segments(&mut self) {
+    /// The model's batches, divided as the log has divided them.
+    fn segments(&self) -> Vec<ModelSegment> {
         let bases: Vec<i64> = self.log.lock().segment_base_offsets().map(|base| base.0).collect();
         let ends = bases.iter().skip(1).copied().chain([self.log_end]);
-        // Size, largest timestamp and end of each segment.
-        let segments: Vec<(u64, i64, i64)> = (bases.iter().zip(ends))
-            .map(|(base, end)| {
-                let inside = |batch: &&Stored| (*base..end).contains(&batch.header.base_offset.0);
-                let batches = self.batches.iter().filter(inside);
-                let size = batches.clone().map(|batch| batch.bytes.len() as u64).sum();
-                (size, batches.map(|batch| batch.header.max_timestamp.0).max().unwrap_or(-1), end)
-            })
-            .collect();
-        let now = self.clock + self.rng.below(100_000) as i64;
-        let mut excess = self
-            .config
-            .retention_bytes
-            .map(|limit| segments.iter().map(|segment| segment.0).sum::<u64>().saturating_sub(limit));
+        let segments = bases.iter().zip(ends).map(|(base, end)| {
+            let inside = |batch: &&Stored| (*base..end).contains(&batch.header.base_offset.0);
+            let batches = self.batches.iter().filter(inside);
+            ModelSegment {
+                size_bytes: batches.clone().map(|batch| batch.bytes.len() as u64).sum(),
+                largest_timestamp: batches.map(|batch| batch.header.max_timestamp.0).max().unwrap_or(-1),
+                end,
+            }
+        });
+        segments.collect()
+    }
+
+    /// How many of `segments` retention must delete at `now`.
+    fn count_deletable(&self, segments: &[ModelSegment], now: i64) -> usize {
         let removable = |index: usize| {
-            let (size, _, end) = segments[index];
-            self.high_watermark >= end && !(index + 1 == segments.len() && size == 0)
+            let ModelSegment { size_bytes, end, .. } = segments[index];
+            self.high_watermark >= end && !(index + 1 == segments.len() && size_bytes == 0)
         };
         let count = |is_deleted: &mut dyn FnMut(usize) -> bool| {
             (0..segments.len()).take_while(|index| removable(*index) && is_deleted(*index)).count()
         };
+
         let before_start =
-            count(&mut |index| index + 1 < segments.len() && segments[index].2 <= self.log_start);
+            count(&mut |index| index + 1 < segments.len() && segments[index].end <= self.log_start);
+
+        let total_bytes: u64 = segments.iter().map(|segment| segment.size_bytes).sum();
+        let mut excess = self.config.retention_bytes.map(|limit| total_bytes.saturating_sub(limit));
         let beyond_size = count(&mut |index| match &mut excess {
-            Some(excess) if *excess > 0 && segments[index].0 <= *excess => {
-                *excess -= segments[index].0;
+            Some(excess) if *excess > 0 && segments[index].size_bytes <= *excess => {
+                *excess -= segments[index].size_bytes;
                 true
             }
             _ => false,
         });
+
         let expired = count(&mut |index| {
-            let (_, largest, _) = segments[index];
+            let largest = segments[index].largest_timestamp;
             self.config.retention_ms.is_some_and(|limit| largest >= 0 && now - largest > limit)
         });
-        let removed = before_start.max(beyond_size).max(expired);
+        before_start.max(beyond_size).max(expired)
+    }
+
+    async fn delete_old_segments(&mut self) {
+        let segments = self.segments();
+        let now = self.clock + self.rng.below(100_000) as i64;
+        let removed = self.count_deletable(&segments, now);
+
         let removal =
             ottla_storage::delete_old_segments(&self.env, &*self.log, TimestampMs(now)).await.unwrap();
         assert_eq!(removal.is_empty(), removed == 0);
         if removed > 0 {
-            self.log_start = self.log_start.max(segments[removed - 1].2);
+            self.log_start = self.log_start.max(segments[removed - 1].end);
         }
         if self.rng.one_in(2) {
             removal.purge(self.env.disk()).await.unwrap();
@@ -450,7 +484,7 @@ impl Harness {
         self.high_watermark = offset;
         self.log_end = offset;
         self.durable = offset;
-        self.producers = vec![(0, None); 3];
+        self.producers = vec![ModelProducer::default(); 3];
         self.flush_and_checkpoint().await;
     }
 
@@ -473,11 +507,14 @@ impl Harness {
     /// The log must know the producer state of its batches. It may know more from snapshots, so sequence numbers never
     /// restart.
     fn rebuild_model_producers(&mut self) {
-        self.producers = vec![(0, None); 3];
+        self.producers = vec![ModelProducer::default(); 3];
         for batch in self.batches.iter().filter(|batch| batch.header.has_producer_id()) {
             let producer = &mut self.producers[batch.header.producer_id.0 as usize];
             let is_live = batch.header.last_offset().0 >= self.log_start;
-            *producer = (batch.header.last_sequence() + 1, is_live.then(|| batch.clone()));
+            *producer = ModelProducer {
+                next_sequence: batch.header.last_sequence() + 1,
+                last_batch: is_live.then(|| batch.clone()),
+            };
         }
     }
 
@@ -492,7 +529,7 @@ impl Harness {
         self.high_watermark = self.checkpoint.high_watermark.0;
         self.host.kill();
         self.env = self.host.boot();
-        self.log = open(&self.env, &self.config, self.checkpoint, true).await;
+        self.log = open(&self.env, &self.config, self.checkpoint, After::CleanShutdown).await;
         self.check_offsets();
         self.check_producers();
     }
@@ -523,7 +560,7 @@ impl Harness {
 
     async fn reopen(&mut self) {
         self.env = self.host.boot();
-        self.log = open(&self.env, &self.config, self.checkpoint, false).await;
+        self.log = open(&self.env, &self.config, self.checkpoint, After::Crash).await;
     }
 
     async fn after_crash(&mut self) {
@@ -546,7 +583,9 @@ impl Harness {
         let log = self.log.lock();
         let known: Vec<_> =
             log.producers().entries().map(|(id, entry)| (id.0, entry.last_sequence())).collect();
-        for (index, (next, last)) in self.producers.iter().enumerate() {
+        for (index, ModelProducer { next_sequence: next, last_batch: last }) in
+            self.producers.iter().enumerate()
+        {
             let is_live = last.as_ref().is_some_and(|last| last.header.last_offset().0 >= self.log_start);
             if is_live {
                 assert!(known.contains(&(index as i64, next - 1)), "producer {index}: {known:?}");
@@ -606,14 +645,14 @@ async fn open(
     env: &SimEnv,
     config: &Arc<LogConfig>,
     checkpoint: LogCheckpoint,
-    is_clean: bool,
+    after: After,
 ) -> Arc<Mutex<Log<SimEnv>>> {
     let log = OpenLog {
         env: env.clone(),
         files: FileCache::new(env, 5),
         dir: PathBuf::from("/data/orders-0"),
         config: Arc::clone(config),
-        is_clean,
+        is_clean: after == After::CleanShutdown,
         recovery_point: checkpoint.recovery_point,
         log_start_offset: checkpoint.log_start_offset,
         high_watermark: checkpoint.high_watermark,
@@ -638,7 +677,7 @@ async fn other_log(env: &SimEnv) -> Arc<Mutex<Log<SimEnv>>> {
     Arc::new(Mutex::new(log.open().await.unwrap()))
 }
 
-async fn bytes_of(parts: &[Part<sim::SimFile>]) -> Bytes {
+async fn read_parts(parts: &[Part<sim::SimFile>]) -> Bytes {
     use env::File;
     let mut bytes = BytesMut::new();
     for part in parts {

@@ -26,9 +26,9 @@ async fn written(env: &SimEnv, config: &LogConfig) -> (TestLog, Bytes) {
     env.disk().create_dir_all(Path::new("/data")).await.unwrap();
     env.disk().sync_dir(Path::new("/")).await.unwrap();
 
-    let log = open(env, config, START, false).await;
+    let log = open(env, config, START, After::Crash).await;
     for base in BASES {
-        log.log.lock().roll().unwrap();
+        log.roll();
         log.append(&[base]).await;
         log.append(&[base + 1]).await;
     }
@@ -102,7 +102,7 @@ async fn lose_and_repair(
     let checkpoint = log.log.lock().checkpoint();
     if moment != Moment::AfterCrash {
         // A log that was just opened has no open files.
-        log = open(&env, config, log.close().await, true).await;
+        log = open(&env, config, log.close().await, After::CleanShutdown).await;
     }
 
     lose(&host, bases, suffix);
@@ -110,7 +110,8 @@ async fn lose_and_repair(
         let found = ottla_storage::segments_without_files(&log.log).await.unwrap();
         assert!(found.iter().map(|base| &base.0).eq(bases), "{case}: {found:?}");
     } else {
-        log = open(&env, config, checkpoint, moment == Moment::AfterShutdown).await;
+        let after = if moment == Moment::AfterShutdown { After::CleanShutdown } else { After::Crash };
+        log = open(&env, config, checkpoint, after).await;
     }
 
     let failed = repair_alone(&log, bases[0], Unrecoverable::Keep).await;
@@ -141,7 +142,7 @@ fn crashes_before_the_first_checkpoint_keep_the_loss_and_the_later_segments() {
         lose(&host, &[0], ALL_FILES);
 
         for _ in 0..2 {
-            let log = open(&env, &config(), START, false).await;
+            let log = open(&env, &config(), START, After::Crash).await;
             assert_eq!(lost(&log), [0]);
             assert_eq!(log.log.lock().log_end_offset(), Offset(END));
         }
@@ -166,14 +167,14 @@ fn a_loss_is_accepted_by_deleting_the_records_or_by_setting_them_aside() {
     on_host(|host, env| async move {
         let checkpoint = written(&env, &config()).await.0.close().await;
         lose(&host, &[0, 4], LOG_ONLY);
-        let log = open(&env, &config(), checkpoint, true).await;
+        let log = open(&env, &config(), checkpoint, After::CleanShutdown).await;
 
         log.log.lock().delete_records(Some(Offset(2))).unwrap();
         log.retain(0).await.purge(env.disk()).await.unwrap();
         assert_eq!(lost(&log), [4]);
 
         repair_alone(&log, 4, Unrecoverable::SetAside).await.unwrap();
-        let log = open(&env, &config(), log.close().await, true).await;
+        let log = open(&env, &config(), log.close().await, After::CleanShutdown).await;
         assert_eq!(lost(&log), [0; 0]);
         assert_eq!(read(&log, 4).await.unwrap(), Some(Offset(5)), "the empty batch that closes the hole");
     });
@@ -185,7 +186,7 @@ fn a_lost_segment_expires_with_the_next_one() {
         let config = LogConfig { retention_ms: Some(100), ..config() };
         let checkpoint = written(&env, &config).await.0.close().await;
         lose(&host, &[0], LOG_ONLY);
-        let log = open(&env, &config, checkpoint, true).await;
+        let log = open(&env, &config, checkpoint, After::CleanShutdown).await;
 
         assert!(log.retain(103).await.is_empty());
         assert!(!log.retain(104).await.is_empty());
@@ -201,7 +202,7 @@ fn without_a_list_only_an_orphaned_index_shows_a_loss() {
             host.lose_file(&Path::new(DIR).join(LIST));
             lose(&host, &[0], suffix);
 
-            assert_eq!(lost(&open(&env, &config(), checkpoint, true).await), expected);
+            assert_eq!(lost(&open(&env, &config(), checkpoint, After::CleanShutdown).await), expected);
         });
     }
 }
@@ -234,7 +235,7 @@ async fn delete(TestLog { env, log, .. }: &TestLog, deletion: Deletion) {
     }
 }
 
-/// Cuts the power ever later, until the deletion completes.
+/// The power fails ever later, until the deletion completes.
 #[test]
 fn a_power_loss_during_a_deletion_is_no_loss() {
     for deletion in DELETIONS {
@@ -250,7 +251,7 @@ fn a_power_loss_during_a_deletion_is_no_loss() {
             drop(log);
             host.lose_power();
 
-            let log = world.block_on(open(&host.boot(), &compacted(), checkpoint, false));
+            let log = world.block_on(open(&host.boot(), &compacted(), checkpoint, After::Crash));
             assert_eq!(lost(&log), [0; 0], "{deletion:?} after {limit:?}");
             if completed.is_some() {
                 break;
@@ -272,7 +273,11 @@ fn a_deletion_by_a_broker_that_knows_no_list_is_no_loss() {
             let checkpoint = LogCheckpoint { log_start_offset: Offset(0), ..log.close().await };
             env.disk().write_atomic(&Path::new(DIR).join(LIST), list).await.unwrap();
 
-            assert_eq!(open(&env, &compacted(), checkpoint, true).await.bases(), bases, "{deletion:?}");
+            assert_eq!(
+                open(&env, &compacted(), checkpoint, After::CleanShutdown).await.bases(),
+                bases,
+                "{deletion:?}"
+            );
         });
     }
 }
@@ -285,6 +290,6 @@ fn retention_on_a_full_disk_is_no_loss() {
         delete(&log, Deletion::Retention).await;
         host.set_disk_capacity(u64::MAX);
 
-        assert_eq!(open(&env, &config(), START, false).await.bases(), [4, 6]);
+        assert_eq!(open(&env, &config(), START, After::Crash).await.bases(), [4, 6]);
     });
 }

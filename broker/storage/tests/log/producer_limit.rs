@@ -11,7 +11,7 @@ use super::*;
 async fn open_in_pool(env: &SimEnv, entry_count: usize) -> (TestLog, Arc<ProducerPool>) {
     let pool = Arc::new(ProducerPool::new(entry_count * ProducerPool::ENTRY_BYTES));
     let config = LogConfig { memory: LogMemory::default().with_producers(&pool), ..config() };
-    (open(env, &config, START, false).await, pool)
+    (open(env, &config, START, After::Crash).await, pool)
 }
 
 fn batch(producer: i64, sequence: i32) -> BatchBuilder {
@@ -65,7 +65,8 @@ fn only_idle_producers_without_a_transaction_are_evicted_and_recovery_leaves_the
         assert!(is_throttled(&log, batch(14, 1)).await, "it would overtake the refused batch");
         send(&log, batch(14, 0)).await.unwrap();
         assert_eq!(known(&log), [0, 1, 14]);
-        assert_eq!((pool.counts().evicted, pool.counts().throttled), (12, 2));
+        assert_eq!(pool.counts().evicted, 12);
+        assert_eq!(pool.counts().throttled, 2);
 
         drop(log);
         assert_eq!(pool.counts().entries, 0);
@@ -164,7 +165,8 @@ fn a_log_that_was_written_under_a_higher_limit_keeps_its_newest_producers_and_it
 fn a_producer_expires_after_the_clock_has_stepped_back() {
     simulate(|env| async move {
         let log =
-            open(&env, &LogConfig { producer_id_expiration_ms: 60_000, ..config() }, START, false).await;
+            open(&env, &LogConfig { producer_id_expiration_ms: 60_000, ..config() }, START, After::Crash)
+                .await;
         fill(&log, 0..1).await;
         for expected_count in [1, 1, 0] {
             log.log.lock().remove_expired_producers(TimestampMs(1));

@@ -5,13 +5,40 @@ use records::Batches;
 use sim::Host;
 
 use super::*;
+use crate::batch_layout::*;
 
 const BATCH_COUNT: u64 = 6;
 const END: Offset = Offset(18);
-/// The header fields before the CRC: base offset, length, leader epoch and magic byte.
-const UNPROTECTED_BYTES: u64 = 17;
-const LENGTH_LOW_BYTE: u64 = 11;
-const CRC_BYTE: u64 = 18;
+
+/// One or more bytes of most header fields, and one of the records.
+const SAMPLED_BYTES: [u64; 18] = [
+    OFFSET_HIGH_BYTE,
+    OFFSET_LOW_BYTE - 3,
+    OFFSET_LOW_BYTE - 1,
+    OFFSET_LOW_BYTE,
+    LENGTH_HIGH_BYTE,
+    LENGTH_LOW_BYTE - 1,
+    LENGTH_LOW_BYTE,
+    LEADER_EPOCH_HIGH_BYTE,
+    LEADER_EPOCH_LOW_BYTE,
+    MAGIC_BYTE,
+    CRC_BYTE,
+    ATTRIBUTES_LOW_BYTE,
+    LAST_OFFSET_DELTA_HIGH_BYTE,
+    LAST_OFFSET_DELTA_LOW_BYTE,
+    MAX_TIMESTAMP_LOW_BYTE,
+    PRODUCER_ID_LOW_BYTE,
+    RECORD_COUNT_LOW_BYTE,
+    RECORD_VALUE_BYTE,
+];
+
+/// The bits of `mask` flip in one byte of a batch.
+#[derive(Clone, Copy)]
+struct Flip {
+    batch: u64,
+    byte: u64,
+    mask: u8,
+}
 
 pub(super) fn on_host<F: Future<Output = ()>>(test: impl FnOnce(Host, SimEnv) -> F) {
     let world = World::new(1);
@@ -25,7 +52,7 @@ fn path(suffix: &str) -> PathBuf {
 
 /// A log with six flushed batches of three records, and the contents of its first segment.
 async fn written(env: &SimEnv, config: &LogConfig) -> (TestLog, Bytes) {
-    let log = open(env, config, START, false).await;
+    let log = open(env, config, START, After::Crash).await;
     for batch in 0..BATCH_COUNT as i64 {
         log.append(&[batch * 10 + 1, batch * 10 + 2, batch * 10 + 3]).await;
     }
@@ -33,13 +60,13 @@ async fn written(env: &SimEnv, config: &LogConfig) -> (TestLog, Bytes) {
     (log, env.disk().read(&path("log")).await.unwrap())
 }
 
-fn position_of(whole: &Bytes, batch: u64) -> u64 {
+fn batch_position(whole: &Bytes, batch: u64) -> u64 {
     whole.len() as u64 / BATCH_COUNT * batch
 }
 
 async fn from_replica(log: &TestLog, whole: &Bytes) -> Result<bool, RepairError> {
     let copy = |offset: Offset| {
-        std::future::ready(Ok(whole.slice(position_of(whole, offset.0 as u64 / 3) as usize..)))
+        std::future::ready(Ok(whole.slice(batch_position(whole, offset.0 as u64 / 3) as usize..)))
     };
     ottla_storage::repair_segment(&log.log, Offset(0), Unrecoverable::Keep, copy).await
 }
@@ -70,19 +97,34 @@ enum Restart {
     CrashBeforeCheckpoint,
 }
 
+impl Restart {
+    fn after(self) -> After {
+        match self {
+            Restart::Clean | Restart::CleanWithoutSnapshot => After::CleanShutdown,
+            Restart::Crash | Restart::CrashAfterRoll | Restart::CrashBeforeCheckpoint => After::Crash,
+        }
+    }
+}
+
 #[test]
 fn a_flipped_header_bit_loses_nothing() {
     use Restart::*;
     for restart in [Clean, CleanWithoutSnapshot, Crash, CrashAfterRoll, CrashBeforeCheckpoint] {
-        for (batch, mask) in [(0, 0x80), (2, 0x01), (2, 0x04), (5, 0x01), (5, 0x10)] {
-            for byte in [0, 4, 6, 7, 8, 10, 11, 12, 15, 16, 18, 22, 23, 26, 42, 50, 60, 70] {
-                on_host(|host, env| flip_and_repair(host, env, restart, (batch, byte, mask)));
+        for byte in SAMPLED_BYTES {
+            for flip in [
+                Flip { batch: 0, byte, mask: 0x80 },
+                Flip { batch: 2, byte, mask: 0x01 },
+                Flip { batch: 2, byte, mask: 0x04 },
+                Flip { batch: 5, byte, mask: 0x01 },
+                Flip { batch: 5, byte, mask: 0x10 },
+            ] {
+                on_host(|host, env| flip_and_repair(host, env, restart, flip));
             }
         }
     }
 }
 
-async fn flip_and_repair(host: Host, env: SimEnv, restart: Restart, (batch, byte, mask): (u64, u64, u8)) {
+async fn flip_and_repair(host: Host, env: SimEnv, restart: Restart, Flip { batch, byte, mask }: Flip) {
     let case = format!("{restart:?}, batch {batch}, byte {byte}, mask {mask:#x}");
     let flush_messages = if restart == Restart::CrashBeforeCheckpoint { 1 } else { i64::MAX };
     let config = LogConfig { flush_messages, ..config() };
@@ -92,22 +134,24 @@ async fn flip_and_repair(host: Host, env: SimEnv, restart: Restart, (batch, byte
         Restart::CrashBeforeCheckpoint => START,
         Restart::Crash => log.log.lock().checkpoint(),
         Restart::CrashAfterRoll => {
-            log.log.lock().roll().unwrap();
+            log.roll();
             log.append(&[100]).await;
             log.log.lock().checkpoint()
         }
     };
+
     if restart == Restart::CleanWithoutSnapshot {
         env.disk().remove_file(&Path::new(DIR).join("00000000000000000018.snapshot")).await.unwrap();
     }
-    host.flip_bits(&path("log"), position_of(&whole, batch) + byte, mask);
-    let is_clean = matches!(restart, Restart::Clean | Restart::CleanWithoutSnapshot);
-    let log = open(&env, &config, checkpoint, is_clean).await;
+    host.flip_bits(&path("log"), batch_position(&whole, batch) + byte, mask);
+
+    let log = open(&env, &config, checkpoint, restart.after()).await;
     let end = END.plus(i64::from(restart == Restart::CrashAfterRoll));
     assert_eq!(log.log.lock().log_end_offset(), end, "{case}");
     assert_eq!(log.log.lock().leader_epochs().entries(), [(LeaderEpoch(4), Offset(0))], "{case}");
     let read = read_all(&log, 0).await;
     assert!(matches!(read, Err(ReadError::Corrupt { .. })), "{case}: {read:?}");
+
     let repaired = without_replica(&log, Unrecoverable::Keep).await;
     if byte >= UNPROTECTED_BYTES {
         let lost = Offset(batch as i64 * 3)..Offset(batch as i64 * 3 + 3);
@@ -119,6 +163,7 @@ async fn flip_and_repair(host: Host, env: SimEnv, restart: Restart, (batch, byte
     } else {
         assert!(matches!(repaired, Ok(true)), "{case}: {repaired:?}");
     }
+
     assert!(host.file_contents(&path("log")).unwrap() == whole, "{case}");
     assert!(log.log.lock().corrupt_segments().is_empty(), "{case}");
     assert_eq!(log.append(&[200]).await.first_offset, end, "{case}");
@@ -132,10 +177,11 @@ fn a_torn_tail_is_truncated_and_corruption_before_it_is_not() {
             let checkpoint = log.log.lock().checkpoint();
             log.append(&[100]).await;
             log.append(&[101]).await;
-            host.flip_bits(&path("log"), position_of(&whole, batch) + LENGTH_LOW_BYTE, 1);
+
+            host.flip_bits(&path("log"), batch_position(&whole, batch) + LENGTH_LOW_BYTE, 1);
             let size_bytes = host.file_contents(&path("log")).unwrap().len() as u64;
             env.disk().open(&path("log"), OpenMode::Write).unwrap().set_size(size_bytes - 5).unwrap();
-            let log = open(&env, &config(), checkpoint, false).await;
+            let log = open(&env, &config(), checkpoint, After::Crash).await;
             assert_eq!(log.log.lock().log_end_offset(), END.plus(1));
             assert!(without_replica(&log, Unrecoverable::Keep).await.unwrap());
             assert_eq!(base_offsets(&env).await, [0, 3, 6, 9, 12, 15, 18]);
@@ -148,25 +194,25 @@ fn accepting_the_loss_sets_only_the_corrupt_batch_aside() {
     on_host(|host, env| async move {
         let (log, whole) = written(&env, &config()).await;
         let checkpoint = log.log.lock().checkpoint();
-        let start = position_of(&whole, 1);
-        let end = position_of(&whole, 2);
+        let start = batch_position(&whole, 1);
+        let end = batch_position(&whole, 2);
         host.flip_bits(&path("log"), start + LENGTH_LOW_BYTE, 1);
         host.flip_bits(&path("log"), start + CRC_BYTE, 1);
         let corrupt = host.file_contents(&path("log")).unwrap();
-        let log = open(&env, &config(), checkpoint, false).await;
+        let log = open(&env, &config(), checkpoint, After::Crash).await;
         assert_eq!(
             read_all(&log, 6).await.unwrap(),
-            position_of(&whole, 4),
+            batch_position(&whole, 4),
             "the later batches are readable"
         );
 
-        let log = open(&env, &config(), log.close().await, true).await;
+        let log = open(&env, &config(), log.close().await, After::CleanShutdown).await;
         assert_eq!(*log.log.lock().corrupt_segments(), [Offset(0)].into(), "a restart does not forget it");
         assert!(without_replica(&log, Unrecoverable::SetAside).await.unwrap());
         assert_eq!(base_offsets(&env).await, [0, 6, 9, 12, 15]);
         let saved = contents(&env, "00000000000000000003.damaged").await;
         assert_eq!(saved, corrupt[start as usize..end as usize]);
-        let log = open(&env, &config(), log.close().await, false).await;
+        let log = open(&env, &config(), log.close().await, After::Crash).await;
         assert!(log.log.lock().corrupt_segments().is_empty());
         assert_eq!(log.append(&[100]).await.first_offset, END);
     });
@@ -181,24 +227,35 @@ fn a_repair_restores_the_producer_of_a_corrupt_batch() {
             let batch = ProducedBatch::validate(&builder.build(), 9, &log.config, env.wall_clock()).unwrap();
             ottla_storage::append_as_leader(&log.log, &batch, || Some(LeaderEpoch(4))).await.unwrap()
         };
-        let log = open(&env, &config(), START, false).await;
+
+        let log = open(&env, &config(), START, After::Crash).await;
         produce(&log, 1).await;
         produce(&log, 2).await;
         let checkpoint = log.close().await;
         host.flip_bits(&path("log"), LENGTH_LOW_BYTE, 1);
-        let log = open(&env, &config(), checkpoint, false).await;
+
+        let log = open(&env, &config(), checkpoint, After::Crash).await;
         assert!(without_replica(&log, Unrecoverable::Keep).await.unwrap());
-        let log = open(&env, &config(), log.close().await, true).await;
+        let log = open(&env, &config(), log.close().await, After::CleanShutdown).await;
         assert!(produce(&log, 1).await.is_duplicate && produce(&log, 2).await.is_duplicate);
     });
 }
 
 #[test]
 fn a_byte_that_changes_after_the_write_is_found_on_request() {
-    for byte in [7, 8, LENGTH_LOW_BYTE, 15, 16, CRC_BYTE, 23, 70] {
+    for byte in [
+        OFFSET_LOW_BYTE,
+        LENGTH_HIGH_BYTE,
+        LENGTH_LOW_BYTE,
+        LEADER_EPOCH_LOW_BYTE,
+        MAGIC_BYTE,
+        CRC_BYTE,
+        LAST_OFFSET_DELTA_HIGH_BYTE,
+        RECORD_VALUE_BYTE,
+    ] {
         on_host(|host, env| async move {
             let (log, whole) = written(&env, &config()).await;
-            host.flip_bits(&path("log"), position_of(&whole, 5) + byte, 0x10);
+            host.flip_bits(&path("log"), batch_position(&whole, 5) + byte, 0x10);
             let verified = ottla_storage::verify_again(&log.log, Offset(15), 0).await;
             assert!(matches!(verified, Err(ReadError::Corrupt { .. })), "byte {byte}: {verified:?}");
             assert!(read_all(&log, 15).await.is_err(), "byte {byte}");
@@ -210,16 +267,20 @@ fn a_byte_that_changes_after_the_write_is_found_on_request() {
 
 #[test]
 fn an_unreadable_segment_is_corrupt_for_every_reader() {
-    for is_clean in [true, false] {
+    for after in After::BOTH {
         on_host(|host, env| async move {
             let compacted = ottla_storage::CleanupPolicy { compact: true, delete: false };
             let config = LogConfig { cleanup_policy: compacted, ..config() };
             let (log, whole) = written(&env, &config).await;
             let checkpoint = log.close().await;
-            host.make_unreadable(&path("log"), position_of(&whole, 2) + 100..position_of(&whole, 2) + 101);
-            let log = open(&env, &config, checkpoint, is_clean).await;
+            host.make_unreadable(
+                &path("log"),
+                batch_position(&whole, 2) + 100..batch_position(&whole, 2) + 101,
+            );
+            let log = open(&env, &config, checkpoint, after).await;
             assert_eq!(log.log.lock().log_end_offset(), END);
-            log.log.lock().roll().unwrap();
+            log.roll();
+
             for error in [
                 read_all(&log, 6).await.unwrap_err(),
                 ottla_storage::scrub_segment(&log.log, Offset(0), u64::MAX).await.unwrap_err(),
@@ -230,6 +291,7 @@ fn an_unreadable_segment_is_corrupt_for_every_reader() {
             ] {
                 assert!(matches!(error, ReadError::Corrupt { segment: Offset(0), .. }), "{error:?}");
             }
+
             assert!(from_replica(&log, &whole).await.unwrap());
             assert_eq!(env.disk().read(&path("log")).await.unwrap(), whole);
             assert_eq!(log.find(22).await, Some(7));
@@ -239,12 +301,18 @@ fn an_unreadable_segment_is_corrupt_for_every_reader() {
 
 #[test]
 fn the_cleaner_refuses_a_changed_base_offset_or_leader_epoch() {
-    for (byte, mask) in [(0, 0x40), (7, 0x40), (7, 0x01), (7, 0x02), (15, 0x01)] {
+    for (byte, mask) in [
+        (OFFSET_HIGH_BYTE, 0x40),
+        (OFFSET_LOW_BYTE, 0x40),
+        (OFFSET_LOW_BYTE, 0x01),
+        (OFFSET_LOW_BYTE, 0x02),
+        (LEADER_EPOCH_LOW_BYTE, 0x01),
+    ] {
         on_host(|host, env| async move {
             let compacted = ottla_storage::CleanupPolicy { compact: true, delete: false };
             let (log, whole) = written(&env, &LogConfig { cleanup_policy: compacted, ..config() }).await;
-            log.log.lock().roll().unwrap();
-            host.flip_bits(&path("log"), position_of(&whole, 2) + byte, mask);
+            log.roll();
+            host.flip_bits(&path("log"), batch_position(&whole, 2) + byte, mask);
             let cleaned = ottla_storage::clean(&env, &log.log, &Default::default(), Offset(i64::MAX)).await;
             assert!(matches!(cleaned, Err(ReadError::Corrupt { .. })), "byte {byte}: {cleaned:?}");
         });
@@ -258,20 +326,21 @@ fn arbitrary_garbage_is_never_kept_as_a_batch() {
         on_host(|host, env| async move {
             let (log, whole) = written(&env, &config()).await;
             let checkpoint = log.log.lock().checkpoint();
+
             let mut rng = sim::Rng::new(seed);
             let start = rng.below(whole.len() as u64);
             let size_bytes = 1 << rng.below(11);
             for position in start..(start + size_bytes).min(whole.len() as u64) {
                 host.flip_bits(&path("log"), position, 1 + rng.below(255) as u8);
             }
-            let log = open(&env, &config(), checkpoint, false).await;
+            let log = open(&env, &config(), checkpoint, After::Crash).await;
             assert_eq!(log.log.lock().log_end_offset(), END, "seed {seed}");
             assert!(without_replica(&log, Unrecoverable::SetAside).await.unwrap(), "seed {seed}");
             let repaired = host.file_contents(&path("log")).unwrap();
             for batch in
                 Batches::new(&repaired).map(Result::unwrap).filter(|batch| batch.header.record_count > 0)
             {
-                let position = position_of(&whole, batch.header.base_offset.0 as u64 / 3) as usize;
+                let position = batch_position(&whole, batch.header.base_offset.0 as u64 / 3) as usize;
                 assert!(whole[position..].starts_with(batch.bytes), "seed {seed}");
             }
         });
@@ -287,8 +356,8 @@ fn unreadable_indexes_are_rebuilt() {
         for suffix in ["index", "timeindex"] {
             host.make_unreadable(&path(suffix), 0..u64::MAX);
         }
-        let log = open(&env, &config, checkpoint, true).await;
-        assert_eq!(read_all(&log, 9).await.unwrap(), position_of(&whole, 3));
+        let log = open(&env, &config, checkpoint, After::CleanShutdown).await;
+        assert_eq!(read_all(&log, 9).await.unwrap(), batch_position(&whole, 3));
         assert_eq!(log.find(22).await, Some(7));
     });
 }
@@ -298,7 +367,7 @@ fn recovery_does_not_guess_the_end_of_an_unreadable_log() {
     on_host(|host, env| async move {
         let (log, whole) = written(&env, &config()).await;
         drop(log);
-        host.make_unreadable(&path("log"), position_of(&whole, 4)..u64::MAX);
+        host.make_unreadable(&path("log"), batch_position(&whole, 4)..u64::MAX);
         for recovery_point in [0, 6, 18].map(Offset) {
             let open = OpenLog {
                 env: env.clone(),
@@ -322,17 +391,23 @@ fn recovery_does_not_guess_the_end_of_an_unreadable_log() {
 
 #[test]
 fn a_truncation_keeps_corrupt_batches_before_its_offset() {
-    for (batch, byte, mask) in
-        [(1, 26, 4), (1, 26, 64), (1, 7, 2), (1, 7, 64), (1, 11, 1), (4, 11, 1), (4, 16, 1)]
-    {
+    for Flip { batch, byte, mask } in [
+        Flip { batch: 1, byte: LAST_OFFSET_DELTA_LOW_BYTE, mask: 0x04 },
+        Flip { batch: 1, byte: LAST_OFFSET_DELTA_LOW_BYTE, mask: 0x40 },
+        Flip { batch: 1, byte: OFFSET_LOW_BYTE, mask: 0x02 },
+        Flip { batch: 1, byte: OFFSET_LOW_BYTE, mask: 0x40 },
+        Flip { batch: 1, byte: LENGTH_LOW_BYTE, mask: 0x01 },
+        Flip { batch: 4, byte: LENGTH_LOW_BYTE, mask: 0x01 },
+        Flip { batch: 4, byte: MAGIC_BYTE, mask: 0x01 },
+    ] {
         on_host(|host, env| async move {
             let (log, whole) = written(&env, &config()).await;
-            host.flip_bits(&path("log"), position_of(&whole, batch) + byte, mask);
+            host.flip_bits(&path("log"), batch_position(&whole, batch) + byte, mask);
             ottla_storage::truncate_to(&log.log, Offset(15), || true).await.unwrap();
             assert_eq!(log.log.lock().log_end_offset(), Offset(15), "{batch}, {byte}");
             assert_eq!(*log.log.lock().corrupt_segments(), [Offset(0)].into());
             assert!(from_replica(&log, &whole).await.unwrap());
-            assert!(host.file_contents(&path("log")).unwrap() == whole[..position_of(&whole, 5) as usize]);
+            assert!(host.file_contents(&path("log")).unwrap() == whole[..batch_position(&whole, 5) as usize]);
             assert_eq!(log.append(&[100]).await.first_offset, Offset(15));
         });
     }
@@ -351,25 +426,28 @@ fn a_shortened_or_emptied_segment_loses_no_offset_and_is_repaired() {
                 let config = LogConfig { flush_messages, ..config() };
                 let (log, whole) = written(&env, &config).await;
                 if is_rolled {
-                    log.log.lock().roll().unwrap();
+                    log.roll();
                     log.append(&[100]).await;
                     ottla_storage::flush_all(&log.log).await.unwrap();
                 }
+
                 let checkpoint = match restart {
                     Clean => log.close().await,
                     CrashBeforeCheckpoint => START,
                     _ => log.log.lock().checkpoint(),
                 };
+
                 env.disk()
                     .open(&path("log"), OpenMode::Write)
                     .unwrap()
-                    .set_size(position_of(&whole, kept))
+                    .set_size(batch_position(&whole, kept))
                     .unwrap();
-                let log = open(&env, &config, checkpoint, restart == Clean).await;
+                let log = open(&env, &config, checkpoint, restart.after()).await;
                 let end = END.plus(i64::from(is_rolled));
                 assert_eq!(log.log.lock().log_end_offset(), end, "{case}");
                 let read = read_all(&log, 9).await;
                 assert!(matches!(read, Err(ReadError::Corrupt { .. })), "{case}: {read:?}");
+
                 let kept_alone = without_replica(&log, Unrecoverable::Keep).await;
                 let lost = Offset(kept as i64 * 3)..END;
                 assert!(
@@ -383,6 +461,7 @@ fn a_shortened_or_emptied_segment_loses_no_offset_and_is_repaired() {
                     assert!(without_replica(&log, Unrecoverable::SetAside).await.unwrap(), "{case}");
                     read_all(&log, 0).await.unwrap();
                 }
+
                 assert!(log.log.lock().corrupt_segments().is_empty(), "{case}");
                 assert_eq!(log.append(&[200]).await.first_offset, end, "{case}");
             });
@@ -399,7 +478,7 @@ fn a_changed_leader_epoch_checkpoint_is_rebuilt_and_no_record_is_set_aside() {
             let file =
                 env.disk().open(&Path::new(DIR).join("leader-epoch-checkpoint"), OpenMode::Write).unwrap();
             file.write_at(&mut [std::io::IoSlice::new(wrong.as_bytes())], 0).unwrap();
-            let log = open(&env, &config(), checkpoint, true).await;
+            let log = open(&env, &config(), checkpoint, After::CleanShutdown).await;
             assert!(!without_replica(&log, Unrecoverable::SetAside).await.unwrap(), "{wrong:?}");
             assert_eq!(log.log.lock().leader_epochs().entries(), [(LeaderEpoch(4), Offset(0))], "{wrong:?}");
             assert_eq!(read_all(&log, 0).await.unwrap(), whole.len() as u64);

@@ -8,15 +8,15 @@ use super::*;
 fn a_retired_log_touches_nothing_any_more() {
     simulate(|env| async move {
         let config = LogConfig { retention_ms: Some(100), index_interval_bytes: 0, ..config() };
-        let old = open(&env, &config, START, false).await;
+        let old = open(&env, &config, START, After::Crash).await;
         for timestamp in [1, 2, 3] {
             old.append(&[timestamp]).await;
-            old.log.lock().roll().unwrap();
+            old.roll();
         }
         ottla_storage::retire(&old.log).await;
         let renamed = Path::new("/data/orders-0.1234-delete");
         env.disk().rename(Path::new(DIR), renamed).await.unwrap();
-        let new = open(&env, &config, START, false).await;
+        let new = open(&env, &config, START, After::Crash).await;
         new.append(&[1_000]).await;
         let before = all_contents(&env).await;
 
@@ -50,86 +50,106 @@ fn a_retired_log_touches_nothing_any_more() {
         }
         assert_eq!(old.files.open_file_count(), 0);
         assert_eq!(all_contents(&env).await, before);
-        assert_eq!(new.read(0, 1, true).await.0, Some(0));
+        assert_eq!(new.read(0, 1).await.first_offset, Some(0));
     });
+}
+
+#[derive(Clone, Copy)]
+enum Operation {
+    Read(Offset),
+    FindByTime,
+    Flush,
+    Retention,
+}
+
+const OPERATIONS: [Operation; 7] = [
+    Operation::Read(Offset(0)),
+    Operation::Read(Offset(15)),
+    Operation::Read(Offset(12)),
+    Operation::Read(Offset(29)),
+    Operation::FindByTime,
+    Operation::Flush,
+    Operation::Retention,
+];
+
+/// Runs an operation on a log that may be retired meanwhile, and checks that it reports no disk failure.
+async fn run(old: &TestLog, operation: Operation) {
+    match operation {
+        Operation::Read(offset) => {
+            let upper_bound = Offset(30);
+            let request = ReadRequest { offset, bytes_max: 1, upper_bound, at_least_one: true };
+            let read = ottla_storage::read(&old.log, &request).await;
+            assert!(
+                matches!(read, Ok(_) | Err(ReadError::NotLeader | ReadError::OffsetOutOfRange { .. })),
+                "{read:?}"
+            );
+        }
+        Operation::FindByTime => {
+            let found = ottla_storage::offset_for_timestamp(&old.log, TimestampMs(25)).await;
+            assert!(matches!(found, Ok(_) | Err(ReadError::NotLeader)), "{found:?}");
+        }
+        Operation::Flush => {
+            let flushed = ottla_storage::flush_all(&old.log).await;
+            assert!(matches!(flushed, Ok(()) | Err(LogError::NotLeader)), "{flushed:?}");
+        }
+        Operation::Retention => {
+            let now = TimestampMs(1_000);
+            let removal = ottla_storage::delete_old_segments(&old.env, &old.log, now).await;
+            assert!(matches!(removal, Ok(_) | Err(ReadError::NotLeader)), "{removal:?}");
+        }
+    }
 }
 
 /// An operation that is running when its log is retired either succeeds or fails with `NotLeader`, whatever the timing,
 /// and does not touch the successor's files.
 #[test]
 fn operations_running_during_retirement_do_not_touch_the_successor() {
-    for (delay_us, seed) in (0..60).map(|step| (step * 100, step)) {
+    for seed in 0..60 {
+        let delay_us = seed * 100;
         let world = World::new(seed);
         let host = world.host("node");
         let config = LogConfig { retention_ms: Some(100), index_interval_bytes: 0, ..config() };
         let env = host.boot();
         let checkpoint = world.block_on(async {
-            let log = open(&env, &config, START, false).await;
+            let log = open(&env, &config, START, After::Crash).await;
             for timestamp in 1..=30 {
                 log.append(&[timestamp]).await;
                 if timestamp % 10 == 0 {
-                    log.log.lock().roll().unwrap();
+                    log.roll();
                 }
             }
             env.disk().sync_dir(Path::new("/")).await.unwrap();
             log.close().await
         });
+
         // The page cache is empty after a boot, and the index of one segment is corrupt.
         host.lose_power();
         let env = host.boot();
         overwrite(&env, "00000000000000000010.index", 0, &[0xff; 40]);
         world.block_on(async {
-            let old = Arc::new(open(&env, &config, checkpoint, true).await);
+            let old = Arc::new(open(&env, &config, checkpoint, After::CleanShutdown).await);
             let ended = Arc::new(Mutex::new(0));
-            let run = |kind: usize| {
+            for operation in OPERATIONS {
                 let old = Arc::clone(&old);
                 let ended = Arc::clone(&ended);
-                let env = env.clone();
-                env.clone().spawn("operation", async move {
-                    match kind {
-                        0..4 => {
-                            let offset = Offset([0, 15, 12, 29][kind]);
-                            let upper_bound = Offset(30);
-                            let request =
-                                ReadRequest { offset, bytes_max: 1, upper_bound, at_least_one: true };
-                            let read = ottla_storage::read(&old.log, &request).await;
-                            assert!(
-                                matches!(
-                                    read,
-                                    Ok(_) | Err(ReadError::NotLeader | ReadError::OffsetOutOfRange { .. })
-                                ),
-                                "{read:?}"
-                            );
-                        }
-                        4 => {
-                            let found = ottla_storage::offset_for_timestamp(&old.log, TimestampMs(25)).await;
-                            assert!(matches!(found, Ok(_) | Err(ReadError::NotLeader)), "{found:?}");
-                        }
-                        5 => {
-                            let flushed = ottla_storage::flush_all(&old.log).await;
-                            assert!(matches!(flushed, Ok(()) | Err(LogError::NotLeader)), "{flushed:?}");
-                        }
-                        _ => {
-                            let now = TimestampMs(1_000);
-                            let removal = ottla_storage::delete_old_segments(&env, &old.log, now).await;
-                            assert!(matches!(removal, Ok(_) | Err(ReadError::NotLeader)), "{removal:?}");
-                        }
-                    }
+                env.spawn("operation", async move {
+                    run(&old, operation).await;
                     *ended.lock() += 1;
                 });
-            };
-            (0..7).for_each(run);
+            }
+
             env.sleep(Duration::from_micros(delay_us)).await;
             ottla_storage::retire(&old.log).await;
             env.disk().rename(Path::new(DIR), Path::new("/data/orders-0.1234-delete")).await.unwrap();
-            let new = open(&env, &config, START, false).await;
+            let new = open(&env, &config, START, After::Crash).await;
             new.append(&[1_000]).await;
             let before = all_contents(&env).await;
-            while *ended.lock() < 7 {
+
+            while *ended.lock() < OPERATIONS.len() {
                 env.sleep(Duration::from_micros(100)).await;
             }
             assert_eq!(all_contents(&env).await, before);
-            assert_eq!(new.read(0, 1, true).await.0, Some(0));
+            assert_eq!(new.read(0, 1).await.first_offset, Some(0));
         });
     }
 }

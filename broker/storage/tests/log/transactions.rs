@@ -36,6 +36,7 @@ impl TestLog {
             .unwrap();
     }
 
+    /// Advances the high watermark, and returns the last stable offset.
     fn commit(&self, high_watermark: i64) -> i64 {
         let mut log = self.log.lock();
         log.update_high_watermark(Offset(high_watermark));
@@ -50,26 +51,19 @@ impl TestLog {
     }
 }
 
-fn aborted(producer: i64, first: i64, last: i64, last_stable: i64) -> AbortedTransaction {
-    AbortedTransaction {
-        producer_id: ProducerId(producer),
-        first_offset: Offset(first),
-        last_offset: Offset(last),
-        last_stable_offset: Offset(last_stable),
-    }
-}
-
 #[test]
 fn the_last_stable_offset_is_the_start_of_the_first_undecided_transaction() {
     simulate(|env| async move {
-        let log = open(&env, &config(), START, false).await;
+        let log = open(&env, &config(), START, After::Crash).await;
         log.append(&[1]).await;
         log.append_in_transaction(1, 0).await;
         log.append_in_transaction(2, 0).await;
         assert_eq!(log.commit(3), 1);
+
         log.end_transaction(1, ControlRecordType::Commit).await;
         assert_eq!(log.commit(3), 1, "the marker is not committed");
         assert_eq!(log.commit(4), 2);
+
         log.end_transaction(2, ControlRecordType::Abort).await;
         assert_eq!(log.commit(5), 5);
     });
@@ -79,31 +73,43 @@ fn the_last_stable_offset_is_the_start_of_the_first_undecided_transaction() {
 #[test]
 fn aborted_transactions_are_indexed_in_the_segment_of_their_marker() {
     simulate(|env| async move {
-        let log = open(&env, &config(), START, false).await;
+        let log = open(&env, &config(), START, After::Crash).await;
         log.append_in_transaction(7, 0).await;
         log.append_in_transaction(8, 0).await;
         log.end_transaction(7, ControlRecordType::Abort).await;
-        log.log.lock().roll().unwrap();
+        log.roll();
         log.append(&[1]).await;
         log.end_transaction(8, ControlRecordType::Abort).await;
         log.commit(5);
-        let first = aborted(7, 0, 2, 1);
-        let second = aborted(8, 1, 4, 5);
+
+        let first = AbortedTransaction {
+            producer_id: ProducerId(7),
+            first_offset: Offset(0),
+            last_offset: Offset(2),
+            last_stable_offset: Offset(1),
+        };
+        let second = AbortedTransaction {
+            producer_id: ProducerId(8),
+            first_offset: Offset(1),
+            last_offset: Offset(4),
+            last_stable_offset: Offset(5),
+        };
         assert_eq!(log.aborted(0).await, [first, second]);
         assert_eq!(log.aborted(3).await, [second]);
+
         let checkpoint = log.close().await;
         let written = contents(&env, "00000000000000000000.txnindex").await;
         let field = |number: i64| number.to_be_bytes();
         assert_eq!(written, [&[0, 0][..], &field(7), &field(0), &field(2), &field(1)].concat());
 
         // The result is the same after a clean shutdown, and after a crash that left corrupt index files.
-        let log = open(&env, &config(), checkpoint, true).await;
+        let log = open(&env, &config(), checkpoint, After::CleanShutdown).await;
         assert_eq!(log.aborted(0).await, [first, second]);
         drop(log);
         for name in ["00000000000000000000.txnindex", "00000000000000000003.txnindex"] {
             overwrite(&env, name, 30, &[9; 30]);
         }
-        let log = open(&env, &config(), START, false).await;
+        let log = open(&env, &config(), START, After::Crash).await;
         log.commit(5);
         assert_eq!(log.aborted(0).await, [first, second]);
 

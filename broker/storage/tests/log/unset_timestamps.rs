@@ -5,6 +5,8 @@ use records::TimestampType;
 use super::*;
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1000;
+/// The maximum timestamp in the header of such a batch.
+const UNSET: i64 = -1;
 
 fn batch(offset: i64, timestamp: i64, max_timestamp: i64) -> Bytes {
     let mut builder = BatchBuilder::new().base_offset(Offset(offset)).leader_epoch(LeaderEpoch(4)).producer(
@@ -20,7 +22,7 @@ fn batch(offset: i64, timestamp: i64, max_timestamp: i64) -> Bytes {
 
 /// Opens one segment with a batch for each `(timestamp, max_timestamp)`, indexed by the headers' `max_timestamp`.
 async fn open_stored(env: &SimEnv, batches: &[(i64, i64)]) -> TestLog {
-    let log = open(env, &config(), START, false).await;
+    let log = open(env, &config(), START, After::Crash).await;
     ottla_storage::create(&log.log).await.unwrap();
     log.close().await;
     let bytes = batches.iter().zip(0..).map(|((timestamp, max), offset)| batch(offset, *timestamp, *max));
@@ -36,7 +38,13 @@ async fn open_stored(env: &SimEnv, batches: &[(i64, i64)]) -> TestLog {
         );
     }
     let end = Offset(batches.len() as i64);
-    open(env, &config(), LogCheckpoint { recovery_point: end, high_watermark: end, ..START }, true).await
+    open(
+        env,
+        &config(),
+        LogCheckpoint { recovery_point: end, high_watermark: end, ..START },
+        After::CleanShutdown,
+    )
+    .await
 }
 
 #[test]
@@ -44,7 +52,7 @@ fn new_records_do_not_expire_with_an_old_batch_in_their_segment() {
     simulate(|env| async move {
         let now = env.wall_clock().0;
         let old = now - 8 * DAY_MS;
-        let log = open_stored(&env, &[(old, old), (now, -1)]).await;
+        let log = open_stored(&env, &[(old, old), (now, UNSET)]).await;
         assert!(log.retain(now).await.is_empty());
         assert!(log.retain(now + 6 * DAY_MS).await.is_empty());
         assert!(!log.retain(now + 8 * DAY_MS).await.is_empty());
@@ -66,8 +74,8 @@ fn batches_replicated_from_an_older_leader_do_not_expire_early() {
     simulate(|env| async move {
         let now = env.wall_clock().0;
         let old = now - 8 * DAY_MS;
-        let log = open(&env, &LogConfig { segment_ms: i64::MAX, ..config() }, START, false).await;
-        let records = Bytes::from([batch(0, old, old), batch(1, now, -1)].concat());
+        let log = open(&env, &LogConfig { segment_ms: i64::MAX, ..config() }, START, After::Crash).await;
+        let records = Bytes::from([batch(0, old, old), batch(1, now, UNSET)].concat());
         ottla_storage::append_as_follower(&log.log, &records, &LeaderEpochs::default(), || true)
             .await
             .unwrap();
@@ -80,7 +88,7 @@ fn batches_replicated_from_an_older_leader_do_not_expire_early() {
 fn stored_records_are_found_by_time() {
     simulate(|env| async move {
         let now = env.wall_clock().0;
-        let log = open_stored(&env, &[(now - 50, -1), (now - 40, -1), (now - 20, -1)]).await;
+        let log = open_stored(&env, &[(now - 50, UNSET), (now - 40, UNSET), (now - 20, UNSET)]).await;
         assert_eq!(log.find(now - 30).await, Some(2));
         assert_eq!(log.find(now - 60).await, Some(0));
         assert_eq!(log.find(now).await, None);
@@ -91,8 +99,8 @@ fn stored_records_are_found_by_time() {
 fn a_retry_after_a_restart_is_a_duplicate() {
     simulate(|env| async move {
         let now = env.wall_clock();
-        let log = open_stored(&env, &[(now.0, -1)]).await;
-        let retry = ProducedBatch::validate(&batch(0, now.0, -1), 9, &log.config, now).unwrap();
+        let log = open_stored(&env, &[(now.0, UNSET)]).await;
+        let retry = ProducedBatch::validate(&batch(0, now.0, UNSET), 9, &log.config, now).unwrap();
         let info = ottla_storage::append_as_leader(&log.log, &retry, || Some(LeaderEpoch(4))).await.unwrap();
         assert!(info.is_duplicate);
     });
