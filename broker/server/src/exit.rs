@@ -100,7 +100,7 @@ fn code_of(error: &StartError) -> ExitCode {
 fn code_of_file_error(error: &FileError) -> ExitCode {
     match error {
         FileError::Storage(error) => code_of_storage_error(error),
-        FileError::Damaged { .. } => ExitCode::Metadata,
+        FileError::Corrupt { .. } => ExitCode::Metadata,
     }
 }
 

@@ -26,7 +26,7 @@ pub async fn write_bootstrap<E: Env>(
     let head = SnapshotHead { last_contained_log_timestamp: TimestampMs(0), voters: None };
     let mut writer = SnapshotWriter::create_at(env, path.clone(), SnapshotId::BOOTSTRAP, &head).await?;
     for record in records {
-        let value = record.encode(0).map_err(|error| FileError::damaged(&path, error))?;
+        let value = record.encode(0).map_err(|error| FileError::corrupt(&path, error))?;
         writer.append(&value).await?;
     }
     writer.finish().await?;
@@ -54,7 +54,7 @@ async fn read_records<E: Env>(env: &E, path: &Path) -> Result<Option<Vec<Metadat
     let mut records = Vec::new();
     while let Some(values) = reader.next().await? {
         for value in values {
-            records.push(MetadataRecord::decode(value).map_err(|error| FileError::damaged(path, error))?);
+            records.push(MetadataRecord::decode(value).map_err(|error| FileError::corrupt(path, error))?);
         }
     }
     Ok(Some(records))

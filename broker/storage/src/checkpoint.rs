@@ -53,7 +53,7 @@ impl OffsetCheckpoint {
     ) -> Result<BTreeMap<TopicPartition, Offset>, FileError> {
         let path = dir.join(self.file_name());
         let text = small_file::read_text(env, &path).await?.unwrap_or_default();
-        parse(&text).map_err(|reason| FileError::damaged(&path, reason))
+        parse(&text).map_err(|reason| FileError::corrupt(&path, reason))
     }
 
     /// Replaces the file of the log directory `dir`.

@@ -139,7 +139,7 @@ impl DiskSpace {
     }
 
     /// How much of `free_bytes` records may use.
-    pub fn usable_of(&self, free_bytes: u64) -> u64 {
+    pub fn usable_for_records(&self, free_bytes: u64) -> u64 {
         if self.is_full() { 0 } else { free_bytes.saturating_sub(self.reserve_bytes()) }
     }
 
@@ -178,7 +178,9 @@ impl DiskSpace {
         match access {
             // The last batch may reach into the reserve. Otherwise large batches would be rejected by a directory that
             // never becomes full.
-            ReserveAccess::None => self.usable_of(free_bytes) > 0 && left_bytes >= reserve_bytes / 4 * 3,
+            ReserveAccess::None => {
+                self.usable_for_records(free_bytes) > 0 && left_bytes >= reserve_bytes / 4 * 3
+            }
             ReserveAccess::BeforeMarker => left_bytes >= reserve_bytes / 8 * 5,
             ReserveAccess::Half => left_bytes >= reserve_bytes / 2,
             ReserveAccess::All => true,
@@ -190,7 +192,7 @@ impl DiskSpace {
         if self.reserve_bytes() == 0 {
             return true;
         }
-        !self.is_low() && self.usable_of(self.free_bytes()) / 4 >= size_bytes
+        !self.is_low() && self.usable_for_records(self.free_bytes()) / 4 >= size_bytes
     }
 }
 
@@ -249,7 +251,7 @@ mod tests {
         let space = DiskSpace::default();
         let usable_mib_at = |free_mib| {
             measure(&space, free_mib);
-            let usable_mib = space.usable_of(space.free_bytes()) / MIB;
+            let usable_mib = space.usable_for_records(space.free_bytes()) / MIB;
             assert_eq!(space.is_full(), usable_mib == 0, "with {free_mib} MiB free");
             usable_mib
         };

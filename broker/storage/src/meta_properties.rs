@@ -27,7 +27,7 @@ impl MetaProperties {
     pub async fn read<E: Env>(env: &E, dir: &Path) -> Result<Option<MetaProperties>, FileError> {
         let path = dir.join(FILE_NAME);
         let Some(text) = small_file::read(env, &path).await? else { return Ok(None) };
-        parse(&text).map(Some).map_err(|reason| FileError::damaged(&path, reason))
+        parse(&text).map(Some).map_err(|reason| FileError::corrupt(&path, reason))
     }
 
     /// Writes the file in the log directory `dir`, which marks it as formatted.

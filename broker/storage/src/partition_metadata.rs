@@ -14,7 +14,7 @@ pub(crate) const FILE_NAME: &str = "partition.metadata";
 pub async fn read_partition_metadata<E: Env>(env: &E, dir: &Path) -> Result<Option<Uuid>, FileError> {
     let path = dir.join(FILE_NAME);
     let Some(text) = small_file::read_text(env, &path).await? else { return Ok(None) };
-    parse(&text).map(Some).map_err(|reason| FileError::damaged(&path, reason))
+    parse(&text).map(Some).map_err(|reason| FileError::corrupt(&path, reason))
 }
 
 /// Writes the file into the partition directory `dir`.
@@ -76,7 +76,7 @@ mod tests {
             write_partition_metadata(&env, &dir, Uuid([5; 16])).await.unwrap();
             assert_eq!(read_partition_metadata(&env, &dir).await.unwrap(), Some(Uuid([5; 16])));
             std::fs::write(dir.join(FILE_NAME), "version: 0\n").unwrap();
-            assert!(matches!(read_partition_metadata(&env, &dir).await, Err(FileError::Damaged { .. })));
+            assert!(matches!(read_partition_metadata(&env, &dir).await, Err(FileError::Corrupt { .. })));
         });
     }
 }

@@ -22,7 +22,7 @@ pub async fn read_quorum_state<E: Env>(
 ) -> Result<Option<(QuorumStateData, i16)>, FileError> {
     let path = dir.join(FILE_NAME);
     let Some(bytes) = small_file::read(env, &path).await? else { return Ok(None) };
-    parse(&bytes).map(Some).map_err(|reason| FileError::damaged(&path, reason))
+    parse(&bytes).map(Some).map_err(|reason| FileError::corrupt(&path, reason))
 }
 
 /// Durably replaces the file, so that a crash cannot restore the old epoch or vote. `version` is 0 or 1; fields that it

@@ -16,7 +16,7 @@ pub enum FileError {
     Storage(#[from] StorageError),
     /// The file exists, but has an invalid format.
     #[error("{} is damaged: {reason}", path.display())]
-    Damaged {
+    Corrupt {
         /// The file.
         path: PathBuf,
         /// What is wrong with it.
@@ -25,8 +25,8 @@ pub enum FileError {
 }
 
 impl FileError {
-    pub(crate) fn damaged(path: &Path, reason: impl ToString) -> Self {
-        FileError::Damaged { path: path.to_owned(), reason: reason.to_string() }
+    pub(crate) fn corrupt(path: &Path, reason: impl ToString) -> Self {
+        FileError::Corrupt { path: path.to_owned(), reason: reason.to_string() }
     }
 }
 
@@ -44,7 +44,7 @@ pub(crate) async fn read_text<E: Env>(env: &E, path: &Path) -> Result<Option<Str
     let Some(bytes) = read(env, path).await? else { return Ok(None) };
     match String::from_utf8(bytes.into()) {
         Ok(text) => Ok(Some(text)),
-        Err(error) => Err(FileError::damaged(path, error)),
+        Err(error) => Err(FileError::corrupt(path, error)),
     }
 }
 

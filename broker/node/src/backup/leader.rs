@@ -105,7 +105,7 @@ impl<E: Env> Backup<E> {
     /// The free space for records in all log directories.
     fn usable_bytes(&self) -> u64 {
         let spaces = self.logs.dirs.all.iter().map(|dir| dir.log_dir.space());
-        spaces.map(|space| space.usable_of(space.free_bytes())).fold(0, u64::saturating_add)
+        spaces.map(|space| space.usable_for_records(space.free_bytes())).fold(0, u64::saturating_add)
     }
 
     /// `point` is empty for a point of level 1, which has no manifests.

@@ -103,7 +103,7 @@ async fn result<E: Env>(
     };
 
     // Removed replicas are deleted as soon as their space is needed. If they counted as used, a balancer would move more.
-    let usable = |free_bytes| match dir.log_dir.space().usable_of(free_bytes) {
+    let usable = |free_bytes| match dir.log_dir.space().usable_for_records(free_bytes) {
         0 => 0,
         bytes => bytes.saturating_add(dir.reclaimable_bytes.load(Ordering::Relaxed)),
     };

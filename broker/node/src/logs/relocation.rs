@@ -84,16 +84,17 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let logs = Arc::clone(self);
         let partition = Arc::clone(partition);
         spawn_detached(&self.node.env, "move-log", async move {
-            let dirs = (&logs.dirs.all[from].log_dir, &logs.dirs.all[to].log_dir);
+            let source = &logs.dirs.all[from].log_dir;
+let destination = &logs.dirs.all[to].log_dir;
             let may_finish = || logs.is_requested_in(&partition, to) && !logs.node.is_stopping();
             let finished = match caught_up {
-                Ok(true) => relocation.finish(&*partition, dirs, may_finish).await,
+                Ok(true) => relocation.finish(&*partition, source, destination, may_finish).await,
                 other => other.map(|_| None),
             };
 
             match &finished {
                 Ok(Some(old)) => {
-                    tracing::info!(partition = %partition.topic_partition(), dir = %dirs.1.path().display(),
+                    tracing::info!(partition = %partition.topic_partition(), dir = %destination.path().display(),
                         "moved log to another log directory");
                     logs.dirs.report_due.notify_one();
                     // Reads in progress have its files open.

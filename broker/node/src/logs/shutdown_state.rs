@@ -86,7 +86,7 @@ impl ShutdownState {
 fn or_none<T>(read: Result<T, FileError>) -> Result<Option<T>, FileError> {
     match read {
         Ok(offsets) => Ok(Some(offsets)),
-        Err(error @ FileError::Damaged { .. }) => {
+        Err(error @ FileError::Corrupt { .. }) => {
             tracing::warn!(%error, "ignoring a corrupt checkpoint file; log recovery or compaction may take longer");
             Ok(None)
         }

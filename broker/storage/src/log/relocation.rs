@@ -142,7 +142,8 @@ impl<E: Env> Relocation<E> {
         let usage = self.env.disk().usage(&self.dir).await;
         let usage = usage.map_err(StorageError::of("get the disk usage of", &self.dir))?;
 
-        if self.space.is_full() || self.space.usable_of(usage.usable_bytes) < log.with(|log| log.size_bytes())
+        if self.space.is_full()
+            || self.space.usable_for_records(usage.usable_bytes) < log.with(|log| log.size_bytes())
         {
             return Err(StorageError::new("copy a log to", &self.dir, ErrorKind::StorageFull.into()));
         }
@@ -169,7 +170,8 @@ impl<E: Env> Relocation<E> {
     pub async fn finish(
         &mut self,
         log: &impl LogAccess<E>,
-        (from, to): (&LogDir<E>, &LogDir<E>),
+        from: &LogDir<E>,
+        to: &LogDir<E>,
         is_allowed: impl FnOnce() -> bool + Send,
     ) -> Result<Option<PartitionDir>, LogError> {
         let locks = log.with(|log| log.file_locks());

@@ -35,7 +35,7 @@ fn only_the_owning_node_can_open_and_lock_a_directory() {
         drop(log_dir);
         assert_eq!(open(&env, &dir).await.directory_id(), directory_id, "an assigned id is kept");
         fs::write(dir.join("meta.properties"), "version=1").unwrap();
-        assert!(matches!(refused(NodeId(1), None).await, LogDirError::File(FileError::Damaged { .. })));
+        assert!(matches!(refused(NodeId(1), None).await, LogDirError::File(FileError::Corrupt { .. })));
     });
 }
 
@@ -89,7 +89,7 @@ fn checkpoints_are_replaced_and_corruption_is_reported() {
         for corrupt in [&b"0\n2\na 0 5\n"[..], b"0\n1\na 0 \xff\n"] {
             fs::write(&path, corrupt).unwrap();
             let error = log_dir.read_checkpoint(which).await.unwrap_err();
-            assert!(matches!(&error, FileError::Damaged { path: named, .. } if *named == path), "{error}");
+            assert!(matches!(&error, FileError::Corrupt { path: named, .. } if *named == path), "{error}");
         }
     });
 }

@@ -34,7 +34,7 @@ pub struct SnapshotReader<E: Env> {
 }
 
 impl<E: Env> SnapshotReader<E> {
-    /// Opens the file and reads its first batch. Errors: `Storage` (with `NotFound` for no such file), `Damaged`.
+    /// Opens the file and reads its first batch. Errors: `Storage` (with `NotFound` for no such file), `Corrupt`.
     pub async fn open(env: &E, path: &Path) -> Result<Self, FileError> {
         let file = env.disk().open(path, OpenMode::Read).map_err(StorageError::of("open", path))?;
         let size_bytes = file.size_bytes().map_err(StorageError::of("read", path))?;
@@ -153,6 +153,6 @@ impl<E: Env> SnapshotReader<E> {
     }
 
     fn corrupt(&self, reason: impl ToString) -> FileError {
-        FileError::damaged(&self.path, format!("at byte {}: {}", self.position, reason.to_string()))
+        FileError::corrupt(&self.path, format!("at byte {}: {}", self.position, reason.to_string()))
     }
 }

@@ -82,7 +82,7 @@ fn any_corruption_is_found() {
         for length in 0..good.len() {
             fs::write(&path, &good[..length]).unwrap();
             assert!(
-                matches!(read(&env, &path).await, Err(FileError::Damaged { .. })),
+                matches!(read(&env, &path).await, Err(FileError::Corrupt { .. })),
                 "truncated at {length}"
             );
         }
