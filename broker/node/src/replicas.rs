@@ -1,7 +1,25 @@
 //! The replicas on this broker: leading and following, ISR updates, truncation, fetches and repair.
+//!
+//! Replication works as in Apache Kafka. A leader appends, its followers fetch, and each fetch reports how far that
+//! follower has come. A record is committed once all in-sync replicas have it. Only then do consumers see it, and only
+//! then is a write with `acks=all` acknowledged. The crate `replication` makes these decisions; this module adds the
+//! logs, the locks and the network.
+//!
+//! | Job | Modules |
+//! |---|---|
+//! | One replica, with its log and its role | [`partition`] |
+//! | Giving replicas the roles in the metadata | [`assignment`] |
+//! | Leading: serving fetches and maintaining the ISR | [`read`], [`fetch_session`], [`purgatory`], [`isr`] |
+//! | Following | [`fetcher`], [`truncation`] |
+//! | Getting lost or corrupt records back | [`longest_log`], [`remote_recovery`], [`repair`] |
+//!
+//! Two rules shape all of them. Work that serves many partitions skips one whose disk is stalled, and returns to it
+//! later. And work that repeats does not visit idle partitions, but [watches](watch) them.
 
 mod assignment;
+mod backoff;
 mod changes;
+mod fetch_params;
 mod fetch_session;
 mod fetcher;
 mod isr;
@@ -38,20 +56,21 @@ use repair::Repairer;
 use throttle::ReplicationThrottle;
 use truncation::Truncations;
 
-pub(crate) use assignment::{Assigner, Changes as AssignmentChanges, LeadershipListener};
-pub(crate) use fetch_session::{
-    Activity, FetchContext, PartitionFetch, PartitionResult, ReadConditions, SessionRequest, TopicKey,
+pub(crate) use assignment::{Assigner, AssignmentChanges, LeadershipListener};
+pub(crate) use fetch_params::{
+    FetchParams, FollowerId, IsolationLevel, PartitionFetch, ReadConditions, TopicKey,
 };
-pub(crate) use partition::{LeaderAppend, Partition, PartitionError};
+pub(crate) use fetch_session::{Activity, FetchContext, PartitionResult, SessionRequest, SessionResponse};
+pub(crate) use partition::{Acks, LeaderAppend, Partition, PartitionError};
 pub(crate) use peers::{ANY_REPLICA, EARLIEST, LATEST, LATEST_TIERED, connect_to_broker};
 pub(crate) use purgatory::{FetchWaiter, WaiterList};
-pub(crate) use read::{FetchParams, PartitionRead, read_allowed, read_shared};
+pub(crate) use read::{PartitionRead, ShareDelivery, read_allowed, read_shared};
 pub(crate) use time_lookup::by_time;
 
 /// The log manager of a broker, whose logs are owned by partitions.
 pub(crate) type Logs<E> = LogManager<E, Partition<E>>;
 
-/// Its tiered storage.
+/// The tiered storage of a broker.
 pub(crate) type Remote<E> = RemoteStorage<E, Partition<E>>;
 
 /// Makes this broker lead and follow the partitions that the metadata assigns to it, and finds them for requests.
@@ -70,7 +89,7 @@ pub(crate) struct ReplicaManager<E: Env> {
     pub(crate) deposed_count: AtomicU64,
     /// When the counting of traffic began.
     pub(crate) started_at: Instant,
-    /// What consumers were sent from partitions that this broker follows.
+    /// The bytes that consumers were sent from partitions that this broker follows.
     pub(crate) follower_bytes_out: Counter,
     fetchers: Arc<FetcherManager<E>>,
     isr: Arc<IsrUpdater<E>>,
@@ -87,7 +106,8 @@ impl<E: Env> ReplicaManager<E> {
     ) -> Self {
         let truncations = Arc::new(Truncations::new(&logs));
         let remote_recovery =
-            remote.as_ref().map(|it| RemoteRecovery::new(&node, &metadata, &logs, it, &truncations));
+            remote.as_ref().map(|remote| RemoteRecovery::new(&node, &metadata, &logs, remote, &truncations));
+
         Self {
             fetch_sessions: FetchSessions::new(
                 node.config.fetch_session_slots,
@@ -120,18 +140,22 @@ impl<E: Env> ReplicaManager<E> {
     pub(crate) fn start(&self) {
         self.node.spawn("isr", Arc::clone(&self.isr).run());
         self.node.spawn("longest-log", Arc::clone(&self.log_comparison).run());
-        self.node.spawn(
-            "repair",
-            Repairer::new(&self.node, &self.metadata, &self.logs, self.remote.clone()).run(),
-        );
-        self.remote.iter().for_each(RemoteStorage::start);
+
+        let repairer = Repairer::new(&self.node, &self.metadata, &self.logs, self.remote.clone());
+        self.node.spawn("repair", repairer.run());
+        if let Some(remote) = &self.remote {
+            remote.start();
+        }
     }
 
     /// Stops leading and following, and drops the references to all partitions so that their logs can be closed.
     pub(crate) fn stop(&self) {
         self.fetchers.clear();
         self.truncations.clear();
-        self.logs.table.all().iter().for_each(|partition| _ = partition.resign());
+        for partition in &self.logs.table.all() {
+            // A stalled leader is deposed, which is enough.
+            _ = partition.resign();
+        }
     }
 
     /// Why the replicas outside their ISRs are behind, for each of their leaders.
@@ -159,13 +183,13 @@ impl<E: Env> ReplicaManager<E> {
     /// Counts traffic for the node, and for the partition if it is on this broker.
     pub(crate) fn count(&self, partition: Option<&Partition<E>>, kind: Traffic, count: u64) {
         self.node.metrics.traffic.add(kind, count);
-        if let Some(partition) = partition {
-            partition.traffic.add(kind, count);
-            if kind == Traffic::BytesOut {
-                match partition.leader_epoch() {
-                    Some(_) => partition.traffic.add(Traffic::LeaderBytesOut, count),
-                    None => self.follower_bytes_out.add(count),
-                }
+
+        let Some(partition) = partition else { return };
+        partition.traffic.add(kind, count);
+        if kind == Traffic::BytesOut {
+            match partition.leader_epoch() {
+                Some(_) => partition.traffic.add(Traffic::LeaderBytesOut, count),
+                None => self.follower_bytes_out.add(count),
             }
         }
     }
@@ -182,10 +206,9 @@ impl<E: Env> ReplicaManager<E> {
             self.logs.flush(partition, end).await.map_err(|error| error.code())?;
         }
         if written.awaits_followers {
-            partition.wait_for_commit(&self.node.env, written.epoch, end, deadline).await
-        } else {
-            Ok(())
+            partition.wait_for_commit(&self.node.env, written.epoch, end, deadline).await?;
         }
+        Ok(())
     }
 
     /// A partition by topic name, or the error code if it is not on this broker or its topic is hidden.
@@ -217,13 +240,18 @@ impl<E: Env> ReplicaManager<E> {
     /// The error code for a partition that is not on this broker.
     pub(crate) fn unknown_partition(&self, topic: &TopicKey, partition: i32) -> ErrorCode {
         let image = self.metadata.image();
-        let known = topic.find(&image);
-        let registration = known.and_then(|topic| topic.partitions.get(&PartitionIndex(partition)));
-        match (registration, topic) {
-            // Also on the leader, while it creates the log.
-            (Some(_), _) => ErrorCode::NotLeaderOrFollower,
-            (None, TopicKey::Id(_)) if known.is_none() => ErrorCode::UnknownTopicId,
-            _ => ErrorCode::UnknownTopicOrPartition,
+        let Some(known) = topic.find(&image) else {
+            return match topic {
+                TopicKey::Id(_) => ErrorCode::UnknownTopicId,
+                TopicKey::Name(_) => ErrorCode::UnknownTopicOrPartition,
+            };
+        };
+
+        if known.partitions.contains_key(&PartitionIndex(partition)) {
+            // The leader also responds with this while it is still creating the log.
+            ErrorCode::NotLeaderOrFollower
+        } else {
+            ErrorCode::UnknownTopicOrPartition
         }
     }
 }

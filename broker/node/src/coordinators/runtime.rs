@@ -25,7 +25,7 @@ use tokio::sync::{Notify, oneshot};
 
 use crate::context::NodeContext;
 use crate::raft::MetadataCache;
-use crate::replicas::{Logs, Partition, PartitionError, ReplicaManager};
+use crate::replicas::{Acks, Logs, Partition, PartitionError, ReplicaManager};
 
 pub(super) use state_machine::{EncodedRecord, StateMachine};
 
@@ -285,7 +285,7 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
         partition: &Arc<Partition<E>>,
         batch: &ProducedBatch,
     ) -> Result<(Offset, LogEnd), ErrorCode> {
-        let written = partition.append_waiting(&self.node.env, batch, true).await.map_err(|error| {
+        let written = partition.append_waiting(&self.node.env, batch, Acks::All).await.map_err(|error| {
             match &error {
                 PartitionError::Append(AppendError::Storage(error)) => {
                     self.logs.failures.storage_failed(&partition.topic_partition, error);

@@ -116,7 +116,7 @@ impl<E: Env> ShareStore<E> {
 
         // A power loss must not take the new snapshots once the old ones are gone.
         self.logs.flush_all(partition).await.map_err(|_| ErrorCode::KafkaStorageError)?;
-        partition.check_leader(LeaderEpoch::NONE.0)?;
+        partition.check_leader(LeaderEpoch::NONE)?;
         partition.with(|log| log.delete_records(Some(first_needed))).map_err(|error| error.code())?;
         Ok(())
     }

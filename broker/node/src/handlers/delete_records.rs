@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use model::{ErrorCode, Instant, NodeId, Offset};
+use model::{ErrorCode, Instant, LeaderEpoch, NodeId, Offset};
 use storage::{LogAccess, ReadError};
 use wire::delete_records_request::DeleteRecordsPartition;
 use wire::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsTopicResult};
@@ -62,7 +62,7 @@ fn begin<E: Env>(
     }
 
     let partition = replicas.partition(topic, requested.partition_index)?;
-    partition.check_leader(-1)?;
+    partition.check_leader(LeaderEpoch::NONE)?;
     let start = partition.with(|log| {
         let policy = log.config().cleanup_policy;
         let read_only = log.config().mirror_link.as_deref().map(storage::ReadOnly::of);

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use env::Env;
-use model::{BrokerEpoch, ErrorCode, NodeId};
+use model::{BrokerEpoch, ErrorCode, LeaderEpoch, NodeId, Offset};
 use security::acl::Operation;
 use security::quota::QuotaKind;
 use wire::fetch_response::{AbortedTransaction, FetchableTopicResponse, PartitionData};
@@ -20,8 +20,9 @@ use crate::metrics::Traffic;
 use crate::network::dispatch::{self, HandlerOutcome, RequestContext};
 use crate::network::{EncodedResponse, PeerKind, names_other_broker};
 use crate::replicas::{
-    ANY_REPLICA, Activity, FetchContext, FetchParams, PartitionFetch, PartitionRead, PartitionResult,
-    ReadConditions, ReplicaManager, SessionRequest, TopicKey, read_allowed,
+    ANY_REPLICA, Activity, FetchContext, FetchParams, FollowerId, IsolationLevel, PartitionFetch,
+    PartitionRead, PartitionResult, ReadConditions, ReplicaManager, SessionRequest, SessionResponse,
+    TopicKey, read_allowed,
 };
 
 /// The first version that names topics by id.
@@ -53,7 +54,10 @@ async fn fetch<E: Env>(
     let uses_topic_ids = head.api_version >= TOPIC_ID_VERSION;
     let replica_id =
         if head.api_version >= 15 { request.replica_state.replica_id } else { request.replica_id };
-    let replica = (NodeId(replica_id), BrokerEpoch(request.replica_state.replica_epoch));
+    let replica = FollowerId {
+        node_id: NodeId(replica_id),
+        broker_epoch: BrokerEpoch(request.replica_state.replica_epoch),
+    };
     let access = call.access();
     let is_denied_replica = replica_id >= 0
         && access.as_ref().is_some_and(|access| !access.check_cluster(Operation::ClusterAction));
@@ -88,7 +92,10 @@ async fn fetch<E: Env>(
         bytes_min: i64::from(request.min_bytes.min(bytes_max)),
         wait_max: Duration::from_millis(request.max_wait_ms.max(0) as u64),
         conditions: ReadConditions {
-            reads_committed: request.isolation_level == READ_COMMITTED,
+            isolation: match request.isolation_level {
+                READ_COMMITTED => IsolationLevel::ReadCommitted,
+                _ => IsolationLevel::ReadUncommitted,
+            },
             follower,
             reads_followers: may_choose,
             preferred_brokers: if may_choose {
@@ -134,7 +141,7 @@ async fn fetch<E: Env>(
         reads.iter_mut().for_each(PartitionRead::withhold_records);
     }
 
-    respond(replicas, call, reply, &context, uses_topic_ids, &limits.conditions, reads)
+    respond(replicas, call, reply, &context, &limits.conditions, reads)
 }
 
 /// For each partition, why the client may not read it.
@@ -185,10 +192,10 @@ fn session_request(
             topic: topic_key.clone(),
             partition: partition.partition,
             // In a fetch, Apache Kafka takes every negative epoch for none.
-            current_leader_epoch: partition.current_leader_epoch.max(-1),
-            fetch_offset: partition.fetch_offset,
-            last_fetched_epoch: partition.last_fetched_epoch,
-            log_start_offset: partition.log_start_offset,
+            current_leader_epoch: LeaderEpoch(partition.current_leader_epoch).max(LeaderEpoch::NONE),
+            fetch_offset: Offset(partition.fetch_offset),
+            last_fetched_epoch: LeaderEpoch(partition.last_fetched_epoch),
+            log_start_offset: Offset(partition.log_start_offset),
             max_bytes: partition.partition_max_bytes,
         }));
     }
@@ -214,34 +221,29 @@ fn respond<E: Env>(
     request: &RequestContext,
     mut reply: Reply<FetchRequest, E>,
     context: &FetchContext,
-    uses_topic_ids: bool,
     conditions: &ReadConditions,
     reads: Vec<PartitionRead<E>>,
 ) -> Option<EncodedResponse<E>> {
-    let follower = conditions.follower.map(|(id, _)| id);
+    let follower = conditions.follower.map(|follower| follower.node_id);
     if follower.is_none() {
         reply.charge(QuotaKind::Fetch, reads.iter().map(|read| read.size_bytes).sum());
     }
 
     let results: Vec<_> = reads.iter().map(PartitionRead::for_session).collect();
-    let (session_id, named) = replicas.fetch_sessions.finish(
-        context,
-        uses_topic_ids,
-        conditions,
-        &results,
-        replicas.node.env.now(),
-        || replicas.node.env.random_u64(),
-    );
+    let SessionResponse { session_id, included } =
+        replicas.fetch_sessions.finish(context, conditions, &results, replicas.node.env.now(), || {
+            replicas.node.env.random_u64()
+        });
 
     let mut response = FetchResponse { session_id, ..FetchResponse::default() };
     let mut files = Vec::new();
-    for ((fetch, read), named) in context.partitions.iter().zip(reads).zip(named) {
+    for ((fetch, read), is_included) in context.partitions.iter().zip(reads).zip(included) {
         let partition = read.partition.as_deref();
         replicas.count(partition, Traffic::Fetch, 1);
         if !read.error.is_none() && read.activity != Activity::Stalled {
             replicas.count(partition, Traffic::FailedFetch, 1);
         }
-        if !named {
+        if !is_included {
             continue;
         }
 
@@ -271,9 +273,9 @@ fn partition_data<E: Env>(partition_index: i32, read: &PartitionRead<E>, file_id
     let mut data = PartitionData {
         partition_index,
         error_code: read.error.code(),
-        high_watermark: read.high_watermark,
-        last_stable_offset: read.last_stable_offset,
-        log_start_offset: read.log_start_offset,
+        high_watermark: read.high_watermark.0,
+        last_stable_offset: read.last_stable_offset.0,
+        log_start_offset: read.log_start_offset.0,
         preferred_read_replica: read.preferred_replica.0,
         records: Some(match read.size_bytes {
             0 => Records::Bytes(bytes::Bytes::new()),

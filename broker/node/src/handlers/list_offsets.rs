@@ -136,7 +136,7 @@ async fn find<E: Env>(
     partition.readable(&replicas.node.env).await;
 
     // A follower also reports a wrong epoch, so that the client learns which of them has stale metadata.
-    let client_epoch = requested.current_leader_epoch;
+    let client_epoch = LeaderEpoch(requested.current_leader_epoch);
     let checked = partition.check_replica(client_epoch).and_then(|_| partition.check_leader(client_epoch));
     let epoch = match (isolation, checked) {
         (FetchIsolation::AnyReplicaLogEnd, Err(ErrorCode::NotLeaderOrFollower)) => {

@@ -48,8 +48,8 @@ fn epoch_end<E: Env>(
 
     let checked = found.and_then(|partition| {
         // A follower also reports a wrong epoch, so that the client learns which of them has stale metadata.
-        partition.check_replica(requested.current_leader_epoch)?;
-        partition.check_leader(requested.current_leader_epoch)?;
+        partition.check_replica(LeaderEpoch(requested.current_leader_epoch))?;
+        partition.check_leader(LeaderEpoch(requested.current_leader_epoch))?;
         Ok(partition)
     });
 

@@ -27,7 +27,7 @@ use super::{Call, current_leader};
 use crate::coordinators::Coordinators;
 use crate::metrics::Traffic;
 use crate::network::dispatch::{self, HandlerOutcome, RequestContext};
-use crate::replicas::{LeaderAppend, Partition, PartitionError, ReplicaManager, TopicKey};
+use crate::replicas::{Acks, LeaderAppend, Partition, PartitionError, ReplicaManager, TopicKey};
 use transaction::Transaction;
 
 /// The client id with which Kafka's own admin code may write to the coordinators' topics.
@@ -42,8 +42,7 @@ const RECORD_ERROR_COUNT_MAX: usize = 2000;
 /// The conditions that a request sets for its response.
 #[derive(Clone, Copy)]
 struct AckPolicy {
-    /// Whether all in-sync replicas must have the records (`acks=all`).
-    needs_all: bool,
+    acks: Acks,
     /// When the wait for them times out.
     deadline: Instant,
 }
@@ -91,7 +90,10 @@ pub(crate) fn handle<E: Env>(
 
     // After a power loss, any in-sync replica may become the leader.
     let needs_all = acks == -1 || acks == 1 && replicas.logs.flushes_every_write;
-    let policy = AckPolicy { needs_all, deadline: replicas.node.env.now() + timeout };
+    let policy = AckPolicy {
+        acks: if needs_all { Acks::All } else { Acks::Leader },
+        deadline: replicas.node.env.now() + timeout,
+    };
     let mut topics = Vec::with_capacity(request.topic_data.len());
     let mut record_error_count = 0;
     for topic in request.topic_data {
@@ -222,7 +224,7 @@ fn append<E: Env>(
         return Appended::ToAppend(partition, batch, index);
     }
 
-    match partition.append_inline(&batch, policy.needs_all) {
+    match partition.append_inline(&batch, policy.acks) {
         Ok(written) => appended(replicas, partition, &batch, index, written, policy),
         Err(PartitionError::Append(AppendError::Missing(_))) => Appended::ToAppend(partition, batch, index),
         Err(error) => refused(replicas, head, &partition, index, error),
@@ -256,7 +258,7 @@ fn appended<E: Env>(
 
     // It starts now, so that the flushes of all partitions overlap.
     let flush = info.is_flush_due.then(|| replicas.logs.flush(&partition, info.last_offset.plus(1)).boxed());
-    if info.is_flush_due || (policy.needs_all && written.awaits_followers) {
+    if info.is_flush_due || (policy.acks == Acks::All && written.awaits_followers) {
         Appended::ToCommit(partition, written, flush, response)
     } else {
         Appended::Done(response)
@@ -329,7 +331,7 @@ async fn append_waiting<E: Env>(
     let Appended::ToAppend(partition, batch, index) = appended else { return };
     let partition = Arc::clone(partition);
     let index = *index;
-    *appended = match partition.append_waiting(&replicas.node.env, batch, policy.needs_all).await {
+    *appended = match partition.append_waiting(&replicas.node.env, batch, policy.acks).await {
         Ok(written) => self::appended(replicas, partition, batch, index, written, policy),
         Err(error) => refused(replicas, head, &partition, index, error),
     };
@@ -353,7 +355,7 @@ async fn finish<E: Env>(
     {
         return response_of(response.index, error.code());
     }
-    if !policy.needs_all || !written.awaits_followers {
+    if policy.acks == Acks::Leader || !written.awaits_followers {
         return response;
     }
 

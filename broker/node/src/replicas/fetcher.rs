@@ -3,8 +3,13 @@
 //! Each fetch starts at the log end offset, which also reports the follower's progress. The fetcher appends the records,
 //! and truncates those that diverge from the leader's epochs (KIP-101). A partition that fails backs off, and one whose
 //! disk stalls is left out; the others continue.
+//!
+//! This file starts the fetchers and hands partitions to them. Each works in [`rounds`]: [`followed`] decides which
+//! partitions to fetch, [`session`] builds the request, [`jobs`] turns the response into disk work, and [`lanes`] runs
+//! that. What happens to each log is in [`response`].
 
 mod epochs;
+mod error;
 mod failures;
 mod first_copy;
 mod followed;
@@ -24,7 +29,6 @@ use std::time::Duration;
 use controller::MIRROR_FEATURE;
 use controller::config::ConfigValue;
 use env::Env;
-use futures::FutureExt;
 use image::MetadataImage;
 use model::NodeId;
 use parking_lot::Mutex;
@@ -48,16 +52,24 @@ const BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// The most fetchers for one leader. Each needs a connection and one of the leader's fetch sessions.
 const FETCHER_COUNT_MAX: i32 = 64;
 
-/// A partition to fetch, and whether this broker is in its ISR.
-type Added<E> = (Arc<Partition<E>>, bool);
+/// The broker epoch of a leader that is not registered.
+const UNKNOWN_BROKER_EPOCH: i64 = -1;
+
+/// A partition that a fetcher is to fetch, or whose metadata has changed.
+struct Added<E: Env> {
+    partition: Arc<Partition<E>>,
+    /// Whether this broker is in the partition's ISR.
+    is_in_sync: bool,
+}
 
 /// What the manager shares with the task of one fetcher.
 struct ReplicaFetcher<E: Env> {
     leader: NodeId,
-    /// Its number among the fetchers of that leader.
+    /// The number of this fetcher among those for that leader.
     index: u32,
     /// The partitions that the task has not taken yet.
     added: Mutex<BTreeMap<PartitionKey, Added<E>>>,
+    /// Notified when a partition is added.
     changed: Notify,
     /// The broker epoch of the leader.
     broker_epoch: AtomicI64,
@@ -72,10 +84,11 @@ struct ReplicaFetcher<E: Env> {
 /// that no two fetch one partition in the same leader epoch.
 struct Generation<E: Env> {
     count_per_leader: u32,
+    /// The fetchers by their leader and index.
     fetchers: BTreeMap<(NodeId, u32), Arc<ReplicaFetcher<E>>>,
-    /// Each task of this generation holds a receiver.
+    /// A channel that is closed while no task of this generation runs, because each holds a receiver.
     tasks: watch::Sender<()>,
-    /// The same for the earlier generations.
+    /// The channel `tasks` of the previous generation.
     earlier_tasks: watch::Sender<()>,
 }
 
@@ -99,7 +112,13 @@ impl<E: Env> FetcherManager<E> {
         remote: Option<Arc<Remote<E>>>,
         truncations: &Arc<Truncations<E>>,
     ) -> Self {
-        let (fetchers, tasks, earlier_tasks) = Default::default();
+        let generation = Generation {
+            count_per_leader: 1,
+            fetchers: BTreeMap::new(),
+            tasks: watch::Sender::default(),
+            earlier_tasks: watch::Sender::default(),
+        };
+
         Self {
             node: Arc::clone(node),
             metadata: Arc::clone(metadata),
@@ -108,7 +127,7 @@ impl<E: Env> FetcherManager<E> {
             truncations: Arc::clone(truncations),
             throttle: ReplicationThrottle::for_follower(node, metadata),
             failures: FetchFailures::new(&node.config),
-            generation: Mutex::new(Generation { count_per_leader: 1, fetchers, tasks, earlier_tasks }),
+            generation: Mutex::new(generation),
         }
     }
 
@@ -117,34 +136,24 @@ impl<E: Env> FetcherManager<E> {
     pub(crate) fn fetch(self: &Arc<Self>, partition: &Arc<Partition<E>>, leader: NodeId) {
         let image = self.metadata.image();
         let key = partition.key();
-        let Generation { count_per_leader, fetchers, tasks, earlier_tasks } = &mut *self.generation.lock();
-        let index = (u32::from(key.0.0[0]) + key.1.unsigned_abs()) % *count_per_leader;
-        let fetcher = fetchers.entry((leader, index)).or_insert_with(|| {
-            let (added, changed, restarted, retired) = Default::default();
-            let broker_epoch = AtomicI64::new(-1);
-            let fetcher =
-                Arc::new(ReplicaFetcher { leader, index, added, changed, broker_epoch, restarted, retired });
-            let rounds = Rounds::new(Arc::clone(self), Arc::clone(&fetcher), tasks.subscribe());
-            let earlier_tasks = earlier_tasks.clone();
-            let own = Arc::clone(&fetcher);
-            self.node.spawn("follow", async move {
-                tokio::select! {
-                    biased;
-                    () = own.retired.notified() => {}
-                    () = earlier_tasks.closed().then(|()| rounds.run()) => {}
-                }
-            });
-            fetcher
-        });
+        let mut generation = self.generation.lock();
+        let index = fetcher_index(key, generation.count_per_leader);
+        let fetcher = match generation.fetchers.get(&(leader, index)) {
+            Some(fetcher) => Arc::clone(fetcher),
+            None => self.start_fetcher(&mut generation, leader, index),
+        };
 
-        let broker_epoch = image.cluster.brokers.get(&leader).map_or(-1, |leader| leader.epoch.0);
-        if fetcher.broker_epoch.swap(broker_epoch, Ordering::Relaxed) != broker_epoch {
+        let broker_epoch =
+            image.cluster.brokers.get(&leader).map_or(UNKNOWN_BROKER_EPOCH, |leader| leader.epoch.0);
+        let previous_epoch = fetcher.broker_epoch.swap(broker_epoch, Ordering::Relaxed);
+        if previous_epoch != broker_epoch {
             fetcher.restarted.notify_one();
         }
 
         let registration = image.partition(partition.topic_id, partition.topic_partition.partition);
-        let is_in_sync = registration.is_some_and(|it| it.isr.contains(&self.node.config.node_id));
-        fetcher.added.lock().insert(key, (Arc::clone(partition), is_in_sync));
+        let is_in_sync =
+            registration.is_some_and(|registration| registration.isr.contains(&self.node.config.node_id));
+        fetcher.added.lock().insert(key, Added { partition: Arc::clone(partition), is_in_sync });
         fetcher.changed.notify_one();
     }
 
@@ -154,28 +163,22 @@ impl<E: Env> FetcherManager<E> {
             Some(ConfigValue::Int(count)) => count.clamp(1, FETCHER_COUNT_MAX).unsigned_abs(),
             _ => 1,
         };
-        {
-            let mut generation = self.generation.lock();
-            if std::mem::replace(&mut generation.count_per_leader, count) == count {
-                return;
-            }
-            for fetcher in std::mem::take(&mut generation.fetchers).into_values() {
-                fetcher.retired.notify_one();
-            }
 
-            let retired = std::mem::take(&mut generation.tasks);
-            let held = generation.tasks.subscribe();
-            generation.earlier_tasks = retired.clone();
-
-            // The next generation waits for these tasks too, even if this one starts none.
-            self.node.spawn("retire-fetchers", async move { retired.closed().map(|()| drop(held)).await });
+        let mut generation = self.generation.lock();
+        if generation.count_per_leader == count {
+            return;
         }
+        self.replace_generation(&mut generation, count);
+        drop(generation);
+
         for partition in self.logs.table.all() {
-            // The others are fetched when they get their new role.
-            if let Some(it) = image.partition(partition.topic_id, partition.topic_partition.partition)
-                && partition.follows(FollowedLeader { leader: it.leader, epoch: it.leader_epoch })
+            // A partition whose role is behind the metadata gets its fetcher with its new role.
+            if let Some(registration) =
+                image.partition(partition.topic_id, partition.topic_partition.partition)
+                && partition
+                    .follows(FollowedLeader { leader: registration.leader, epoch: registration.leader_epoch })
             {
-                self.fetch(&partition, it.leader);
+                self.fetch(&partition, registration.leader);
             }
         }
     }
@@ -187,6 +190,59 @@ impl<E: Env> FetcherManager<E> {
         }
     }
 
+    fn start_fetcher(
+        self: &Arc<Self>,
+        generation: &mut Generation<E>,
+        leader: NodeId,
+        index: u32,
+    ) -> Arc<ReplicaFetcher<E>> {
+        let fetcher = Arc::new(ReplicaFetcher {
+            leader,
+            index,
+            added: Mutex::default(),
+            changed: Notify::new(),
+            broker_epoch: AtomicI64::new(UNKNOWN_BROKER_EPOCH),
+            restarted: Notify::new(),
+            retired: Notify::new(),
+        });
+        generation.fetchers.insert((leader, index), Arc::clone(&fetcher));
+
+        let rounds = Rounds::new(Arc::clone(self), Arc::clone(&fetcher), generation.tasks.subscribe());
+        let earlier_tasks = generation.earlier_tasks.clone();
+        let handle = Arc::clone(&fetcher);
+        self.node.spawn("follow", async move {
+            let run = async {
+                earlier_tasks.closed().await;
+                rounds.run().await;
+            };
+            tokio::select! {
+                biased;
+                () = handle.retired.notified() => {}
+                () = run => {}
+            }
+        });
+        fetcher
+    }
+
+    /// Retires all fetchers, and begins a generation that has none yet.
+    fn replace_generation(&self, generation: &mut Generation<E>, count_per_leader: u32) {
+        generation.count_per_leader = count_per_leader;
+        for fetcher in std::mem::take(&mut generation.fetchers).into_values() {
+            fetcher.retired.notify_one();
+        }
+
+        let retired_tasks = std::mem::take(&mut generation.tasks);
+        generation.earlier_tasks = retired_tasks.clone();
+
+        // The new generation counts as running until the retired tasks have ended. So its successor waits for them
+        // too, even if it starts no task itself.
+        let running = generation.tasks.subscribe();
+        self.node.spawn("retire-fetchers", async move {
+            retired_tasks.closed().await;
+            drop(running);
+        });
+    }
+
     fn fetcher_count(&self) -> usize {
         self.generation.lock().fetchers.len()
     }
@@ -196,4 +252,10 @@ impl<E: Env> FetcherManager<E> {
         let image = self.metadata.image();
         image.cluster.brokers.get(&broker).is_some_and(|broker| broker.features.contains_key(MIRROR_FEATURE))
     }
+}
+
+/// Spreads the partitions of each topic evenly over a leader's fetchers. The topic id picks the fetcher of the first.
+fn fetcher_index((topic_id, partition): PartitionKey, fetcher_count: u32) -> u32 {
+    let first = u32::from(topic_id.0[0]);
+    (first + partition.unsigned_abs()) % fetcher_count
 }

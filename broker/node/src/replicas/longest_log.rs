@@ -1,7 +1,11 @@
-//! Log comparison, after all replicas that had every committed record have crashed and may have lost their last records.
-//! The replica that the controller elects serves no requests until it has the others' log end offsets; the longest log
-//! leads
-//! (`docs/decisions/0013-the-longest-log-leads.md`).
+//! Finds the longest log after all replicas that had every committed record have crashed.
+//!
+//! Each of them may have lost its last records, but if any still has them all, the longest does. The controller elects
+//! one of them as *recovering*. That replica serves no requests until it has the log end offsets of all the others. If its
+//! own log is the longest, it reports that it has recovered. Otherwise it hands the leadership to the longest, which
+//! repeats the comparison. See `docs/decisions/0013-the-longest-log-leads.md`.
+//!
+//! The same task also reports the end of a [recovery from the bucket](super::remote_recovery), with the same request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,21 +16,21 @@ use controller::decide_alter_partition;
 use env::Env;
 use futures::future::join_all;
 use image::{LEADER_RECOVERED, LEADER_RECOVERING, MetadataImage, PartitionRegistration, TopicImage};
-use model::{NodeId, Offset, PartitionIndex, TopicPartition};
+use model::{ErrorCode, NodeId, Offset, PartitionIndex, TopicPartition};
 use storage::LogAccess;
 use tokio::sync::Notify;
 use wire::alter_partition_request::{BrokerState, PartitionData, TopicData};
 use wire::list_offsets_request::{ListOffsetsPartition, ListOffsetsTopic};
-use wire::{AlterPartitionRequest, ListOffsetsRequest};
+use wire::{AlterPartitionRequest, ListOffsetsRequest, ListOffsetsResponse};
 
 use super::peers::connect;
 use super::remote_recovery::RemoteRecovery;
-use super::{ANY_REPLICA, LATEST, Logs};
+use super::{ANY_REPLICA, LATEST, Logs, Partition};
 use crate::context::{NodeContext, PeerFailures};
 use crate::logs::LogOwner;
 use crate::raft::{ControllerChannel, MetadataCache};
 
-/// The timeout of a request for another broker's log end offsets, and the backoff before a retry.
+/// The timeout of a request for another broker's log end offsets.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY_BACKOFF: Duration = Duration::from_millis(100);
 /// How often to warn about partitions that are still waiting.
@@ -70,157 +74,226 @@ impl<E: Env> LogComparison<E> {
     pub(super) async fn run(self: Arc<Self>) {
         loop {
             self.due.notified().await;
-            let mut warn_at = self.node.env.now() + WARNING_INTERVAL;
-            loop {
-                let others = self.compare_logs().await;
-                if others.is_empty()
-                    && self
-                        .metadata
-                        .image()
-                        .topics
-                        .partitions()
-                        .all(|(topic, index, it)| !self.has_read_bucket((topic, index, it)))
-                {
-                    break;
-                }
+            self.repeat_until_done().await;
+        }
+    }
 
-                if self.node.env.now() >= warn_at && !others.is_empty() {
-                    warn_at = self.node.env.now() + WARNING_INTERVAL;
-                    tracing::warn!(brokers = ?others,
-                        "partitions are offline after all their replicas crashed; waiting for these brokers to report their log end \
-                        offsets, for the controller, or for the bucket. Start the brokers, or run an unclean leader election, which may lose records");
-                }
+    /// Repeats the comparison until the metadata shows that no partition needs it.
+    async fn repeat_until_done(&self) {
+        let env = &self.node.env;
+        let mut next_warning = env.now() + WARNING_INTERVAL;
 
-                self.node.env.sleep(RETRY_BACKOFF).await;
+        loop {
+            let others = self.compare_logs().await;
+            if others.is_empty() && !self.has_unreported_recovery() {
+                return;
             }
+
+            if env.now() >= next_warning && !others.is_empty() {
+                next_warning = env.now() + WARNING_INTERVAL;
+                tracing::warn!(brokers = ?others,
+                    "partitions are offline after all their replicas crashed; waiting for these brokers to report their log end \
+                    offsets, for the controller, or for the bucket. Start the brokers, or run an unclean leader election, which may lose records");
+            }
+            env.sleep(RETRY_BACKOFF).await;
         }
     }
 
     /// Reports the longest log to the controller, for each partition whose replicas have all responded. The result
     /// arrives with the metadata. Returns the brokers that were queried.
-    async fn compare_logs(self: &Arc<Self>) -> BTreeSet<NodeId> {
+    async fn compare_logs(&self) -> BTreeSet<NodeId> {
         let image = self.metadata.image();
-        let own_id = self.node.config.node_id;
-        let others: BTreeSet<NodeId> = (image.topics.partitions())
-            .filter(|(.., partition)| self.must_compare(partition))
-            .flat_map(|(.., partition)| partition.last_known_elr.iter().copied())
-            .collect();
-        let results = join_all(others.iter().map(|other| self.log_ends(&image, *other))).await;
+        let others = self.brokers_to_query(&image);
+        let ends = self.query_all(&image, &others).await;
 
-        let mut ends: BTreeMap<NodeId, LogEnds> = BTreeMap::new();
-        for (other, result) in others.iter().zip(results) {
-            self.failures.record(*other, &result, self.node.env.now());
-            match result {
-                Ok(result) => drop(ends.insert(*other, result)),
-                Err(error) => {
-                    tracing::debug!(broker = other.0, %error, "failed to get a broker's log end offsets")
-                }
-            }
-        }
-
-        let elect_longest = |topic: &TopicImage, index: PartitionIndex, partition: &PartitionRegistration| {
-            let own = self.logs.table.by_id(topic.id, index.0)?;
-            let end_of = |other: &NodeId| {
-                (*other, ends.get(other).and_then(|ends| ends.get(&own.topic_partition)).copied())
-            };
-            let own_end = own.with(|log| log.log_end_offset());
-            let (leader, end) =
-                replication::longest_log((own_id, own_end), partition.last_known_elr.iter().map(end_of))?;
-
-            // Once the controller has the result, nothing shows that records may have been lost.
-            if leader == own_id
-                && self.remote_recovery.as_ref().is_some_and(|it| !it.allows(&image, &own, partition))
-            {
-                return None;
-            }
-
-            if partition.is_comparing_logs() {
-                tracing::info!(partition = %own.topic_partition, broker = leader.0, %end, "found the longest log after all replicas crashed");
-            }
-
-            let broker_epoch = image.cluster.brokers.get(&leader)?.epoch.0;
-            Some(PartitionData {
-                partition_index: index.0,
-                leader_epoch: partition.leader_epoch.0,
-                new_isr_with_epochs: vec![BrokerState { broker_id: leader.0, broker_epoch }],
-                // Another broker repeats the comparison, because it may have crashed again by then.
-                leader_recovery_state: if leader == own_id { LEADER_RECOVERED } else { LEADER_RECOVERING },
-                partition_epoch: partition.partition_epoch,
-                ..PartitionData::default()
-            })
-        };
-
-        let topics = image.topics.by_id.values().map(|topic| {
-            let waiting = topic.partitions.iter().filter(|(index, partition)| {
-                self.must_compare(partition) || self.has_read_bucket((topic, **index, partition))
-            });
-            let partitions = waiting.filter_map(|(index, partition)| elect_longest(topic, *index, partition));
-            TopicData { topic_id: topic.id, partitions: partitions.collect() }
-        });
-
-        let topics: Vec<TopicData> = topics.filter(|topic| !topic.partitions.is_empty()).collect();
+        let topics = self.proposals(&image, &ends);
         if !topics.is_empty() {
-            let request =
-                AlterPartitionRequest { broker_id: own_id.0, broker_epoch: self.node.epoch().0, topics };
-            let requested =
-                self.controller.request(&request, |context| decide_alter_partition(context, &request));
-            if let Err(error) = requested.await {
-                tracing::debug!(%error, "failed to report the longest logs to the controller");
-            }
+            self.send_proposals(topics).await;
         }
         others
     }
 
-    /// Whether a partition serves here and still counts as recovering, so that each restart would wait for the bucket, or
-    /// its restore could not end.
-    fn has_read_bucket(
-        &self,
-        (topic, index, partition): (&TopicImage, PartitionIndex, &PartitionRegistration),
-    ) -> bool {
-        partition.leader_recovery_state == LEADER_RECOVERING
-            && self.logs.table.by_id(topic.id, index.0).is_some_and(|own| {
-                own.leader_epoch() == Some(partition.leader_epoch)
-                    && (self.metadata.is_hidden(topic.id)
-                        || own.try_with(|log| log.config().is_in_bucket()) == Some(true))
-            })
+    fn brokers_to_query(&self, image: &MetadataImage) -> BTreeSet<NodeId> {
+        let mut brokers = BTreeSet::new();
+        for (_, _, registration) in image.topics.partitions() {
+            if self.must_compare(registration) {
+                brokers.extend(registration.last_known_elr.iter().copied());
+            }
+        }
+        brokers
     }
 
-    fn must_compare(&self, partition: &PartitionRegistration) -> bool {
-        partition.leader == self.node.config.node_id && partition.is_comparing_logs()
+    /// The log end offsets of those brokers that respond.
+    async fn query_all(
+        &self,
+        image: &MetadataImage,
+        brokers: &BTreeSet<NodeId>,
+    ) -> BTreeMap<NodeId, LogEnds> {
+        let results = join_all(brokers.iter().map(|broker| self.query(image, *broker))).await;
+
+        let mut ends_by_broker = BTreeMap::new();
+        for (&broker, result) in brokers.iter().zip(results) {
+            self.failures.record(broker, &result, self.node.env.now());
+            match result {
+                Ok(ends) => {
+                    ends_by_broker.insert(broker, ends);
+                }
+                Err(error) => {
+                    tracing::debug!(broker = broker.0, %error, "failed to get a broker's log end offsets");
+                }
+            }
+        }
+        ends_by_broker
     }
 
     /// Another broker's log end offsets for the partitions under comparison that it has open.
-    async fn log_ends(&self, image: &MetadataImage, other: NodeId) -> Result<LogEnds, ClientError> {
-        let topics = image.topics.by_id.values().map(|topic| {
-            let requested = (topic.partitions.iter())
-                .filter(|(_, partition)| {
-                    self.must_compare(partition) && partition.last_known_elr.contains(&other)
-                })
-                .map(|(index, _)| ListOffsetsPartition {
-                    partition_index: index.0,
-                    timestamp: LATEST,
-                    ..ListOffsetsPartition::default()
-                });
-            ListOffsetsTopic { name: topic.name.to_string(), partitions: requested.collect() }
-        });
-
-        let topics = topics.filter(|topic| !topic.partitions.is_empty()).collect();
-        let request = ListOffsetsRequest { replica_id: ANY_REPLICA, topics, ..ListOffsetsRequest::default() };
+    async fn query(&self, image: &MetadataImage, broker: NodeId) -> Result<LogEnds, ClientError> {
+        let request = self.list_offsets_request(image, broker);
         let send = async {
-            connect(&self.node, &self.metadata, other).await?.request(&request, REQUEST_TIMEOUT).await
+            let connection = connect(&self.node, &self.metadata, broker).await?;
+            connection.request(&request, REQUEST_TIMEOUT).await
         };
-        let response = env::timeout(&self.node.env, REQUEST_TIMEOUT, send).await;
-        let response =
-            response.ok_or_else(|| ClientError::NotAvailable("the request timed out".to_owned()))??;
-        let ends = response.topics.iter().flat_map(|topic| {
-            let results = topic.partitions.iter().filter(|result| result.error_code == 0);
-            results.map(|result| {
-                (
-                    TopicPartition::new(&*topic.name, PartitionIndex(result.partition_index)),
-                    Offset(result.offset),
-                )
-            })
-        });
-        Ok(ends.collect())
+
+        match env::timeout(&self.node.env, REQUEST_TIMEOUT, send).await {
+            Some(response) => Ok(log_ends(&response?)),
+            None => Err(ClientError::NotAvailable("the request timed out".to_owned())),
+        }
     }
+
+    fn list_offsets_request(&self, image: &MetadataImage, broker: NodeId) -> ListOffsetsRequest {
+        let mut topics = Vec::new();
+        for topic in image.topics.by_id.values() {
+            let mut partitions = Vec::new();
+            for (index, registration) in topic.partitions.iter() {
+                if self.must_compare(registration) && registration.last_known_elr.contains(&broker) {
+                    partitions.push(ListOffsetsPartition {
+                        partition_index: index.0,
+                        timestamp: LATEST,
+                        ..ListOffsetsPartition::default()
+                    });
+                }
+            }
+
+            if !partitions.is_empty() {
+                topics.push(ListOffsetsTopic { name: topic.name.to_string(), partitions });
+            }
+        }
+        ListOffsetsRequest { replica_id: ANY_REPLICA, topics, ..ListOffsetsRequest::default() }
+    }
+
+    /// The proposals for all partitions that wait and can be decided.
+    fn proposals(&self, image: &MetadataImage, ends: &BTreeMap<NodeId, LogEnds>) -> Vec<TopicData> {
+        let mut topics = Vec::new();
+        for topic in image.topics.by_id.values() {
+            let mut partitions = Vec::new();
+            for (&index, registration) in topic.partitions.iter() {
+                let is_waiting = self.must_compare(registration)
+                    || self.has_recovered_from_bucket(topic, index, registration);
+                if is_waiting && let Some(partition) = self.logs.table.by_id(topic.id, index.0) {
+                    partitions.extend(self.propose_longest(image, &partition, registration, ends));
+                }
+            }
+
+            if !partitions.is_empty() {
+                topics.push(TopicData { topic_id: topic.id, partitions });
+            }
+        }
+        topics
+    }
+
+    /// Proposes the replica with the longest log as the only one in the ISR. `None` if the partition must wait.
+    fn propose_longest(
+        &self,
+        image: &MetadataImage,
+        partition: &Arc<Partition<E>>,
+        registration: &PartitionRegistration,
+        ends: &BTreeMap<NodeId, LogEnds>,
+    ) -> Option<PartitionData> {
+        let own_id = self.node.config.node_id;
+        let own_end = partition.with(|log| log.log_end_offset());
+        let other_ends = registration.last_known_elr.iter().map(|broker| {
+            let end = ends.get(broker).and_then(|ends| ends.get(&partition.topic_partition));
+            (*broker, end.copied())
+        });
+        let (leader, end) = replication::longest_log((own_id, own_end), other_ends)?;
+
+        // Compare with the bucket first. Once the controller has the result, nothing shows that records may be lost.
+        if leader == own_id
+            && let Some(recovery) = &self.remote_recovery
+            && recovery.poll_recovered(image, partition, registration).is_pending()
+        {
+            return None;
+        }
+
+        if registration.is_comparing_logs() {
+            tracing::info!(partition = %partition.topic_partition, broker = leader.0, %end,
+                "found the longest log after all replicas crashed");
+        }
+
+        let broker_epoch = image.cluster.brokers.get(&leader)?.epoch.0;
+        Some(PartitionData {
+            partition_index: partition.topic_partition.partition.0,
+            leader_epoch: registration.leader_epoch.0,
+            new_isr_with_epochs: vec![BrokerState { broker_id: leader.0, broker_epoch }],
+            // Another broker repeats the comparison, because it may have crashed again by then.
+            leader_recovery_state: if leader == own_id { LEADER_RECOVERED } else { LEADER_RECOVERING },
+            partition_epoch: registration.partition_epoch,
+            ..PartitionData::default()
+        })
+    }
+
+    async fn send_proposals(&self, topics: Vec<TopicData>) {
+        let request = AlterPartitionRequest {
+            broker_id: self.node.config.node_id.0,
+            broker_epoch: self.node.epoch().0,
+            topics,
+        };
+
+        let response = self.controller.request(&request, |context| decide_alter_partition(context, &request));
+        if let Err(error) = response.await {
+            tracing::debug!(%error, "failed to report the longest logs to the controller");
+        }
+    }
+
+    fn must_compare(&self, registration: &PartitionRegistration) -> bool {
+        registration.leader == self.node.config.node_id && registration.is_comparing_logs()
+    }
+
+    fn has_unreported_recovery(&self) -> bool {
+        let image = self.metadata.image();
+        let mut partitions = image.topics.partitions();
+        partitions
+            .any(|(topic, index, registration)| self.has_recovered_from_bucket(topic, index, registration))
+    }
+
+    /// Whether this broker leads a partition with records in the bucket, which the metadata still shows as recovering.
+    /// Until that is reported, each restart would wait for the bucket, and a restore could not end.
+    fn has_recovered_from_bucket(
+        &self,
+        topic: &TopicImage,
+        index: PartitionIndex,
+        registration: &PartitionRegistration,
+    ) -> bool {
+        if registration.leader_recovery_state != LEADER_RECOVERING {
+            return false;
+        }
+        let Some(partition) = self.logs.table.by_id(topic.id, index.0) else { return false };
+        if partition.leader_epoch() != Some(registration.leader_epoch) {
+            return false;
+        }
+
+        let is_being_restored = self.metadata.is_hidden(topic.id);
+        is_being_restored || partition.try_with(|log| log.config().is_in_bucket()).unwrap_or(false)
+    }
+}
+
+fn log_ends(response: &ListOffsetsResponse) -> LogEnds {
+    let mut ends = LogEnds::new();
+    for topic in &response.topics {
+        for result in topic.partitions.iter().filter(|result| result.error_code == ErrorCode::None.code()) {
+            let partition = TopicPartition::new(&*topic.name, PartitionIndex(result.partition_index));
+            ends.insert(partition, Offset(result.offset));
+        }
+    }
+    ends
 }

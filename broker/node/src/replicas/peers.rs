@@ -8,12 +8,14 @@ use wire::FetchRequest;
 use wire::fetch_request::ReplicaState;
 
 use super::Partition;
+use super::fetch_session::FINAL_EPOCH;
 use crate::context::NodeContext;
 use crate::raft::MetadataCache;
 
 /// The ListOffsets timestamps for the end and the start of a log.
 pub(crate) const LATEST: i64 = -1;
 pub(crate) const EARLIEST: i64 = -2;
+/// The ListOffsets timestamp for the last record that is uploaded to the bucket.
 pub(crate) const LATEST_TIERED: i64 = -5;
 /// The ListOffsets replica id that any replica responds to, not only the leader (Kafka's debugging replica id).
 pub(crate) const ANY_REPLICA: i32 = -2;
@@ -73,7 +75,7 @@ async fn identify_as_broker<E: Env>(
     connection: &Connection<E>,
 ) -> Result<(), ClientError> {
     let replica_state = ReplicaState { replica_id: node.config.node_id.0, replica_epoch: node.epoch().0 };
-    let request = FetchRequest { replica_state, session_epoch: -1, ..FetchRequest::default() };
+    let request = FetchRequest { replica_state, session_epoch: FINAL_EPOCH, ..FetchRequest::default() };
     connection.request(&request, node.config.request_timeout).await.map(drop)
 }
 
@@ -83,9 +85,14 @@ pub(super) fn others_in_sync<E: Env>(
     image: &MetadataImage,
     partition: &Partition<E>,
 ) -> Vec<NodeId> {
-    let topic = image.topic_by_id(partition.topic_id);
-    let registration = topic.and_then(|topic| topic.partitions.get(&partition.topic_partition.partition));
-    let in_sync = registration.into_iter().flat_map(|registration| &registration.isr);
-    let is_live = |id: &&NodeId| image.cluster.brokers.get(*id).is_some_and(|broker| broker.is_active());
-    in_sync.filter(|id| **id != node.config.node_id).filter(is_live).copied().collect()
+    let Some(registration) = image.partition(partition.topic_id, partition.topic_partition.partition) else {
+        return Vec::new();
+    };
+
+    let others = registration.isr.iter().copied().filter(|id| *id != node.config.node_id);
+    others.filter(|id| is_active(image, *id)).collect()
+}
+
+pub(super) fn is_active(image: &MetadataImage, broker: NodeId) -> bool {
+    image.cluster.brokers.get(&broker).is_some_and(|broker| broker.is_active())
 }

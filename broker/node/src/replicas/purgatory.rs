@@ -25,7 +25,8 @@ impl FetchWaiter {
 
     /// Counts bytes that are readable.
     pub(crate) fn add(&self, bytes: i64) {
-        if self.missing_bytes.fetch_sub(bytes, Ordering::AcqRel) <= bytes {
+        let missing_before = self.missing_bytes.fetch_sub(bytes, Ordering::AcqRel);
+        if missing_before <= bytes {
             self.woken.notify_one();
         }
     }
@@ -58,17 +59,16 @@ impl WaiterList {
         waiters.push(Arc::downgrade(waiter));
     }
 
-    /// Notifies all waiting fetches that `bytes` became readable.
+    /// Notifies all waiting fetches that `bytes` became readable, and removes those that have completed.
     pub(crate) fn bytes_arrived(&self, bytes: i64) {
         self.waiters.lock().retain(|waiter| {
-            waiter.upgrade().is_some_and(|waiter| {
-                waiter.add(bytes);
-                true
-            })
+            let Some(waiter) = waiter.upgrade() else { return false };
+            waiter.add(bytes);
+            true
         });
     }
 
-    /// Ends all waits: the partition was deleted, moved, or truncated.
+    /// Wakes and removes all waiters, after a change that is not a known number of new bytes.
     pub(crate) fn wake_all(&self) {
         for waiter in self.waiters.lock().drain(..) {
             if let Some(waiter) = waiter.upgrade() {
@@ -94,8 +94,10 @@ mod tests {
         let list = WaiterList::default();
         let waiter = FetchWaiter::new(10);
         list.add(&waiter);
+
         list.bytes_arrived(4);
         assert!(waiter.woken().now_or_never().is_none());
+
         list.bytes_arrived(6);
         assert!(waiter.woken().now_or_never().is_some());
     }

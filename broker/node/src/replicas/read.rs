@@ -1,84 +1,86 @@
 //! Reads the partitions of a fetch request, and waits for `min_bytes`.
+//!
+//! A fetch first reads all its partitions, and responds at once if that gives enough. Otherwise it registers with the
+//! partitions, reads again, and sleeps until it is woken or its time is over. It repeats that, and the last reads are
+//! its response. Repeating them is cheap, because a read only finds ranges of files and copies no records.
+//!
+//! Last, the batches for a client that seeks or retries are [verified](super::read_positions).
 
+mod partition_query;
 mod partition_read;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
-use model::{ErrorCode, Offset, PartitionIndex};
+use model::{ErrorCode, Instant, Offset, PartitionIndex};
+use storage::ReadError;
 
-use super::fetch_session::{Activity, ReadConditions};
-use super::purgatory::FetchWaiter;
-use super::{FetchContext, PartitionFetch, ReplicaManager};
+use super::{
+    Activity, FetchContext, FetchParams, FetchWaiter, IsolationLevel, Partition, PartitionFetch,
+    ReadConditions, ReplicaManager,
+};
 use crate::context::STALL_CHECK_INTERVAL;
 use crate::metrics::Metrics;
+use partition_query::PartitionQuery;
 pub(crate) use partition_read::PartitionRead;
-use partition_read::{PartitionQuery, failed_read};
+use partition_read::failed_read;
 
 /// A fetch reads no further partitions once its response lists this many aborted transactions. Each entry of a request
 /// could otherwise repeat a long list for one small batch.
 const ABORTED_COUNT_MAX: usize = 50_000;
 
-/// How often a waiting fetch repeats its demand for a download, which may have failed or been given up.
+/// How often a waiting fetch repeats its request for a download, which may have failed or been given up.
 const DOWNLOAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// The size limits, wait time and isolation of a fetch.
-pub(crate) struct FetchParams {
-    pub(crate) bytes_max: u64,
-    /// Whether the first batch is returned even if it is larger.
-    pub(crate) at_least_one: bool,
-    pub(crate) bytes_min: i64,
-    pub(crate) wait_max: Duration,
-    pub(crate) conditions: ReadConditions,
+/// The error of each partition that a fetch must not read, by its index in the fetch. Missing entries count as `None`.
+type Denials = Vec<Option<ErrorCode>>;
+
+/// Whether a share group has had the records of a read before.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ShareDelivery {
+    First,
+    /// Corruption may be why the records are needed again, so the read is verified.
+    Repeated,
 }
 
-/// Reads the partitions of `context`, which gains the idle ones that change meanwhile, and
-/// [verifies](crate::replicas::read_positions) the batches for clients that seek or retry. `deny` says for each of some
-/// partitions why the client may not read it, or returns nothing if it may read all. A wait for records ends early when
-/// the future of `memory_requested` completes.
+/// Runs a fetch, and returns a read for each partition of `context`. Idle partitions that change meanwhile are added.
+///
+/// `deny` returns the errors for those of some partitions that the client may not read. The fetch stops waiting when a
+/// future of `memory_requested` completes, so that one client's `max_wait_ms` cannot block requests that need memory.
 pub(crate) async fn read_allowed<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
     memory_requested: &impl Fn() -> F,
     context: &mut FetchContext,
-    deny: impl Fn(&[PartitionFetch]) -> Vec<Option<ErrorCode>>,
-    limits: &FetchParams,
+    deny: impl Fn(&[PartitionFetch]) -> Denials,
+    params: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
-    let mut reads = wait_for_enough(replicas, memory_requested, context, deny, limits).await;
+    let mut reads = wait_for_enough(replicas, memory_requested, context, deny, params).await;
+
     for (fetch, read) in context.partitions.iter().zip(&mut reads) {
-        let (Some(partition), Some(end)) = (&read.partition, read.end_offset) else { continue };
-        let offset = Offset(fetch.fetch_offset);
-        let must_verify =
-            partition.read_positions.lock().record(offset, end, read.size_bytes, replicas.node.env.now());
-        if must_verify && let Err(error) = storage::verify_again(&**partition, offset, read.size_bytes).await
-        {
-            *read = PartitionRead {
-                partition: Some(Arc::clone(partition)),
-                ..failed_read(replicas, partition, &error)
-            };
+        let Some(partition) = &read.partition else { continue };
+        let Some(next_offset) = read.end_offset else { continue };
+
+        let verified =
+            verify_unless_sequential(replicas, partition, fetch.fetch_offset, next_offset, read.size_bytes)
+                .await;
+        if let Err(error) = verified {
+            let failed = failed_read(replicas, partition, &error);
+            *read = PartitionRead { partition: Some(Arc::clone(partition)), ..failed };
         }
     }
     reads
 }
 
-/// Reads a leader's log for a share fetch, without waiting. A redelivery is verified, because corruption may be its cause.
+/// Reads a leader's log for a share group, without waiting for records. The result has at most one part.
 pub(crate) async fn read_shared<E: Env>(
     replicas: &ReplicaManager<E>,
     fetch: &PartitionFetch,
-    reads_committed: bool,
-    is_redelivery: bool,
+    isolation: IsolationLevel,
+    delivery: ShareDelivery,
 ) -> PartitionRead<E> {
-    let (follower, reads_followers, preferred_brokers, acl_version, deposed_count) = Default::default();
-    let conditions = &ReadConditions {
-        reads_committed,
-        follower,
-        reads_followers,
-        preferred_brokers,
-        acl_version,
-        deposed_count,
-    };
-
-    let read = PartitionQuery {
+    let conditions = &ReadConditions { isolation, ..ReadConditions::default() };
+    let query = PartitionQuery {
         replicas,
         fetch,
         conditions,
@@ -86,172 +88,222 @@ pub(crate) async fn read_shared<E: Env>(
         bytes_left: u64::MAX,
         at_least_one: true,
         peeks: true,
-    }
-    .read()
-    .await;
-
-    let Some(partition) = read.partition.as_ref().filter(|_| is_redelivery && read.end_offset.is_some())
-    else {
-        return read;
     };
+    let read = query.read().await;
+    // A share fetch uses one part, and would archive the records of any part before it.
+    assert!(read.parts.len() <= 1, "a read for a share group covers one segment or block");
 
-    let offset = Offset(fetch.fetch_offset);
-    let must_verify = partition.read_positions.lock().record(
-        offset,
-        Offset::UNKNOWN,
-        read.size_bytes,
-        replicas.node.env.now(),
-    );
-    if must_verify && let Err(error) = storage::verify_again(&**partition, offset, read.size_bytes).await {
-        return failed_read(replicas, partition, &error);
+    if delivery == ShareDelivery::First || read.end_offset.is_none() {
+        return read;
     }
-    read
+    let Some(partition) = &read.partition else { return read };
+
+    // The group may acquire only some of the records, so the offset of its next read is not known.
+    let verified =
+        verify_unless_sequential(replicas, partition, fetch.fetch_offset, Offset::UNKNOWN, read.size_bytes)
+            .await;
+    match verified {
+        Ok(()) => read,
+        Err(error) => failed_read(replicas, partition, &error),
+    }
 }
 
-/// Reads all partitions repeatedly until there are enough bytes, an error, or the deadline passes. A fetch that holds
-/// request memory stops waiting when other requests need it, so that one client's `max_wait_ms` cannot block them.
+async fn verify_unless_sequential<E: Env>(
+    replicas: &ReplicaManager<E>,
+    partition: &Partition<E>,
+    offset: Offset,
+    next_offset: Offset,
+    size_bytes: u64,
+) -> Result<(), ReadError> {
+    let now = replicas.node.env.now();
+    let must_verify = partition.read_positions.lock().record(offset, next_offset, size_bytes, now);
+    if must_verify {
+        storage::verify_again(partition, offset, size_bytes).await?;
+    }
+    Ok(())
+}
+
+/// Reads all partitions repeatedly until there are enough bytes, there is an error, or the deadline passes.
 async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
     memory_requested: &impl Fn() -> F,
     context: &mut FetchContext,
-    deny: impl Fn(&[PartitionFetch]) -> Vec<Option<ErrorCode>>,
-    limits: &FetchParams,
+    deny: impl Fn(&[PartitionFetch]) -> Denials,
+    params: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
+    let env = &replicas.node.env;
     let mut denials = deny(&context.partitions);
-    let mut reads = read_all(replicas, context, &denials, limits).await;
-    // A follower retries soon instead: its leader usually just lacks the latest metadata, and writes wait meanwhile.
-    if limits.conditions.follower.is_none() {
+    let mut reads = read_all(replicas, context, &denials, params).await;
+
+    // A follower gets the error for an unknown partition at once, and retries. Usually this leader just lacks the
+    // latest metadata, and writes wait for the follower meanwhile.
+    if params.conditions.follower.is_none() {
         deny_unknown(replicas, &context.partitions, &mut reads, &mut denials);
     }
 
-    let may_read_any = context.has_idle() || denials.iter().flatten().count() < context.partitions.len();
-    // As in Kafka, a fetch waits for a download even if it would not wait for new records.
-    let wait_max = match replicas.remote.as_ref().filter(|_| awaits_download(&reads)) {
-        Some(remote) => {
-            limits.wait_max.max(Duration::from_millis(remote.setting("remote.fetch.max.wait.ms")))
-        }
-        None => limits.wait_max,
-    };
-    if wait_max.is_zero() || !may_read_any || is_enough(&reads, limits) {
+    let denied_count = denials.iter().flatten().count();
+    let may_read_any = context.has_idle() || denied_count < context.partitions.len();
+    let wait_max = wait_max(replicas, &reads, params);
+    if wait_max.is_zero() || !may_read_any || is_enough(&reads, params) {
         return reads;
     }
-
     drop(reads);
-    let mut deadline = replicas.node.env.now() + wait_max;
+
+    let mut deadline = env.now() + wait_max;
     let _waiting = WaitingFetch::count(&replicas.node.metrics);
     loop {
         // Register before the next read, so that no later append is missed.
-        let waiter = FetchWaiter::new(limits.bytes_min.max(1));
+        let waiter = FetchWaiter::new(params.bytes_min.max(1));
         let known_count = context.partitions.len();
-        replicas.fetch_sessions.add_changed(context, &waiter, replicas.node.env.now());
+        replicas.fetch_sessions.add_changed(context, &waiter, env.now());
         denials.extend(deny(&context.partitions[known_count..]));
+        register(replicas, &context.partitions, &params.conditions, &waiter);
 
-        for partition in &context.partitions {
-            if let Some(partition) = replicas.partition_by_key(&partition.topic, partition.partition) {
-                let waiters = match limits.conditions.follower {
-                    Some(_) => &partition.followers,
-                    None => &partition.waiters,
-                };
-                waiters.add(&waiter);
-            }
-        }
-
-        let reads = read_all(replicas, context, &denials, limits).await;
-        if replicas.node.env.now() >= deadline || is_enough(&reads, limits) {
+        let reads = read_all(replicas, context, &denials, params).await;
+        if env.now() >= deadline || is_enough(&reads, params) {
             return reads;
         }
 
         // Bytes appended between registering and reading count twice. An extra read is better than a delayed response.
-        waiter.add(size_of_all(&reads));
-        let mut left = deadline.saturating_since(replicas.node.env.now());
-        let throttled_until = reads.iter().filter_map(|read| read.throttled_until).min();
-        mistakes::inject!(ThrottledFetchSleepsOn => let throttled_until = None);
-        if let Some(until) = throttled_until {
-            left = left.min(until.saturating_since(replicas.node.env.now()));
-        }
-        if reads.iter().any(|read| read.is_downloading) {
-            left = left.min(DOWNLOAD_CHECK_INTERVAL);
-        }
-        if reads.into_iter().any(|read| read.activity == Activity::Stalled) {
-            left = left.min(STALL_CHECK_INTERVAL);
-        }
+        waiter.add(total_bytes(&reads));
+        let sleep = time_until_next_read(env, &reads, deadline);
+        // A sleeping fetch must not keep files open.
+        drop(reads);
 
         tokio::select! {
             biased;
-            _ = env::timeout(&replicas.node.env, left, waiter.woken()) => {}
-            () = memory_requested() => deadline = replicas.node.env.now(),
+            _ = env::timeout(env, sleep, waiter.woken()) => {}
+            () = memory_requested() => deadline = env.now(),
         }
     }
 }
 
-/// Makes the fetch wait for its other partitions if some are not in the metadata, as Apache Kafka does.
-fn deny_unknown<E: Env>(
-    replicas: &ReplicaManager<E>,
-    partitions: &[PartitionFetch],
-    reads: &mut [PartitionRead<E>],
-    denials: &mut Vec<Option<ErrorCode>>,
-) {
-    for (index, read) in reads.iter_mut().enumerate().filter(|(_, read)| read.partition.is_none()) {
-        let image = replicas.metadata.image();
-        let PartitionFetch { topic, partition, .. } = &partitions[index];
-        if topic.find(&image).is_none_or(|topic| !topic.partitions.contains_key(&PartitionIndex(*partition)))
-        {
-            denials.resize(partitions.len(), None);
-            denials[index] = Some(read.error);
-            read.ends_wait = false;
-        }
-    }
-}
-
-fn size_of_all<E: Env>(reads: &[PartitionRead<E>]) -> i64 {
-    reads.iter().map(|read| read.size_bytes as i64).sum()
-}
-
-fn is_enough<E: Env>(reads: &[PartitionRead<E>], limits: &FetchParams) -> bool {
-    let filled = || reads.iter().map(|read| read.filled_bytes as i64).sum::<i64>();
-    reads.iter().any(|read| read.ends_wait) || filled() >= limits.bytes_min && !awaits_download(reads)
-}
-
-/// Whether the response would be empty only because of a download.
-fn awaits_download<E: Env>(reads: &[PartitionRead<E>]) -> bool {
-    reads.iter().any(|read| read.is_downloading) && size_of_all(reads) == 0
-}
-
+/// Reads each partition once, in order, within the size limit of the whole fetch.
 async fn read_all<E: Env>(
     replicas: &ReplicaManager<E>,
     context: &FetchContext,
     denials: &[Option<ErrorCode>],
-    limits: &FetchParams,
+    params: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
+    let conditions = &params.conditions;
     let mut reads = Vec::with_capacity(context.partitions.len());
-    let mut bytes_left = limits.bytes_max;
-    let mut at_least_one = limits.at_least_one;
+    let mut bytes_left = params.bytes_max;
+    let mut at_least_one = params.at_least_one;
     let mut aborted_count = 0;
+
     for (index, fetch) in context.partitions.iter().enumerate() {
         if let Some(Some(error)) = denials.get(index) {
             reads.push(PartitionRead::denied(*error));
             continue;
         }
 
-        let conditions = &limits.conditions;
         let watcher = context.watcher(index);
-        let read =
-            PartitionQuery { replicas, fetch, conditions, watcher, bytes_left, at_least_one, peeks: false }
-                .read()
-                .await;
-        bytes_left = bytes_left.saturating_sub(read.size_bytes);
+        let query =
+            PartitionQuery { replicas, fetch, conditions, watcher, bytes_left, at_least_one, peeks: false };
+        let read = query.read().await;
+
+        if read.size_bytes > 0 {
+            bytes_left = bytes_left.saturating_sub(read.size_bytes);
+            at_least_one = false;
+        }
         aborted_count += read.aborted.as_ref().map_or(0, Vec::len);
         if aborted_count > ABORTED_COUNT_MAX {
             bytes_left = 0;
         }
-
-        at_least_one &= read.size_bytes == 0;
         reads.push(read);
     }
     reads
 }
 
-/// Counts a fetch as waiting until dropped.
+/// Treats partitions that are not in the metadata as denied. The fetch then waits for its others, as in Apache Kafka.
+fn deny_unknown<E: Env>(
+    replicas: &ReplicaManager<E>,
+    partitions: &[PartitionFetch],
+    reads: &mut [PartitionRead<E>],
+    denials: &mut Denials,
+) {
+    for (index, read) in reads.iter_mut().enumerate().filter(|(_, read)| read.partition.is_none()) {
+        let image = replicas.metadata.image();
+        let fetch = &partitions[index];
+        let topic = fetch.topic.find(&image);
+        if topic.is_some_and(|topic| topic.partitions.contains_key(&PartitionIndex(fetch.partition))) {
+            continue;
+        }
+
+        denials.resize(partitions.len(), None);
+        denials[index] = Some(read.error);
+        read.ends_wait = false;
+    }
+}
+
+/// Makes appends wake the fetch of a follower, and commits that of a consumer.
+fn register<E: Env>(
+    replicas: &ReplicaManager<E>,
+    partitions: &[PartitionFetch],
+    conditions: &ReadConditions,
+    waiter: &Arc<FetchWaiter>,
+) {
+    for fetch in partitions {
+        let Some(partition) = replicas.partition_by_key(&fetch.topic, fetch.partition) else { continue };
+        match conditions.follower {
+            Some(_) => partition.followers.add(waiter),
+            None => partition.waiters.add(waiter),
+        }
+    }
+}
+
+/// How long a fetch may wait. As in Kafka, it waits for a download even if it would not wait for new records.
+fn wait_max<E: Env>(
+    replicas: &ReplicaManager<E>,
+    reads: &[PartitionRead<E>],
+    params: &FetchParams,
+) -> Duration {
+    if let Some(remote) = &replicas.remote
+        && awaits_download(reads)
+    {
+        let download_wait = Duration::from_millis(remote.setting("remote.fetch.max.wait.ms"));
+        return params.wait_max.max(download_wait);
+    }
+    params.wait_max
+}
+
+/// How long a fetch may sleep. Nothing wakes it when a throttle or a stall ends, or when a download is given up.
+fn time_until_next_read<E: Env>(env: &E, reads: &[PartitionRead<E>], deadline: Instant) -> Duration {
+    let mut sleep = deadline.saturating_since(env.now());
+
+    let throttled_until = reads.iter().filter_map(|read| read.throttled_until).min();
+    mistakes::inject!(ThrottledFetchSleepsOn => let throttled_until = None);
+    if let Some(until) = throttled_until {
+        sleep = sleep.min(until.saturating_since(env.now()));
+    }
+    if reads.iter().any(|read| read.is_downloading) {
+        sleep = sleep.min(DOWNLOAD_CHECK_INTERVAL);
+    }
+    if reads.iter().any(|read| read.activity == Activity::Stalled) {
+        sleep = sleep.min(STALL_CHECK_INTERVAL);
+    }
+    sleep
+}
+
+fn is_enough<E: Env>(reads: &[PartitionRead<E>], params: &FetchParams) -> bool {
+    if reads.iter().any(|read| read.ends_wait) {
+        return true;
+    }
+
+    let filled_bytes: i64 = reads.iter().map(|read| read.filled_bytes as i64).sum();
+    filled_bytes >= params.bytes_min && !awaits_download(reads)
+}
+
+/// Whether the response would be empty only because of a download.
+fn awaits_download<E: Env>(reads: &[PartitionRead<E>]) -> bool {
+    reads.iter().any(|read| read.is_downloading) && total_bytes(reads) == 0
+}
+
+fn total_bytes<E: Env>(reads: &[PartitionRead<E>]) -> i64 {
+    reads.iter().map(|read| read.size_bytes as i64).sum()
+}
+
+/// A guard that counts a fetch as waiting until it is dropped.
 struct WaitingFetch<'a>(&'a Metrics);
 
 impl<'a> WaitingFetch<'a> {

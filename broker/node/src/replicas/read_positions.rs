@@ -19,16 +19,21 @@ const VERIFIED_BYTES_MIN: u64 = 64 << 10;
 /// The offsets at which the sequential readers of a partition will continue.
 #[derive(Debug, Default)]
 pub(crate) struct ReadPositions {
-    /// One for each reader, oldest first.
+    /// The next offset of each reader, the least recent reader first.
     next_offsets: VecDeque<Offset>,
-    verified_until: Option<Instant>,
+    /// The end of the pause that limits the rate of verifications.
+    no_verification_before: Option<Instant>,
 }
 
 impl ReadPositions {
     /// Records a fetch that returns `size_bytes` from `offset` to `end`, and returns whether it must be verified.
     pub(crate) fn record(&mut self, offset: Offset, end: Offset, size_bytes: u64, now: Instant) -> bool {
         let reader = self.next_offsets.iter().position(|next| *next == offset);
-        let is_sequential = reader.and_then(|index| self.next_offsets.remove(index)).is_some();
+        let is_sequential = reader.is_some();
+        if let Some(index) = reader {
+            self.next_offsets.remove(index);
+        }
+
         if size_bytes > 0 {
             if self.next_offsets.len() == READER_COUNT_MAX {
                 self.next_offsets.pop_front();
@@ -36,12 +41,12 @@ impl ReadPositions {
             self.next_offsets.push_back(end);
         }
 
-        if is_sequential || self.verified_until.is_some_and(|until| now < until) {
+        if is_sequential || self.no_verification_before.is_some_and(|until| now < until) {
             return false;
         }
 
         let seconds = size_bytes.max(VERIFIED_BYTES_MIN) as f64 / VERIFIED_BYTES_PER_SECOND_MAX;
-        self.verified_until = Some(now + Duration::from_secs_f64(seconds));
+        self.no_verification_before = Some(now + Duration::from_secs_f64(seconds));
         true
     }
 }
@@ -50,22 +55,31 @@ impl ReadPositions {
 mod tests {
     use super::*;
 
+    const LONG_PAUSE: Duration = Duration::from_millis(100);
+    const SHORT_PAUSE: Duration = Duration::from_millis(1);
+
     #[test]
     fn only_fetches_that_seek_or_retry_are_verified() {
         let mut positions = ReadPositions::default();
         let mut now = sim::World::new(1).now();
-        let mut fetch = |offset: i64, pause_ms| {
-            now = now + Duration::from_millis(pause_ms);
+        let mut is_verified = |offset: i64, pause: Duration| {
+            now = now + pause;
             positions.record(Offset(offset), Offset(offset + 10), 1 << 20, now)
         };
-        assert!(fetch(0, 100) && fetch(0, 100), "the first fetch of each of two readers");
+        assert!(
+            is_verified(0, LONG_PAUSE) && is_verified(0, LONG_PAUSE),
+            "the first fetch of each of two readers"
+        );
 
         for offset in (10..1000).step_by(10) {
-            assert!(!fetch(offset, 100) && !fetch(offset, 100), "both continue at {offset}");
+            assert!(
+                !is_verified(offset, LONG_PAUSE) && !is_verified(offset, LONG_PAUSE),
+                "both continue at {offset}"
+            );
         }
 
-        assert!(fetch(990, 100), "a retry");
-        assert!(!fetch(990, 1), "the rate is limited");
-        assert!(fetch(990, 100));
+        assert!(is_verified(990, LONG_PAUSE), "a retry");
+        assert!(!is_verified(990, SHORT_PAUSE), "the rate is limited");
+        assert!(is_verified(990, LONG_PAUSE));
     }
 }

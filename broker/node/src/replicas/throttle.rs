@@ -1,4 +1,7 @@
 //! Throttles replication to replicas outside the ISR, so that a reassignment leaves bandwidth for clients (KIP-73).
+//!
+//! Each throttled transfer adds its size to a debt, which time pays off at the configured rate. While there is debt,
+//! throttled replicas get no records. A replica in the ISR is never throttled, because writes wait for it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,11 +25,27 @@ pub(crate) struct ReplicationThrottle<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
     /// The broker config with the rate in bytes per second.
-    rate: &'static str,
+    rate_key: &'static str,
     /// The topic config that lists the throttled replicas as `partition:node`. Without it, all are.
-    replicas: Option<&'static str>,
-    /// The bytes that were replicated in excess of the rate, and when that was computed.
-    debt: Mutex<(Instant, f64)>,
+    replicas_key: Option<&'static str>,
+    debt: Mutex<Debt>,
+}
+
+struct Debt {
+    /// The bytes that were replicated in excess of the rate. A negative number is credit.
+    bytes: f64,
+    updated_at: Instant,
+}
+
+impl Debt {
+    /// Subtracts what the rate has allowed since the last call.
+    fn pay_off(&mut self, bytes_per_second: f64, now: Instant) {
+        let paid_bytes = now.saturating_since(self.updated_at).as_secs_f64() * bytes_per_second;
+        let credit_bytes_max = bytes_per_second * CREDIT.as_secs_f64();
+
+        self.bytes = (self.bytes - paid_bytes).max(-credit_bytes_max);
+        self.updated_at = now;
+    }
 }
 
 impl<E: Env> ReplicationThrottle<E> {
@@ -58,69 +77,65 @@ impl<E: Env> ReplicationThrottle<E> {
     fn new(
         node: &Arc<NodeContext<E>>,
         metadata: &Arc<MetadataCache>,
-        rate: &'static str,
-        replicas: Option<&'static str>,
+        rate_key: &'static str,
+        replicas_key: Option<&'static str>,
     ) -> Self {
-        let debt = Mutex::new((Instant::from_origin(Duration::ZERO), 0.0));
-        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), rate, replicas, debt }
+        let debt = Mutex::new(Debt { bytes: 0.0, updated_at: Instant::from_origin(Duration::ZERO) });
+        Self { node: Arc::clone(node), metadata: Arc::clone(metadata), rate_key, replicas_key, debt }
     }
 
     /// The earliest time at which throttled replication may resume; `None` if it is within the rate.
     pub(crate) fn throttled_until(&self) -> Option<Instant> {
         let mut debt = self.debt.lock();
-        if debt.1 <= 0.0 {
+        if debt.bytes <= 0.0 {
             return None;
         }
+
         let rate = self.bytes_per_second_max();
-        *debt = remaining_debt(*debt, rate, self.node.env.now());
-        wait(debt.1, rate).map(|wait| debt.0 + wait)
+        debt.pay_off(rate, self.node.env.now());
+        wait(debt.bytes, rate).map(|wait| debt.updated_at + wait)
     }
 
-    /// Records that `size_bytes` were replicated to node `to`. Does nothing if that replica is not throttled.
-    pub(crate) fn record(&self, partition: &Partition<E>, to: NodeId, size_bytes: u64) {
-        if self.applies_to(partition, to) {
+    /// Records that `size_bytes` were replicated to `follower`. Does nothing if that replica is not throttled.
+    pub(crate) fn record(&self, partition: &Partition<E>, follower: NodeId, size_bytes: u64) {
+        if self.applies_to(partition, follower) {
             let mut debt = self.debt.lock();
-            let (now, bytes) = remaining_debt(*debt, self.bytes_per_second_max(), self.node.env.now());
-            *debt = (now, bytes + size_bytes as f64);
+            debt.pay_off(self.bytes_per_second_max(), self.node.env.now());
+            debt.bytes += size_bytes as f64;
         }
     }
 
-    /// Whether replication to node `to` is throttled.
-    pub(crate) fn applies_to(&self, partition: &Partition<E>, to: NodeId) -> bool {
+    /// Whether replication to `follower` is throttled.
+    pub(crate) fn applies_to(&self, partition: &Partition<E>, follower: NodeId) -> bool {
         let image = self.metadata.image();
         let topic_partition = &partition.topic_partition;
         let registration = image.partition(partition.topic_id, topic_partition.partition);
-        if registration.is_none_or(|registration| registration.isr.contains(&to)) {
+        if registration.is_none_or(|registration| registration.isr.contains(&follower)) {
             return false;
         }
-        let Some(key) = self.replicas else { return true };
+
+        let Some(key) = self.replicas_key else { return true };
         let throttled = self.node.configs(&image).topic_value(&topic_partition.topic, key);
         let Some(ConfigValue::List(throttled)) = throttled else { return false };
+
         let own = format!("{}:{}", topic_partition.partition, self.node.config.node_id);
         throttled.iter().any(|replica| *replica == own || replica == "*")
     }
 
     fn bytes_per_second_max(&self) -> f64 {
         let image = self.metadata.image();
-        match self.node.configs(&image).effective_broker(self.rate) {
+        match self.node.configs(&image).effective_broker(self.rate_key) {
             Some(ConfigValue::Long(rate)) => rate.max(1) as f64,
             _ => f64::MAX,
         }
     }
 }
 
-fn remaining_debt((since, bytes): (Instant, f64), bytes_per_second: f64, now: Instant) -> (Instant, f64) {
-    (
-        now,
-        (bytes - now.saturating_since(since).as_secs_f64() * bytes_per_second)
-            .max(-bytes_per_second * CREDIT.as_secs_f64()),
-    )
-}
-
 /// How long `bytes` take at the rate, at most [`CHECK_INTERVAL`]; `None` if that rounds to zero.
 fn wait(bytes: f64, bytes_per_second: f64) -> Option<Duration> {
     let seconds = (bytes / bytes_per_second).clamp(0.0, CHECK_INTERVAL.as_secs_f64());
-    Some(Duration::from_secs_f64(seconds)).filter(|wait| !wait.is_zero())
+    let wait = Duration::from_secs_f64(seconds);
+    if wait.is_zero() { None } else { Some(wait) }
 }
 
 #[cfg(test)]

@@ -11,30 +11,40 @@ use std::sync::atomic::Ordering;
 use env::Env;
 use model::Offset;
 use parking_lot::Mutex;
-use storage::{LogAccess, LogError, OffsetCheckpoint};
+use storage::{LogAccess, LogError, OffsetCheckpoint, StorageError};
 
 use super::partition::FollowedLeader;
 use super::{Logs, Partition};
 use crate::context::spawn_detached;
-use crate::logs::LogOwner;
+use crate::logs::{LogOwner, PartitionKey};
+
+/// The checkpoints whose offsets a truncation can lower.
+const CHECKPOINTS: [OffsetCheckpoint; 3] =
+    [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart];
 
 /// A guard that permits truncating a partition's log, and blocks appends while it exists. After truncating, pass it to
 /// [`Truncations::checkpoint`].
 #[must_use]
-pub(crate) struct Truncation<E: Env>(Arc<Partition<E>>);
+pub(crate) struct Truncation<E: Env> {
+    partition: Arc<Partition<E>>,
+}
 
 impl<E: Env> Truncation<E> {
     pub(crate) fn begin(partition: &Arc<Partition<E>>) -> Self {
         partition.truncation_count.fetch_add(1, Ordering::AcqRel);
-        Self(Arc::clone(partition))
+        Self { partition: Arc::clone(partition) }
     }
 
-    /// `None` if that epoch is over: a late response from the old leader must not block appends in the new epoch.
+    /// Begins a truncation unless that epoch is over: a late response from the old leader must not block appends in
+    /// the new epoch.
     pub(crate) fn begin_as_follower(
         partition: &Arc<Partition<E>>,
         following: FollowedLeader,
     ) -> Option<Self> {
-        partition.follows(following).then(|| Self::begin(partition))
+        if !partition.follows(following) {
+            return None;
+        }
+        Some(Self::begin(partition))
     }
 
     /// Removes the records from `offset` on, if this node still follows in that epoch.
@@ -44,7 +54,9 @@ impl<E: Env> Truncation<E> {
         following: FollowedLeader,
         offset: Offset,
     ) -> Result<(), LogError> {
-        let partition = self.announce(following, offset, "truncating the log to match the leader's");
+        self.announce(following, offset, "truncating the log to match the leader's");
+
+        let partition = Arc::clone(&self.partition);
         spawn_detached(env, "truncate", async move {
             storage::truncate_to(&*partition, offset, || partition.follows(following)).await
         })
@@ -58,36 +70,34 @@ impl<E: Env> Truncation<E> {
         following: FollowedLeader,
         offset: Offset,
     ) -> Result<(), LogError> {
-        let partition = self.announce(
-            following,
-            offset,
-            "truncating the whole log to start at the leader's first offset",
-        );
+        self.announce(following, offset, "truncating the whole log to start at the leader's first offset");
+
+        let partition = Arc::clone(&self.partition);
         spawn_detached(env, "truncate", async move {
             storage::truncate_fully_and_start_at(&*partition, offset, || partition.follows(following)).await
         })
         .await
     }
 
-    /// Logs a truncation, and returns its partition.
-    fn announce(&self, following: FollowedLeader, offset: Offset, message: &str) -> Arc<Partition<E>> {
-        let from = self.0.with(|log| log.log_end_offset()).0;
+    fn announce(&self, following: FollowedLeader, offset: Offset, message: &str) {
+        let from = self.partition.with(|log| log.log_end_offset()).0;
         let to = offset.0;
-        tracing::info!(partition = %self.0.topic_partition, leader = following.leader.0, from, to, "{message}");
-        Arc::clone(&self.0)
+        tracing::info!(partition = %self.partition.topic_partition, leader = following.leader.0, from, to, "{message}");
     }
 }
 
 impl<E: Env> Drop for Truncation<E> {
     fn drop(&mut self) {
-        self.0.truncation_count.fetch_sub(1, Ordering::AcqRel);
+        let previous_count = self.partition.truncation_count.fetch_sub(1, Ordering::AcqRel);
+        assert!(previous_count > 0, "every truncation is counted until it ends");
     }
 }
 
 /// Writes the checkpoints after truncations, and keeps those whose checkpoint has to wait for free disk space.
 pub(crate) struct Truncations<E: Env> {
     logs: Arc<Logs<E>>,
-    /// One for each log, by the address of its partition.
+    /// One deferred truncation for each log. The key is the address of its partition, because a replica that is
+    /// removed and assigned again has the same name and topic id.
     waiting: Mutex<BTreeMap<usize, Truncation<E>>>,
 }
 
@@ -98,7 +108,7 @@ impl<E: Env> Truncations<E> {
 
     /// Leaves the checkpoint to [`Truncations::retry`].
     pub(super) fn defer(&self, truncation: Truncation<E>) {
-        self.waiting.lock().insert(Arc::as_ptr(&truncation.0).addr(), truncation);
+        self.waiting.lock().insert(Arc::as_ptr(&truncation.partition).addr(), truncation);
     }
 
     pub(super) fn clear(&self) {
@@ -113,32 +123,28 @@ impl<E: Env> Truncations<E> {
     /// Checkpoints truncated logs and unblocks their appends. If the disk is full, they are deferred and this returns. A
     /// failed disk stops the node.
     pub(super) async fn checkpoint(&self, truncations: Vec<Truncation<E>>) {
-        let mut failed = BTreeSet::new();
-        let dirs_of =
-            |Truncation(partition): &Truncation<E>| partition.with(|log| self.logs.dirs.checkpoint_dirs(log));
-        let dirs: BTreeMap<usize, &Truncation<E>> = truncations
-            .iter()
-            .rev()
-            .flat_map(|truncation| dirs_of(truncation).map(move |dir| (dir, truncation)))
-            .collect();
-
-        let keys: Vec<_> = truncations.iter().map(|Truncation(partition)| partition.key()).collect();
-        for (dir, Truncation(first)) in dirs {
-            for which in
-                [OffsetCheckpoint::RecoveryPoint, OffsetCheckpoint::Cleaner, OffsetCheckpoint::LogStart]
-            {
-                if let Err(error) = self.logs.try_checkpoint(&self.logs.dirs.all[dir], which, &keys).await {
-                    self.logs.failures.storage_failed(&first.topic_partition, &error);
-                    failed.insert(dir);
-                    break;
-                }
+        // Each directory is written once. Its first truncated partition stands for all in an error.
+        let mut first_by_dir = BTreeMap::new();
+        for truncation in truncations.iter().rev() {
+            for dir in self.checkpoint_dirs(truncation) {
+                first_by_dir.insert(dir, &truncation.partition.topic_partition);
             }
         }
 
-        for truncation in
-            truncations.into_iter().filter(|truncation| dirs_of(truncation).any(|dir| failed.contains(&dir)))
-        {
-            self.defer(truncation);
+        let keys: Vec<_> = truncations.iter().map(|truncation| truncation.partition.key()).collect();
+        let mut failed_dirs = BTreeSet::new();
+        for (dir, first_partition) in first_by_dir {
+            if let Err(error) = self.write_checkpoints(dir, &keys).await {
+                self.logs.failures.storage_failed(first_partition, &error);
+                failed_dirs.insert(dir);
+            }
+        }
+
+        // A guard that is not deferred is dropped here, which unblocks the appends.
+        for truncation in truncations {
+            if self.checkpoint_dirs(&truncation).any(|dir| failed_dirs.contains(&dir)) {
+                self.defer(truncation);
+            }
         }
     }
 
@@ -146,5 +152,16 @@ impl<E: Env> Truncations<E> {
     pub(crate) async fn retry(&self) {
         let waiting = std::mem::take(&mut *self.waiting.lock());
         self.checkpoint(waiting.into_values().collect()).await;
+    }
+
+    fn checkpoint_dirs(&self, truncation: &Truncation<E>) -> impl Iterator<Item = usize> + use<E> {
+        truncation.partition.with(|log| self.logs.dirs.checkpoint_dirs(log))
+    }
+
+    async fn write_checkpoints(&self, dir: usize, keys: &[PartitionKey]) -> Result<(), StorageError> {
+        for checkpoint in CHECKPOINTS {
+            self.logs.try_checkpoint(&self.logs.dirs.all[dir], checkpoint, keys).await?;
+        }
+        Ok(())
     }
 }

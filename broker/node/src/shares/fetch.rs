@@ -17,12 +17,11 @@ use model::{ErrorCode, Instant, Offset};
 use share::{AcquireRequest, Acquired, Limits, LogBatch, ShareError};
 
 use super::batches::{BatchIndex, SelectedBatches};
-use super::group_config::IsolationLevel;
 use super::partition::SharePartition;
 use super::{Member, NOT_LEADER, PartitionId, Shares};
 use crate::logs::LogOwner;
 use crate::metrics::Traffic;
-use crate::replicas::{FetchWaiter, PartitionRead, read_shared};
+use crate::replicas::{FetchWaiter, IsolationLevel, PartitionRead, ShareDelivery, read_shared};
 
 /// The largest read of one partition. All of a read is verified, although the fetch may acquire little of it.
 const READ_BYTES_MAX: u64 = 4 << 20;
@@ -199,9 +198,8 @@ impl<E: Env> Shares<E> {
         }
 
         let request = partition.read_request(offset, fetch.bytes_max.min(READ_BYTES_MAX) as i32);
-        let reads_committed = isolation == IsolationLevel::ReadCommitted;
-        let is_redelivery = offset < in_flight.end;
-        let read = read_shared(&self.replicas, &request, reads_committed, is_redelivery).await;
+        let delivery = if offset < in_flight.end { ShareDelivery::Repeated } else { ShareDelivery::First };
+        let read = read_shared(&self.replicas, &request, isolation, delivery).await;
 
         let new_record_count_max = fetch.request.record_count.min(fetch.limits.lock_count_max);
         Some(AvailableRead { candidates: offset..in_flight.end.plus(new_record_count_max), read })
@@ -226,7 +224,7 @@ impl<E: Env> Shares<E> {
 
         // A corrupt offset in a header would look like a gap from compaction, and the records in it would be archived.
         if let Ok(index) = BatchIndex::scan(part, aborted, candidates.end).await
-            && index.ends_by(Offset(read.high_watermark))
+            && index.ends_by(read.high_watermark)
         {
             return Ok(Some(index));
         }

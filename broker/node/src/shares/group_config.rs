@@ -8,13 +8,7 @@ use share::Limits;
 
 use super::Shares;
 use crate::coordinators::number;
-
-/// Whether a consumer sees the records of open and aborted transactions.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum IsolationLevel {
-    ReadUncommitted,
-    ReadCommitted,
-}
+use crate::replicas::IsolationLevel;
 
 impl<E: Env> Shares<E> {
     /// The limits that apply to a group now.

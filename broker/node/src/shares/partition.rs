@@ -95,10 +95,10 @@ impl<E: Env> SharePartition<E> {
         PartitionFetch {
             topic: TopicKey::Id(self.key.topic_id),
             partition: self.key.partition,
-            current_leader_epoch: self.leader_epoch.0,
-            fetch_offset: offset.0,
-            last_fetched_epoch: LeaderEpoch::NONE.0,
-            log_start_offset: Offset::UNKNOWN.0,
+            current_leader_epoch: self.leader_epoch,
+            fetch_offset: offset,
+            last_fetched_epoch: LeaderEpoch::NONE,
+            log_start_offset: Offset::UNKNOWN,
             max_bytes,
         }
     }

@@ -15,10 +15,9 @@ use model::{ConfigValue, ErrorCode, Instant, Offset, TimestampMs};
 use share::{Delivery, Operation, ShareState};
 
 use super::Shares;
-use super::group_config::IsolationLevel;
 use super::partition::SharePartition;
 use crate::logs::LogOwner;
-use crate::replicas::by_time;
+use crate::replicas::{IsolationLevel, by_time};
 
 /// The longest sleep of the task. A new lock does not wake it, which is safe because no lock is shorter than this.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);

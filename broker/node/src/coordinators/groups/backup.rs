@@ -35,7 +35,7 @@ impl<E: Env> Groups<E> {
         let index = PartitionIndex(request.partition);
         let (shard, topic) =
             self.runtime.shard(index).zip(image.topic(OFFSETS_TOPIC)).ok_or(ErrorCode::NotCoordinator)?;
-        shard.partition().check_leader(request.leader_epoch)?;
+        shard.partition().check_leader(LeaderEpoch(request.leader_epoch))?;
         let is_own = |group: &str| group_partition(group, topic.partitions.len() as i32) == index;
 
         if !request.checked_groups.is_empty() {

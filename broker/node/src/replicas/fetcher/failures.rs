@@ -13,24 +13,26 @@ use crate::config::NodeConfig;
 const RECOVERY_PAUSE_COUNT: u32 = 3;
 
 pub(super) struct FetchFailures {
-    /// Of whole requests, or of connecting.
+    /// The failures of whole requests, or of connecting.
     requests: Mutex<BTreeMap<NodeId, RequestFailure>>,
-    /// One partition stands for all that fail, which bounds memory and log lines.
+    /// One failing partition for each leader. It stands for all that fail, which bounds memory and log lines.
     partitions: Mutex<BTreeMap<NodeId, PartitionFailure>>,
-    /// Successes of partitions are not recorded, because every fetch would pay for that.
+    /// The time without a failure after which a partition counts as recovered. Its successes are not recorded,
+    /// because every fetch would pay for that.
     recovered_after: Duration,
 }
 
 struct RequestFailure {
     streak: FailureStreak,
-    /// It changes only with a warning, so that a status which shows it is not rewritten after each attempt.
+    /// The error of the last warning, or else the first. So a status that shows it is not rewritten after each
+    /// attempt.
     error: String,
 }
 
 struct PartitionFailure {
     partition: TopicPartition,
     streak: FailureStreak,
-    last: Instant,
+    last_failed_at: Instant,
     /// `None` until the failure has lasted. Each new leader rejects fetches for a moment.
     error: Option<String>,
 }
@@ -82,18 +84,18 @@ impl FetchFailures {
         tracing::debug!(%partition, error, "failed to replicate a partition; backing off");
 
         let mut partitions = self.partitions.lock();
-        partitions.retain(|_, failure| now <= failure.last + self.recovered_after);
+        partitions.retain(|_, failure| now <= failure.last_failed_at + self.recovered_after);
         let failure = partitions.entry(leader).or_insert_with(|| PartitionFailure {
             partition: partition.clone(),
             streak: FailureStreak::default(),
-            last: now,
+            last_failed_at: now,
             error: None,
         });
         if failure.partition != *partition {
             return;
         }
 
-        failure.last = now;
+        failure.last_failed_at = now;
         if let Some(duration) = failure.streak.record_failure(now) {
             failure.error = Some(format!("cannot replicate partition {partition}: {error}"));
             tracing::warn!(%partition, leader = leader.0, failing_for_s = duration.as_secs(), error,
@@ -108,6 +110,10 @@ impl FetchFailures {
         }
 
         let partitions = self.partitions.lock();
-        partitions.get(&leader).filter(|failure| now <= failure.last + self.recovered_after)?.error.clone()
+        let failure = partitions.get(&leader)?;
+        if now > failure.last_failed_at + self.recovered_after {
+            return None;
+        }
+        failure.error.clone()
     }
 }

@@ -13,43 +13,57 @@ use records::Batches;
 use storage::LogAccess;
 
 use super::FetcherManager;
-use crate::replicas::partition::Partition;
+use crate::replicas::partition::{FetchedRecords, Partition};
 
-/// Whether the log must be discarded before `records` of `leader`, which has committed up to `high_watermark`.
+/// Whether the log must be discarded instead of taking this response of `leader`. Also records when a first copy
+/// begins and ends.
 pub(super) fn must_restart<E: Env>(
     manager: &FetcherManager<E>,
     partition: &Partition<E>,
     leader: NodeId,
-    (records, high_watermark): (&[u8], Offset),
+    fetched: &FetchedRecords,
 ) -> bool {
-    let (start, end, is_compacted) = partition
-        .with(|log| (log.log_start_offset(), log.log_end_offset(), log.config().cleanup_policy.compact));
-    // A replica that has all committed records may be in the ISR or the ELR.
-    if !is_compacted || end >= high_watermark || start == end {
-        let source = if is_compacted && end < high_watermark { leader } else { NodeId::NONE };
-        partition.first_copy_source.store(source.0, Ordering::Relaxed);
+    let (own, is_compacted) = partition
+        .with(|log| (log.log_start_offset()..log.log_end_offset(), log.config().cleanup_policy.compact));
+
+    // The first copy ends when the replica has all committed records. From then on it may be in the ISR or the ELR.
+    if !is_compacted || own.end >= fetched.high_watermark {
+        partition.first_copy_source.store(NodeId::NONE.0, Ordering::Relaxed);
+        return false;
+    }
+    if own.start == own.end {
+        partition.first_copy_source.store(leader.0, Ordering::Relaxed);
         return false;
     }
 
     let source = NodeId(partition.first_copy_source.load(Ordering::Relaxed));
+    if source == leader {
+        return false;
+    }
+
     let image = manager.metadata.image();
+    let Some(registration) = image.partition(partition.topic_id, partition.topic_partition.partition) else {
+        return false;
+    };
     let own_id = manager.node.config.node_id;
-    let topic = image.topic_by_id(partition.topic_id).filter(|_| source != leader);
-    topic.and_then(|topic| topic.partitions.get(&partition.topic_partition.partition)).is_some_and(
-        |registration| {
-            let mut candidates =
-                registration.isr.iter().chain(&registration.elr).chain(&registration.last_known_elr);
-            (source != NodeId::NONE || registration.adding_replicas.contains(&own_id))
-                && !candidates.any(|id| *id == own_id)
-                && lacks_records(end, records)
-        },
-    )
+    let is_first_copy = source != NodeId::NONE || registration.adding_replicas.contains(&own_id);
+
+    // A replica that the controller could elect must never discard its records.
+    let is_electable = registration.isr.contains(&own_id)
+        || registration.elr.contains(&own_id)
+        || registration.last_known_elr.contains(&own_id);
+    is_first_copy && !is_electable && has_compacted_offsets(own.end, &fetched.records)
 }
 
-/// Whether compaction has removed records from the batches that follow `next`.
-fn lacks_records(mut next: Offset, records: &[u8]) -> bool {
-    Batches::new(records).map_while(Result::ok).map(|batch| batch.header).any(|header| {
-        let from = std::mem::replace(&mut next, header.next_offset());
-        i64::from(header.record_count) < next.0 - from.0
-    })
+/// Whether an offset from `fetch_offset` to the end of the fetched batches has no record.
+fn has_compacted_offsets(fetch_offset: Offset, records: &[u8]) -> bool {
+    let mut previous_end = fetch_offset;
+    for batch in Batches::new(records).map_while(Result::ok) {
+        let end = batch.header.next_offset();
+        if i64::from(batch.header.record_count) < end.0 - previous_end.0 {
+            return true;
+        }
+        previous_end = end;
+    }
+    false
 }

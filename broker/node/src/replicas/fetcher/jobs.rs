@@ -1,4 +1,10 @@
-//! The disk work of a fetcher, as [jobs](super::lanes).
+//! Turns the disk work of a fetcher into jobs for its [lanes](super::lanes).
+//!
+//! A response gives each log directory up to three kinds of jobs, in this order:
+//!
+//! 1. One job creates the files of all logs that get their first records, concurrently.
+//! 2. One job truncates all diverging logs, which then share one checkpoint.
+//! 3. One job for each other partition applies its response. These come last, because appends may take long.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,46 +12,52 @@ use std::sync::Arc;
 use client::Connection;
 use env::Env;
 use futures::FutureExt;
+use model::{ErrorCode, LeaderEpoch, Offset};
+use replication::EpochEnd;
 use storage::LogAccess;
 use wire::fetch_response::PartitionData;
 use wire::{FetchResponse, Records};
 
 use super::FetcherManager;
-use super::followed::{Followed, Requested};
-use super::lanes::{Job, JobKind};
-use super::response::{common_end, process_partition};
+use super::followed::{Followed, FollowedPartition};
+use super::lanes::{Job, JobKind, JobOutcome};
+use super::response::{Follower, common_end};
 use super::session::FollowerSession;
 use crate::logs::{LogOwner, PartitionKey};
 use crate::replicas::partition::{FollowedLeader, Partition};
 use crate::replicas::truncation::Truncation;
 
 /// A partition whose log diverges from the leader's.
-type Diverged<E> = (Arc<Partition<E>>, FollowedLeader, PartitionData);
+struct Diverged<E: Env> {
+    partition: Arc<Partition<E>>,
+    following: FollowedLeader,
+    leader_epoch_end: EpochEnd,
+}
 
-/// Flushes logs, and checkpoints their start offsets. One that still needs a flush afterwards has failed.
+/// The jobs that flush these logs, and checkpoint their start offsets.
 pub(super) fn flushes<E: Env>(
     manager: &Arc<FetcherManager<E>>,
     followed: &Followed<E>,
     keys: &[PartitionKey],
 ) -> Vec<Job> {
-    let job = |key: &PartitionKey| {
-        let requested = followed.get(key)?;
+    let mut jobs = Vec::new();
+    for &key in keys {
+        let Some(followed) = followed.get(&key) else { continue };
         let manager = Arc::clone(manager);
-        let partition = Arc::clone(&requested.partition);
+        let partition = Arc::clone(&followed.partition);
+
         let work = async move {
-            let needs_flush = || partition.with(|log| log.needs_flush());
-            let is_flushed =
-                !needs_flush() || manager.logs.flush_all(&partition).await.is_ok() && !needs_flush();
-            let has_failed = !is_flushed || partition.checkpoint_log_start(&manager.logs).await.is_err();
-            Vec::from_iter(has_failed.then(|| partition.key()))
+            match make_durable(&manager, &partition).await {
+                JobOutcome::Succeeded => Vec::new(),
+                JobOutcome::Failed => vec![key],
+            }
         };
-        Some(Job { kind: JobKind::Flush, keys: vec![*key], work: work.boxed() })
-    };
-    keys.iter().filter_map(job).collect()
+        jobs.push(Job { kind: JobKind::Flush, keys: vec![key], work: work.boxed() });
+    }
+    jobs
 }
 
-/// The work for a response. Truncations come before appends: those logs wait for a shared checkpoint, and the appends may
-/// take long.
+/// The jobs that apply a response. Also reports its records to the session and the throttle.
 pub(super) fn from_response<E: Env>(
     manager: &Arc<FetcherManager<E>>,
     followed: &Followed<E>,
@@ -53,16 +65,22 @@ pub(super) fn from_response<E: Env>(
     connection: &Connection<E>,
     response: FetchResponse,
 ) -> Vec<Job> {
-    let mut without_files: BTreeMap<usize, Vec<Arc<Partition<E>>>> = BTreeMap::new();
-    let mut diverged: BTreeMap<usize, Vec<Diverged<E>>> = BTreeMap::new();
+    let mut new_logs_by_dir = BTreeMap::<usize, Vec<_>>::new();
+    let mut diverged_by_dir = BTreeMap::<usize, Vec<_>>::new();
     let mut appends = Vec::new();
+
     for topic in response.responses {
         for data in topic.partitions {
             let key = (topic.topic_id, data.partition_index);
-            let Some(requested) = followed.get(&key).filter(|_| session.contains(&key)) else { continue };
-            let partition = Arc::clone(&requested.partition);
-            if data.error_code == 0 && data.diverging_epoch.epoch >= 0 {
-                diverged.entry(requested.dir).or_default().push((partition, requested.following, data));
+            let Some(followed) = followed.get(&key) else { continue };
+            if !session.contains(&key) {
+                continue;
+            }
+
+            let partition = Arc::clone(&followed.partition);
+            if let Some(leader_epoch_end) = diverging_epoch(&data) {
+                let diverged = Diverged { partition, following: followed.following, leader_epoch_end };
+                diverged_by_dir.entry(followed.dir).or_default().push(diverged);
                 continue;
             }
 
@@ -70,87 +88,127 @@ pub(super) fn from_response<E: Env>(
             if size_bytes > 0 {
                 session.on_records(key);
                 manager.throttle.record(&partition, manager.node.config.node_id, size_bytes as u64);
-                if !requested.has_files {
-                    without_files.entry(requested.dir).or_default().push(partition);
+                if !followed.has_files {
+                    new_logs_by_dir.entry(followed.dir).or_default().push(partition);
                 }
             }
-
-            appends.push(append(manager, connection, requested, data));
+            appends.push(append_job(manager, connection, followed, data));
         }
     }
 
-    let creations = without_files.into_iter().map(|(dir, partitions)| {
-        let manager = Arc::clone(manager);
-        let work = async move { manager.logs.create_logs(partitions).map(|()| Vec::new()).await };
-        Job { kind: JobKind::Write { dir }, keys: Vec::new(), work: work.boxed() }
-    });
-    let truncations = diverged.into_iter().map(|(dir, partitions)| {
-        let keys = partitions.iter().map(|(partition, ..)| partition.key()).collect();
-        Job { kind: JobKind::Write { dir }, keys, work: truncate(Arc::clone(manager), partitions).boxed() }
-    });
+    let creations = new_logs_by_dir.into_iter().map(|(dir, logs)| creation_job(manager, dir, logs));
+    let truncations = diverged_by_dir.into_iter().map(|(dir, logs)| truncation_job(manager, dir, logs));
     creations.chain(truncations).chain(appends).collect()
 }
 
-fn append<E: Env>(
-    manager: &Arc<FetcherManager<E>>,
-    connection: &Connection<E>,
-    requested: &Requested<E>,
-    data: PartitionData,
-) -> Job {
-    let partition = Arc::clone(&requested.partition);
-    let following = requested.following;
-    // Apache Kafka sends a full follower one batch anyway; Ottla sends it only what a marker waits for.
-    let precede_marker = requested.is_full && manager.is_ottla(following.leader);
-    let manager = Arc::clone(manager);
-    let connection = connection.clone();
-    let keys = vec![partition.key()];
-    let work = async move {
-        let processed =
-            process_partition(&manager, &connection, &partition, following, data, precede_marker).await;
-        let Err(reason) = processed else { return Vec::new() };
-
-        // The address may lead to another broker than the leader.
-        let reason = format!("{reason} (fetching from {})", connection.address());
-        Vec::from_iter(failed(&manager, &partition, following, &reason))
-    };
-    Job { kind: JobKind::Write { dir: requested.dir }, keys, work: work.boxed() }
+fn diverging_epoch(data: &PartitionData) -> Option<EpochEnd> {
+    let diverging = &data.diverging_epoch;
+    if data.error_code != ErrorCode::None.code() || diverging.epoch < 0 {
+        return None;
+    }
+    Some(EpochEnd { epoch: LeaderEpoch(diverging.epoch), end: Offset(diverging.end_offset) })
 }
 
-async fn truncate<E: Env>(
-    manager: Arc<FetcherManager<E>>,
-    partitions: Vec<Diverged<E>>,
-) -> Vec<PartitionKey> {
+/// The job pauses no partition and reports no failure, because each of its partitions also has an append job.
+fn creation_job<E: Env>(
+    manager: &Arc<FetcherManager<E>>,
+    dir: usize,
+    partitions: Vec<Arc<Partition<E>>>,
+) -> Job {
+    let manager = Arc::clone(manager);
+    let work = async move {
+        manager.logs.create_logs(partitions).await;
+        Vec::new()
+    };
+    Job { kind: JobKind::Write { dir }, keys: Vec::new(), work: work.boxed() }
+}
+
+fn truncation_job<E: Env>(manager: &Arc<FetcherManager<E>>, dir: usize, logs: Vec<Diverged<E>>) -> Job {
+    let keys = logs.iter().map(|diverged| diverged.partition.key()).collect();
+    Job { kind: JobKind::Write { dir }, keys, work: truncate(Arc::clone(manager), logs).boxed() }
+}
+
+fn append_job<E: Env>(
+    manager: &Arc<FetcherManager<E>>,
+    connection: &Connection<E>,
+    followed: &FollowedPartition<E>,
+    data: PartitionData,
+) -> Job {
+    let follower = Follower {
+        manager: Arc::clone(manager),
+        connection: connection.clone(),
+        partition: Arc::clone(&followed.partition),
+        following: followed.following,
+        // Apache Kafka sends a full follower one batch anyway. Ottla sends it only what a marker waits for.
+        records_precede_marker: followed.is_full && manager.is_ottla(followed.following.leader),
+    };
+
+    let work = async move {
+        let mut failed = Vec::new();
+        if let Err(error) = follower.apply(data).await {
+            // Name the address, because it may lead to another broker than the leader.
+            let reason = format!("{error} (fetching from {})", follower.connection.address());
+            record_failure(&follower.manager, &follower.partition, follower.following, &reason, &mut failed);
+        }
+        failed
+    };
+    Job {
+        kind: JobKind::Write { dir: followed.dir },
+        keys: vec![followed.partition.key()],
+        work: work.boxed(),
+    }
+}
+
+async fn make_durable<E: Env>(manager: &FetcherManager<E>, partition: &Arc<Partition<E>>) -> JobOutcome {
+    let needs_flush = || partition.with(|log| log.needs_flush());
+    if needs_flush() {
+        let result = manager.logs.flush_all(partition).await;
+        // A log that still needs a flush must back off too, or the fetcher would spin.
+        if result.is_err() || needs_flush() {
+            return JobOutcome::Failed;
+        }
+    }
+
+    match partition.checkpoint_log_start(&manager.logs).await {
+        Ok(()) => JobOutcome::Succeeded,
+        Err(_) => JobOutcome::Failed,
+    }
+}
+
+/// Truncates logs, and returns the partitions that have failed.
+async fn truncate<E: Env>(manager: Arc<FetcherManager<E>>, logs: Vec<Diverged<E>>) -> Vec<PartitionKey> {
     let mut truncations = Vec::new();
-    let mut failures = Vec::new();
-    for (partition, following, data) in partitions {
+    let mut failed = Vec::new();
+
+    for Diverged { partition, following, leader_epoch_end } in logs {
         let Some(truncation) = Truncation::begin_as_follower(&partition, following) else { continue };
-        let end = common_end(&partition, &data);
+        let end = common_end(&partition, leader_epoch_end);
         if let Err(error) = truncation.truncate_to(&manager.node.env, following, end).await {
             manager.logs.failures.log_failed(&partition.topic_partition, &error);
-            failures.extend(failed(&manager, &partition, following, &error.to_string()));
+            record_failure(&manager, &partition, following, &error.to_string(), &mut failed);
         }
+
         manager.logs.failures.queue_corrupt_segments(&*partition);
         truncations.push(truncation);
     }
 
     manager.truncations.checkpoint(truncations).await;
-    failures
+    failed
 }
 
-/// Logs a failure and returns the partition, unless the failure is from an epoch that is over.
-fn failed<E: Env>(
+/// Logs a failure and adds its partition to `failed`, unless the failure is from an epoch that is over.
+fn record_failure<E: Env>(
     manager: &FetcherManager<E>,
     partition: &Partition<E>,
     following: FollowedLeader,
     reason: &str,
-) -> Option<PartitionKey> {
-    partition.follows(following).then(|| {
-        manager.failures.partition_failed(
-            following.leader,
-            &partition.topic_partition,
-            reason,
-            manager.node.env.now(),
-        );
-        partition.key()
-    })
+    failed: &mut Vec<PartitionKey>,
+) {
+    if !partition.follows(following) {
+        return;
+    }
+
+    let now = manager.node.env.now();
+    manager.failures.partition_failed(following.leader, &partition.topic_partition, reason, now);
+    failed.push(partition.key());
 }

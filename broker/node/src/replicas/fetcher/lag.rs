@@ -14,7 +14,7 @@ use crate::replicas::partition::Partition;
 pub(crate) struct Lag {
     pub(crate) leader: NodeId,
     pub(crate) partition_count: usize,
-    /// The worst among them.
+    /// The worst cause among those replicas.
     pub(crate) cause: LagCause,
 }
 
@@ -25,21 +25,22 @@ pub(crate) enum LagCause {
     Throttled,
     DiskStalled,
     DiskFull,
-    /// With the error.
+    /// Fetches fail with this error.
     FetchFails(String),
 }
 
 impl<E: Env> FetcherManager<E> {
-    /// Partitions without a leader are left out: there is nothing that they could fetch.
+    /// The replicas outside their ISRs, by leader. Those without a leader are left out: they have nothing to fetch.
     pub(in crate::replicas) fn lag(&self) -> Vec<Lag> {
         let image = self.metadata.image();
         let mut by_leader = BTreeMap::new();
         for partition in self.logs.table.all() {
-            let Some(state) = image.partition(partition.topic_id, partition.topic_partition.partition) else {
+            let Some(registration) = image.partition(partition.topic_id, partition.topic_partition.partition)
+            else {
                 continue;
             };
-            let leader = state.leader;
-            if leader == NodeId::NONE || state.isr.contains(&self.node.config.node_id) {
+            let leader = registration.leader;
+            if leader == NodeId::NONE || registration.isr.contains(&self.node.config.node_id) {
                 continue;
             }
 

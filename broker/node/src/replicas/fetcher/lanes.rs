@@ -1,10 +1,11 @@
 //! Runs a fetcher's disk work, so that a stalled partition or log directory does not hold up the others.
 //!
-//! Each log directory has a queue of jobs, which one task usually works off while the fetcher waits. A job that takes
-//! too long is left behind, and another task continues. Once several are, the fetcher stops waiting for that directory.
+//! Each log directory has a *lane*: a queue of jobs, which one worker task usually runs while the fetcher waits. A job
+//! that takes too long is *left behind*: it goes on, but another worker takes over the queue. Once several are, the
+//! directory counts as stalled, and the fetcher neither waits for it nor fetches its partitions.
 //!
-//! Flushes bypass the queues and overlap, while the fetcher goes on with its other partitions. Only its next request can report
-//! a finished flush to the leader, so its requests wait briefly meanwhile.
+//! Flushes bypass the queues and overlap, while the fetcher goes on with its other partitions. Only its next request can
+//! report a finished flush to the leader, so its requests wait only briefly meanwhile.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -29,10 +30,17 @@ const FLUSH_WAIT_MAX: Duration = Duration::from_millis(1);
 /// Work on some partitions of one log directory.
 pub(super) struct Job {
     pub(super) kind: JobKind,
-    /// The partitions that must not be fetched until it has ended.
+    /// The partitions that must not be fetched until the job has ended.
     pub(super) keys: Vec<PartitionKey>,
-    /// Returns the partitions that have failed.
+    /// The work, which returns the partitions that have failed.
     pub(super) work: BoxFuture<'static, Vec<PartitionKey>>,
+}
+
+/// How a job has ended for one partition.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum JobOutcome {
+    Succeeded,
+    Failed,
 }
 
 /// How a job is run.
@@ -47,13 +55,13 @@ pub(super) enum JobKind {
 pub(super) struct Lanes<E: Env> {
     node: Arc<NodeContext<E>>,
     shared: Arc<Shared>,
-    /// Kept between rounds, because setting a timer for each would cost more than the usual job.
+    /// The timer for slow jobs. It is kept between rounds, because setting one costs more than the usual job.
     timer: BoxFuture<'static, ()>,
 }
 
 struct Shared {
     state: Mutex<State>,
-    /// Notified when a task has run out of jobs, and after each flush.
+    /// Notified when a worker has run out of jobs, and after each flush.
     drained: Notify,
     /// See [`Generation`](super::Generation).
     _generation: watch::Receiver<()>,
@@ -61,9 +69,9 @@ struct Shared {
 
 struct State {
     lanes: Vec<Lane>,
-    /// The partitions whose jobs have ended, and whether they failed.
-    ended: Vec<(PartitionKey, bool)>,
-    next_task: u64,
+    /// The partitions whose jobs have ended.
+    ended: Vec<(PartitionKey, JobOutcome)>,
+    last_worker_id: u64,
     /// How many flushes are running.
     flush_count: usize,
     last_flush_start: Instant,
@@ -72,16 +80,55 @@ struct State {
 #[derive(Default)]
 struct Lane {
     queue: VecDeque<Job>,
-    /// Each task's id, and when its job began; `None` once that job is left behind.
-    tasks: Vec<(u64, Option<Instant>)>,
-    /// Whether the fetcher has stopped waiting, until one of the tasks runs out of jobs.
+    workers: Vec<Worker>,
+    /// Whether the fetcher has stopped waiting, until one of the workers runs out of jobs.
     is_stalled: bool,
+}
+
+/// A task that runs the jobs of a lane.
+struct Worker {
+    id: u64,
+    /// When the worker's job began; `None` once that job is left behind.
+    awaited_since: Option<Instant>,
+}
+
+impl State {
+    fn record_end(&mut self, keys: &[PartitionKey], failed: &[PartitionKey]) {
+        for key in keys {
+            let outcome = if failed.contains(key) { JobOutcome::Failed } else { JobOutcome::Succeeded };
+            self.ended.push((*key, outcome));
+        }
+    }
 }
 
 impl Lane {
     /// When the oldest job that the fetcher waits for began.
     fn awaited_since(&self) -> Option<Instant> {
-        self.tasks.iter().filter_map(|(_, since)| *since).min().filter(|_| !self.is_stalled)
+        if self.is_stalled {
+            return None;
+        }
+        self.workers.iter().filter_map(|worker| worker.awaited_since).min()
+    }
+
+    fn leave_slow_jobs_behind(&mut self, now: Instant) {
+        for worker in &mut self.workers {
+            if worker.awaited_since.is_some_and(|since| since + JOB_WAIT_MAX <= now) {
+                worker.awaited_since = None;
+            }
+        }
+    }
+
+    /// Gives a worker its next job. If there is none, the worker is removed, and the lane is no longer stalled.
+    fn next_job(&mut self, worker_id: u64, env: &impl Env) -> Option<Job> {
+        self.workers.retain(|worker| worker.id != worker_id);
+        let Some(job) = self.queue.pop_front() else {
+            self.is_stalled = false;
+            return None;
+        };
+
+        self.workers.push(Worker { id: worker_id, awaited_since: Some(env.now()) });
+        assert!(self.workers.len() <= STALLED_CALL_COUNT_MAX, "a stalled directory gets no further worker");
+        Some(job)
     }
 }
 
@@ -90,7 +137,7 @@ impl<E: Env> Lanes<E> {
         let state = State {
             lanes: (0..dir_count).map(|_| Lane::default()).collect(),
             ended: Vec::new(),
-            next_task: 0,
+            last_worker_id: 0,
             flush_count: 0,
             last_flush_start: Instant::default(),
         };
@@ -103,16 +150,20 @@ impl<E: Env> Lanes<E> {
         self.shared.state.lock().lanes[dir].is_stalled
     }
 
-    /// The partitions whose jobs have ended since the last call, and whether they failed.
-    pub(super) fn take_ended(&self) -> Vec<(PartitionKey, bool)> {
+    /// The partitions whose jobs have ended since the last call.
+    pub(super) fn take_ended(&self) -> Vec<(PartitionKey, JobOutcome)> {
         std::mem::take(&mut self.shared.state.lock().ended)
     }
 
     /// While flushes run, how long a request may wait at the leader: a quarter of the time that they have taken so far.
     pub(super) fn flush_check_interval(&self) -> Option<Duration> {
         let state = self.shared.state.lock();
-        let elapsed = || self.node.env.now().saturating_since(state.last_flush_start);
-        (state.flush_count > 0).then(|| FLUSH_WAIT_MAX.max(elapsed() / 4))
+        if state.flush_count == 0 {
+            return None;
+        }
+
+        let elapsed = self.node.env.now().saturating_since(state.last_flush_start);
+        Some(FLUSH_WAIT_MAX.max(elapsed / 4))
     }
 
     /// Completes when jobs that were left behind may have ended.
@@ -123,24 +174,13 @@ impl<E: Env> Lanes<E> {
     /// Runs the jobs of each directory in order, and waits until all have ended or are left behind. Those of a stalled
     /// directory fail at once, which bounds the responses that are held in memory.
     pub(super) async fn run(&mut self, jobs: Vec<Job>) {
-        let mut flushes = Vec::new();
-        {
-            let State { lanes, ended, .. } = &mut *self.shared.state.lock();
-            for job in jobs {
-                match job.kind {
-                    JobKind::Flush => flushes.push(job),
-                    JobKind::Write { dir } if lanes[dir].is_stalled => {
-                        ended.extend(job.keys.iter().map(|key| (*key, true)))
-                    }
-                    JobKind::Write { dir } => lanes[dir].queue.push_back(job),
-                }
-            }
-        }
+        let flushes = self.queue_writes(jobs);
         if !flushes.is_empty() {
             let running: Vec<_> = flushes.into_iter().map(|job| self.start_flush(job)).collect();
             env::timeout(&self.node.env, FLUSH_WAIT_MAX, futures::future::join_all(running)).await;
         }
 
+        // The timer may be from an earlier round. It then fires too early, which only costs another check.
         while let Some(since) = self.supervise() {
             tokio::select! {
                 biased;
@@ -153,6 +193,22 @@ impl<E: Env> Lanes<E> {
         }
     }
 
+    /// Puts the writes among `jobs` into their lanes, and returns the flushes.
+    fn queue_writes(&self, jobs: Vec<Job>) -> Vec<Job> {
+        let State { lanes, ended, .. } = &mut *self.shared.state.lock();
+        let mut flushes = Vec::new();
+        for job in jobs {
+            match job.kind {
+                JobKind::Flush => flushes.push(job),
+                JobKind::Write { dir } if lanes[dir].is_stalled => {
+                    ended.extend(job.keys.iter().map(|key| (*key, JobOutcome::Failed)));
+                }
+                JobKind::Write { dir } => lanes[dir].queue.push_back(job),
+            }
+        }
+        flushes
+    }
+
     fn start_flush(&self, Job { keys, work, .. }: Job) -> impl Future<Output = ()> + use<E> {
         {
             let mut state = self.shared.state.lock();
@@ -163,33 +219,34 @@ impl<E: Env> Lanes<E> {
         let shared = Arc::clone(&self.shared);
         self.node.spawn_with_output("replicate", async move {
             let failed = work.await;
+
             let mut state = shared.state.lock();
             state.flush_count -= 1;
-            state.ended.extend(keys.iter().map(|key| (*key, failed.contains(key))));
+            state.record_end(&keys, &failed);
             shared.drained.notify_one();
         })
     }
 
-    /// Leaves slow jobs behind, and starts the tasks that are needed. Returns when the oldest awaited job began.
+    /// Leaves slow jobs behind, and starts the workers that are needed. Returns when the oldest awaited job began.
     fn supervise(&self) -> Option<Instant> {
         let now = self.node.env.now();
-        let State { lanes, next_task, .. } = &mut *self.shared.state.lock();
+        let State { lanes, last_worker_id, .. } = &mut *self.shared.state.lock();
+
         for (dir, lane) in lanes.iter_mut().enumerate().filter(|(_, lane)| !lane.is_stalled) {
-            for (_, since) in &mut lane.tasks {
-                since.take_if(|since| *since + JOB_WAIT_MAX <= now);
-            }
+            lane.leave_slow_jobs_behind(now);
             if lane.awaited_since().is_some() {
                 continue;
             }
 
-            lane.is_stalled = lane.tasks.len() >= STALLED_CALL_COUNT_MAX;
+            // Every worker that the lane still has is stuck in a slow job.
+            lane.is_stalled = lane.workers.len() >= STALLED_CALL_COUNT_MAX;
             if !lane.is_stalled && !lane.queue.is_empty() {
-                *next_task += 1;
-                lane.tasks.push((*next_task, Some(now)));
-                self.node.spawn(
-                    "replicate",
-                    work(self.node.env.clone(), Arc::clone(&self.shared), dir, *next_task),
-                );
+                *last_worker_id += 1;
+                let id = *last_worker_id;
+                lane.workers.push(Worker { id, awaited_since: Some(now) });
+
+                let worker = run_worker(self.node.env.clone(), Arc::clone(&self.shared), dir, id);
+                self.node.spawn("replicate", worker);
             }
         }
 
@@ -198,24 +255,14 @@ impl<E: Env> Lanes<E> {
 }
 
 /// Runs the jobs of a directory until there are none.
-async fn work<E: Env>(env: E, shared: Arc<Shared>, dir: usize, task: u64) {
-    let mut keys = Vec::new();
-    let mut failed = Vec::new();
-    loop {
-        let job = {
-            let State { lanes, ended, .. } = &mut *shared.state.lock();
-            ended.extend(keys.iter().map(|key| (*key, failed.contains(key))));
-            let lane = &mut lanes[dir];
-            lane.tasks.retain(|(id, _)| *id != task);
-            let Some(job) = lane.queue.pop_front() else {
-                lane.is_stalled = false;
-                break;
-            };
-            lane.tasks.push((task, Some(env.now())));
-            job
-        };
-        keys = job.keys;
-        failed = job.work.await;
+async fn run_worker<E: Env>(env: E, shared: Arc<Shared>, dir: usize, id: u64) {
+    let mut next = shared.state.lock().lanes[dir].next_job(id, &env);
+    while let Some(job) = next {
+        let failed = job.work.await;
+
+        let mut state = shared.state.lock();
+        state.record_end(&job.keys, &failed);
+        next = state.lanes[dir].next_job(id, &env);
     }
     shared.drained.notify_one();
 }
@@ -223,10 +270,31 @@ async fn work<E: Env>(env: E, shared: Arc<Shared>, dir: usize, task: u64) {
 #[cfg(test)]
 mod tests {
     use model::{NodeId, Uuid};
-    use sim::World;
+    use sim::{SimEnv, World};
 
+    use super::JobOutcome::{Failed, Succeeded};
     use super::*;
     use crate::config::NodeConfig;
+
+    const BAD_DIR: usize = 0;
+    const GOOD_DIR: usize = 1;
+    const STALL: Duration = Duration::from_secs(6);
+
+    fn write_job(env: &SimEnv, dir: usize, partition: i32, duration: Duration) -> Job {
+        let env = env.clone();
+        let work = async move {
+            env.sleep(duration).await;
+            Vec::new()
+        };
+        Job { kind: JobKind::Write { dir }, keys: vec![(Uuid::ZERO, partition)], work: work.boxed() }
+    }
+
+    /// The outcomes since the last call, in the order of their partitions.
+    fn ended(lanes: &Lanes<SimEnv>) -> Vec<(i32, JobOutcome)> {
+        let mut ended = lanes.take_ended();
+        ended.sort_by_key(|(key, _)| *key);
+        ended.into_iter().map(|((_, partition), outcome)| (partition, outcome)).collect()
+    }
 
     #[test]
     fn a_stalled_job_delays_no_other_and_a_stalled_directory_no_other_directory() {
@@ -241,30 +309,25 @@ mod tests {
             ));
 
             let mut lanes = Lanes::new(&node, 2, watch::channel(()).1);
-            let job = |dir, index: i32, seconds| {
-                let env = env.clone();
-                let work = async move { env.sleep(Duration::from_secs(seconds)).map(|()| Vec::new()).await };
-                Job { kind: JobKind::Write { dir }, keys: vec![(Uuid::ZERO, index)], work: work.boxed() }
-            };
+            let quick = |dir, partition| write_job(&env, dir, partition, Duration::ZERO);
+            let stalling = |partition| write_job(&env, BAD_DIR, partition, STALL);
 
-            let ended = |lanes: &Lanes<_>| {
-                let ended =
-                    lanes.take_ended().into_iter().map(|((_, index), has_failed)| (index, has_failed));
-                Vec::from_iter(std::collections::BTreeSet::from_iter(ended))
-            };
-            lanes.run(vec![job(0, 0, 6), job(0, 1, 0)]).await;
-            assert_eq!((ended(&lanes), lanes.is_stalled(0)), (vec![(1, false)], false));
+            // One stalled job is left behind, and its queue goes on.
+            lanes.run(vec![stalling(0), quick(BAD_DIR, 1)]).await;
+            assert_eq!(ended(&lanes), [(1, Succeeded)]);
+            assert!(!lanes.is_stalled(BAD_DIR));
 
-            lanes.run(vec![job(0, 2, 6), job(0, 3, 6), job(0, 4, 0), job(1, 5, 0)]).await;
-            assert_eq!((ended(&lanes), lanes.is_stalled(0)), (vec![(5, false)], true));
-            lanes.run(vec![job(0, 6, 0), job(1, 7, 0)]).await;
-            assert_eq!(ended(&lanes), [(6, true), (7, false)]);
+            // Two more stall the directory, so partition 4 stays in its queue.
+            lanes.run(vec![stalling(2), stalling(3), quick(BAD_DIR, 4), quick(GOOD_DIR, 5)]).await;
+            assert_eq!(ended(&lanes), [(5, Succeeded)]);
+            assert!(lanes.is_stalled(BAD_DIR));
 
-            env.sleep(Duration::from_secs(7)).await;
-            assert_eq!(
-                (ended(&lanes), lanes.is_stalled(0)),
-                ([0, 2, 3, 4].map(|index| (index, false)).to_vec(), false)
-            );
+            lanes.run(vec![quick(BAD_DIR, 6), quick(GOOD_DIR, 7)]).await;
+            assert_eq!(ended(&lanes), [(6, Failed), (7, Succeeded)]);
+
+            env.sleep(STALL + Duration::from_secs(1)).await;
+            assert_eq!(ended(&lanes), [0, 2, 3, 4].map(|partition| (partition, Succeeded)));
+            assert!(!lanes.is_stalled(BAD_DIR));
         });
     }
 }

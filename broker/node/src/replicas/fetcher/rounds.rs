@@ -1,4 +1,8 @@
-//! The task of one fetcher: it sends a request, hands the response to its [lanes](super::lanes), and repeats.
+//! The task of one fetcher.
+//!
+//! Each round brings the session up to date with the partitions, and then does one of four things: start the flushes that
+//! are due, wait until there is a partition to fetch, connect, or fetch and hand the response to the
+//! [lanes](super::lanes). So one request is in flight at a time, and it is built from the current state of the logs.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -57,8 +61,8 @@ impl<E: Env> Rounds<E> {
 
         loop {
             let added = std::mem::take(&mut *self.fetcher.added.lock());
-            for (key, (partition, is_in_sync)) in added {
-                self.followed.insert(key, partition, is_in_sync);
+            for (key, partition) in added {
+                self.followed.insert(key, partition);
             }
 
             let paused = self.followed.update(&self.manager, &self.lanes, &mut self.session);
@@ -74,6 +78,7 @@ impl<E: Env> Rounds<E> {
             }
 
             match self.fetch_once(&paused).await {
+                // The simulator sometimes makes a follower reconnect or fall behind.
                 Ok(()) if node.env.buggify(200) => self.connection = None,
                 Ok(()) if node.env.buggify(50) => node.env.sleep(backoff / 8).await,
                 Ok(()) => {}
@@ -87,15 +92,19 @@ impl<E: Env> Rounds<E> {
     }
 
     async fn run_jobs(&mut self, jobs: Vec<Job>) {
-        jobs.iter().for_each(|job| self.followed.set_busy(&job.keys));
+        for job in &jobs {
+            self.followed.set_busy(&job.keys);
+        }
         self.lanes.run(jobs).await;
     }
 
+    /// Waits until a partition is added, or a pause may have ended.
     async fn wait_for_partitions(&mut self, paused: &Paused) {
         let env = &self.manager.node.env;
-        let stall_check = paused.has_stalled.then(|| env.now() + STALL_CHECK_INTERVAL);
+        let stall_check = if paused.has_stalled { Some(env.now() + STALL_CHECK_INTERVAL) } else { None };
+        let pause_ends = [paused.backoff_end, paused.throttled_until, stall_check];
         let resumed = async {
-            match [paused.backoff_end, paused.throttled_until, stall_check].into_iter().flatten().min() {
+            match pause_ends.into_iter().flatten().min() {
                 Some(until) => env.sleep_until(until).await,
                 None => std::future::pending().await,
             }
@@ -109,24 +118,18 @@ impl<E: Env> Rounds<E> {
         }
     }
 
-    /// Fetches once, or only connects: the partitions may change meanwhile.
+    /// Fetches once. Without a connection it only connects, because the partitions may change while it does.
     async fn fetch_once(&mut self, paused: &Paused) -> Result<(), ClientError> {
         let Some(connection) = self.connection.clone().filter(|connection| !connection.is_closed()) else {
-            // Earlier restarts do not affect the new connection.
-            self.fetcher.restarted.notified().now_or_never();
-            let manager = &self.manager;
-            let purpose = format!("fetcher-{}", self.fetcher.index);
-            self.connection = Some(
-                connect_to_broker(&manager.node, &manager.metadata, self.fetcher.leader, &purpose).await?,
-            );
-            self.session.reset();
-            return Ok(());
+            return self.connect().await;
         };
+
         let response = self.request(&connection, paused).await?;
         self.session.on_response(&response);
         if SESSION_ERRORS.contains(&ErrorCode::from_code(response.error_code)) {
             return Ok(());
         }
+
         ClientError::check(
             || format!("fetch from broker {}", self.fetcher.leader),
             response.error_code,
@@ -140,6 +143,33 @@ impl<E: Env> Rounds<E> {
         Ok(())
     }
 
+    async fn connect(&mut self) -> Result<(), ClientError> {
+        // Discard the notification of an earlier restart, which does not affect the new connection.
+        self.fetcher.restarted.notified().now_or_never();
+
+        let FetcherManager { node, metadata, .. } = &*self.manager;
+        let purpose = format!("fetcher-{}", self.fetcher.index);
+        let connection = connect_to_broker(node, metadata, self.fetcher.leader, &purpose).await?;
+
+        self.connection = Some(connection);
+        self.session.reset();
+        Ok(())
+    }
+
+    /// How long a request may wait at the leader. It must not outlast the pause of a partition that it lacks.
+    fn wait_max(&self, paused: &Paused) -> Duration {
+        let node = &self.manager.node;
+        let time_until = |end: Instant| end.saturating_since(node.env.now());
+
+        let throttle = paused.throttled_until.map(time_until);
+        mistakes::inject!(ThrottledFetchSleepsOn => let throttle = None);
+        let backoff = paused.backoff_end.map(|end| time_until(end).max(BACKOFF_MIN));
+        let stall_check = if paused.has_stalled { Some(STALL_CHECK_INTERVAL) } else { None };
+
+        let pauses = [throttle, backoff, stall_check, paused.flush_check].into_iter().flatten();
+        pauses.fold(node.config.cluster.replica_fetch_wait_max, Duration::min)
+    }
+
     async fn request(
         &mut self,
         connection: &Connection<E>,
@@ -147,15 +177,7 @@ impl<E: Env> Rounds<E> {
     ) -> Result<FetchResponse, ClientError> {
         let node = &self.manager.node;
         let config = &node.config.cluster;
-        let left = |until: Instant| until.saturating_since(node.env.now());
-
-        // The request must not outlast the pause of a partition that it lacks.
-        let throttled = paused.throttled_until.map(left);
-        mistakes::inject!(ThrottledFetchSleepsOn => let throttled = None);
-        let backoff = paused.backoff_end.map(|end| left(end).max(BACKOFF_MIN));
-        let pauses =
-            [paused.has_stalled.then_some(STALL_CHECK_INTERVAL), paused.flush_check, backoff, throttled];
-        let wait_max = pauses.into_iter().flatten().fold(config.replica_fetch_wait_max, Duration::min);
+        let wait_max = self.wait_max(paused);
         let request = self.session.build_request(FetchRequest {
             replica_state: ReplicaState { replica_id: node.config.node_id.0, replica_epoch: node.epoch().0 },
             max_wait_ms: wait_max.as_nanos().div_ceil(1_000_000) as i32,

@@ -8,19 +8,20 @@ use wire::fetch_request::{FetchPartition, FetchTopic, ForgottenTopic};
 use wire::{FetchRequest, FetchResponse};
 
 use crate::logs::PartitionKey;
+use crate::replicas::fetch_session::{INITIAL_EPOCH, NO_SESSION, next_epoch};
 
 /// The partitions to fetch from one leader, and the session that has them.
 #[derive(Debug, Default)]
 pub(crate) struct FollowerSession {
-    /// 0 if there is no session.
+    /// The id from the leader; [`NO_SESSION`] at first.
     id: i32,
-    /// 0 for a full fetch, which replaces the session.
+    /// The epoch of the next request. [`INITIAL_EPOCH`] makes it a full fetch, which replaces the session.
     epoch: i32,
     partitions: BTreeMap<PartitionKey, FetchPartition>,
-    /// Those that were changed or removed since the last request.
+    /// The partitions that were changed or removed since the last request.
     changed: BTreeSet<PartitionKey>,
     /// The partition that last got records. A full fetch starts after it, so that none starves when responses are full.
-    last: Option<PartitionKey>,
+    last_served: Option<PartitionKey>,
 }
 
 impl FollowerSession {
@@ -32,49 +33,50 @@ impl FollowerSession {
         self.partitions.contains_key(key)
     }
 
-    /// Sets the parameters of a partition, or with `None` stops fetching it.
-    pub(crate) fn set(&mut self, key: PartitionKey, fetch: Option<FetchPartition>) {
-        if self.partitions.get(&key) != fetch.as_ref() {
+    /// Adds a partition, or updates its parameters.
+    pub(crate) fn insert(&mut self, key: PartitionKey, fetch: FetchPartition) {
+        if self.partitions.get(&key) != Some(&fetch) {
+            self.partitions.insert(key, fetch);
             self.changed.insert(key);
-            match fetch {
-                Some(fetch) => self.partitions.insert(key, fetch),
-                None => self.partitions.remove(&key),
-            };
+        }
+    }
+
+    /// Stops fetching a partition.
+    pub(crate) fn remove(&mut self, key: PartitionKey) {
+        if self.partitions.remove(&key).is_some() {
+            self.changed.insert(key);
         }
     }
 
     /// Makes the next request a full fetch, which closes the session and opens a new one.
     pub(crate) fn reset(&mut self) {
-        self.epoch = 0;
+        self.epoch = INITIAL_EPOCH;
     }
 
     /// Records that a response has records of this partition.
     pub(crate) fn on_records(&mut self, key: PartitionKey) {
-        self.last = Some(key);
+        self.last_served = Some(key);
     }
 
-    /// Completes a request.
+    /// Completes a request with the session's fields: all partitions in a full fetch, and otherwise the changes.
     pub(crate) fn build_request(&mut self, request: FetchRequest) -> FetchRequest {
         let mut request = FetchRequest { session_id: self.id, session_epoch: self.epoch, ..request };
-        let mut keys = Vec::from_iter(std::mem::take(&mut self.changed));
-        if self.epoch == 0 {
-            keys = self.partitions.keys().copied().collect();
+        let changed = std::mem::take(&mut self.changed);
+        let mut keys: Vec<_> = if self.epoch == INITIAL_EPOCH {
+            self.partitions.keys().copied().collect()
+        } else {
+            changed.into_iter().collect()
+        };
+
+        if let Some(last_served) = self.last_served {
+            let first = keys.partition_point(|key| *key <= last_served);
+            keys.rotate_left(first);
         }
 
-        let first = keys.partition_point(|key| Some(*key) <= self.last);
-        keys.rotate_left(first);
         for key in keys {
-            let Some(fetch) = self.partitions.get(&key).cloned() else {
-                forget(&mut request.forgotten_topics_data, &key);
-                continue;
-            };
-            match request.topics.last_mut().filter(|topic| topic.topic_id == key.0) {
-                Some(topic) => topic.partitions.push(fetch),
-                None => request.topics.push(FetchTopic {
-                    topic_id: key.0,
-                    partitions: vec![fetch],
-                    ..FetchTopic::default()
-                }),
+            match self.partitions.get(&key) {
+                Some(fetch) => add_fetched(&mut request.topics, key, fetch.clone()),
+                None => add_forgotten(&mut request.forgotten_topics_data, key),
             }
         }
         request
@@ -83,22 +85,27 @@ impl FollowerSession {
     /// Updates the session from a response. After an error, or if the leader has no session, the next request is a full
     /// fetch that opens a new one.
     pub(crate) fn on_response(&mut self, response: &FetchResponse) {
-        if response.error_code != ErrorCode::None.code() || response.session_id == 0 {
-            return self.reset();
+        if response.error_code != ErrorCode::None.code() || response.session_id == NO_SESSION {
+            self.reset();
+            return;
         }
+
         self.id = response.session_id;
-        self.epoch = self.epoch.checked_add(1).unwrap_or(1);
+        self.epoch = next_epoch(self.epoch);
     }
 }
 
-fn forget(forgotten: &mut Vec<ForgottenTopic>, (topic_id, partition): &PartitionKey) {
-    match forgotten.last_mut().filter(|topic| topic.topic_id == *topic_id) {
-        Some(topic) => topic.partitions.push(*partition),
-        None => forgotten.push(ForgottenTopic {
-            topic_id: *topic_id,
-            partitions: vec![*partition],
-            ..ForgottenTopic::default()
-        }),
+fn add_fetched(topics: &mut Vec<FetchTopic>, (topic_id, _): PartitionKey, fetch: FetchPartition) {
+    match topics.last_mut() {
+        Some(topic) if topic.topic_id == topic_id => topic.partitions.push(fetch),
+        _ => topics.push(FetchTopic { topic_id, partitions: vec![fetch], ..FetchTopic::default() }),
+    }
+}
+
+fn add_forgotten(topics: &mut Vec<ForgottenTopic>, (topic_id, index): PartitionKey) {
+    match topics.last_mut() {
+        Some(topic) if topic.topic_id == topic_id => topic.partitions.push(index),
+        _ => topics.push(ForgottenTopic { topic_id, partitions: vec![index], ..ForgottenTopic::default() }),
     }
 }
 
@@ -108,31 +115,31 @@ mod tests {
 
     use super::*;
 
-    fn next_request(
-        session: &mut FollowerSession,
-        offsets: &[(i32, i64)],
-    ) -> (Vec<(i32, i64)>, Vec<i32>, i32) {
-        let fetch: BTreeMap<PartitionKey, FetchPartition> = offsets
-            .iter()
-            .map(|(partition, fetch_offset)| {
-                let fetch = FetchPartition {
-                    partition: *partition,
-                    fetch_offset: *fetch_offset,
-                    ..FetchPartition::default()
-                };
-                ((Uuid([1; 16]), *partition), fetch)
-            })
-            .collect();
-        for key in [0, 1].map(|partition| (Uuid([1; 16]), partition)) {
-            session.set(key, fetch.get(&key).cloned());
-        }
+    const FIRST: PartitionKey = (Uuid([1; 16]), 0);
+    const SECOND: PartitionKey = (Uuid([1; 16]), 1);
+    const SESSION_ID: i32 = 7;
 
+    fn at_offset((_, partition): PartitionKey, fetch_offset: i64) -> FetchPartition {
+        FetchPartition { partition, fetch_offset, ..FetchPartition::default() }
+    }
+
+    /// The session's part of a request.
+    #[derive(Debug, PartialEq)]
+    struct Sent {
+        epoch: i32,
+        fetched: Vec<FetchPartition>,
+        forgotten: Vec<i32>,
+    }
+
+    /// Sends a request, to which the leader responds within the session.
+    fn exchange(session: &mut FollowerSession) -> Sent {
         let request = session.build_request(FetchRequest::default());
-        let sent = request.topics.iter().flat_map(|topic| &topic.partitions);
-        let sent = sent.map(|partition| (partition.partition, partition.fetch_offset)).collect();
-        let forgotten =
-            request.forgotten_topics_data.into_iter().flat_map(|topic| topic.partitions).collect();
-        (sent, forgotten, request.session_epoch)
+        respond(session, SESSION_ID, ErrorCode::None);
+        Sent {
+            epoch: request.session_epoch,
+            fetched: request.topics.into_iter().flat_map(|topic| topic.partitions).collect(),
+            forgotten: request.forgotten_topics_data.into_iter().flat_map(|topic| topic.partitions).collect(),
+        }
     }
 
     fn respond(session: &mut FollowerSession, session_id: i32, error: ErrorCode) {
@@ -146,34 +153,52 @@ mod tests {
     #[test]
     fn only_changed_partitions_are_sent_again() {
         let mut session = FollowerSession::default();
-        assert_eq!(next_request(&mut session, &[(0, 5), (1, 5)]), (vec![(0, 5), (1, 5)], vec![], 0));
-        respond(&mut session, 7, ErrorCode::None);
-        assert_eq!(next_request(&mut session, &[(0, 5), (1, 6)]), (vec![(1, 6)], vec![], 1));
-        respond(&mut session, 7, ErrorCode::None);
-        // Partition 0 backs off, and then returns.
-        assert_eq!(next_request(&mut session, &[(1, 6)]), (vec![], vec![0], 2));
-        respond(&mut session, 7, ErrorCode::None);
-        assert_eq!(next_request(&mut session, &[(0, 5), (1, 6)]), (vec![(0, 5)], vec![], 3));
+        session.insert(FIRST, at_offset(FIRST, 5));
+        session.insert(SECOND, at_offset(SECOND, 5));
+        let fetched = vec![at_offset(FIRST, 5), at_offset(SECOND, 5)];
+        assert_eq!(exchange(&mut session), Sent { epoch: INITIAL_EPOCH, fetched, forgotten: vec![] });
+
+        session.insert(FIRST, at_offset(FIRST, 5));
+        session.insert(SECOND, at_offset(SECOND, 6));
+        let fetched = vec![at_offset(SECOND, 6)];
+        assert_eq!(exchange(&mut session), Sent { epoch: 1, fetched, forgotten: vec![] });
+
+        // The first partition backs off, and then returns.
+        session.remove(FIRST);
+        assert_eq!(exchange(&mut session), Sent { epoch: 2, fetched: vec![], forgotten: vec![FIRST.1] });
+
+        session.insert(FIRST, at_offset(FIRST, 5));
+        let fetched = vec![at_offset(FIRST, 5)];
+        assert_eq!(exchange(&mut session), Sent { epoch: 3, fetched, forgotten: vec![] });
     }
 
     /// Otherwise each reconnection would leave a session in the leader's memory.
     #[test]
     fn a_full_fetch_closes_the_previous_session() {
         let mut session = FollowerSession::default();
-        respond(&mut session, 7, ErrorCode::None);
+        exchange(&mut session);
+
         session.reset();
+
         let request = session.build_request(FetchRequest::default());
-        assert_eq!((request.session_id, request.session_epoch), (7, 0));
+        assert_eq!(request.session_id, SESSION_ID);
+        assert_eq!(request.session_epoch, INITIAL_EPOCH);
     }
 
     #[test]
     fn a_lost_session_leads_to_a_full_fetch() {
         let mut session = FollowerSession::default();
-        for (session_id, error) in [(0, ErrorCode::None), (0, ErrorCode::FetchSessionIdNotFound)] {
-            assert_eq!(next_request(&mut session, &[(0, 5)]), (vec![(0, 5)], vec![], 0));
-            respond(&mut session, 7, ErrorCode::None);
-            assert_eq!(next_request(&mut session, &[(0, 5)]), (vec![], vec![], 1));
-            respond(&mut session, session_id, error);
+        session.insert(FIRST, at_offset(FIRST, 5));
+        let full_fetch = Sent { epoch: INITIAL_EPOCH, fetched: vec![at_offset(FIRST, 5)], forgotten: vec![] };
+        assert_eq!(exchange(&mut session), full_fetch);
+
+        for error in [ErrorCode::None, ErrorCode::FetchSessionIdNotFound] {
+            // Removing a partition that the session lacks is no change.
+            session.remove(SECOND);
+            assert_eq!(exchange(&mut session), Sent { epoch: 1, fetched: vec![], forgotten: vec![] });
+
+            respond(&mut session, NO_SESSION, error);
+            assert_eq!(exchange(&mut session), full_fetch);
         }
     }
 }

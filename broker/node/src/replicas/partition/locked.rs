@@ -1,16 +1,19 @@
-//! The guard of a partition's lock, which reports changes when it is released, and what a fetch does under it.
+//! The guard of a partition's lock, which publishes all changes when it is released.
+//!
+//! The guard compares the partition's [`Position`] with that at the previous release. It then updates the offsets that
+//! can be read without the lock, and notifies the [watches](crate::replicas::watch). So code that changes the log or the
+//! role does not need to know who depends on that.
 
-use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use env::{Disk, Env};
-use model::{BrokerEpoch, Instant, NodeId, Offset};
+use model::Offset;
 use parking_lot::MutexGuard;
 use storage::Log;
 
-use super::{FollowedLeader, Partition, PartitionError, PartitionState, Role};
+use super::{Partition, PartitionError, PartitionState};
 use crate::context::STALL_CHECK_INTERVAL;
 use crate::logs::{LogOwner, is_directory_stalled, responsive};
 use crate::replicas::purgatory::WaiterList;
@@ -20,7 +23,7 @@ use crate::replicas::watch::{Changes, Interest, Position};
 pub(in crate::replicas) struct Locked<'a, E: Env> {
     partition: &'a Partition<E>,
     state: MutexGuard<'a, PartitionState<E>>,
-    /// Dropped after the lock is released.
+    /// The requests to wake. This field comes after `state`, so that they find the lock released.
     to_wake: WakeOnDrop<'a>,
 }
 
@@ -28,25 +31,65 @@ struct WakeOnDrop<'a>(Option<&'a WaiterList>);
 
 impl Drop for WakeOnDrop<'_> {
     fn drop(&mut self) {
-        self.0.into_iter().for_each(WaiterList::wake_all);
+        if let Some(waiters) = self.0 {
+            waiters.wake_all();
+        }
     }
 }
 
-/// The log start offset, last stable offset and high watermark at the last release of the lock.
+/// The error of an operation that does not wait while a disk call hangs under the partition's lock.
+#[derive(Debug)]
+pub(in crate::replicas) struct Stalled;
+
+/// The offsets that a fetch response reports.
+#[derive(Clone, Copy)]
+pub(in crate::replicas) struct VisibleOffsets {
+    pub(in crate::replicas) log_start: Offset,
+    pub(in crate::replicas) last_stable: Offset,
+    pub(in crate::replicas) high_watermark: Offset,
+}
+
+/// The [`VisibleOffsets`] at the last release of the lock.
+///
+/// They are stored from the highest to the lowest, and loaded the other way round. So a reader never sees one of them
+/// pass the next while they grow.
 #[derive(Default)]
-pub(super) struct PublishedOffsets([AtomicI64; 3]);
+pub(super) struct PublishedOffsets {
+    log_start: AtomicI64,
+    last_stable: AtomicI64,
+    high_watermark: AtomicI64,
+}
+
+impl PublishedOffsets {
+    fn store(&self, position: &Position) {
+        self.high_watermark.store(position.high_watermark.0, Ordering::Release);
+        self.last_stable.store(position.last_stable.0, Ordering::Release);
+        self.log_start.store(position.log_start.0, Ordering::Release);
+    }
+
+    fn load(&self) -> VisibleOffsets {
+        let log_start = Offset(self.log_start.load(Ordering::Acquire));
+        let last_stable = Offset(self.last_stable.load(Ordering::Acquire));
+        let high_watermark = Offset(self.high_watermark.load(Ordering::Acquire));
+        VisibleOffsets { log_start, last_stable, high_watermark }
+    }
+}
 
 impl<E: Env> Partition<E> {
+    /// Locks the partition. While it is stalled, this occupies a thread.
     pub(super) fn lock(&self) -> Locked<'_, E> {
         let state = self.state.lock();
         state.log.env().disk().simulate_blocking(state.log.dir());
         self.locked(state)
     }
 
-    /// `None` while a disk call under the lock is stalled.
+    /// Locks the partition, unless it is stalled.
     pub(in crate::replicas) fn try_lock(&self) -> Option<Locked<'_, E>> {
         let state = self.state.try_lock()?;
-        (!state.log.env().disk().simulates_stall(state.log.dir())).then(|| self.locked(state))
+        if state.log.env().disk().simulates_stall(state.log.dir()) {
+            return None;
+        }
+        Some(self.locked(state))
     }
 
     fn locked<'a>(&'a self, state: MutexGuard<'a, PartitionState<E>>) -> Locked<'a, E> {
@@ -60,7 +103,11 @@ impl<E: Env> Partition<E> {
 
     /// Runs `operation` under the lock, unless a write would stall: this partition's lock or its whole directory does.
     pub(crate) fn if_writable<R>(&self, operation: impl FnOnce(&Log<E>) -> R) -> Option<R> {
-        self.try_with(|log| (!is_directory_stalled(log)).then(|| operation(log))).flatten()
+        let state = self.try_lock()?;
+        if is_directory_stalled(&state.log) {
+            return None;
+        }
+        Some(operation(&state.log))
     }
 
     /// Waits until the lock is not stalled, without occupying a thread.
@@ -71,15 +118,17 @@ impl<E: Env> Partition<E> {
     /// Waits until a write would not stall, without occupying a thread. The wait ends if this node does not lead.
     pub(crate) async fn writable(&self, env: &E) -> Result<(), PartitionError> {
         while self.if_writable(|_| ()).is_none() {
-            self.leader_epoch().ok_or(PartitionError::NotLeader)?;
+            if self.leader_epoch().is_none() {
+                return Err(PartitionError::NotLeader);
+            }
             env.sleep(STALL_CHECK_INTERVAL).await;
         }
         Ok(())
     }
 
-    /// The log start offset, last stable offset and high watermark, for when the lock is stalled.
-    pub(in crate::replicas) fn published_offsets(&self) -> [Offset; 3] {
-        self.published.0.each_ref().map(|offset| Offset(offset.load(Ordering::Acquire)))
+    /// The offsets at the last release of the lock, which can be read while the partition is stalled.
+    pub(in crate::replicas) fn published_offsets(&self) -> VisibleOffsets {
+        self.published.load()
     }
 }
 
@@ -90,147 +139,71 @@ impl<E: Env> Locked<'_, E> {
 
     /// Reports the next change to `changes`, with `token`.
     pub(in crate::replicas) fn watch(&mut self, changes: &Arc<Changes>, interest: Interest, token: u64) {
+        // Changes that the caller has already seen must not end the new watch.
         self.publish();
         self.state.watches.add(changes, interest, token);
     }
 
-    /// Advances the high watermark. The requests that wait for it are woken when the lock is released.
-    pub(super) fn commit(&mut self) {
-        if self.state.advance_high_watermark().is_some() {
-            self.to_wake.0 = Some(&self.partition.waiters);
+    pub(in crate::replicas) fn visible_offsets(&self) -> VisibleOffsets {
+        VisibleOffsets {
+            log_start: self.log.log_start_offset(),
+            last_stable: self.log.last_stable_offset(),
+            high_watermark: self.log.high_watermark(),
         }
     }
 
-    /// Records a fetch from a follower whose log covers `log`, and whose log directory may be full. Returns whether that
-    /// added it to the maximal ISR, or `None` if it is not a replica or its broker epoch is stale.
-    pub(in crate::replicas) fn on_follower_fetch(
-        &mut self,
-        follower: (NodeId, BrokerEpoch),
-        (log, is_full): (Range<Offset>, bool),
-        now: Instant,
-        may_join: impl FnOnce() -> bool,
-    ) -> Option<bool> {
-        let high_watermark = self.state.log.high_watermark();
-        let leader_end = self.state.log.log_end_offset();
-        let Role::Leader(view) = &mut self.state.role else { return None };
-        let has_start_changed = view.on_fetch(follower, log, leader_end, now)?;
-        view.set_follower_full(follower.0, is_full);
-
-        let joins = view.add_to_maximal_isr(follower.0, high_watermark, may_join);
-        self.commit();
-        if has_start_changed {
-            // DeleteRecords requests wait for the follower's log start offset.
-            self.to_wake.0 = Some(&self.partition.waiters);
-        }
-        Some(joins)
-    }
-
-    /// Whether the high watermark is new to a follower, which must then get a response at once. From the first call on,
-    /// each commit wakes the followers' fetches.
-    pub(in crate::replicas) fn announce_high_watermark(&mut self, follower: NodeId) -> bool {
-        let PartitionState { log, announced, .. } = &mut *self.state;
-        let high_watermark = log.high_watermark();
-        let Some((_, known)) = announced.iter_mut().find(|(id, _)| *id == follower) else {
-            announced.push((follower, high_watermark));
-            return true;
-        };
-        std::mem::replace(known, high_watermark) != high_watermark
-    }
-
-    /// Whether this node leads, and the follower is in the ISR.
-    pub(in crate::replicas) fn is_in_sync(&self, follower: NodeId) -> bool {
-        matches!(&self.state.role, Role::Leader(view) if view.is_in_sync(follower))
-    }
-
-    /// The follower among `nodes` that a consumer should read `offset` from, instead of this leader.
-    pub(in crate::replicas) fn readable_follower(&self, offset: Offset, nodes: &[NodeId]) -> Option<NodeId> {
-        let Role::Leader(view) = &self.state.role else { return None };
-        view.readable_follower(offset, nodes)
-    }
-
-    /// The offset up to which a follower whose log directory is full gets records, if a marker needs it to have them.
-    pub(in crate::replicas) fn end_for_full_follower(&self, follower: NodeId) -> Option<Offset> {
-        let Role::Leader(view) = &self.state.role else { return None };
-        view.end_for_full_follower(follower, self.state.log.space().is_full(), self.state.isr_min)
-    }
-
-    /// The leader that this node follows, if any.
-    pub(in crate::replicas) fn following(&self) -> Option<FollowedLeader> {
-        let Role::Follower(following) = self.state.role else { return None };
-        Some(following)
-    }
-
-    /// The ISR to request from the controller and the partition epoch, if a request is needed.
-    pub(in crate::replicas) fn next_isr(
-        &mut self,
-        lag_max: Duration,
-        now: Instant,
-        may_join: impl Fn(NodeId, BrokerEpoch) -> bool,
-    ) -> Option<(Vec<(NodeId, BrokerEpoch)>, i32)> {
-        self.count_idle_fetches();
-        let PartitionState { log, role, isr_min, refusals, .. } = &mut *self.state;
-        refusals.remove_expired(now);
-        let Role::Leader(view) = role else { return None };
-        view.set_leader_full(log.space().is_full(), *isr_min, now);
-        let next = view.next_isr(log.high_watermark(), log.log_end_offset(), lag_max, now, may_join);
-        // The maximal ISR may have shrunk.
-        self.commit();
-        next
-    }
-
-    /// Whether the ISR needs no check until the partition changes.
-    pub(in crate::replicas) fn is_isr_settled(&self) -> bool {
-        match &self.state.role {
-            Role::Leader(view) => {
-                view.is_settled(self.state.log.log_end_offset()) && self.state.refusals.is_empty()
-            }
-            _ => true,
-        }
-    }
-
-    /// Counts the fetches of the sessions that have left this partition out.
-    fn count_idle_fetches(&mut self) {
-        let PartitionState { role: Role::Leader(view), watches, .. } = &mut *self.state else { return };
-        watches.idle_followers().for_each(|(id, fetched_at)| view.on_idle_fetch(id, fetched_at));
+    /// Wakes the partition's `waiters` once the lock is released.
+    pub(super) fn wake_waiters_on_release(&mut self) {
+        self.to_wake.0 = Some(&self.partition.waiters);
     }
 
     /// Reports what has changed since the last call.
     fn publish(&mut self) {
-        let PartitionState { log, change_entry, role_version, checkpointed_start, .. } = &mut *self.state;
-        // A truncation may have lowered the start.
-        *checkpointed_start = log.log_start_offset().min(*checkpointed_start);
-        change_entry.update(self.partition.key(), log, *role_version);
+        let partition = self.partition;
+        let state = &mut *self.state;
+        debug_assert!(
+            partition.leader_epoch().is_none() || state.role.leader().is_some(),
+            "only a leader has a leader epoch"
+        );
 
-        let log = &self.state.log;
-        let now = Position {
-            role_version: self.state.role_version,
-            log_start: log.log_start_offset(),
-            log_end: log.log_end_offset(),
-            high_watermark: log.high_watermark(),
-            last_stable: log.last_stable_offset(),
-            is_isr_settled: self.is_isr_settled(),
-            announces_commits: !self.state.announced.is_empty(),
-        };
+        // A truncation may have lowered the log start offset.
+        state.checkpointed_start = state.checkpointed_start.min(state.log.log_start_offset());
+        state.change_entry.update(partition.key(), &state.log, state.role_version);
 
-        let before = std::mem::replace(&mut self.state.position, now);
-        if before == now {
+        let before = state.position;
+        let after = state.current_position();
+        if before == after {
             return;
         }
+        state.position = after;
+        partition.published.store(&after);
 
-        // In the opposite order of the reads, so that a reader never sees one offset pass the next.
-        let published =
-            self.partition.published.0.iter().zip([now.log_start, now.last_stable, now.high_watermark]);
-        published.rev().for_each(|(published, offset)| published.store(offset.0, Ordering::Release));
-
-        let must_announce = now.announces_commits && before.high_watermark != now.high_watermark;
+        let must_announce = after.announces_commits && before.high_watermark != after.high_watermark;
         if must_announce {
-            self.partition.followers.wake_all();
-        }
-        if must_announce || (before.log_end, before.role_version) != (now.log_end, now.role_version) {
-            self.count_idle_fetches();
+            partition.followers.wake_all();
         }
 
-        self.state.watches.report(self.partition.key(), &before, &now);
+        // The watches of idle followers know when those last fetched. Save that before the report ends them.
+        let ends_follower_watches =
+            must_announce || before.log_end != after.log_end || before.role_version != after.role_version;
+        if ends_follower_watches {
+            state.count_idle_fetches();
+        }
+        state.watches.report(partition.key(), &before, &after);
+    }
+}
+
+impl<E: Env> PartitionState<E> {
+    fn current_position(&self) -> Position {
+        Position {
+            role_version: self.role_version,
+            log_start: self.log.log_start_offset(),
+            log_end: self.log.log_end_offset(),
+            high_watermark: self.log.high_watermark(),
+            last_stable: self.log.last_stable_offset(),
+            is_isr_settled: self.is_isr_settled(),
+            announces_commits: !self.announced.is_empty(),
+        }
     }
 }
 

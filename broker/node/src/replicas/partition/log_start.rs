@@ -1,7 +1,7 @@
 //! Makes the log start offset of a topic with a flush policy durable, so that deleted records never return.
 //!
-//! The leader checkpoints its own before it acknowledges a deletion. It also waits for the offsets that its followers report,
-//! and a follower reports only what it has checkpointed.
+//! The leader checkpoints its log start offset before it acknowledges a deletion. It also waits for the offsets that its
+//! followers report, and a follower reports only what it has checkpointed.
 
 use env::Env;
 use model::Offset;

@@ -1,4 +1,7 @@
-//! What a mirror link does to a partition that this node leads. The link is checked under the partition's lock.
+//! What a mirror link does to a partition that this node leads.
+//!
+//! Each operation checks under the partition's lock that the topic still belongs to the link, so a link cannot write
+//! after a promotion. An append also names the log end offset that it expects, so a repeated one writes nothing.
 
 use std::sync::Arc;
 
@@ -17,8 +20,11 @@ impl<E: Env> Partition<E> {
         expected_end: Option<Offset>,
     ) -> Result<(LeaderEpoch, Offset), PartitionError> {
         self.with(|log| {
-            let epoch =
-                self.leader_epoch().filter(|_| !self.is_truncating()).ok_or(PartitionError::NotLeader)?;
+            let epoch = self.leader_epoch().ok_or(PartitionError::NotLeader)?;
+            if self.is_truncating() {
+                return Err(PartitionError::NotLeader);
+            }
+
             log.check_mirror(link, expected_end)?;
             Ok((epoch, log.log_end_offset()))
         })
@@ -38,12 +44,15 @@ impl<E: Env> Partition<E> {
         create_files(env, self).await.map_err(AppendError::from)?;
 
         let admit = |log: &Log<E>| {
-            let epoch = self.leader_epoch().filter(|now| *now == epoch).ok_or(AppendError::NotLeader)?;
-            log.check_mirror(link, Some(expected_end)).map(|()| epoch)
+            if self.leader_epoch() != Some(epoch) {
+                return Err(AppendError::NotLeader);
+            }
+            log.check_mirror(link, Some(expected_end))?;
+            Ok(epoch)
         };
         let appended = storage::append_mirrored(&**self, batches, admit).await;
 
-        // Also after an error: the batches before a failed write are in the log.
+        // Commit even after an error: the batches before a failed write are in the log.
         self.lock().commit();
         self.followers.wake_all();
         Ok((epoch, appended?))
@@ -52,9 +61,12 @@ impl<E: Env> Partition<E> {
     /// Raises the log start offset, at most to the high watermark.
     pub(crate) fn raise_mirror_start(&self, link: &str, start: Offset) -> Result<(), ErrorCode> {
         self.with(|log| {
-            self.check_leader(-1)?;
+            self.check_leader(LeaderEpoch::NONE)?;
             log.check_mirror(link, None).map_err(|error| error.code())?;
-            log.delete_records(Some(start.min(log.high_watermark()))).map(drop).map_err(|error| error.code())
+
+            let start = start.min(log.high_watermark());
+            log.delete_records(Some(start)).map_err(|error| error.code())?;
+            Ok(())
         })
     }
 }

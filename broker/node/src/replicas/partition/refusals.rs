@@ -41,10 +41,15 @@ struct AppendRefusal {
 }
 
 impl AppendRefusal {
-    /// Whether `batch` was sent behind the refused one. Sequence numbers wrap at 2^31.
+    /// Whether the refusal still applies, and `batch` was sent behind the refused one.
     fn precedes(&self, batch: &BatchHeader, now: Instant) -> bool {
+        if now >= self.until || batch.producer_epoch != self.epoch {
+            return false;
+        }
+
+        // Sequence numbers wrap at 2^31. The half of them that follows the refused one counts as later.
         let distance = batch.base_sequence.wrapping_sub(self.sequence) & i32::MAX;
-        now < self.until && batch.producer_epoch == self.epoch && (1..1 << 30).contains(&distance)
+        (1..1 << 30).contains(&distance)
     }
 }
 
@@ -58,12 +63,15 @@ impl Refusals {
         if !batch.has_producer_id() || batch.attributes.is_control() || !RETRIABLE.contains(&code) {
             return;
         }
-        let earlier = self.by_producer.remove(&batch.producer_id).filter(|known| known.precedes(batch, now));
+
+        let sequence = match self.by_producer.remove(&batch.producer_id) {
+            Some(earlier) if earlier.precedes(batch, now) => earlier.sequence,
+            _ => batch.base_sequence,
+        };
         if self.by_producer.len() >= PRODUCER_COUNT_MAX {
-            let oldest = self.by_producer.iter().min_by_key(|(_, refusal)| refusal.until).map(|(id, _)| *id);
-            self.by_producer.retain(|id, _| Some(*id) != oldest);
+            self.remove_oldest();
         }
-        let sequence = earlier.map_or(batch.base_sequence, |earlier| earlier.sequence);
+
         let refusal = AppendRefusal { epoch: batch.producer_epoch, sequence, code, until: now + LIFETIME };
         self.by_producer.insert(batch.producer_id, refusal);
     }
@@ -75,11 +83,23 @@ impl Refusals {
         producers: &ProducerState,
         now: Instant,
     ) -> Option<ErrorCode> {
-        let refusal = self.by_producer.get(&batch.producer_id).filter(|known| known.precedes(batch, now))?;
-        (!batch.attributes.is_control() && producers.may_leave_gap(batch)).then_some(refusal.code)
+        let refusal = self.by_producer.get(&batch.producer_id)?;
+        if !refusal.precedes(batch, now) || batch.attributes.is_control() {
+            return None;
+        }
+
+        // Without a gap in the sequence numbers, the refused batch has been appended since.
+        if producers.may_leave_gap(batch) { Some(refusal.code) } else { None }
     }
 
     pub(super) fn remove_expired(&mut self, now: Instant) {
         self.by_producer.retain(|_, refusal| now < refusal.until);
+    }
+
+    fn remove_oldest(&mut self) {
+        let oldest = self.by_producer.iter().min_by_key(|(_, refusal)| refusal.until);
+        if let Some((&producer_id, _)) = oldest {
+            self.by_producer.remove(&producer_id);
+        }
     }
 }

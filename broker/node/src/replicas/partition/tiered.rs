@@ -1,4 +1,4 @@
-//! What only a replica of a tiered topic holds.
+//! The state that only a replica with records in a bucket needs. It is allocated at its first use.
 
 use env::Env;
 use model::LeaderEpoch;
@@ -12,10 +12,22 @@ use crate::remote::{RemoteOwner, RemoteState};
 #[derive(Default)]
 pub(in crate::replicas) struct Tiered {
     remote: RemoteState,
-    /// The epoch for which a leader compares its log with the bucket, and whether it has.
-    pub(in crate::replicas) recovery: Mutex<Option<(LeaderEpoch, bool)>>,
-    /// A follower's download of the state with which it skips the uploaded records.
-    pub(in crate::replicas) history: Mutex<Option<(FollowedLeader, oneshot::Receiver<RemoteHistory>)>>,
+    pub(in crate::replicas) recovery: Mutex<Option<RecoveryProgress>>,
+    pub(in crate::replicas) history: Mutex<Option<HistoryDownload>>,
+}
+
+/// How far an elected leader has come in comparing its log with the bucket.
+pub(in crate::replicas) struct RecoveryProgress {
+    /// The epoch of the election.
+    pub(in crate::replicas) epoch: LeaderEpoch,
+    pub(in crate::replicas) is_done: bool,
+}
+
+/// A follower's download of the state with which it skips the uploaded records.
+pub(in crate::replicas) struct HistoryDownload {
+    /// The leadership for which the download is valid.
+    pub(in crate::replicas) following: FollowedLeader,
+    pub(in crate::replicas) result: oneshot::Receiver<RemoteHistory>,
 }
 
 impl<E: Env> Partition<E> {

@@ -6,7 +6,7 @@ use env::Env;
 use model::{Offset, ProducerEpoch, ProducerId};
 use storage::{LogAccess, ProducedBatch, TransactionMarker, VerificationGuard};
 
-use super::{LeaderAppend, Partition, PartitionError, PartitionState, Role};
+use super::{Acks, LeaderAppend, Partition, PartitionError, PartitionState, Role};
 
 impl<E: Env> Partition<E> {
     /// See [`storage::Log::begin_verification`].
@@ -21,11 +21,6 @@ impl<E: Env> Partition<E> {
         })
     }
 
-    /// Refuses a batch before its append, so that the batches behind it cannot overtake it. Returns `error`.
-    pub(crate) fn refuse(&self, batch: &ProducedBatch, error: PartitionError) -> PartitionError {
-        self.lock().refused(batch, error)
-    }
-
     /// Appends a marker, if enough replicas are in sync.
     pub(crate) async fn append_marker(
         self: &Arc<Self>,
@@ -35,13 +30,14 @@ impl<E: Env> Partition<E> {
         self.writable(env).await?;
         let config = self.with(|log| Arc::clone(log.config()));
         let batch = ProducedBatch::marker(marker, &config, env.wall_clock())?;
-        self.append_waiting(env, &batch, true).await
+        self.append_waiting(env, &batch, Acks::All).await
     }
 }
 
 impl<E: Env> PartitionState<E> {
-    /// Notes that `batch` waits for the followers to reach `end`. For a marker, full followers get that far too.
-    pub(super) fn on_batch_waiting(&mut self, batch: &ProducedBatch, end: Offset) {
+    /// If `batch` is a marker, lets followers fetch up to `end` even if their disks are full, so that its transaction
+    /// can end.
+    pub(super) fn note_waiting_marker(&mut self, batch: &ProducedBatch, end: Offset) {
         if batch.header().attributes.is_control()
             && let Role::Leader(view) = &mut self.role
         {

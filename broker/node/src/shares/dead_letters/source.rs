@@ -10,7 +10,7 @@ use share::{Acquired, DeadLetter};
 
 use super::DeadLetterError;
 use crate::logs::LogOwner;
-use crate::replicas::{ReplicaManager, read_shared};
+use crate::replicas::{IsolationLevel, ReplicaManager, ShareDelivery, read_shared};
 use crate::shares::batches::{BatchIndex, read_part};
 use crate::shares::partition::SharePartition;
 
@@ -39,9 +39,8 @@ pub(super) async fn read<E: Env>(
     }
 
     let request = partition.read_request(first, READ_BYTES_MAX as i32);
-    let reads_committed = false;
-    let is_redelivery = true;
-    let read = read_shared(replicas, &request, reads_committed, is_redelivery).await;
+    let read =
+        read_shared(replicas, &request, IsolationLevel::ReadUncommitted, ShareDelivery::Repeated).await;
     let part = match read.error {
         ErrorCode::None => read.parts.into_iter().next().ok_or(DeadLetterError::SourcePending)?,
         // Corruption that another replica can repair has a different code.

@@ -20,7 +20,7 @@ use super::{DeadLetterError, QueueConfig, source};
 use crate::coordinators::{BrokerConnections, ShareStore};
 use crate::logs::LogOwner;
 use crate::metrics::Traffic;
-use crate::replicas::{PartitionError, ReplicaManager};
+use crate::replicas::{Acks, PartitionError, ReplicaManager};
 use crate::shares::partition::SharePartition;
 
 /// How long a write waits for the queue's followers.
@@ -155,8 +155,7 @@ impl<E: Env> DeadLetterWriter<E> {
                 .await
                 .map_err(|error| error.code())?;
 
-        let needs_all = true;
-        let written = partition.append_waiting(&node.env, &batch, needs_all).await.map_err(|error| {
+        let written = partition.append_waiting(&node.env, &batch, Acks::All).await.map_err(|error| {
             if let PartitionError::Append(error) = &error {
                 logs.failures.append_failed(&partition.topic_partition, error);
             }
