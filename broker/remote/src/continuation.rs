@@ -39,8 +39,8 @@ fn continuing<'a>(saved: &Head, live: &Head, objects: &'a [Entry]) -> &'a [Entry
     let Some(first) = objects.first() else { return &[] };
 
     let last_offset = saved.end().plus(-1);
-    let has_same_history = match live.epochs.epoch_of(last_offset) {
-        Some(epoch) => saved.epochs.epoch_of(last_offset) == Some(epoch),
+    let has_same_history = match live.epochs.epoch_at(last_offset) {
+        Some(epoch) => saved.epochs.epoch_at(last_offset) == Some(epoch),
         None => live.epochs.latest() >= saved.epochs.latest(),
     };
     // An object keeps its start and its time of creation when an upload extends it.

@@ -105,8 +105,8 @@ impl Head {
         let starts =
             self.epochs.entries().iter().chain(epochs.entries()).map(|(_, start)| *start.max(&log.start));
         let differing = starts.filter(|offset| {
-            epochs.epoch_of(*offset).is_some_and(|own| {
-                own > self.writer.epoch || self.epochs.epoch_of(*offset).is_some_and(|stored| stored != own)
+            epochs.epoch_at(*offset).is_some_and(|own| {
+                own > self.writer.epoch || self.epochs.epoch_at(*offset).is_some_and(|stored| stored != own)
             })
         });
         differing.chain([log.end]).min().filter(|offset| *offset < self.end())
@@ -134,7 +134,7 @@ impl Head {
         assert!(entry.start == start && entry.end > end, "an object does not continue its head");
 
         let later = epochs.entries().iter().copied().filter(|(_, start)| (end..entry.end).contains(start));
-        for (epoch, start) in epochs.epoch_of(end).map(|epoch| (epoch, end)).into_iter().chain(later) {
+        for (epoch, start) in epochs.epoch_at(end).map(|epoch| (epoch, end)).into_iter().chain(later) {
             self.epochs.assign(epoch, start);
         }
 

@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     fn last_line(errno: Errno) -> String {
-        let cause = StorageError::of("read", Path::new("/data/quorum-state"))(errno.into());
+        let cause = StorageError::during("read", Path::new("/data/quorum-state"))(errno.into());
         start_failure(StartError::Metadata(FileError::Storage(cause).into())).to_string()
     }
 

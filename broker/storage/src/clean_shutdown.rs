@@ -35,9 +35,9 @@ impl CleanShutdown {
         let marker =
             CleanShutdown { broker_epoch: contents.map(|contents| BrokerEpoch(contents.broker_epoch)) };
 
-        mistakes::inject!(CleanShutdownMarkStays => return env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir)).map(|()| Some(marker)));
+        mistakes::inject!(CleanShutdownMarkStays => return env.disk().sync_dir(dir).await.map_err(StorageError::during("sync", dir)).map(|()| Some(marker)));
         remove_if_exists(env.disk(), &path).await?;
-        env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir))?;
+        env.disk().sync_dir(dir).await.map_err(StorageError::during("sync", dir))?;
         Ok(Some(marker))
     }
 

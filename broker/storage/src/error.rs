@@ -39,7 +39,7 @@ impl StorageError {
     }
 
     /// An argument for `map_err` that adds the operation and the path to an I/O error.
-    pub fn of(operation: &'static str, path: &Path) -> impl FnOnce(io::Error) -> StorageError {
+    pub fn during(operation: &'static str, path: &Path) -> impl FnOnce(io::Error) -> StorageError {
         move |source| StorageError::new(operation, path, source)
     }
 

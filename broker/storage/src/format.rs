@@ -243,7 +243,7 @@ impl Format {
         let writer = SnapshotWriter::create(env, &metadata_dir, SnapshotId::BOOTSTRAP, &head).await?;
         writer.finish().await?;
         // Makes the metadata partition's directory entry durable.
-        env.disk().sync_dir(dir).await.map_err(StorageError::of("sync", dir))
+        env.disk().sync_dir(dir).await.map_err(StorageError::during("sync", dir))
     }
 }
 
@@ -258,13 +258,13 @@ async fn create_dir<E: Env>(env: &E, dir: &Path) -> Result<(), StorageError> {
         }
     }
 
-    disk.create_dir_all(dir).await.map_err(StorageError::of("create", dir))?;
+    disk.create_dir_all(dir).await.map_err(StorageError::during("create", dir))?;
     for dir in missing {
         let parent = match dir.parent() {
             Some(parent) if !parent.as_os_str().is_empty() => parent,
             _ => Path::new("."),
         };
-        disk.sync_dir(parent).await.map_err(StorageError::of("sync", parent))?;
+        disk.sync_dir(parent).await.map_err(StorageError::during("sync", parent))?;
     }
     Ok(())
 }

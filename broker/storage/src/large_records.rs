@@ -78,7 +78,7 @@ pub async fn first_record_in<E: Env>(
 
 async fn read<F: File>(batch: &FoundBatch<F>) -> Result<Bytes, StorageError> {
     let bytes = batch.file.read_at(batch.position, batch.header.size_bytes()).await;
-    bytes.map_err(StorageError::of("read", &batch.path))
+    bytes.map_err(StorageError::during("read", &batch.path))
 }
 
 async fn first_match(

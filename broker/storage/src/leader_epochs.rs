@@ -49,7 +49,7 @@ impl LeaderEpochs {
     }
 
     /// The epoch of the record at `offset`.
-    pub fn epoch_of(&self, offset: Offset) -> Option<LeaderEpoch> {
+    pub fn epoch_at(&self, offset: Offset) -> Option<LeaderEpoch> {
         let count = self.entries.partition_point(|(_, start)| *start <= offset);
         count.checked_sub(1).map(|index| self.entries[index].0)
     }
@@ -58,7 +58,7 @@ impl LeaderEpochs {
     pub fn verify(&self, header: &BatchHeader) -> Result<(), String> {
         let offset = header.base_offset;
         let epoch = header.leader_epoch;
-        match self.epoch_of(offset) {
+        match self.epoch_at(offset) {
             Some(known) if known != epoch && epoch != LeaderEpoch::NONE => Err(format!(
                 "the batch at offset {offset} has leader epoch {epoch}, but {} has {known}",
                 Self::FILE_NAME
@@ -191,8 +191,8 @@ mod tests {
         assert_eq!(end_offset(&epochs, 7), None);
         assert_eq!(end_offset(&epochs, -1), None);
         assert_eq!(end_offset(&LeaderEpochs::default(), 0), None);
-        assert_eq!(epochs.epoch_of(Offset(19)), Some(LeaderEpoch(2)));
-        assert_eq!(epochs.epoch_of(Offset(9)), None);
+        assert_eq!(epochs.epoch_at(Offset(19)), Some(LeaderEpoch(2)));
+        assert_eq!(epochs.epoch_at(Offset(9)), None);
     }
 
     #[test]

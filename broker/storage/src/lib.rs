@@ -72,9 +72,9 @@ pub use format::{ControllerEndpoint, Format, FormatError, InitialController, Ini
 pub use large_records::{first_record_in, validate_large};
 pub use leader_epochs::LeaderEpochs;
 pub use log::{
-    AppendInfo, Dirtiness, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice, Relocation,
-    RemoteHistory, Removal, SegmentList, TransactionCheck, Uploaded, VerificationGuard, locate, producers_at,
-    segments_without_files,
+    AppendInfo, Dirtiness, EpochBump, FutureLog, Log, LogCheckpoint, OpenLog, ReadRequest, ReadSlice,
+    Relocation, RemoteHistory, Removal, SegmentList, TransactionCheck, Uploaded, VerificationGuard, locate,
+    producers_at, segments_without_files,
 };
 pub use log_dir::{
     LogDir, LogDirContents, LogDirError, PartitionDir, PartitionDirState, RetireError,

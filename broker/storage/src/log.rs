@@ -95,7 +95,7 @@ pub use segment_list::SegmentList;
 pub(crate) use segment_list::unlist_segments;
 pub use tiering::{RemoteHistory, Uploaded, locate, producers_at};
 use transactions::RecentMarkers;
-pub use transactions::{TransactionCheck, VerificationGuard};
+pub use transactions::{EpochBump, TransactionCheck, VerificationGuard};
 pub(crate) use verification::{RepairRound, VerifiedBatches};
 
 /// A marker for the next recovery: an fsync of this log failed, or the fsync of a truncation did not complete.

@@ -236,7 +236,8 @@ impl<E: Env> LogDir<E> {
 
     /// Lists the partition directories and the unrecognized ones.
     pub async fn list(&self) -> Result<LogDirContents, StorageError> {
-        let entries = self.env.disk().list(&self.path).await.map_err(StorageError::of("list", &self.path))?;
+        let entries =
+            self.env.disk().list(&self.path).await.map_err(StorageError::during("list", &self.path))?;
 
         let mut contents = LogDirContents::default();
         for entry in entries {
@@ -278,19 +279,20 @@ impl<E: Env> LogDir<E> {
         let retired = PartitionDir::retired(partition, state, Uuid::from_random(|| self.env.random_u64()));
         let path = self.partition_path(partition);
         let renamed = self.env.disk().rename(&path, &self.path.join(&retired.name)).await;
-        renamed.map(|()| retired).map_err(StorageError::of("rename", &path))
+        renamed.map(|()| retired).map_err(StorageError::during("rename", &path))
     }
 
     /// Makes the names of the partition directories durable.
     pub async fn sync(&self) -> Result<(), StorageError> {
-        self.env.disk().sync_dir(&self.path).await.map_err(StorageError::of("sync", &self.path))
+        self.env.disk().sync_dir(&self.path).await.map_err(StorageError::during("sync", &self.path))
     }
 
     /// Removes a retired partition directory and its contents. Panics for a current one.
     pub async fn remove(&self, partition: &PartitionDir) -> Result<(), StorageError> {
         assert_ne!(partition.state, PartitionDirState::Current, "only retired partitions are removed");
         let path = self.path.join(&partition.name);
-        ignore_missing(self.env.disk().remove_dir_all(&path).await).map_err(StorageError::of("remove", &path))
+        ignore_missing(self.env.disk().remove_dir_all(&path).await)
+            .map_err(StorageError::during("remove", &path))
     }
 
     /// Reads one of the checkpoints.

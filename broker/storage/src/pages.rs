@@ -123,7 +123,7 @@ impl Pages {
         position: u64,
         size_bytes: usize,
     ) -> Result<(), StorageError> {
-        let file = env.disk().open(&path, OpenMode::Read).map_err(StorageError::of("open", &path))?;
+        let file = env.disk().open(&path, OpenMode::Read).map_err(StorageError::during("open", &path))?;
         let bytes = match file.read_at(position, size_bytes.max(PAGE_BYTES_MIN)).await {
             // The bad sector may be beyond the bytes that are needed.
             Err(error) if is_media_error(&error) => file.read_at(position, size_bytes).await,
@@ -131,7 +131,7 @@ impl Pages {
         };
 
         // The operation gets to see a media error, because it can recover from an unreadable index.
-        let bytes = match bytes.map_err(StorageError::of("read", &path)) {
+        let bytes = match bytes.map_err(StorageError::during("read", &path)) {
             Err(error) if error.is_unreadable() && self.read_error_count < READ_ERROR_COUNT_MAX => {
                 self.read_error_count += 1;
                 *self.read_error.get_mut() = Some((position, error));

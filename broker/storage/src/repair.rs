@@ -170,7 +170,9 @@ async fn correct_epochs<E: Env>(log: &impl LogAccess<E>, offset: Offset) -> Resu
     let mut pieces = Salvage::new(&*round.unverified.file, bounds);
     let mut found = LeaderEpochs::default();
     let mut conflict_count = 0;
-    while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &round.unverified.path))? {
+    while let Some(piece) =
+        pieces.next().await.map_err(StorageError::during("read", &round.unverified.path))?
+    {
         let Piece::Batch(header, _) = piece else { continue };
         if found.latest() > Some(header.leader_epoch) {
             return Ok(());

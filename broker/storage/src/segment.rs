@@ -215,7 +215,7 @@ impl Segment {
         assert!(location.is_temporary(), "a failed fsync of the log's own files must fail the log");
 
         for (path, file) in self.all_files(location)? {
-            file.sync().await.map_err(StorageError::of("fsync", &path))?;
+            file.sync().await.map_err(StorageError::during("fsync", &path))?;
         }
         Ok(())
     }

@@ -54,5 +54,5 @@ pub(crate) async fn write(
     path: &Path,
     contents: impl Into<Bytes>,
 ) -> Result<(), StorageError> {
-    env.disk().write_atomic(path, contents.into()).await.map_err(StorageError::of("write", path))
+    env.disk().write_atomic(path, contents.into()).await.map_err(StorageError::during("write", path))
 }

@@ -97,7 +97,7 @@ pub async fn remove_snapshots_before<E: Env>(
         let outdated = SnapshotId::from_file_name(&name).filter(|id| *id < oldest_kept);
         if outdated.is_some() || is_leftover(&name, oldest_kept) {
             let path = dir.join(&name);
-            env.disk().remove_file(&path).await.map_err(StorageError::of("remove", &path))?;
+            env.disk().remove_file(&path).await.map_err(StorageError::during("remove", &path))?;
             removed.extend(outdated);
         }
     }

@@ -41,7 +41,7 @@ async fn search<E: Env>(
     let mut batches = BatchScanner::new(&*first.file, first.position, *end, None);
     let mut position = first.position;
     loop {
-        let header = match batches.next().await.map_err(StorageError::of("read", &first.path))? {
+        let header = match batches.next().await.map_err(StorageError::during("read", &first.path))? {
             Scanned::Batch { header, .. } => header,
             Scanned::End => return Ok(None),
             Scanned::Torn { reason } => {

@@ -136,7 +136,7 @@ impl TransactionIndex {
 
         let bytes = self.encode(&self.pending);
         let written = file.write_at(&mut [IoSlice::new(&bytes)], self.stored_bytes());
-        written.map_err(StorageError::of("write", &path))?;
+        written.map_err(StorageError::during("write", &path))?;
 
         let written = std::mem::take(&mut self.pending);
         self.add_blocks(&written);
@@ -169,7 +169,7 @@ impl TransactionIndex {
     fn empty_file<E: Env>(&mut self, location: &LogLocation<E>) -> Result<Arc<env::FileOf<E>>, StorageError> {
         let file = location.create(self.base, FileKind::AbortedTransactions)?;
         self.has_file = true;
-        file.set_size(0).map_err(StorageError::of("truncate", &location.path(self.base, "txnindex")))?;
+        file.set_size(0).map_err(StorageError::during("truncate", &location.path(self.base, "txnindex")))?;
         Ok(file)
     }
 

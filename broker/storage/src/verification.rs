@@ -64,7 +64,7 @@ impl<'a, F: File> IntactBatches<'a, F> {
     async fn scan(&mut self) -> Result<Scanned, StorageError> {
         let next = match self.scanner.next().await {
             Err(error) if is_media_error(&error) => Scanned::Torn { reason: error.to_string() },
-            next => next.map_err(StorageError::of("read", &self.segment.path))?,
+            next => next.map_err(StorageError::during("read", &self.segment.path))?,
         };
         Ok(std::mem::replace(&mut self.next, next))
     }

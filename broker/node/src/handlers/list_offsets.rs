@@ -161,7 +161,7 @@ async fn find<E: Env>(
             FetchIsolation::LogEnd | FetchIsolation::AnyReplicaLogEnd => log.log_end_offset(),
         };
         let start = log.log_start_offset();
-        (upper, start, log.leader_epochs().epoch_of(start))
+        (upper, start, log.leader_epochs().epoch_at(start))
     });
 
     let not_available = match call.version() {
@@ -183,7 +183,7 @@ async fn find<E: Env>(
                 (EARLIEST_PENDING_UPLOAD, Some(uploaded)) if uploaded.end > start => uploaded.end,
                 _ => return Ok(NONE),
             };
-            Ok(at(offset, log.leader_epochs().epoch_of(offset).unwrap_or(LeaderEpoch::NONE)))
+            Ok(at(offset, log.leader_epochs().epoch_at(offset).unwrap_or(LeaderEpoch::NONE)))
         }),
         timestamp => {
             let timestamp = Some(TimestampMs(timestamp)).filter(|at| at.0 != MAX_TIMESTAMP);

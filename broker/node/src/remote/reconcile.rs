@@ -90,7 +90,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         serving: Serving,
     ) -> Result<Resolution, RemoteError> {
         let continues = serving == Serving::Begun || offset < log.offsets.end;
-        let own_epoch = if continues { log.epochs.epoch_of(offset) } else { None };
+        let own_epoch = if continues { log.epochs.epoch_at(offset) } else { None };
         let resolution = self.head.resolve(self.writer, own_epoch, serving);
 
         let key = keys::conflict(&self.folder, self.head.random);

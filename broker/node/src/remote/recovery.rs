@@ -52,7 +52,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         let folder = partition.folder();
         let head = &self.read_head(partition).await?.ok_or_else(changed)?.head;
         let entry = self.store.object_at(&folder, head, last).await?.ok_or_else(changed)?;
-        if epoch.0 >= 0 && head.epochs.epoch_of(last).is_some_and(|stored| stored != epoch) {
+        if epoch.0 >= 0 && head.epochs.epoch_at(last).is_some_and(|stored| stored != epoch) {
             return Err(changed());
         }
 

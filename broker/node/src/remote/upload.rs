@@ -289,9 +289,9 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
                 Ok(batches) => {
                     builder.push(batches, slice.end_offset, &aborted, &shape.epochs).map_err(|it| it.0)
                 }
-                Err(error) => {
-                    Err(with_log(partition, |log| StorageError::of("read", log.dir())(error).to_string())?)
-                }
+                Err(error) => Err(with_log(partition, |log| {
+                    StorageError::during("read", log.dir())(error).to_string()
+                })?),
             };
             if let Err(reason) = pushed {
                 // This starts the repair of a corrupt segment.

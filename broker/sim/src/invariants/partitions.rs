@@ -65,7 +65,7 @@ impl Partitions {
         let end = log.log_end_offset();
         let last = log.recovery_point().plus(-1);
         let flushed =
-            Some(last).filter(|last| *last >= log.log_start_offset()).zip(log.leader_epochs().epoch_of(last));
+            Some(last).filter(|last| *last >= log.log_start_offset()).zip(log.leader_epochs().epoch_at(last));
         let has_just_rolled = log.segment_base_offsets().last() > Some(log.recovery_point());
         let known = logs.replicas.get(&node).map_or(Offset(0), |before| before.committed);
         let committed = known.min(end).max(log.high_watermark());
@@ -92,7 +92,7 @@ impl Partitions {
         let reopened = before.as_ref().filter(|before| before.process != process && log.has_files());
         if let Some((last, epoch)) = reopened.and_then(|before| before.flushed) {
             assert!(end > last, "lost: {name}@{last} was flushed on node {node}, whose log ends at {end}");
-            let now = log.leader_epochs().epoch_of(last);
+            let now = log.leader_epochs().epoch_at(last);
             assert!(
                 now == Some(epoch),
                 "changed: {name}@{last} on node {node} had leader epoch {epoch}, and now has {now:?}"

@@ -46,7 +46,7 @@ impl<'a, F: File> SourceBatches<'a, F> {
         &mut self,
         throttler: &mut Throttler<E>,
     ) -> Result<Option<(BatchHeader, Bytes)>, ReadError> {
-        match self.scanner.next().await.map_err(StorageError::of("read", &self.path))? {
+        match self.scanner.next().await.map_err(StorageError::during("read", &self.path))? {
             Scanned::Batch { header, body } => {
                 self.last = self.last.end..self.last.end + header.size_bytes() as u64;
                 self.check_header(&header)?;

@@ -124,7 +124,7 @@ impl<E: Env> Log<E> {
             self.remember_marker(marker);
         }
 
-        self.check_space_with(self.reserve_access_of(&batch.header), batch.bytes.len() as u64)?;
+        self.check_space_with(self.reserve_access_for(&batch.header), batch.bytes.len() as u64)?;
         self.write_as_leader(batch, epoch, pages)
     }
 
@@ -334,7 +334,7 @@ impl<E: Env> Log<E> {
             self.unsynced.union(Unsynced { dir: true, snapshots_from: Some(offset), ..Unsynced::default() });
 
         self.intact_snapshot = None;
-        write().map_err(StorageError::of("write", &path))?;
+        write().map_err(StorageError::during("write", &path))?;
         self.intact_snapshot = Some(offset);
         Ok(())
     }

@@ -97,7 +97,7 @@ pub(super) async fn scan_past_corruption<E: Env>(
     let mut found = CorruptScan::intact(scan);
     let mut pieces = Salvage::new(&*file, bounds);
     while found.scan.torn.is_none()
-        && let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))?
+        && let Some(piece) = pieces.next().await.map_err(StorageError::during("read", &path))?
     {
         match piece {
             Piece::Batch(header, _) if header.last_offset() >= limits.stop => break,

@@ -67,7 +67,7 @@ impl<E: Env> Creation<E> {
     pub async fn run(&self) -> Result<(), StorageError> {
         let dir = &self.location.dir;
         let disk = self.env.disk();
-        disk.create_dir_all(dir).await.map_err(StorageError::of("create", dir))?;
+        disk.create_dir_all(dir).await.map_err(StorageError::during("create", dir))?;
 
         let path = dir.join(LeaderEpochs::FILE_NAME);
         let contents = LeaderEpochs::default().to_file();
@@ -76,7 +76,7 @@ impl<E: Env> Creation<E> {
             file.write_at(&mut [IoSlice::new(&contents)], 0)?;
             file.set_size(contents.len() as u64)
         };
-        write().map_err(StorageError::of("write", &path))?;
+        write().map_err(StorageError::during("write", &path))?;
 
         Segment::create(&self.location, self.base)?;
         match self.topic {

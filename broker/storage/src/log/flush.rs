@@ -265,7 +265,7 @@ impl<E: Env> FlushJob<E> {
         if let Some((path, contents)) = &self.epochs {
             // After any failure here, the next flush rewrites the whole file.
             let written = disk.write_atomic(path, contents.clone()).await;
-            written.map_err(StorageError::of("write", path))?;
+            written.map_err(StorageError::during("write", path))?;
         }
 
         for dir in &self.dirs {

@@ -42,7 +42,7 @@ pub async fn segments_without_files<E: Env>(log: &impl LogAccess<E>) -> Result<V
 
     let env = log.with(|log| log.env.clone());
     let dir = log.with(|log| log.dir().to_owned());
-    let entries = env.disk().list(&dir).await.map_err(StorageError::of("list", &dir))?;
+    let entries = env.disk().list(&dir).await.map_err(StorageError::during("list", &dir))?;
     let names: BTreeSet<String> = entries.into_iter().map(|entry| entry.name).collect();
 
     expected.retain(|(base, suffix)| !names.contains(&format!("{:020}.{suffix}", base.0)));

@@ -121,7 +121,7 @@ impl<E: Env> OpenLog<E> {
 
         let has_changed_files = finish_replacement(&self.env, &self.dir, &entries).await?;
         if has_changed_files {
-            entries = disk.list(&self.dir).await.map_err(StorageError::of("list", &self.dir))?;
+            entries = disk.list(&self.dir).await.map_err(StorageError::during("list", &self.dir))?;
         }
         Ok(Listing::from_entries(&self.dir, &entries))
     }
@@ -253,7 +253,7 @@ impl<E: Env> Log<E> {
 
         let mut pieces = Salvage::new(&*file, Bounds::for_file(base, size_bytes));
         let mut end = base;
-        while let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))? {
+        while let Some(piece) = pieces.next().await.map_err(StorageError::during("read", &path))? {
             if let Piece::Batch(header, _) = piece {
                 end = header.next_offset();
             }
@@ -271,7 +271,7 @@ impl<E: Env> Log<E> {
         let path = self.location.dir.join(LeaderEpochs::FILE_NAME);
         let mut known = None;
         if listing.epochs_bytes.is_some() {
-            let contents = self.env.disk().read(&path).await.map_err(StorageError::of("read", &path))?;
+            let contents = self.env.disk().read(&path).await.map_err(StorageError::during("read", &path))?;
             known = LeaderEpochs::from_file(&contents);
         }
         let known = known.unwrap_or_else(|| {
@@ -484,6 +484,6 @@ async fn first_header<E: Env>(
     segment: &Segment,
 ) -> Result<Option<BatchHeader>, StorageError> {
     let head = segment.log_file(location)?.read_at(0, BATCH_HEADER_SIZE_BYTES).await;
-    let head = head.map_err(StorageError::of("read", &location.path(segment.base, "log")))?;
+    let head = head.map_err(StorageError::during("read", &location.path(segment.base, "log")))?;
     Ok(BatchHeader::parse(&head).ok())
 }

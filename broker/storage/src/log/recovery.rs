@@ -425,8 +425,10 @@ impl<E: Env> Log<E> {
         let mut position = range.start;
         while position < range.end {
             let size_bytes = (range.end - position).min(REWRITE_BYTES) as usize;
-            let bytes = file.read_at(position, size_bytes).await.map_err(StorageError::of("read", &path))?;
-            file.write_at(&mut [IoSlice::new(&bytes)], position).map_err(StorageError::of("write", &path))?;
+            let bytes =
+                file.read_at(position, size_bytes).await.map_err(StorageError::during("read", &path))?;
+            file.write_at(&mut [IoSlice::new(&bytes)], position)
+                .map_err(StorageError::during("write", &path))?;
             self.env.settle().await;
             position += size_bytes as u64;
         }
@@ -436,7 +438,7 @@ impl<E: Env> Log<E> {
     /// Makes a truncation by recovery or by the previous process durable.
     async fn sync_truncation(&mut self) -> Result<(), StorageError> {
         let (path, file) = self.last_file()?;
-        file.sync().await.map_err(StorageError::of("fsync", &path))?;
+        file.sync().await.map_err(StorageError::during("fsync", &path))?;
         sync_dir(self.env.disk(), &self.location.dir).await
     }
 

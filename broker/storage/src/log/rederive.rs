@@ -156,8 +156,8 @@ pub(crate) async fn derive_transactions<E: Env>(
 
 async fn sync_paths(disk: &impl Disk, paths: &[PathBuf]) -> Result<(), StorageError> {
     for path in paths {
-        let file = disk.open(path, OpenMode::Read).map_err(StorageError::of("open", path))?;
-        file.sync().await.map_err(StorageError::of("fsync", path))?;
+        let file = disk.open(path, OpenMode::Read).map_err(StorageError::during("open", path))?;
+        file.sync().await.map_err(StorageError::during("fsync", path))?;
     }
     Ok(())
 }

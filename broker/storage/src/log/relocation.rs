@@ -115,7 +115,7 @@ impl<E: Env> Relocation<E> {
         log: &impl LogAccess<E>,
         should_continue: impl Fn(u64, u32) -> F + Send + Sync,
     ) -> Result<bool, LogError> {
-        self.env.disk().create_dir_all(&self.dir).await.map_err(StorageError::of("create", &self.dir))?;
+        self.env.disk().create_dir_all(&self.dir).await.map_err(StorageError::during("create", &self.dir))?;
         self.check_destination_space(log).await?;
 
         self.write_small(SUPERSEDES_FILE_NAME.as_ref(), &[]).await?;
@@ -140,7 +140,7 @@ impl<E: Env> Relocation<E> {
     /// Fails if the log does not fit into the destination. Trying would fill the volume for the logs that are already on it.
     async fn check_destination_space(&self, log: &impl LogAccess<E>) -> Result<(), StorageError> {
         let usage = self.env.disk().usage(&self.dir).await;
-        let usage = usage.map_err(StorageError::of("get the disk usage of", &self.dir))?;
+        let usage = usage.map_err(StorageError::during("get the disk usage of", &self.dir))?;
 
         if self.space.is_full()
             || self.space.usable_for_records(usage.usable_bytes) < log.with(|log| log.size_bytes())
@@ -322,14 +322,15 @@ impl<E: Env> Relocation<E> {
     ) -> Result<Completion, LogError> {
         let path = file_path(&self.dir, base, kind.suffix());
         let copy =
-            self.env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
+            self.env.disk().open(&path, OpenMode::Create).map_err(StorageError::during("create", &path))?;
 
         for position in range.clone().step_by(CHUNK_BYTES as usize) {
             let Some((original, file)) = log.with(|log| log.original_file(base, kind))? else { break };
             let size_bytes = CHUNK_BYTES.min(range.end - position);
             let chunk = file.read_at(position, size_bytes as usize).await;
-            let chunk = chunk.map_err(StorageError::of("read", &original))?;
-            copy.write_at(&mut [IoSlice::new(&chunk)], position).map_err(StorageError::of("write", &path))?;
+            let chunk = chunk.map_err(StorageError::during("read", &original))?;
+            copy.write_at(&mut [IoSlice::new(&chunk)], position)
+                .map_err(StorageError::during("write", &path))?;
             copy.start_write_back(position, size_bytes);
             self.env.settle().await;
 
@@ -341,7 +342,7 @@ impl<E: Env> Relocation<E> {
             }
         }
 
-        copy.sync().await.map_err(StorageError::of("fsync", &path))?;
+        copy.sync().await.map_err(StorageError::during("fsync", &path))?;
         Ok(Completion::Finished)
     }
 
@@ -356,9 +357,9 @@ impl<E: Env> Relocation<E> {
     async fn write_small(&self, name: &Path, contents: &[u8]) -> Result<(), StorageError> {
         let path = self.dir.join(name);
         let file =
-            self.env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
-        file.write_at(&mut [IoSlice::new(contents)], 0).map_err(StorageError::of("write", &path))?;
-        file.sync().await.map_err(StorageError::of("fsync", &path))
+            self.env.disk().open(&path, OpenMode::Create).map_err(StorageError::during("create", &path))?;
+        file.write_at(&mut [IoSlice::new(contents)], 0).map_err(StorageError::during("write", &path))?;
+        file.sync().await.map_err(StorageError::during("fsync", &path))
     }
 
     async fn remove(&self, path: &Path) -> Result<(), StorageError> {

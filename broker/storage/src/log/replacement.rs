@@ -53,7 +53,7 @@ async fn rename_to_swap(disk: &impl Disk, dir: &Path, base: Offset) -> Result<()
     change_suffixes(disk, dir, base, CLEANED_SUFFIX, SWAP_SUFFIX).await?;
 
     // A `.cleaned` file left by an earlier cleaning would make the next start roll back this commit.
-    for entry in disk.list(dir).await.map_err(StorageError::of("list", dir))? {
+    for entry in disk.list(dir).await.map_err(StorageError::during("list", dir))? {
         if entry.name.ends_with(CLEANED_SUFFIX) {
             remove_entry(disk, dir, &entry).await?;
         }
@@ -102,7 +102,7 @@ async fn change_suffixes(
         let renamed = disk.rename(&path, &path_with_suffix(dir, base, suffix, to)).await;
         // Few segments have a transaction index.
         let renamed = if suffix == "txnindex" { ignore_missing(renamed) } else { renamed };
-        renamed.map_err(StorageError::of("rename", &path))?;
+        renamed.map_err(StorageError::during("rename", &path))?;
     }
     Ok(())
 }
@@ -125,7 +125,7 @@ fn path_with_suffix(dir: &Path, base: Offset, suffix: &str, temporary_suffix: &s
 
 async fn remove_entry(disk: &impl Disk, dir: &Path, entry: &DirEntry) -> Result<(), StorageError> {
     let path = dir.join(&entry.name);
-    disk.remove_file(&path).await.map_err(StorageError::of("remove", &path))
+    disk.remove_file(&path).await.map_err(StorageError::during("remove", &path))
 }
 
 /// Completes or rolls back a replacement that a crash of Ottla or Apache Kafka interrupted. Returns whether there was
@@ -167,7 +167,7 @@ pub(super) async fn finish_replacement<E: Env>(
     for file in &committed {
         let from = path_with_suffix(dir, file.base, file.suffix, SWAP_SUFFIX);
         let to = path_with_suffix(dir, file.base, file.suffix, "");
-        disk.rename(&from, &to).await.map_err(StorageError::of("rename", &from))?;
+        disk.rename(&from, &to).await.map_err(StorageError::during("rename", &from))?;
     }
     sync_dir(disk, dir).await?;
     Ok(true)
@@ -212,11 +212,13 @@ async fn read_end_offset<E: Env>(
     base: Offset,
     size_bytes: u64,
 ) -> Result<Offset, StorageError> {
-    let file = env.disk().open(path, OpenMode::Read).map_err(StorageError::of("open", path))?;
+    let file = env.disk().open(path, OpenMode::Read).map_err(StorageError::during("open", path))?;
     let mut scanner = BatchScanner::new(&file, 0, size_bytes, None);
     let mut end = base.plus(1);
     // The file was durable before it was renamed to `.swap`.
-    while let Scanned::Batch { header, .. } = scanner.next().await.map_err(StorageError::of("read", path))? {
+    while let Scanned::Batch { header, .. } =
+        scanner.next().await.map_err(StorageError::during("read", path))?
+    {
         end = end.max(header.next_offset());
     }
     Ok(end)

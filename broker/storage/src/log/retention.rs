@@ -62,7 +62,7 @@ impl Removal {
     pub async fn mark_deleted(&self, disk: &impl Disk) -> Result<(), StorageError> {
         for path in &self.files {
             ignore_missing(disk.rename(path, &deleted(path)).await)
-                .map_err(StorageError::of("rename", path))?;
+                .map_err(StorageError::during("rename", path))?;
         }
         Ok(())
     }

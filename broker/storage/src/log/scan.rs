@@ -76,7 +76,7 @@ pub(crate) async fn scan_segment<E: Env>(
         scanner = scanner.verifying_transactions();
     }
 
-    let mut next = scanner.next().await.map_err(StorageError::of("read", &path))?;
+    let mut next = scanner.next().await.map_err(StorageError::during("read", &path))?;
     let torn = loop {
         let (header, body) = match next {
             Scanned::Batch { header, body } => (header, body),
@@ -88,7 +88,7 @@ pub(crate) async fn scan_segment<E: Env>(
             break Some(out_of_order(&header, next_offset));
         }
 
-        next = scanner.next().await.map_err(StorageError::of("read", &path))?;
+        next = scanner.next().await.map_err(StorageError::during("read", &path))?;
         let offset_count = i64::from(header.last_offset_delta) + 1;
         // The CRC does not cover the base offset. This batch's is corrupt if it overlaps the following batch, but would fit
         // between that and the previous one.
@@ -101,7 +101,9 @@ pub(crate) async fn scan_segment<E: Env>(
 
         if is_suspect(&header, &next, range.verify_from) && i64::from(header.record_count) != offset_count {
             let mut again = BatchScanner::new(&*file, segment.size_bytes, range.size_bytes, Some(range.base));
-            if let Scanned::Torn { reason } = again.next().await.map_err(StorageError::of("read", &path))? {
+            if let Scanned::Torn { reason } =
+                again.next().await.map_err(StorageError::during("read", &path))?
+            {
                 break Some(reason);
             }
         }

@@ -44,7 +44,7 @@ impl<E: Env> Log<E> {
 
     /// How much of the reserve a batch may use. Markers use it, because a transaction that cannot end blocks its producer.
     /// If it is open in this log, it also blocks consumers and compaction.
-    pub fn reserve_access_of(&self, batch: &BatchHeader) -> ReserveAccess {
+    pub fn reserve_access_for(&self, batch: &BatchHeader) -> ReserveAccess {
         if !batch.attributes.is_control() {
             return ReserveAccess::None;
         }
@@ -54,16 +54,15 @@ impl<E: Env> Log<E> {
         }
     }
 
-    /// Like [`Log::check_space`], for the batches that a follower has fetched. `precede_marker` says that the leader has
-    /// sent them only so that a marker can be committed.
-    pub fn check_fetched_space(&self, records: &[u8], precede_marker: bool) -> Result<(), StorageError> {
+    /// Like [`Log::check_space`], for the batches that a follower has fetched. They may use at least `access` of the
+    /// reserve: [`ReserveAccess::BeforeMarker`] if the leader has sent them only so that a marker can be committed.
+    pub fn check_fetched_space(&self, records: &[u8], access: ReserveAccess) -> Result<(), StorageError> {
         let size_bytes = records.len() as u64;
-        let least = if precede_marker { ReserveAccess::BeforeMarker } else { ReserveAccess::None };
-        let Err(error) = self.check_space_with(least, size_bytes) else { return Ok(()) };
+        let Err(error) = self.check_space_with(access, size_bytes) else { return Ok(()) };
 
         // The batches may still be written if all of them are markers, which can use the reserve.
         let batches = Batches::new(records).map_while(Result::ok);
-        match batches.map(|batch| self.reserve_access_of(&batch.header)).min() {
+        match batches.map(|batch| self.reserve_access_for(&batch.header)).min() {
             Some(access) => self.check_space_with(access, size_bytes),
             None => Err(error),
         }

@@ -30,13 +30,21 @@ pub enum TransactionCheck {
     Disabled,
 }
 
+/// When a transactional producer gets a new epoch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum EpochBump {
+    /// Only when it is initialized or fenced, so that its transactions share an epoch.
+    PerSession,
+    /// At the end of each transaction (`transaction.version` 2).
+    PerTransaction,
+}
+
 /// The state of a log before its leader sent a request to the transaction coordinator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VerificationGuard {
     leader_epoch: LeaderEpoch,
     log_end_offset: Offset,
-    /// Whether the producer gets a new epoch for each transaction (`transaction.version` 2).
-    bumps_epoch: bool,
+    epoch_bump: EpochBump,
 }
 
 /// For each producer, the offset and time of its last marker that does not fence late batches by its epoch.
@@ -74,13 +82,13 @@ impl<E: Env> Log<E> {
         &self,
         (producer_id, producer_epoch): (ProducerId, ProducerEpoch),
         leader_epoch: LeaderEpoch,
-        bumps_epoch: bool,
+        epoch_bump: EpochBump,
     ) -> Result<Option<VerificationGuard>, AppendError> {
         self.producers.check_epoch(producer_id, producer_epoch)?;
         if self.producers.is_in_transaction(producer_id, producer_epoch) {
             return Ok(None);
         }
-        Ok(Some(VerificationGuard { leader_epoch, log_end_offset: self.log_end_offset, bumps_epoch }))
+        Ok(Some(VerificationGuard { leader_epoch, log_end_offset: self.log_end_offset, epoch_bump }))
     }
 
     /// Checks that a transactional data batch continues an open transaction, or may begin one.
@@ -109,7 +117,7 @@ impl<E: Env> Log<E> {
         if self.recent_markers.has_marker_from(producer_id, guard.log_end_offset) {
             // Brokers before Kafka 4.2 do not say whether they bumped the epoch, so the marker may belong to the previous
             // transaction. The retry adds the partition again.
-            return Err(if guard.bumps_epoch {
+            return Err(if guard.epoch_bump == EpochBump::PerTransaction {
                 AppendError::TransactionEnding { producer_id }
             } else {
                 AppendError::TransactionNotOpen { producer_id }
@@ -119,7 +127,10 @@ impl<E: Env> Log<E> {
 
         // A new epoch starts at sequence 0, even if the log does not know the producer.
         let first_sequence = batch.header.base_sequence;
-        if guard.bumps_epoch && first_sequence != 0 && self.producers.get(producer_id).is_none() {
+        if guard.epoch_bump == EpochBump::PerTransaction
+            && first_sequence != 0
+            && self.producers.get(producer_id).is_none()
+        {
             return Err(AppendError::OutOfOrderSequence { producer_id, first_sequence, last_sequence: -1 });
         }
         Ok(())

@@ -273,7 +273,7 @@ impl<E: Env> Truncation<E> {
         removal.purge(disk).await?;
 
         for (path, contents) in &self.created {
-            disk.write_atomic(path, contents.clone()).await.map_err(StorageError::of("write", path))?;
+            disk.write_atomic(path, contents.clone()).await.map_err(StorageError::during("write", path))?;
         }
 
         let last_segment = match &self.last {
@@ -285,7 +285,7 @@ impl<E: Env> Truncation<E> {
 
     /// Waits until the truncation is durable. This is not a full flush, which needs free disk space.
     pub async fn sync(&self, (path, file): NamedFile<E>) -> Result<(), StorageError> {
-        file.sync().await.map_err(StorageError::of("fsync", &path))?;
+        file.sync().await.map_err(StorageError::during("fsync", &path))?;
 
         // A marker that stays only causes the next process some unnecessary work.
         for marker in [FAILED_FSYNC_FILE_NAME, TRUNCATING_FILE_NAME] {

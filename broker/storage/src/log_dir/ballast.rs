@@ -23,7 +23,7 @@ impl<E: Env> LogDir<E> {
     pub fn hold_ballast(&self, size_bytes: u64) -> Result<(), StorageError> {
         let path = self.path.join(BALLAST_FILE_NAME);
         let file =
-            self.env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
+            self.env.disk().open(&path, OpenMode::Create).map_err(StorageError::during("create", &path))?;
         file.reserve(size_bytes);
         self.space.count_written(size_bytes);
         Ok(())
@@ -52,7 +52,7 @@ impl<E: Env> LogDir<E> {
         rebuildable.sort_by_key(|(size_bytes, _)| Reverse(*size_bytes));
         for (_, path) in rebuildable {
             let usage = self.env.disk().usage(&self.path).await;
-            let usage = usage.map_err(StorageError::of("get the disk usage of", &self.path))?;
+            let usage = usage.map_err(StorageError::during("get the disk usage of", &self.path))?;
             if usage.usable_bytes >= START_BYTES_MIN {
                 break;
             }
@@ -67,7 +67,7 @@ impl<E: Env> LogDir<E> {
     /// Frees the unused space of one partition. Returns the sizes and paths of the files that can be rebuilt.
     async fn trim(&self, dir: &Path) -> Result<Vec<(u64, PathBuf)>, StorageError> {
         let disk = self.env.disk();
-        let entries = disk.list(dir).await.map_err(StorageError::of("list", dir))?;
+        let entries = disk.list(dir).await.map_err(StorageError::during("list", dir))?;
         // Opening the log completes an interrupted replacement of segments, and needs all its files for that.
         if entries.iter().any(|entry| entry.name.ends_with(".swap")) {
             return Ok(Vec::new());
@@ -79,7 +79,7 @@ impl<E: Env> LogDir<E> {
         if let Some(active) = entries.iter().rfind(|entry| entry.name.ends_with(".log")) {
             let path = dir.join(&active.name);
             let trimmed = disk.open(&path, OpenMode::Write).and_then(|file| file.set_size(active.size_bytes));
-            trimmed.map_err(StorageError::of("trim", &path))?;
+            trimmed.map_err(StorageError::during("trim", &path))?;
         }
 
         let rebuildable = entries.iter().filter(|entry| match &*entry.name {

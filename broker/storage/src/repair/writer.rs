@@ -204,7 +204,7 @@ impl<'a, E: Env> RepairWriter<'a, E> {
         // hole.
         if self.next_offset < end && i32::try_from(end.0 - 1 - base.0).is_ok() {
             let last = end.plus(-1);
-            let epoch = round.unverified.epochs.epoch_of(last).unwrap_or(LeaderEpoch::NONE);
+            let epoch = round.unverified.epochs.epoch_at(last).unwrap_or(LeaderEpoch::NONE);
             self.write(&BatchHeader::empty_at(last, epoch), &[]).await?;
         }
 
@@ -235,7 +235,7 @@ impl<'a, E: Env> RepairWriter<'a, E> {
     async fn append_markers(&mut self, end: Offset) -> Result<(), StorageError> {
         let unverified = &self.round.unverified;
         while let Some((header, body)) = self.markers.take_within(self.next_offset..end, &unverified.path) {
-            let leader_epoch = unverified.epochs.epoch_of(header.base_offset).unwrap_or(LeaderEpoch::NONE);
+            let leader_epoch = unverified.epochs.epoch_at(header.base_offset).unwrap_or(LeaderEpoch::NONE);
             self.write(&BatchHeader { leader_epoch, ..header }, &body).await?;
         }
         Ok(())
@@ -261,22 +261,22 @@ impl<'a, E: Env> RepairWriter<'a, E> {
     ) -> Result<(), StorageError> {
         let RepairRound { env, dir, unverified, .. } = self.round;
         let path = file_path(dir, corrupt.offsets.start, SET_ASIDE_SUFFIX);
-        let file = env.disk().open(&path, OpenMode::Create).map_err(StorageError::of("create", &path))?;
+        let file = env.disk().open(&path, OpenMode::Create).map_err(StorageError::during("create", &path))?;
         let Range { start, end } = corrupt.bytes;
-        file.set_size(end - start).map_err(StorageError::of("write", &path))?;
+        file.set_size(end - start).map_err(StorageError::during("write", &path))?;
 
         for position in (start..end).step_by(SET_ASIDE_STEP_BYTES as usize) {
             let size_bytes = SET_ASIDE_STEP_BYTES.min(end - position) as usize;
             match unverified.file.read_at(position, size_bytes).await {
                 Ok(bytes) => file
                     .write_at(&mut [IoSlice::new(&bytes)], position - start)
-                    .map_err(StorageError::of("write", &path))?,
+                    .map_err(StorageError::during("write", &path))?,
                 Err(error) if is_media_error(&error) => {}
                 Err(error) => return Err(StorageError::new("read", &unverified.path, error)),
             }
             env.settle().await;
         }
-        file.sync().await.map_err(StorageError::of("fsync", &path))?;
+        file.sync().await.map_err(StorageError::during("fsync", &path))?;
 
         tracing::error!(file = %unverified.path.display(), first_offset = lost.start.0, last_offset = lost.end.0 - 1,
             saved_to = %path.display(), reason = corrupt.reason,

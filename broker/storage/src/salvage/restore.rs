@@ -95,7 +95,7 @@ async fn restore_header(
     }
     header.base_offset = corrupt.offsets.start;
     if header.leader_epoch != LeaderEpoch::NONE {
-        header.leader_epoch = epochs.epoch_of(header.base_offset).unwrap_or(header.leader_epoch);
+        header.leader_epoch = epochs.epoch_at(header.base_offset).unwrap_or(header.leader_epoch);
     }
     Some((header, Bytes::from(bytes).slice(BATCH_HEADER_SIZE_BYTES..)))
 }

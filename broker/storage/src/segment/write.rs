@@ -126,7 +126,7 @@ impl Segment {
         bytes: &[u8],
     ) -> Result<(), StorageError> {
         let written = self.log_file(location)?.write_at(&mut [IoSlice::new(bytes)], self.size_bytes);
-        written.map_err(StorageError::of("write", &location.path(self.base, "log")))?;
+        written.map_err(StorageError::during("write", &location.path(self.base, "log")))?;
         self.size_bytes += bytes.len() as u64;
         Ok(())
     }
@@ -270,7 +270,7 @@ impl Segment {
         ] {
             let path = location.path(self.base, kind.suffix());
             let file = location.create(self.base, kind)?;
-            file.set_size(size_bytes).map_err(StorageError::of("truncate", &path))?;
+            file.set_size(size_bytes).map_err(StorageError::during("truncate", &path))?;
         }
         scanned.write_indexes(location)?;
 
@@ -304,7 +304,7 @@ impl Segment {
     ) -> Result<(), StorageError> {
         self.has_only_grown = false;
         let path = location.path(self.base, "log");
-        self.log_file(location)?.set_size(size_bytes).map_err(StorageError::of("truncate", &path))?;
+        self.log_file(location)?.set_size(size_bytes).map_err(StorageError::during("truncate", &path))?;
 
         self.size_bytes = size_bytes;
         self.read_ends.clear();

@@ -30,8 +30,8 @@ impl<E: Env> PartialSnapshot<E> {
         let partial_path = PathBuf::from(partial_path);
 
         let file = env.disk().open(&partial_path, OpenMode::Create);
-        let file = file.map_err(StorageError::of("create", &partial_path))?;
-        file.set_size(0).map_err(StorageError::of("truncate", &partial_path))?;
+        let file = file.map_err(StorageError::during("create", &partial_path))?;
+        file.set_size(0).map_err(StorageError::during("truncate", &partial_path))?;
         Ok(Self { env: env.clone(), file, path, partial_path, size_bytes: 0 })
     }
 
@@ -43,7 +43,7 @@ impl<E: Env> PartialSnapshot<E> {
     /// Appends bytes.
     pub async fn append(&mut self, bytes: &[u8]) -> Result<(), StorageError> {
         let written = self.file.write_at(&mut [IoSlice::new(bytes)], self.size_bytes);
-        written.map_err(StorageError::of("write", &self.partial_path))?;
+        written.map_err(StorageError::during("write", &self.partial_path))?;
         self.env.settle().await;
         self.size_bytes += bytes.len() as u64;
         Ok(())
@@ -51,14 +51,14 @@ impl<E: Env> PartialSnapshot<E> {
 
     /// Durably renames the file to its final name.
     pub async fn finish(self) -> Result<(), StorageError> {
-        self.file.sync().await.map_err(StorageError::of("sync", &self.partial_path))?;
+        self.file.sync().await.map_err(StorageError::during("sync", &self.partial_path))?;
 
         let disk = self.env.disk();
         disk.rename(&self.partial_path, &self.path)
             .await
-            .map_err(StorageError::of("rename", &self.partial_path))?;
+            .map_err(StorageError::during("rename", &self.partial_path))?;
 
         let dir = self.path.parent().unwrap_or(Path::new("."));
-        disk.sync_dir(dir).await.map_err(StorageError::of("sync", dir))
+        disk.sync_dir(dir).await.map_err(StorageError::during("sync", dir))
     }
 }

@@ -36,8 +36,8 @@ pub struct SnapshotReader<E: Env> {
 impl<E: Env> SnapshotReader<E> {
     /// Opens the file and reads its first batch. Errors: `Storage` (with `NotFound` for no such file), `Corrupt`.
     pub async fn open(env: &E, path: &Path) -> Result<Self, FileError> {
-        let file = env.disk().open(path, OpenMode::Read).map_err(StorageError::of("open", path))?;
-        let size_bytes = file.size_bytes().map_err(StorageError::of("read", path))?;
+        let file = env.disk().open(path, OpenMode::Read).map_err(StorageError::during("open", path))?;
+        let size_bytes = file.size_bytes().map_err(StorageError::during("read", path))?;
         let mut reader = Self {
             file,
             path: path.to_owned(),
@@ -149,7 +149,7 @@ impl<E: Env> SnapshotReader<E> {
 
     async fn read(&self, size_bytes: usize) -> Result<Bytes, FileError> {
         let read = self.file.read_at(self.position, size_bytes).await;
-        Ok(read.map_err(StorageError::of("read", &self.path))?)
+        Ok(read.map_err(StorageError::during("read", &self.path))?)
     }
 
     fn corrupt(&self, reason: impl ToString) -> FileError {

@@ -556,7 +556,7 @@ impl Harness {
         let (aborted, open) = self.aborted_and_open_batches();
         let mut present = BTreeMap::new();
         for FetchedBatch { header, records, .. } in self.read_all().await {
-            assert_eq!(epochs.epoch_of(header.base_offset.max(start)), Some(header.leader_epoch));
+            assert_eq!(epochs.epoch_at(header.base_offset.max(start)), Some(header.leader_epoch));
             present.extend(records);
         }
 

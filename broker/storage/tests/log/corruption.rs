@@ -160,7 +160,7 @@ fn the_last_batch_of_a_repaired_segment_is_within_one_epoch() {
         let last = Batches::new(&repaired).last().unwrap().unwrap().header;
         assert_eq!(last.next_offset(), Offset(13));
         for offset in [last.base_offset, last.last_offset()] {
-            assert_eq!(epochs.epoch_of(offset), Some(last.leader_epoch), "at {offset}");
+            assert_eq!(epochs.epoch_at(offset), Some(last.leader_epoch), "at {offset}");
         }
     });
 }

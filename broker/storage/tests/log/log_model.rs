@@ -357,7 +357,7 @@ impl Harness {
         if let Some(epoch) = last_epoch
             && self.log_start < self.log_end
         {
-            assert_eq!(log.leader_epochs().epoch_of(Offset(self.log_end - 1)), Some(epoch));
+            assert_eq!(log.leader_epochs().epoch_at(Offset(self.log_end - 1)), Some(epoch));
         }
     }
 

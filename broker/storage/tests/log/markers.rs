@@ -1,7 +1,7 @@
 //! What a leader checks before it appends transactional batches and markers.
 
 use model::{CoordinatorEpoch, ErrorCode};
-use ottla_storage::{TransactionCheck, TransactionMarker};
+use ottla_storage::{EpochBump, TransactionCheck, TransactionMarker};
 
 use super::*;
 
@@ -70,7 +70,8 @@ impl TestLog {
 
     /// Begins a verification that the coordinator will confirm.
     fn verified(&self, epoch: ProducerEpoch, version: Version) -> TransactionCheck {
-        let guard = self.log.lock().begin_verification((ID, epoch), LEADER, version == V2);
+        let epoch_bump = if version == V2 { EpochBump::PerTransaction } else { EpochBump::PerSession };
+        let guard = self.log.lock().begin_verification((ID, epoch), LEADER, epoch_bump);
         guard.unwrap().map_or(TransactionCheck::Open, TransactionCheck::Verified)
     }
 }
@@ -143,7 +144,7 @@ fn the_marker_of_the_previous_transaction_does_not_reject_the_next() {
 fn a_verification_is_valid_in_one_leader_epoch() {
     simulate(|env| async move {
         let log = open(&env, &config(), START, After::Crash).await;
-        let guard = log.log.lock().begin_verification((ID, ProducerEpoch(0)), LeaderEpoch(2), false);
+        let guard = log.log.lock().begin_verification((ID, EPOCH_0), LeaderEpoch(2), EpochBump::PerSession);
         let check = TransactionCheck::Verified(guard.unwrap().unwrap());
         assert_eq!(log.write(EPOCH_0, 0, check).await, Err(ErrorCode::NotLeaderOrFollower));
     });

@@ -3,7 +3,9 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use ottla_storage::{LogMemory, PRODUCER_IDLE_MIN, ProducerPool, TransactionCheck, TransactionMarker};
+use ottla_storage::{
+    EpochBump, LogMemory, PRODUCER_IDLE_MIN, ProducerPool, TransactionCheck, TransactionMarker,
+};
 
 use super::*;
 
@@ -86,7 +88,7 @@ fn the_abort_of_a_throttled_producer_takes_no_memory_and_still_fences_its_late_b
             let guard = log.log.lock().begin_verification(
                 (ProducerId(producer), ProducerEpoch(0)),
                 LeaderEpoch(4),
-                true,
+                EpochBump::PerTransaction,
             );
             let mut builder = batch(producer, 0).transactional(true);
             builder.push(env.wall_clock(), None, Some(b"value"), &[]);

@@ -95,7 +95,7 @@ impl Replayed {
             let request =
                 ReadRequest { offset: next, bytes_max: READ_BYTES, upper_bound: end, at_least_one: true };
             let slice = storage::read(log, &request).await?;
-            let bytes = read_parts(&slice.parts).await.map_err(StorageError::of("read", dir))?;
+            let bytes = read_parts(&slice.parts).await.map_err(StorageError::during("read", dir))?;
             if bytes.is_empty() {
                 break;
             }

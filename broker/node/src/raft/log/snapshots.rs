@@ -196,7 +196,7 @@ impl<E: Env> MetadataLog<E> {
         let file = self.env.disk().open(&path, OpenMode::Read).and_then(|file| file.size_bytes());
         Ok(SnapshotFile {
             id: quorum::SnapshotId { end_offset: id.end_offset, epoch: id.epoch },
-            size_bytes: file.map_err(StorageError::of("read", &path))?,
+            size_bytes: file.map_err(StorageError::during("read", &path))?,
             last_contained_log_timestamp: reader.head().last_contained_log_timestamp,
         })
     }

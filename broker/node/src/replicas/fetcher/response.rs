@@ -111,7 +111,7 @@ impl<E: Env> Follower<E> {
         }
 
         let last_epoch =
-            self.partition.with(|log| log.leader_epochs().epoch_of(log.log_end_offset().plus(-1)));
+            self.partition.with(|log| log.leader_epochs().epoch_at(log.log_end_offset().plus(-1)));
         let mut lowest = last_epoch.unwrap_or(LeaderEpoch::NONE);
         let highest = self.following.epoch;
 

@@ -64,7 +64,7 @@ impl<E: Env> Partition<E> {
 
         let append = async {
             let epoch = self.admit(&self.lock(), batch, acks)?;
-            let access = self.with(|log| log.reserve_access_of(batch.header()));
+            let access = self.with(|log| log.reserve_access_for(batch.header()));
             create_files_with(env, self, access).await.map_err(AppendError::from)?;
 
             let same_epoch = || self.leader_epoch().filter(|current| *current == epoch);

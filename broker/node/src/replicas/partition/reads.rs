@@ -79,7 +79,7 @@ impl<E: Env> Partition<E> {
 
     /// An unreadable part of a file counts as corruption, which another replica can repair.
     fn read_error(&self, offset: Offset, error: std::io::Error) -> ReadError {
-        let error = StorageError::of("read", &self.dir())(error);
+        let error = StorageError::during("read", &self.dir())(error);
         if error.is_unreadable() { self.corruption(offset, &error) } else { ReadError::Storage(error) }
     }
 

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use env::Env;
 use model::Offset;
-use storage::{AppendError, AppendInfo, LeaderEpochs, LogAccess};
+use storage::{AppendError, AppendInfo, LeaderEpochs, LogAccess, ReserveAccess};
 
 use super::{FollowedLeader, Partition};
 
@@ -52,7 +52,8 @@ impl<E: Env> Partition<E> {
         if fetched.records.is_empty() {
             return Ok(None);
         }
-        self.with(|log| log.check_fetched_space(&fetched.records, fetched.precede_marker))?;
+        let access = if fetched.precede_marker { ReserveAccess::BeforeMarker } else { ReserveAccess::None };
+        self.with(|log| log.check_fetched_space(&fetched.records, access))?;
 
         let may_append = || self.follows(following) && !self.is_truncating();
         let info = storage::append_as_follower(self, &fetched.records, epochs, may_append).await?;

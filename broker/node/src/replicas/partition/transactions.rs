@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use env::Env;
 use model::{Offset, ProducerEpoch, ProducerId};
-use storage::{LogAccess, ProducedBatch, TransactionMarker, VerificationGuard};
+use storage::{EpochBump, LogAccess, ProducedBatch, TransactionMarker, VerificationGuard};
 
 use super::{Acks, LeaderAppend, Partition, PartitionError, PartitionState, Role};
 
@@ -15,9 +15,10 @@ impl<E: Env> Partition<E> {
         producer: (ProducerId, ProducerEpoch),
         bumps_epoch: bool,
     ) -> Result<Option<VerificationGuard>, PartitionError> {
+        let epoch_bump = if bumps_epoch { EpochBump::PerTransaction } else { EpochBump::PerSession };
         self.with(|log| {
             let leader_epoch = self.leader_epoch().ok_or(PartitionError::NotLeader)?;
-            Ok(log.begin_verification(producer, leader_epoch, bumps_epoch)?)
+            Ok(log.begin_verification(producer, leader_epoch, epoch_bump)?)
         })
     }
 

@@ -125,7 +125,7 @@ impl<E: Env> LogFiles<E> {
         // The end of the last batch, including fillers.
         let mut batches_end = from;
         while parts_end < span.end
-            && let Some(piece) = pieces.next().await.map_err(StorageError::of("read", &path))?
+            && let Some(piece) = pieces.next().await.map_err(StorageError::during("read", &path))?
         {
             let (header, body) = match piece {
                 Piece::Batch(header, body) => (header, body),

@@ -44,7 +44,7 @@ impl Replay<'_> {
 
         let previous_epoch = self.epochs.latest();
         // The file has the epochs of flushed batches, and the CRC does not protect those in their headers.
-        if header.base_offset >= self.flushed_end || self.epochs.epoch_of(header.base_offset).is_none() {
+        if header.base_offset >= self.flushed_end || self.epochs.epoch_at(header.base_offset).is_none() {
             self.assign_epoch(header);
         }
         let has_lost_epoch = self.epochs.latest() < previous_epoch;
