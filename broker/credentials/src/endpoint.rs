@@ -4,9 +4,10 @@ use std::fmt;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use http_client::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, LOCATION};
+use http_client::{Connection, Method, Request, StatusCode, Uri};
+
 use crate::file;
-use crate::http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, LOCATION};
-use crate::http::{Connection, Method, Request, StatusCode, Uri};
 use crate::tls::{ReloadingTls, TlsSettings};
 
 /// How long one request may take, with its redirects.

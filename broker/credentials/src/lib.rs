@@ -5,7 +5,6 @@
 mod client_properties;
 mod endpoint;
 mod file;
-pub mod http;
 mod jaas_file;
 mod jvm_options;
 mod jwks;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use credentials::http::Method;
+use http_client::Method;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

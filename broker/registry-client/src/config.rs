@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use credentials::http::Uri;
-use credentials::http::header::HeaderValue;
 use credentials::{KeyError, Lookup, TlsSettings, jaas_entry};
 use env::machine::ClientAuth;
+use http_client::Uri;
+use http_client::header::HeaderValue;
 use percent_encoding::percent_decode_str;
 
 use crate::Error;

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use credentials::ReloadingTls;
-use credentials::http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST};
-use credentials::http::{self, Connection, Method, Request, Response};
+use http_client::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST};
+use http_client::{Connection, Method, Request, Response};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -77,7 +77,7 @@ impl Transport {
             }
             Err(_) => {
                 let reason =
-                    format!("the status is {} {}", status.as_u16(), http::describe_status(&response));
+                    format!("the status is {} {}", status.as_u16(), http_client::describe_status(&response));
                 return Err(Error::Malformed { url, reason: printable(&reason) });
             }
         };
@@ -89,7 +89,7 @@ impl Transport {
         method: Method,
         target: &str,
         body: Option<Value>,
-    ) -> Result<Response<Vec<u8>>, http::Error> {
+    ) -> Result<Response<Vec<u8>>, http_client::Error> {
         let (address, connection) = self.connect().await?;
         let mut request = Request::builder()
             .method(method)
@@ -108,11 +108,11 @@ impl Transport {
     }
 
     /// Tries the addresses in order, each for its share of the timeout. A request is never sent twice.
-    async fn connect(&self) -> Result<(&Address, Connection), http::Error> {
+    async fn connect(&self) -> Result<(&Address, Connection), http_client::Error> {
         let addresses = &self.config.addresses;
         let tls = self.tls.as_ref().map(ReloadingTls::tls);
         let share = self.config.timeout / u32::try_from(addresses.len()).unwrap_or(u32::MAX);
-        let mut last = http::Error::Connect(std::io::ErrorKind::TimedOut.into());
+        let mut last = http_client::Error::Connect(std::io::ErrorKind::TimedOut.into());
         for (index, address) in addresses.iter().enumerate() {
             let limit = if index + 1 == addresses.len() { Duration::MAX } else { share };
             let host = address.host.as_str();
@@ -127,12 +127,12 @@ impl Transport {
     }
 }
 
-fn connection_error(url: String, error: &http::Error) -> Error {
+fn connection_error(url: String, error: &http_client::Error) -> Error {
     match error {
-        http::Error::TooLarge(bytes_max) => {
+        http_client::Error::TooLarge(bytes_max) => {
             Error::Malformed { url, reason: format!("the response is larger than {} MiB", bytes_max >> 20) }
         }
-        http::Error::Protocol(_) if !url.contains("https://") => Error::Unreachable {
+        http_client::Error::Protocol(_) if !url.contains("https://") => Error::Unreachable {
             url,
             reason: format!("{error}; if it uses TLS, write its URL with https://"),
         },

@@ -1,6 +1,6 @@
 //! The calls for compatibility levels and modes.
 
-use credentials::http::Method;
+use http_client::Method;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};

@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use credentials::http::{self, Connection, Request, Response, header};
+use http_client::Request;
 use tokio::time::timeout;
 
 /// How long the broker may take to respond: less than the default probe timeout of one second.
@@ -24,7 +24,8 @@ impl Broker {
 
     /// The reason why the broker is not ready; `None` if it is ready.
     pub async fn unready_reason(&self) -> Option<String> {
-        match timeout(RESPONSE_TIMEOUT, get(self.http, "/readyz")).await {
+        let probe = http_client::send_plain(self.http, Request::get("/readyz"), RESPONSE_BYTES_MAX);
+        match timeout(RESPONSE_TIMEOUT, probe).await {
             Ok(Ok(response)) if response.status() == 200 => None,
             Ok(Ok(response)) => Some(String::from_utf8_lossy(response.body()).trim().to_owned()),
             Ok(Err(error)) => Some(format!("the broker does not respond to /readyz: {error}")),
@@ -34,9 +35,4 @@ impl Broker {
             )),
         }
     }
-}
-
-async fn get(address: SocketAddr, path: &str) -> Result<Response<Vec<u8>>, http::Error> {
-    let request = Request::get(path).header(header::HOST, address.to_string());
-    Connection::open(address, None).await?.send(request, String::new(), RESPONSE_BYTES_MAX).await
 }

@@ -4,17 +4,20 @@
 //! becomes unready before the broker closes its listeners. It then waits while stopping this broker would make a
 //! partition unwritable because another replica is still catching up.
 
-use std::io::{self, Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, TcpStream};
+use std::io::{self, Write};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use http_client::{Request, RequestBuilder, StatusCode};
+
 use crate::stop_token;
 
-/// The socket timeouts for `POST /stopping`, and for `GET /stoppable`, which queries the cluster.
+/// The timeouts for `POST /stopping`, and for `GET /stoppable`, which queries the cluster.
 const STOPPING_TIMEOUT: Duration = Duration::from_millis(250);
 const STOPPABLE_TIMEOUT: Duration = Duration::from_secs(2);
+const RESPONSE_BYTES_MAX: usize = 64 << 10;
 /// How often the hook polls.
 const INTERVAL: Duration = Duration::from_millis(250);
 
@@ -44,18 +47,8 @@ pub struct PreStop {
 impl PreStop {
     /// Runs the command.
     pub fn main(self) -> ExitCode {
-        let agent = (Ipv4Addr::LOCALHOST, self.port).into();
-        let started = Instant::now();
-        let wait_max = Duration::from_secs(self.wait_seconds);
-
-        // Without a token the agent has not started, or refuses the request; either is reported below.
-        let token = stop_token::read(&self.properties).unwrap_or_default();
-        let stopped = call(agent, &token, "POST /stopping", STOPPING_TIMEOUT).and_then(|_| {
-            while !call(agent, &token, "GET /stoppable", STOPPABLE_TIMEOUT)? && started.elapsed() < wait_max {
-                std::thread::sleep(INTERVAL);
-            }
-            Ok(())
-        });
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        let stopped = runtime.and_then(|runtime| runtime.block_on(self.wait_until_stoppable()));
 
         if let Err(error) = stopped {
             // A closed standard error must not hold up the shutdown either.
@@ -66,27 +59,39 @@ impl PreStop {
         }
         ExitCode::SUCCESS
     }
+
+    async fn wait_until_stoppable(&self) -> io::Result<()> {
+        let agent = (Ipv4Addr::LOCALHOST, self.port).into();
+        let started = Instant::now();
+        let wait_max = Duration::from_secs(self.wait_seconds);
+
+        // Without a token the agent has not started, or refuses the request; either is an error below.
+        let token = stop_token::read(&self.properties).unwrap_or_default();
+        call(agent, &token, Request::post("/stopping"), STOPPING_TIMEOUT).await?;
+
+        loop {
+            let status = call(agent, &token, Request::get("/stoppable"), STOPPABLE_TIMEOUT).await?;
+            if status == StatusCode::OK || started.elapsed() >= wait_max {
+                return Ok(());
+            }
+            tokio::time::sleep(INTERVAL).await;
+        }
+    }
 }
 
-/// Sends a request to the agent. Returns true for status 200, false for 503, and an error for any other.
-fn call(agent: SocketAddr, token: &str, method_and_path: &str, timeout: Duration) -> io::Result<bool> {
-    const OK: &[u8] = b"HTTP/1.1 200 ";
-    const UNAVAILABLE: &[u8] = b"HTTP/1.1 503 ";
-    let mut stream = TcpStream::connect_timeout(&agent, timeout)?;
-    stream.set_write_timeout(Some(timeout))?;
-    stream.set_read_timeout(Some(timeout))?;
+/// Sends a request to the agent. Any status but 200 and 503 is an error.
+async fn call(
+    agent: SocketAddr,
+    token: &str,
+    request: RequestBuilder,
+    timeout: Duration,
+) -> io::Result<StatusCode> {
+    let request = request.header(stop_token::HEADER, token);
+    let sending = http_client::send_plain(agent, request, RESPONSE_BYTES_MAX);
+    let response = tokio::time::timeout(timeout, sending).await?.map_err(io::Error::other)?;
 
-    let header = stop_token::HEADER;
-    let request = format!(
-        "{method_and_path} HTTP/1.1\r\nHost: {agent}\r\n{header}: {token}\r\nContent-Length: 0\r\n\r\n"
-    );
-    stream.write_all(request.as_bytes())?;
-
-    let mut status = [0; OK.len()];
-    stream.read_exact(&mut status)?;
-    match &status[..] {
-        OK => Ok(true),
-        UNAVAILABLE => Ok(false),
+    match response.status() {
+        status @ (StatusCode::OK | StatusCode::SERVICE_UNAVAILABLE) => Ok(status),
         _ => Err(io::Error::other("the HTTP status is neither 200 nor 503")),
     }
 }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
-use credentials::http::header::{ACCEPT, CONTENT_TYPE, HOST};
-use credentials::http::{self, Connection, Method, Request, Response, Uri};
 use credentials::{Lookup, ReloadingTls, TlsSettings};
 use env::machine::{ClientAuth, Tls};
+use http_client::header::{ACCEPT, CONTENT_TYPE, HOST};
+use http_client::{Connection, Method, Request, Response, Uri};
 use plan::users::Secret;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -147,8 +147,9 @@ impl Connect {
         }
 
         let refusal: Value = serde_json::from_slice(bytes).unwrap_or_default();
-        let message =
-            refusal["message"].as_str().map_or_else(|| http::describe_status(&response), str::to_owned);
+        let message = refusal["message"]
+            .as_str()
+            .map_or_else(|| http_client::describe_status(&response), str::to_owned);
         Err(Error::Refused { status: status.as_u16(), message })
     }
 
@@ -157,7 +158,7 @@ impl Connect {
         method: Method,
         target: &str,
         body: Option<Value>,
-    ) -> Result<Response<Vec<u8>>, http::Error> {
+    ) -> Result<Response<Vec<u8>>, http_client::Error> {
         let request = Request::builder()
             .method(method)
             .uri(format!("{}{target}", self.path))
@@ -169,11 +170,11 @@ impl Connect {
     }
 
     /// Tries each worker once. Only connecting is repeated, so a request is never sent twice.
-    async fn open_any(&self) -> Result<Connection, http::Error> {
+    async fn open_any(&self) -> Result<Connection, http_client::Error> {
         let first = self.preferred.load(Relaxed);
         let count = self.addresses.len();
         let tls = self.tls.as_ref().map(|(tls, name)| (&**tls, name.as_str()));
-        let mut last = http::Error::Connect(std::io::ErrorKind::TimedOut.into());
+        let mut last = http_client::Error::Connect(std::io::ErrorKind::TimedOut.into());
         for attempt in 0..count {
             let index = (first + attempt) % count;
             let limit = if attempt + 1 == count { self.timeout } else { CONNECT_TIMEOUT };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::ConnectorState;
-use credentials::http::Method;
+use http_client::Method;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use plan::connectors::{Config, Live};
 use serde::Deserialize;

@@ -1,12 +1,12 @@
 //! A cluster's schema registry: one `ottla-registry` process, with its file and log in the cluster's data directory.
 
-use std::io::{Read, Write};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::time::Duration;
 
 use api::SchemaRegistry;
 use env::machine::Machine;
+use http_client::{Request, StatusCode};
 use model::Instant;
 use serde::Serialize;
 
@@ -20,6 +20,7 @@ use crate::worker::Worker;
 const CONFIG_FILE: &str = "schema-registry.properties";
 const LOG_FILE: &str = "schema-registry.log";
 const PROBE_TIMEOUT: Duration = Duration::from_millis(200);
+const PROBE_BYTES_MAX: usize = 64 << 10;
 
 /// A schema registry.
 #[derive(Clone, Debug, Serialize)]
@@ -88,7 +89,7 @@ pub(crate) async fn start(
     write_private(&config, render::registry_properties(&cluster.resources.cluster.spec, &facts))?;
     let program = cluster.binaries.registry.clone().expect("it was found because the registry is enabled");
     let mut worker = Worker::start(env, program, log, config.clone(), deadline).await?;
-    worker.wait_until(env, is_ready, deadline).await?;
+    worker.wait_until(env, |http| is_ready(env, http), deadline).await?;
 
     let ready = ReadyRegistry {
         url,
@@ -102,15 +103,12 @@ pub(crate) async fn start(
 }
 
 /// Whether `/readyz` responds with 200.
-fn is_ready(http: SocketAddr) -> bool {
-    let probe = || {
-        let mut stream = TcpStream::connect(http)?;
-        stream.set_read_timeout(Some(PROBE_TIMEOUT))?;
-        stream.write_all(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
-        let mut response = Vec::new();
-        stream.read_to_end(&mut response).map(|_| response.starts_with(b"HTTP/1.1 200"))
-    };
-    probe().unwrap_or(false)
+async fn is_ready(env: &Machine, http: SocketAddr) -> bool {
+    let probe = http_client::send_plain(http, Request::get("/readyz"), PROBE_BYTES_MAX);
+    match env::timeout(env, PROBE_TIMEOUT, probe).await {
+        Some(Ok(response)) => response.status() == StatusCode::OK,
+        Some(Err(_)) | None => false,
+    }
 }
 
 #[cfg(test)]

@@ -37,18 +37,18 @@ impl Worker {
             http.map_err(|error| UpError::other(format!("{label}: no free port: {error}"), "ss -ltn"))?;
         let process = spawn(&program, &config, http, &log)?;
         let mut worker = Self { process, label, program, config, log, http };
-        worker.wait_until(env, |http| TcpStream::connect(http).is_ok(), deadline).await?;
+        worker.wait_until(env, |http| std::future::ready(TcpStream::connect(http).is_ok()), deadline).await?;
         Ok(worker)
     }
 
     /// Waits until a probe of its HTTP endpoint succeeds.
-    pub(crate) async fn wait_until(
+    pub(crate) async fn wait_until<F: Future<Output = bool>>(
         &mut self,
         env: &Machine,
-        probe: fn(SocketAddr) -> bool,
+        probe: impl Fn(SocketAddr) -> F,
         deadline: Instant,
     ) -> Result<(), UpError> {
-        while !probe(self.http) {
+        while !probe(self.http).await {
             if let Some(exit) = env::timeout(env, POLL_INTERVAL, self.process.wait_for_exit()).await {
                 return Err(UpError::other(
                     self.exited(&exit),

@@ -4,9 +4,9 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 use std::time::Duration;
 
-use credentials::http::{self, Connection, Request, header};
 use credentials::{KEY_LOCATION, ReloadingTls, TlsSettings};
 use env::machine::{ClientAuth, Tls};
+use http_client::{Connection, Request, header};
 
 const PORT: u16 = 8083;
 /// `/health` takes up to 10 seconds, and the kubelet waits for 15.
@@ -31,7 +31,10 @@ pub(super) async fn run(dir: &Path, alive: bool) -> Result<(), String> {
     checked.unwrap_or_else(|_| Err(format!("the worker did not respond within {LIMIT:?}; see its log")))
 }
 
-async fn check(alive: bool, get: impl AsyncFn(&str) -> Result<u16, http::Error>) -> Result<(), String> {
+async fn check(
+    alive: bool,
+    get: impl AsyncFn(&str) -> Result<u16, http_client::Error>,
+) -> Result<(), String> {
     let get = async |path| {
         get(path).await.map_err(|error| format!("the worker does not respond on port {PORT}: {error}"))
     };
@@ -53,7 +56,7 @@ async fn check(alive: bool, get: impl AsyncFn(&str) -> Result<u16, http::Error>)
 }
 
 /// The response's status.
-async fn get(tls: &Tls, path: &str) -> Result<u16, http::Error> {
+async fn get(tls: &Tls, path: &str) -> Result<u16, http_client::Error> {
     let connection = Connection::open((Ipv4Addr::LOCALHOST, PORT), Some((tls, "localhost"))).await?;
     let request = Request::get(path).header(header::HOST, format!("localhost:{PORT}"));
     Ok(connection.send(request, String::new(), RESPONSE_BYTES_MAX).await?.status().as_u16())
@@ -73,9 +76,11 @@ mod tests {
             assert_eq!(check(true, get).await, Ok(()));
         }
         assert!(
-            check(true, async |_| Err(http::Error::Connect(std::io::ErrorKind::ConnectionRefused.into())))
-                .await
-                .is_err()
+            check(true, async |_| Err(http_client::Error::Connect(
+                std::io::ErrorKind::ConnectionRefused.into()
+            )))
+            .await
+            .is_err()
         );
     }
 }

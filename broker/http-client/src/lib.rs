@@ -1,11 +1,14 @@
 //! The HTTP client for identity providers, Kubernetes, schema registries, Kafka Connect and probes: one request on a
 //! connection of its own, with the broker's TLS. It uses no proxy, and leaves timeouts and redirects to its caller.
 
+use std::net::SocketAddr;
+
 use bytes::Bytes;
 use env::machine::{AddressTrial, Tls, connect_tcp};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper::client::conn::http1::handshake;
+pub use hyper::http::request::Builder as RequestBuilder;
 pub use hyper::{Method, Request, Response, StatusCode, Uri, header};
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -74,7 +77,7 @@ impl Connection {
     /// [`Error`]; no status is an error.
     pub async fn send(
         self,
-        request: hyper::http::request::Builder,
+        request: RequestBuilder,
         body: String,
         bytes_max: usize,
     ) -> Result<Response<Vec<u8>>, Error> {
@@ -94,6 +97,20 @@ impl Connection {
         // The connection ends when the response is dropped, and its errors also reach the response.
         tokio::join!(response, connection).0
     }
+}
+
+/// Sends a request without a body or TLS to one of Ottla's own programs, such as a readiness probe.
+///
+/// # Errors
+/// [`Error`]; no status is an error.
+pub async fn send_plain(
+    address: SocketAddr,
+    request: RequestBuilder,
+    bytes_max: usize,
+) -> Result<Response<Vec<u8>>, Error> {
+    let request = request.header(header::HOST, address.to_string());
+    let connection = Connection::open(address, None).await?;
+    connection.send(request, String::new(), bytes_max).await
 }
 
 /// The status in words, and where a redirect leads. A login and a query are left out, because they may hold secrets.
