@@ -43,3 +43,4 @@ pub mod timing;
 pub mod up;
 pub mod usage;
 pub mod wan;
+pub mod yaml;

@@ -68,7 +68,7 @@ struct Rule {
 
 fn permissions() -> Permissions {
     let text = fs::read_to_string(root().join("operator/reconciler/rbac.yaml")).unwrap();
-    serde_yaml::from_str(&text).unwrap()
+    serde_saphyr::from_str(&text).unwrap()
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn rbac_rules_are_up_to_date() {
     let mut template =
         "{{- /* Made of operator/reconciler/rbac.yaml by e2e/tests/chart.rs. */}}\n".to_owned();
     for (name, rules) in [("watched", watched), ("nodes", nodes), ("own", own)] {
-        let rules = serde_yaml::to_string(&rules).unwrap();
+        let rules = serde_saphyr::to_string(&rules).unwrap();
         template += &format!("{{{{- define \"ottla.rules.{name}\" -}}}}\n{rules}{{{{- end }}}}\n");
     }
     ensure_fresh(&root().join("charts/ottla/templates/_rules.tpl"), &template);

@@ -15,6 +15,7 @@ use crate::harness::context::Context;
 use crate::harness::operator_fixture::{Fixture, NAMESPACE, PodBroker, running_pod_status};
 use crate::harness::port::Port;
 use crate::harness::process::{self, Process};
+use crate::harness::yaml;
 use crate::harness::{http, require, usage};
 
 /// The deadline of every wait.
@@ -60,7 +61,7 @@ pub fn run(context: &Context, size: Size) -> Result<()> {
     let clusters = (0..size.clusters).map(|number| (name(number), &brokers[number.min(with_topics)]));
     for clusters in Vec::from_iter(clusters).chunks(CREATED_TOGETHER) {
         for (name, broker) in clusters {
-            let cluster: Value = serde_yaml::from_str(&fixture.cluster_of(name, broker, ""))?;
+            let cluster: Value = yaml::from_str(&fixture.cluster_of(name, broker, ""))?;
             api.request("POST", &format!("/api/v1/namespaces/{NAMESPACE}/secrets"), &identity(name))?;
             api.request("POST", CLUSTERS, &cluster.to_string())?;
         }
@@ -185,7 +186,7 @@ fn topic(name: &str, cluster: &str) -> String {
 /// is measured.
 fn apply(context: &Context, fixture: &Fixture, topics: impl Iterator<Item = String>) -> Result<Command> {
     require::debian_packages(&[("curl", "/usr/bin/curl")])?;
-    let config: Value = serde_yaml::from_str(&std::fs::read_to_string(fixture.kubernetes().kubeconfig())?)?;
+    let config: Value = yaml::from_str(&std::fs::read_to_string(fixture.kubernetes().kubeconfig())?)?;
     let cluster = &config["clusters"][0]["cluster"];
     let user = &config["users"][0]["user"];
     let url =

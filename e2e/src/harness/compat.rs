@@ -30,6 +30,7 @@ use self::scores::Score;
 use super::broker::Kind;
 use super::context::Context;
 use super::tally::{Checks, Tally};
+use crate::harness::yaml;
 
 /// The percentage of a suite's tests that may be excluded.
 const EXCLUDED_PERCENT_MAX: usize = 10;
@@ -237,7 +238,7 @@ fn score(context: &Context, suite: &Suite, selection: &Selection, checks: &mut C
 
 fn read_yaml<T: DeserializeOwned>(path: &Path) -> Result<T> {
     let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
-    serde_yaml::from_str(&text).with_context(|| path.display().to_string())
+    yaml::from_str(&text).with_context(|| path.display().to_string())
 }
 
 fn check_cases(name: &str, list: &List, cases: Vec<Case>, checks: &mut Checks) -> Score {

@@ -24,6 +24,7 @@ use super::process::{self, Process};
 use super::programs::Build;
 use super::timing;
 use super::usage::{self, Memory};
+use crate::harness::yaml;
 
 /// The namespace of all test objects.
 pub const NAMESPACE: &str = "check";
@@ -93,7 +94,7 @@ impl Fixture {
         let broker = PodBroker::start_with(context, &dir, setup)?;
         kubernetes.install_crds(context)?;
         let rules = std::fs::read_to_string(context.root().join("operator/reconciler/rbac.yaml"))?;
-        kubernetes.apply(&account(&serde_yaml::from_str(&rules)?, setup.is_cluster_wide)?)?;
+        kubernetes.apply(&account(&yaml::from_str(&rules)?, setup.is_cluster_wide)?)?;
 
         let kubeconfig = kubeconfig(&kubernetes, &dir)?;
         let mut fixture = Fixture {
@@ -441,7 +442,7 @@ fn account(rules: &Value, is_cluster_wide: bool) -> Result<String> {
 fn kubeconfig(kubernetes: &Kubernetes, dir: &Path) -> Result<PathBuf> {
     let create = ["-n", NAMESPACE, "create", "token", "operator", "--duration=24h"];
     let token = kubernetes.kubectl(&create)?.success("kubectl create token")?.stdout.trim().to_owned();
-    let mut config: Value = serde_yaml::from_str(&std::fs::read_to_string(kubernetes.kubeconfig())?)?;
+    let mut config: Value = yaml::from_str(&std::fs::read_to_string(kubernetes.kubeconfig())?)?;
     let users = config["users"].as_array_mut().context("no users")?;
     for user in users {
         user["user"] = json!({"token": token});

@@ -8,6 +8,8 @@ use anyhow::{Context as _, Result, ensure};
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::harness::yaml;
+
 /// One call.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -48,7 +50,7 @@ impl Step {
     /// The steps of a file.
     pub fn read(path: &Path) -> Result<Vec<Step>> {
         let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
-        serde_yaml::from_str(&text).with_context(|| path.display().to_string())
+        yaml::from_str(&text).with_context(|| path.display().to_string())
     }
 
     /// Checks a call whose standard output and standard error are separate.
@@ -100,7 +102,7 @@ mod tests {
     #[test]
     fn exit_code_and_texts_are_checked() {
         let step: Step =
-            serde_yaml::from_str("{name: n, tool: t, args: '', shows: ['a b'], hides: [c]}").expect("a step");
+            yaml::from_str("{name: n, tool: t, args: '', shows: ['a b'], hides: [c]}").expect("a step");
         assert!(step.check(0, "x a\n   b y").is_ok());
         assert!(step.check(1, "a b").is_err(), "exit code");
         assert!(step.check(0, "a").is_err(), "missing text");
@@ -109,10 +111,9 @@ mod tests {
 
     #[test]
     fn standard_output_is_checked_separately() {
-        let step: Step = serde_yaml::from_str(
-            "{name: n, tool: t, args: '', stdout: {lines: 2, json: {/0/a: [1], /1/b: x}}}",
-        )
-        .expect("a step");
+        let step: Step =
+            yaml::from_str("{name: n, tool: t, args: '', stdout: {lines: 2, json: {/0/a: [1], /1/b: x}}}")
+                .expect("a step");
         let good = "{\"a\": [1]}\n{\"b\": \"x\"}\n";
         assert!(step.check_streams(0, good, "a hint\n").is_ok());
         assert!(step.check_streams(0, "{\"a\": [1]} {\"b\": \"x\"}\n", "").is_err(), "lines");

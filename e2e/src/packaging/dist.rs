@@ -11,6 +11,7 @@ use crate::harness::archive::Archive;
 use crate::harness::context::Context;
 use crate::harness::oci::{gzip, sha256};
 use crate::harness::programs::Build;
+use crate::harness::yaml;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 const ARCH: &str = std::env::consts::ARCH;
@@ -83,11 +84,11 @@ fn write_tarball(context: &Context, to: &Path) -> Result<()> {
 /// with this tag.
 pub fn package_chart(context: &Context, tag: &str, dir: &Path) -> Result<PathBuf> {
     let chart = context.root().join("charts/ottla");
-    let mut metadata: serde_yaml::Value = serde_yaml::from_slice(&read(&chart.join("Chart.yaml"))?)?;
+    let mut metadata: serde_json::Value = yaml::from_slice(&read(&chart.join("Chart.yaml"))?)?;
     let version = metadata["version"].as_str().context("charts/ottla/Chart.yaml has no version")?.to_owned();
     metadata["appVersion"] = tag.into();
     let mut archive = Archive::default();
-    archive.add(CHART_METADATA, 0o644, serde_yaml::to_string(&metadata)?.as_bytes())?;
+    archive.add(CHART_METADATA, 0o644, yaml::to_string(&metadata)?.as_bytes())?;
     add_directory(&mut archive, &chart, "ottla")?;
     let to = dir.join(format!("ottla-{version}.tgz"));
     write_file(&to, &gzip(&archive.finish(), Compression::default())?)?;

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::harness::context::Context;
 use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::yaml;
 
 pub const RULES: &str = "charts/ottla/rules/alerts.yaml";
 const CASES: &str = "e2e/alerts/cases.yaml";
@@ -44,7 +45,7 @@ pub struct Case {
 pub fn cases(context: &Context) -> Result<BTreeMap<String, Vec<Case>>> {
     let text = fs::read_to_string(context.root().join(CASES))?;
     let text = ABBREVIATIONS.iter().fold(text, |text, (word, labels)| text.replace(word, labels));
-    serde_yaml::from_str(&text).context(CASES)
+    yaml::from_str(&text).context(CASES)
 }
 
 pub fn run(context: &Context) -> Result<Tally> {
@@ -52,7 +53,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     let mut checks = Checks::new();
     checks.check("promtool accepts the rules", promtool("check", &file));
 
-    let groups: Value = serde_yaml::from_str(&fs::read_to_string(&file)?)?;
+    let groups: Value = yaml::from_str(&fs::read_to_string(&file)?)?;
     let groups = groups["groups"].as_array().context("the rules file has no groups")?;
     let mut cases = cases(context)?;
     let runbook = fs::read_to_string(context.root().join(RUNBOOK))?;

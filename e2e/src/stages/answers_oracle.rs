@@ -15,6 +15,7 @@ use crate::harness::broker::{Broker, Kind};
 use crate::harness::context::Context;
 use crate::harness::process;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::yaml;
 
 const LIMIT: Duration = Duration::from_secs(1800);
 /// Fewer partitions than by default, because each broker creates these topics while a request waits.
@@ -120,7 +121,7 @@ pub fn check(
 pub fn read(context: &Context, file: &str) -> Result<Vec<Request>> {
     let path = context.root().join("e2e/oracle").join(file);
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-    serde_yaml::from_str(&text).with_context(|| path.display().to_string())
+    yaml::from_str(&text).with_context(|| path.display().to_string())
 }
 
 /// The difference between the responses to each request, by its name.

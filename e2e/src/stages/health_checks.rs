@@ -11,6 +11,7 @@ use serde_json::Value;
 
 use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::yaml;
 use crate::harness::{process, require};
 
 const CHECKS: &str = "examples/gitops/argocd/health-checks.yaml";
@@ -91,7 +92,7 @@ fn outages(context: &Context, checks: &mut Checks) -> Result<()> {
 /// Fails unless the health check of the object's kind returns `expected`.
 pub fn expect(context: &Context, object: &Value, expected: &str) -> Result<()> {
     require::on_path("lua5.4", "lua5.4")?;
-    let patch: Value = serde_yaml::from_slice(&fs::read(context.root().join(CHECKS))?)?;
+    let patch: Value = yaml::from_slice(&fs::read(context.root().join(CHECKS))?)?;
     let key =
         format!("resource.customizations.health.ottla.dev_{}", object["kind"].as_str().unwrap_or_default());
     let script = patch["data"].get(&key).with_context(|| format!("{CHECKS} has no {key}"))?;

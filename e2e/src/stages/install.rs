@@ -12,6 +12,7 @@ use crate::harness::process;
 use crate::harness::programs::BUILD_LIMIT;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::up::Up;
+use crate::harness::yaml;
 use crate::packaging::dist;
 
 const LIMIT: Duration = Duration::from_secs(120);
@@ -49,8 +50,7 @@ pub fn from_tarball(context: &Context) -> Result<()> {
 fn chart_names_its_own_image(context: &Context, release: &dist::Release) -> Result<()> {
     let unpacked = context.scratch("chart")?;
     process::unpack(&release.chart, &unpacked)?;
-    let chart: serde_yaml::Value =
-        serde_yaml::from_slice(&std::fs::read(unpacked.join(dist::CHART_METADATA))?)?;
+    let chart: serde_json::Value = yaml::from_slice(&std::fs::read(unpacked.join(dist::CHART_METADATA))?)?;
     let tag = chart["appVersion"].as_str().unwrap_or_default();
     ensure!(tag.starts_with(concat!(env!("CARGO_PKG_VERSION"), "-")), "the chart's appVersion is '{tag}'");
     let mut tar = Command::new("tar");

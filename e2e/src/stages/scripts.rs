@@ -19,6 +19,7 @@ use crate::harness::context::Context;
 use crate::harness::process::{self, Process};
 use crate::harness::scripts::{Scripts, link_names};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::yaml;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -56,7 +57,7 @@ struct Side {
 pub fn run(context: &Context) -> Result<Tally> {
     let path = context.root().join("e2e/oracle/scripts/steps.yaml");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-    let steps: Vec<Step> = serde_yaml::from_str(&text).with_context(|| path.display().to_string())?;
+    let steps: Vec<Step> = yaml::from_str(&text).with_context(|| path.display().to_string())?;
     let mut jvm = Jvm::start(context, None)?;
     let scripts = Scripts::install(context)?;
     let kafka = Side::start(context)?;

@@ -21,6 +21,7 @@ use crate::harness::context::Context;
 use crate::harness::process;
 use crate::harness::scripts::{SCRIPTS, Scripts};
 use crate::harness::tally::{Checks, Tally};
+use crate::harness::yaml;
 
 /// The deadline for a cluster to settle.
 const LIMIT: Duration = Duration::from_secs(180);
@@ -61,7 +62,7 @@ struct Side {
 pub fn run(context: &Context) -> Result<Tally> {
     let path = context.root().join("e2e/oracle/tools/steps.yaml");
     let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-    let steps: Vec<Step> = serde_yaml::from_str(&text).with_context(|| path.display().to_string())?;
+    let steps: Vec<Step> = yaml::from_str(&text).with_context(|| path.display().to_string())?;
     let mut kafka = Side::start(context, Kind::Kafka)?;
     let mut other = Side::start(context, context.broker_kind())?;
     let mut scripted =
@@ -239,7 +240,7 @@ mod tests {
     #[test]
     fn allowed_differences_are_normalized() {
         let step = |ignored: &str| -> Step {
-            serde_yaml::from_str(&format!("{{name: n, tool: t, args: '', {ignored}: true}}")).expect("a step")
+            yaml::from_str(&format!("{{name: n, tool: t, args: '', {ignored}: true}}")).expect("a step")
         };
         assert_eq!(step("ignores_order").normalized("b 1\n\na\t2"), ["a 2", "b 1"]);
         assert_eq!(

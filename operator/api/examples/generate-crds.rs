@@ -13,8 +13,7 @@ fn main() -> anyhow::Result<()> {
         let name = crd["metadata"]["name"].as_str().unwrap_or_default();
         let text = format!(
             "# Generated from the types in operator/api: cargo run --example generate-crds\n{}",
-            // kubectl and Helm read YAML 1.1, where an unquoted `Off` is false.
-            serde_yaml::to_string(&crd)?.replace("- Off\n", "- \"Off\"\n")
+            ottla_api::to_yaml(&crd)?
         );
         std::fs::write(dir.join(format!("{name}.yaml")), text)?;
     }

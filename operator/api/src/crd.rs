@@ -254,7 +254,7 @@ mod tests {
         for crd in crds() {
             let file = dir.join(format!("{}.yaml", crd["metadata"]["name"].as_str().unwrap()));
             let text = std::fs::read_to_string(&file).unwrap_or_default();
-            let found: Value = serde_yaml::from_str(&text).unwrap();
+            let found: Value = crate::from_yaml(&text).unwrap();
             let hint = "run: cargo run --example generate-crds";
             assert!(found == crd, "{} is stale; {hint}", file.display());
             // The size limit of the annotation in which `kubectl apply` stores the object.

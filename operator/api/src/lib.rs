@@ -55,5 +55,7 @@ pub use resource::{
 };
 pub use status::*;
 pub use template::*;
+#[expect(deprecated, reason = "released programs may name it")]
 pub use unbuilt::Unbuilt;
 pub use violation::Violation;
+pub use yaml::{from_yaml, to_yaml};

@@ -1,5 +1,7 @@
 //! A placeholder for objects of features that are not implemented yet.
 
+#![expect(deprecated, reason = "this module defines the deprecated type")]
+
 use std::borrow::Cow;
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -8,6 +10,7 @@ use serde::de::{Deserialize, Deserializer, IgnoredAny};
 
 /// An object of a feature that is not implemented yet. It accepts any fields, so that the user gets one error from the
 /// rule that rejects the field, and none about its contents.
+#[deprecated(since = "0.4.0", note = "no resource has a field of this type")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Unbuilt {}
 

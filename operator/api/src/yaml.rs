@@ -8,6 +8,9 @@ mod node;
 mod scalar;
 mod text;
 
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
 pub(crate) use node::{Content, Entry, Node};
 
 /// The limits of one file.
@@ -56,6 +59,32 @@ pub(crate) fn documents(bytes: &[u8], limits: Limits) -> Result<Vec<Node>, YamlE
 
     documents.retain(|document| !document.is_null());
     Ok(documents)
+}
+
+/// Reads a file with one document that is not a manifest, such as a kustomization.
+///
+/// # Errors
+/// If the file is not YAML, has another number of documents, or does not fit `T`.
+pub fn from_yaml<T: DeserializeOwned>(file: &(impl AsRef<[u8]> + ?Sized)) -> Result<T, serde_json::Error> {
+    use serde::de::Error;
+
+    let documents = documents(file.as_ref(), LIMITS)
+        .map_err(|error| Error::custom(format_args!("line {}: {}", error.line, error.message)))?;
+    let [document] = &documents[..] else {
+        return Err(Error::invalid_length(documents.len(), &"one document"));
+    };
+    serde_json::from_value(document.to_json())
+}
+
+/// Writes one document. No line is folded, and a string that kubectl would read as another type is quoted.
+///
+/// # Errors
+/// If the value is nested too deeply.
+pub fn to_yaml(value: &Value) -> Result<String, serde_saphyr::ser::Error> {
+    let mut options = serde_saphyr::SerializerOptions::default();
+    options.folded_wrap_chars = usize::MAX;
+    options.min_fold_chars = usize::MAX;
+    serde_saphyr::to_string_with_options(value, options)
 }
 
 #[cfg(test)]

@@ -84,7 +84,7 @@ pub fn print_with(view: &View, args: OutputArgs, more: &Value) -> Result<(), Com
         }
         Format::Json => write(&format!("{:#}\n", list())),
         Format::Yaml => {
-            let text = serde_yaml::to_string(&list());
+            let text = api::to_yaml(&list());
             write(
                 &text.map_err(|error| {
                     CommandError::new(format!("cannot print YAML: {error}; use -o json"), "")

@@ -17,6 +17,7 @@ use super::control_plane::NODE_GRACE_SECONDS;
 use super::instance::{Instance, ipv6, node_name};
 use super::{image, network, removal};
 use crate::harness::process::{self, Process};
+use crate::harness::yaml;
 
 const START_LIMIT: Duration = Duration::from_secs(90);
 const TOOL_LIMIT: Duration = Duration::from_secs(60);
@@ -297,7 +298,7 @@ impl Node {
         fs::write(self.dir.join("cni/pods.conflist"), serde_json::to_vec_pretty(&network)?)?;
         fs::write(self.dir.join("containerd.toml"), self.containerd_config())?;
         let yaml = |name: &str, value: serde_json::Value| -> Result<()> {
-            Ok(fs::write(self.dir.join(name), serde_yaml::to_string(&value)?)?)
+            Ok(fs::write(self.dir.join(name), yaml::to_string(&value)?)?)
         };
         yaml("kubelet.yaml", self.kubelet_config(&resolv))?;
         yaml("kube-proxy.yaml", self.proxy_config())

@@ -12,6 +12,7 @@ use rcgen::{
 use serde_json::json;
 
 use super::instance::{Instance, node_name};
+use crate::harness::yaml;
 
 /// The group with all permissions.
 const ADMINISTRATORS: &str = "system:masters";
@@ -116,6 +117,6 @@ fn issue(dir: &Path, issuer: &Issuer<'_, KeyPair>, server: &str, subject: &Subje
         "contexts": [{"name": "e2e", "context": {"cluster": "e2e", "user": subject.file}}],
         "current-context": "e2e",
     });
-    fs::write(dir.join(format!("{}.kubeconfig", subject.file)), serde_yaml::to_string(&kubeconfig)?)?;
+    fs::write(dir.join(format!("{}.kubeconfig", subject.file)), yaml::to_string(&kubeconfig)?)?;
     Ok(())
 }

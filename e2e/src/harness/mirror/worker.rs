@@ -12,6 +12,7 @@ use crate::harness::context::Context;
 use crate::harness::http;
 use crate::harness::port::Port;
 use crate::harness::process::{self, Process};
+use crate::harness::yaml;
 
 /// The file of a link in mode `OffsetPreserving` for the topics that match `topics`.
 pub fn offset_preserving(name: &str, source: &str, target: &str, topics: &str) -> Value {
@@ -45,7 +46,7 @@ impl Worker {
         let dir = context.scratch("worker")?;
         let http = Port::reserve()?;
         let file = dir.join("link.yaml");
-        std::fs::write(&file, serde_yaml::to_string(config)?)?;
+        std::fs::write(&file, yaml::to_string(config)?)?;
 
         let mut command = Command::new(context.mirror()?);
         command.arg("--config").arg(&file).args(["--http", &format!("127.0.0.1:{}", http.number())]);
@@ -62,7 +63,7 @@ impl Worker {
     /// Replaces its file, which it reloads.
     pub fn configure(&self, config: &Value) -> Result<()> {
         let new = self.file.with_extension("new");
-        std::fs::write(&new, serde_yaml::to_string(config)?)?;
+        std::fs::write(&new, yaml::to_string(config)?)?;
         Ok(std::fs::rename(new, &self.file)?)
     }
 

@@ -6,6 +6,7 @@ use super::client::Client;
 use super::engine::{Engine, stdout};
 use super::images::{KAFKA, MINIMAL};
 use crate::harness::context::Context;
+use crate::harness::yaml;
 
 const NAME: &str = "kafka";
 const RUN: [&str; 6] = ["run", "--detach", "--pull=never", "--publish=127.0.0.1:9092:9092", "--name", NAME];
@@ -152,7 +153,7 @@ pub fn up(context: &Context, engine: &Engine) -> Result<()> {
 /// Starts the example's service with its ports and options, as a GitHub runner does.
 pub fn ci_service(context: &Context, engine: &Engine) -> Result<()> {
     let file = std::fs::read(context.root().join("examples/containers/github-actions.yaml"))?;
-    let workflow: serde_yaml::Value = serde_yaml::from_slice(&file)?;
+    let workflow: serde_json::Value = yaml::from_slice(&file)?;
     let service = &workflow["jobs"]["test"]["services"]["kafka"];
     let port = service["ports"][0].as_str().context("the service has no port")?;
     let options = service["options"].as_str().context("the service has no options")?;

@@ -4,8 +4,9 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
-use serde::Deserialize;
 use serde_json::Value;
+
+use crate::harness::yaml;
 
 /// The file's name and the text of each such block.
 pub fn shown(markdown: &str) -> impl Iterator<Item = (&str, &str)> {
@@ -15,15 +16,11 @@ pub fn shown(markdown: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// Fails unless each document of `block` is one of `file`, perhaps without some of its fields.
 pub fn check(file: &Path, block: &str) -> Result<()> {
-    let whole = documents(&std::fs::read_to_string(file).with_context(|| file.display().to_string())?)?;
-    for part in documents(block)? {
+    let whole = yaml::documents(&std::fs::read_to_string(file).with_context(|| file.display().to_string())?)?;
+    for part in yaml::documents(block)? {
         ensure!(whole.iter().any(|whole| is_part(&part, whole)), "the file does not have {part}");
     }
     Ok(())
-}
-
-fn documents(text: &str) -> Result<Vec<Value>> {
-    serde_yaml::Deserializer::from_str(text).map(|document| Ok(Value::deserialize(document)?)).collect()
 }
 
 fn is_part(part: &Value, whole: &Value) -> bool {

@@ -4,18 +4,16 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use anyhow::{Result, ensure};
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{apply_twice, file};
 use crate::harness::process;
+use crate::harness::yaml;
 use crate::packaging::dist;
 use crate::stages::scenarios::lab::{LIMIT, Lab, NAMESPACE, text};
 
 fn documents(yaml: &str) -> Result<Vec<Value>> {
-    let all: Result<Vec<Value>, _> =
-        serde_yaml::Deserializer::from_str(yaml).map(Value::deserialize).collect();
-    Ok(all?.into_iter().filter(Value::is_object).collect())
+    Ok(yaml::documents(yaml)?.into_iter().filter(Value::is_object).collect())
 }
 
 pub fn fleet(lab: &Lab) -> Result<()> {

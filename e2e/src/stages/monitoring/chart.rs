@@ -7,6 +7,7 @@ use serde_json::Value;
 
 use super::items;
 use crate::harness::go;
+use crate::harness::yaml;
 use crate::stages::alerts::RULES;
 use crate::stages::scenarios::lab::Lab;
 
@@ -49,7 +50,7 @@ pub fn installs(lab: &Lab) -> Result<()> {
         let rules = items(&spec["groups"]).iter().flat_map(|group| items(&group["rules"]));
         rules.map(|rule| rule["expr"].clone()).collect()
     };
-    let file: Value = serde_yaml::from_str(&fs::read_to_string(lab.context.root().join(RULES))?)?;
+    let file: Value = yaml::from_str(&fs::read_to_string(lab.context.root().join(RULES))?)?;
     let installed = expressions(&lab.get("prometheusrule/ottla")?["spec"]);
     ensure!(
         !installed.is_empty() && installed == expressions(&file),

@@ -344,7 +344,7 @@ mod tests {
     #[test]
     fn an_override_changes_only_the_fields_that_it_has() {
         let text = "{mode: OffsetPreserving, state: Paused, topics: {overrides: [{name: a, onGap: Skip}, {name: b, state: Mirroring}]}}";
-        let settings: LinkSettings = serde_yaml::from_str(text).unwrap();
+        let settings: LinkSettings = crate::from_yaml(text).unwrap();
         assert_eq!(
             ["a", "b"].map(|topic| (settings.state_of(topic), settings.on_gap_of(topic))),
             [(LinkState::Paused, OnGap::Skip), (LinkState::Mirroring, OnGap::Stop)]
@@ -360,7 +360,7 @@ mod tests {
             ("state: Promoted, writersStopped: true", [true, true, true]),
         ] {
             let text = format!("{{mode: OffsetPreserving, {fields}, topics: {{overrides: {overrides}}}}}");
-            let settings: LinkSettings = serde_yaml::from_str(&text).unwrap();
+            let settings: LinkSettings = crate::from_yaml(&text).unwrap();
             assert_eq!(
                 ["a", "b", "c"].map(|topic| settings.are_writers_stopped(topic)),
                 expected,

@@ -158,3 +158,15 @@ fn nesting_is_limited() {
     let chain = (1..200).map(|n| format!("- &a{n} [*a{}]\n", n - 1)).collect::<String>();
     assert_refused(format!("- &a0 x\n{chain}"), 101, "limit of 100 levels");
 }
+
+#[test]
+fn a_written_string_is_read_as_the_same_string() {
+    let other_types = ["", "~", "null", "Off", "y", "007", "0x1f", "1e3", "1_000", ".inf", "<<"];
+    let syntax = ["a: b", "a #b", " a ", " a\nb\n\n", "a\r\nb", "- a", "---", "*", "[a", "\u{2028}"];
+
+    for text in other_types.into_iter().chain(syntax) {
+        let value = serde_json::json!({text: [text]});
+        let written = super::to_yaml(&value).unwrap();
+        assert_eq!(super::from_yaml::<serde_json::Value>(&written).unwrap(), value, "{written}");
+    }
+}

@@ -47,9 +47,8 @@ fn mentions_strimzi(file: &ManifestFile) -> bool {
 
 /// Whether a kustomization does more than list files.
 fn changes_resources(kustomization: &ManifestFile) -> bool {
-    let fields = serde_yaml::from_slice::<serde_yaml::Mapping>(&kustomization.bytes);
-    let is_plain =
-        |key: &serde_yaml::Value| matches!(key.as_str(), Some("apiVersion" | "kind" | "resources"));
+    let fields = api::from_yaml::<serde_json::Map<String, serde_json::Value>>(&kustomization.bytes);
+    let is_plain = |key: &String| matches!(key.as_str(), "apiVersion" | "kind" | "resources");
     !fields.is_ok_and(|fields| fields.keys().all(is_plain))
 }
 

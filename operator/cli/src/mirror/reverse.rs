@@ -142,7 +142,7 @@ mod tests {
 
     fn reversed(text: &str, name: Option<&str>) -> Result<Value, String> {
         let file = ManifestFile { name: "link.yaml".to_owned(), bytes: text.into() };
-        reverse(&file, None, name).map(|text| serde_yaml::from_str(&text).unwrap())
+        reverse(&file, None, name).map(|text| api::from_yaml(&text).unwrap())
     }
 
     #[test]

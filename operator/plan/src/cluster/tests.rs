@@ -311,7 +311,7 @@ fn the_quickstart_as_manifests() {
 }
 
 fn yaml(object: &Value) -> String {
-    serde_yaml::to_string(object).unwrap()
+    api::to_yaml(object).unwrap()
 }
 
 #[test]
@@ -804,8 +804,7 @@ fn an_invalid_spec_changes_nothing() {
 
 #[test]
 fn resources_in_the_spec_override_the_defaults() {
-    let resources =
-        |yaml: &str| json!(crate::pod_spec::resources(Some(&serde_yaml::from_str(yaml).unwrap())));
+    let resources = |yaml: &str| json!(crate::pod_spec::resources(Some(&api::from_yaml(yaml).unwrap())));
     assert_eq!(
         json!(crate::pod_spec::resources(None)),
         json!({"requests": {"cpu": "100m", "memory": "128Mi"}})

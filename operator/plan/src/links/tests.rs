@@ -23,7 +23,7 @@ const FOREIGN: &str = "source: {cluster: main, clusterNamespace: prod}";
 fn link(fields: &str) -> KafkaMirrorLink {
     let mut spec =
         json!({"source": {"cluster": "main"}, "target": {"cluster": "standby"}, "mode": "OffsetPreserving"});
-    let fields: serde_json::Map<String, Value> = serde_yaml::from_str(&format!("{{{fields}}}")).unwrap();
+    let fields: serde_json::Map<String, Value> = api::from_yaml(&format!("{{{fields}}}")).unwrap();
     spec.as_object_mut().unwrap().extend(fields);
     KafkaMirrorLink {
         namespace: "dr".to_owned(),
@@ -40,7 +40,7 @@ fn link(fields: &str) -> KafkaMirrorLink {
 
 fn cluster(listeners: &str, fields: &str) -> (ClusterFacts, Grants) {
     let spec: KafkaClusterSpec =
-        serde_yaml::from_str(&format!("{{pools: [], listeners: [{listeners}], {fields}}}")).unwrap();
+        api::from_yaml(&format!("{{pools: [], listeners: [{listeners}], {fields}}}")).unwrap();
     let status = |listener: &api::Listener| ListenerStatus {
         name: listener.name.clone(),
         bootstrap: format!("brokers:{}", listener.port),
@@ -57,5 +57,5 @@ fn access(link: &KafkaMirrorLink, side: Side, listeners: &str, fields: &str) -> 
 }
 
 fn secret(yaml: &str) -> Secret {
-    Secret::from_json(&serde_yaml::from_str(yaml).unwrap())
+    Secret::from_json(&api::from_yaml(yaml).unwrap())
 }

@@ -42,7 +42,7 @@ fn user(namespace: &str, name: &str, spec: &str) -> KafkaUser {
         is_deleting: false,
         has_finalizer: false,
         request: None,
-        spec: serde_yaml::from_str(&format!("{{cluster: demo, clusterNamespace: kafka, {spec}}}")).unwrap(),
+        spec: api::from_yaml(&format!("{{cluster: demo, clusterNamespace: kafka, {spec}}}")).unwrap(),
         status: KafkaUserStatus::default(),
     }
 }
@@ -70,7 +70,7 @@ struct World {
 impl World {
     fn new(user: KafkaUser) -> Self {
         let now = "2026-01-01T00:00:00Z".parse().unwrap();
-        let spec: KafkaClusterSpec = serde_yaml::from_str(CLUSTER).unwrap();
+        let spec: KafkaClusterSpec = api::from_yaml(CLUSTER).unwrap();
         let [listener_ca, clients_ca] =
             ["listeners", "clients"].map(|name| CertifiedKey::new_ca(name, now, 3650).unwrap());
         let status = |listener: &api::Listener| ListenerStatus {

@@ -16,7 +16,7 @@ fn resources(text: &str) -> Vec<AnyResource> {
 
 /// The cluster and the topic of [`GOOD`].
 fn objects() -> [Value; 2] {
-    let objects = GOOD.split("---\n").map(|text| serde_yaml::from_str(text).unwrap());
+    let objects = GOOD.split("---\n").map(|text| crate::from_yaml(text).unwrap());
     objects.collect::<Vec<_>>().try_into().unwrap()
 }
 
@@ -45,7 +45,7 @@ fn lists_are_flattened() {
         list(json!([list(json!([cluster])), list(json!([])), list(json!(null)), topics(json!([topic]))])),
         list(json!([cluster, topics(json!(null)), topics(json!([untyped]))])),
     ] {
-        for text in [serde_yaml::to_string(&object).unwrap(), object.to_string(), format!("{object:#}")] {
+        for text in [crate::to_yaml(&object).unwrap(), object.to_string(), format!("{object:#}")] {
             assert_eq!(resources(&text), resources(GOOD), "{text}");
         }
     }
@@ -60,8 +60,7 @@ fn errors_in_lists_and_json_have_their_line() {
     let [cluster, mut topic] = objects();
     topic["spec"]["partitions"] = 0.into();
     let list = json!({"apiVersion": "v1", "kind": "List", "items": [cluster, topic]});
-    for text in [serde_yaml::to_string(&list).unwrap(), format!("{list:#}"), format!("{cluster:#}{topic:#}")]
-    {
+    for text in [crate::to_yaml(&list).unwrap(), format!("{list:#}"), format!("{cluster:#}{topic:#}")] {
         let line =
             text.lines().position(|line| line.contains("partitions") && line.ends_with(": 0")).unwrap();
         assert_refused(&errors_of(&text), &format!("f.yaml:{}: spec.partitions: ", line + 1), "must be 1 to");

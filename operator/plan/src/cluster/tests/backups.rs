@@ -11,7 +11,7 @@ const WAITS: &str = "False Restoring Reconciling";
 const READY: &str = "True Ready -";
 
 pub(super) fn set_restore(world: &mut World, yaml: &str) -> Vec<String> {
-    world.facts.cluster.spec.restore = serde_yaml::from_str(yaml).unwrap();
+    world.facts.cluster.spec.restore = api::from_yaml(yaml).unwrap();
     restarts(&world.reconcile())
 }
 
@@ -85,7 +85,7 @@ fn a_backup_says_when_it_is_too_old_and_why_once() {
 #[test]
 fn everything_waits_until_the_restore_is_known_to_be_complete() {
     let mut world = restoring();
-    world.facts.cluster.spec.schema_registry = serde_yaml::from_str("{enabled: true}").unwrap();
+    world.facts.cluster.spec.schema_registry = api::from_yaml("{enabled: true}").unwrap();
     let has_registry = |world: &World| world.facts.objects.keys().any(|id| id.kind == Kind::Deployment);
     assert_eq!((set_restore(&mut world, "null").len(), world.health().as_str()), (0, WAITS));
 

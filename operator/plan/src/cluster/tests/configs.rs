@@ -350,7 +350,7 @@ fn authorizer_keys_without_authorization_warn_and_restart_nothing() {
         assert!(warning.message.contains(key), "{}", warning.message);
         assert!(new_warnings(conditions, conditions).is_empty());
 
-        world.facts.cluster.spec.authorization = Some(serde_yaml::from_str("type: simple").unwrap());
+        world.facts.cluster.spec.authorization = Some(api::from_yaml("type: simple").unwrap());
         world.reconcile();
         assert_eq!(world.health(), "False InvalidSpec Stalled");
     }

@@ -293,7 +293,7 @@ fn metrics_peers_close_the_metrics_ports_to_all_but_the_nodes_and_the_operator()
 
     // A rule without peers and ports would admit everything.
     for listener in &mut world.facts.cluster.spec.listeners {
-        listener.network_policy_peers = Some(vec![serde_yaml::from_str("podSelector: {}").unwrap()]);
+        listener.network_policy_peers = Some(vec![api::from_yaml("podSelector: {}").unwrap()]);
     }
 
     world.settle();

@@ -7,7 +7,7 @@ const PVC: &str = "data-demo-nodes-0";
 const QUOTA: &str = "{hard: {limits.cpu: 8, limits.memory: 8Gi}}";
 
 fn from_yaml<T: serde::de::DeserializeOwned>(text: &str) -> T {
-    serde_json::from_value(serde_yaml::from_str::<Value>(text).unwrap()).unwrap()
+    serde_json::from_value(api::from_yaml::<Value>(text).unwrap()).unwrap()
 }
 
 fn set_template(world: &mut World, template: &str) -> Plan {

@@ -17,7 +17,7 @@ fn backup() -> String {
 
 fn conditional() -> World {
     let mut world = World::new(demo());
-    world.facts.cluster.spec.restore = serde_yaml::from_str(CONDITIONAL).unwrap();
+    world.facts.cluster.spec.restore = api::from_yaml(CONDITIONAL).unwrap();
     set(&mut world, &backup());
     start(&mut world, 1);
     world

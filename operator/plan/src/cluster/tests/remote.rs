@@ -9,7 +9,7 @@ const HELD: &str = "False RemoteStorageInUse Stalled";
 const RESTART: [&str; 1] = ["demo-nodes-0: remote storage"];
 
 pub(super) fn set(world: &mut World, fields: &str) -> Vec<String> {
-    world.facts.cluster.spec.remote_storage = Some(serde_yaml::from_str(&format!("{{{fields}}}")).unwrap());
+    world.facts.cluster.spec.remote_storage = Some(api::from_yaml(&format!("{{{fields}}}")).unwrap());
     restarts(&world.reconcile())
 }
 

@@ -237,7 +237,7 @@ fn no_other_user_can_have_the_principal_of_a_link() {
             is_deleting: false,
             has_finalizer: false,
             request: None,
-            spec: serde_yaml::from_str(&spec).unwrap(),
+            spec: api::from_yaml(&spec).unwrap(),
             status: KafkaUserStatus::default(),
         };
         user.denial(&cluster(SCRAM, cluster_fields).1).map(|verdict| verdict.reason.as_str())

@@ -28,7 +28,7 @@ impl World {
             is_deleting: false,
             has_finalizer: false,
             request: None,
-            spec: serde_yaml::from_str(&format!("{{cluster: demo, {fields}}}")).unwrap(),
+            spec: api::from_yaml(&format!("{{cluster: demo, {fields}}}")).unwrap(),
             status: KafkaTopicStatus::default(),
         };
         Self {
@@ -156,11 +156,7 @@ fn a_restored_config_stays_until_the_spec_has_named_it() {
     assert_eq!(world.changes(), []);
     assert!(world.message().ends_with(POLICY));
 
-    world
-        .resource
-        .spec
-        .config
-        .insert(POLICY.to_owned(), serde_yaml::from_str::<ConfigValue>("delete").unwrap());
+    world.resource.spec.config.insert(POLICY.to_owned(), api::from_yaml::<ConfigValue>("delete").unwrap());
     assert!(matches!(world.changes()[..], [Change::Set { .. }]));
 
     world.resource.spec.config.clear();
@@ -276,7 +272,7 @@ fn another_namespace_needs_a_grant_for_restores_that_covers_every_name() {
         let mut world = World::new(&format!("clusterNamespace: kafka, restore: {restore}"));
         world.grants.topic_namespaces = vec!["*".to_owned()];
         world.grants.user_namespaces =
-            serde_yaml::from_str("[{namespace: team, prefixes: [team.], allowRestores: true}]").unwrap();
+            api::from_yaml("[{namespace: team, prefixes: [team.], allowRestores: true}]").unwrap();
         world
     };
     assert_eq!(granted("{topic: payroll}").step(), "NotGranted");

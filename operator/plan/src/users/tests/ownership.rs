@@ -76,7 +76,7 @@ fn no_user_takes_the_name_of_a_super_user() {
 #[test]
 fn a_cluster_can_allow_super_users_in_its_own_namespace_only() {
     let spec = CLUSTER.replace("type: simple,", "type: simple, allowSuperUserResources: true,");
-    let mut grants = Grants::from(&serde_yaml::from_str::<KafkaClusterSpec>(&spec).unwrap());
+    let mut grants = Grants::from(&api::from_yaml::<KafkaClusterSpec>(&spec).unwrap());
     let for_link = "ottla-mirror-00000000-0000-0000-0000-000000000000-source";
     grants.super_users.push(for_link.to_owned());
 
@@ -249,7 +249,7 @@ fn a_stored_seal_stays_valid() {
     let key = SealKey::from_secret(&secret_with("key", "0123456789abcdef0123456789abcdef")).unwrap();
     let status = "{username: a, managed: [acls], certificates: [{serialNumber: '1f', notAfter: '2027-01-01T00:00:00Z'}], \
                   seal: 'D3UqOIa4UGwr2vLOAXzEpPZ6/SbT1nwqhwshNGpA6Sg='}";
-    assert!(key.verifies(UID, &serde_yaml::from_str(status).unwrap()));
+    assert!(key.verifies(UID, &api::from_yaml(status).unwrap()));
 }
 
 #[test]
