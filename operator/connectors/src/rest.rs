@@ -84,7 +84,7 @@ impl Connect {
     /// The keys that a class declares as passwords. An unknown class declares none.
     pub async fn password_keys(&self, class: &str) -> Result<Vec<String>, Error> {
         let keys: Vec<Value> = match self.call(Method::GET, &plugin(class, "/config"), None).await {
-            Err(Error::Refused { .. }) => Vec::new(),
+            Err(Error::Refused { status: 400 | 404, .. }) => Vec::new(),
             result => result?,
         };
         let passwords = keys.iter().filter(|key| key["type"] == "PASSWORD");
@@ -164,5 +164,37 @@ impl Connect {
         let method = if offsets.is_some() { Method::PATCH } else { Method::DELETE };
         let response: Value = self.call(method, &connector(name, "/offsets"), offsets).await?;
         Ok(response["message"].as_str().unwrap_or_default().to_owned())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader, Write};
+    use std::net::TcpListener;
+    use std::time::Duration;
+
+    use super::*;
+
+    /// The password keys from a worker that responds with this status.
+    fn password_keys_after(status: u16) -> Result<Vec<String>, Error> {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                BufReader::new(&stream).lines().map_while(Result::ok).find(String::is_empty);
+                let body = json!({"error_code": status, "message": "no"}).to_string();
+                write!(stream, "HTTP/1.1 {status} X\r\nContent-Length: {}\r\n\r\n{body}", body.len())
+                    .unwrap();
+            }
+        });
+
+        let connect = Connect::at_url(&url, &|_| None, Duration::from_secs(60)).unwrap();
+        env::machine::run(1, |_| async move { connect.password_keys("Sink").await }).unwrap()
+    }
+
+    #[test]
+    fn a_failing_worker_is_not_taken_for_a_class_without_passwords() {
+        assert!(password_keys_after(404).unwrap().is_empty());
+        assert!(matches!(password_keys_after(500), Err(Error::Refused { status: 500, .. })));
     }
 }
