@@ -14,6 +14,7 @@ mod durability;
 mod effective;
 mod group_limits;
 mod key;
+mod settings;
 mod support;
 mod tables;
 mod topic_rules;
@@ -26,6 +27,10 @@ pub(crate) use group_limits::DEAD_LETTER_TOPIC;
 pub use group_limits::validate_group_configs;
 pub use key::{ConfigDefault, ConfigKey, InvalidValue, UpdateMode, Valid, reset_duration_ms};
 pub use model::{ConfigType, ConfigValue};
+pub use settings::{
+    BrokerSetting, GroupSetting, SettingValue, TopicSetting, broker as broker_settings,
+    group as group_settings, topic as topic_settings,
+};
 pub use support::{
     applies_at_run_time, applies_per_listener, documentation, group_key_has_effect, has_effect, is_ignored,
     topic_key_has_effect,

@@ -6,7 +6,7 @@ use image::{MetadataImage, MetadataVersion, RecordVersions};
 use model::{ErrorCode, Instant, NodeId, Offset};
 use wire::MetadataRecord;
 
-use crate::config::{ConfigValue, NodeConfigs};
+use crate::config::{BrokerSetting, NodeConfigs, SettingValue};
 use crate::eligible_leaders::ELR_FEATURE;
 
 /// A record and the version to write it in.
@@ -39,19 +39,9 @@ impl<'a> Context<'a> {
         NodeConfigs { node: self.node, file: self.file, image: self.image }
     }
 
-    /// An integer broker config. Every key that decisions read has a default.
-    pub(crate) fn number(&self, name: &str) -> i64 {
-        match self.configs().effective_broker(name) {
-            Some(ConfigValue::Int(number)) => i64::from(number),
-            Some(ConfigValue::Short(number)) => i64::from(number),
-            Some(ConfigValue::Long(number)) => number,
-            other => panic!("{name} is not a whole number: {other:?}"),
-        }
-    }
-
-    /// A boolean broker config.
-    pub(crate) fn boolean(&self, name: &str) -> bool {
-        matches!(self.configs().effective_broker(name), Some(ConfigValue::Boolean(true)))
+    /// An integer broker setting.
+    pub(crate) fn number<T: SettingValue + Into<i64>>(&self, setting: BrokerSetting<T>) -> i64 {
+        self.configs().broker_value(setting).into()
     }
 
     pub(crate) fn metadata_version(&self) -> MetadataVersion {

@@ -15,10 +15,9 @@ use wire::{
     DescribeDelegationTokenRequest, RemoveDelegationTokenRecord,
 };
 
+use crate::config::broker_settings;
 use crate::{Context, Decision, VersionedRecord};
 
-const EXPIRY_TIME: &str = "delegation.token.expiry.time.ms";
-const MAX_LIFETIME: &str = "delegation.token.max.lifetime.ms";
 /// The most tokens that one decision removes, as in Kafka.
 const REMOVAL_COUNT_MAX: usize = 1000;
 
@@ -83,14 +82,17 @@ pub fn decide_create_token(
         return refuse(ErrorCode::PolicyViolation);
     }
 
-    let max = after(now, at_most(context.number(MAX_LIFETIME), request.max_lifetime_ms));
+    let max = after(
+        now,
+        at_most(context.number(broker_settings::DELEGATION_TOKEN_MAX_LIFETIME_MS), request.max_lifetime_ms),
+    );
     let token = DelegationToken {
         owner: owner.to_string(),
         requester: requester.to_string(),
         renewers: renewers.iter().map(Principal::to_string).collect(),
         issued: now,
         max,
-        expires: max.min(after(now, context.number(EXPIRY_TIME))),
+        expires: max.min(after(now, context.number(broker_settings::DELEGATION_TOKEN_EXPIRY_TIME_MS))),
     };
 
     let token_id = id.to_string();
@@ -144,7 +146,9 @@ pub fn decide_change_token(
     let period_ms = match change {
         TokenChange::Renew(_) if has_expired => return Err(ErrorCode::DelegationTokenExpired),
         _ if !may_change => return Err(ErrorCode::DelegationTokenOwnerMismatch),
-        TokenChange::Renew(period_ms) => at_most(context.number(EXPIRY_TIME), period_ms),
+        TokenChange::Renew(period_ms) => {
+            at_most(context.number(broker_settings::DELEGATION_TOKEN_EXPIRY_TIME_MS), period_ms)
+        }
         TokenChange::Expire(..0) => return Ok(Decision { records: vec![removal(id)], response: now }),
         TokenChange::Expire(_) if has_expired => return Err(ErrorCode::DelegationTokenExpired),
         TokenChange::Expire(period_ms) => period_ms,

@@ -18,8 +18,7 @@ use image::{LEADER_RECOVERING, PartitionRegistration, TopicImage};
 use model::{NodeId, PartitionIndex, Uuid};
 use wire::PartitionChangeRecord;
 
-use crate::config::ConfigValue;
-use crate::eligible_leaders::ISR_MIN;
+use crate::config::topic_settings;
 use crate::placement::new_replica_directory;
 use crate::{Context, VersionedRecord};
 
@@ -52,13 +51,10 @@ impl TopicRules {
     pub(crate) fn for_topic(context: &Context<'_>, topic: &str) -> TopicRules {
         let configs = context.configs();
         // Any leader of a topic that is being restored gets all its records from the bucket.
-        let is_unclean = configs.topic_value(topic, "unclean.leader.election.enable")
-            == Some(ConfigValue::Boolean(true))
+        let is_unclean = configs.topic_value(topic, topic_settings::UNCLEAN_LEADER_ELECTION_ENABLE)
             || context.image.is_hidden_name(topic);
-        let isr_min = match configs.topic_value(topic, ISR_MIN) {
-            Some(ConfigValue::Int(count)) => usize::try_from(count).unwrap_or(1),
-            _ => 1,
-        };
+        let isr_min =
+            usize::try_from(configs.topic_value(topic, topic_settings::MIN_INSYNC_REPLICAS)).unwrap_or(1);
         TopicRules {
             election: if is_unclean { Election::Unclean } else { Election::Clean },
             isr_min,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use model::Instant;
 
+use crate::config::broker_settings;
 use crate::elections::{decide_balance_leaders, decide_elect_unclean_leaders};
 use crate::{Context, Decision};
 
@@ -21,7 +22,8 @@ impl PeriodicElections {
     pub fn at_leadership(context: &Context<'_>) -> PeriodicElections {
         PeriodicElections {
             balance_at: context
-                .boolean("auto.leader.rebalance.enable")
+                .configs()
+                .broker_value(broker_settings::AUTO_LEADER_REBALANCE_ENABLE)
                 .then(|| context.now + balance_interval(context)),
             elect_at: Some(context.now + election_interval(context)),
         }
@@ -51,9 +53,11 @@ impl PeriodicElections {
 }
 
 fn balance_interval(context: &Context<'_>) -> Duration {
-    Duration::from_secs(context.number("leader.imbalance.check.interval.seconds").unsigned_abs())
+    Duration::from_secs(
+        context.number(broker_settings::LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS).unsigned_abs(),
+    )
 }
 
 fn election_interval(context: &Context<'_>) -> Duration {
-    Duration::from_millis(context.number("unclean.leader.election.interval.ms").unsigned_abs())
+    Duration::from_millis(context.number(broker_settings::UNCLEAN_LEADER_ELECTION_INTERVAL_MS).unsigned_abs())
 }

@@ -12,7 +12,7 @@ use wire::{
     MIRROR_INFO_CONFIG, MIRROR_LINK_CONFIG, TopicRecord, is_mirror_config,
 };
 
-use crate::config::validate_topic_configs;
+use crate::config::{broker_settings, validate_topic_configs};
 use crate::mirror::check_mark;
 use crate::partitions::{check_manual_assignment, partition_record};
 use crate::placement::place;
@@ -79,7 +79,7 @@ pub fn decide_create_topics(
 fn requested_partition_count(context: &Context<'_>, request: &CreateTopicsRequest) -> usize {
     let partitions = |topic: &CreatableTopic| match topic.num_partitions {
         _ if !topic.assignments.is_empty() => topic.assignments.len(),
-        -1 => usize::try_from(context.number("num.partitions")).unwrap_or(0),
+        -1 => usize::try_from(context.number(broker_settings::NUM_PARTITIONS)).unwrap_or(0),
         count => usize::try_from(count).unwrap_or(0),
     };
     request.topics.iter().map(partitions).fold(0, usize::saturating_add)
@@ -240,7 +240,7 @@ fn replicas_of_new_topic(
     }
 
     let factor = match topic.replication_factor {
-        -1 => context.number("default.replication.factor").try_into().unwrap_or(i16::MAX),
+        -1 => context.number(broker_settings::DEFAULT_REPLICATION_FACTOR).try_into().unwrap_or(i16::MAX),
         factor @ 1.. => factor,
         _ => {
             let message = "the replication factor must be positive, or -1 for the broker's default";
@@ -249,7 +249,7 @@ fn replicas_of_new_topic(
     };
 
     let count = match topic.num_partitions {
-        -1 => context.number("num.partitions"),
+        -1 => context.number(broker_settings::NUM_PARTITIONS),
         count @ 1.. => i64::from(count),
         _ => {
             let message = "the number of partitions must be positive, or -1 for the broker's default";
@@ -282,7 +282,7 @@ pub fn decide_delete_topics(
     };
     let reject = |code, message: &str| Err(ApiError::new(code, message));
 
-    if !context.boolean("delete.topic.enable") {
+    if !context.configs().broker_value(broker_settings::DELETE_TOPIC_ENABLE) {
         let code = if version < 3 { ErrorCode::InvalidRequest } else { ErrorCode::TopicDeletionDisabled };
         for (name, id) in targets {
             respond(name, id, reject(code, "topic deletion is disabled (delete.topic.enable)"));

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
-use controller::config::NodeConfigs;
+use controller::config::{BrokerSetting, NodeConfigs, SettingValue};
 use env::Env;
 use image::MetadataImage;
 use model::{BrokerEpoch, TimestampMs, Uuid};
@@ -125,14 +125,13 @@ impl<E: Env> NodeContext<E> {
         });
     }
 
-    /// The effective value of a broker key that is a number with a default, and not negative.
-    pub(crate) fn setting(&self, image: &MetadataImage, key: &str) -> u64 {
-        match self.configs(image).effective_broker(key) {
-            Some(model::ConfigValue::Short(number)) => number.unsigned_abs().into(),
-            Some(model::ConfigValue::Int(number)) => number.unsigned_abs().into(),
-            Some(model::ConfigValue::Long(number)) => number.unsigned_abs(),
-            _ => unreachable!("{key} is a number with a default"),
-        }
+    /// The effective value of a broker setting that is a number, and not negative.
+    pub(crate) fn setting<T: SettingValue + Into<i64>>(
+        &self,
+        image: &MetadataImage,
+        setting: BrokerSetting<T>,
+    ) -> u64 {
+        self.configs(image).broker_value(setting).into().unsigned_abs()
     }
 
     /// Spawns a task that is cancelled when the node stops.

@@ -23,7 +23,7 @@ use lag::LagReader;
 use producer_ids::ProducerIds;
 
 pub(crate) use brokers::BrokerConnections;
-pub(crate) use groups::{Caller, Groups, ImageTopics, OFFSETS_TOPIC, TopicFilter, number};
+pub(crate) use groups::{Caller, Groups, ImageTopics, OFFSETS_TOPIC, TopicFilter};
 pub use lag::GroupPositions;
 pub(crate) use markers::write_markers;
 pub(crate) use share_store::{SHARE_TOPIC, ShareStore};

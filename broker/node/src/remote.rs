@@ -48,6 +48,7 @@ mod upload;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use controller::config::{BrokerSetting, SettingValue};
 use env::Env;
 use model::{LeaderEpoch, Uuid};
 use parking_lot::Mutex;
@@ -164,8 +165,8 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
     }
 
     /// The current value of a broker key that is a positive number.
-    pub(crate) fn setting(&self, key: &str) -> u64 {
-        self.node.setting(&self.metadata.image(), key)
+    pub(crate) fn setting<T: SettingValue + Into<i64>>(&self, setting: BrokerSetting<T>) -> u64 {
+        self.node.setting(&self.metadata.image(), setting)
     }
 
     /// Whether this is the unfenced broker with the lowest id, which works for the whole cluster.

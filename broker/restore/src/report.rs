@@ -1,6 +1,6 @@
 //! What a dry run says about a topic, including what its retention would delete afterwards.
 
-use controller::config::EffectiveConfig;
+use controller::config::{EffectiveConfig, topic_settings};
 use model::{Offset, TimestampMs};
 use remote::{Head, RemoteError, Retention, keys};
 use wire::restore_topic_response::{PlannedAbort, PlannedPartition, TopicRestorePlan};
@@ -70,12 +70,12 @@ fn planned_partition(plan: &PartitionPlan) -> PlannedPartition {
 }
 
 fn retention(config: &EffectiveConfig, size_bytes: u64, now: TimestampMs) -> Retention {
-    if !config.list("cleanup.policy").iter().any(|policy| policy == "delete") {
+    if !config.get(topic_settings::CLEANUP_POLICY).iter().any(|policy| policy == "delete") {
         return Retention::NONE;
     }
 
-    let limit_ms = Some(config.long("retention.ms")).filter(|ms| *ms >= 0);
-    Retention::new(limit_ms, config.long("retention.bytes").try_into().ok(), size_bytes, now)
+    let limit_ms = Some(config.get(topic_settings::RETENTION_MS)).filter(|ms| *ms >= 0);
+    Retention::new(limit_ms, config.get(topic_settings::RETENTION_BYTES).try_into().ok(), size_bytes, now)
 }
 
 /// The end and the size of the objects that are beyond the retention.

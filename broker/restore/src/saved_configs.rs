@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use controller::config::{EffectiveConfig, NodeConfigs};
+use controller::config::{EffectiveConfig, NodeConfigs, topic_settings};
 use image::{ConfigResource, MetadataImage};
 use model::{NodeId, Uuid};
 use remote::{RecoveryPoint, RemoteErrorKind, SavedRecord, Section, keys};
@@ -55,8 +55,8 @@ impl SavedConfigs {
         configs.retain(|name, _| !wire::is_mirror_config(name));
 
         // Another default policy would compact or expire what the topic was meant to keep.
-        let policy = self.effective(topic).list(CLEANUP_POLICY).join(",");
-        if policy != live.effective_topic(|_| None).list(CLEANUP_POLICY).join(",") {
+        let policy = self.effective(topic).get(topic_settings::CLEANUP_POLICY).join(",");
+        if policy != live.effective_topic(|_| None).get(topic_settings::CLEANUP_POLICY).join(",") {
             configs.insert(CLEANUP_POLICY.to_owned(), policy);
         }
         configs

@@ -9,6 +9,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use controller::config::{BrokerSetting, SettingValue, broker_settings};
 use coordinator::{Assignor, ConsumerGroupConfig, GroupCoordinatorConfig};
 use env::machine::{BufferSize, SocketSizes};
 use model::NodeId;
@@ -161,75 +162,87 @@ fn node_config(
     security: node::SecurityConfig,
     budget: Option<MemoryBudget>,
 ) -> Result<NodeConfig, ConfigError> {
-    const INITIAL_DELAY: &str = "log.initial.task.delay.ms";
+    const INITIAL_DELAY: &str = broker_settings::LOG_INITIAL_TASK_DELAY_MS.name();
     let bootstrap_controllers = quorum_keys::bootstrap_controllers(entries)?;
-    let request_bytes_max = entries.int("socket.request.max.bytes") as usize;
+    let request_bytes_max = entries.get(broker_settings::SOCKET_REQUEST_MAX_BYTES) as usize;
     Ok(NodeConfig {
         node_id,
-        rack: entries.text("broker.rack").filter(|rack| !rack.is_empty()),
+        rack: entries.get(broker_settings::BROKER_RACK).filter(|rack| !rack.is_empty()),
         has_rack_aware_replica_selector: has_rack_aware_replica_selector(entries)?,
         listeners: listeners.own,
         inter_broker_listener: listeners.inter_broker,
         restricts_replica_fetches: entries.own_boolean(keys::REPLICATION_ONLY)?,
-        replica_fetch_bytes_max: entries.int("replica.fetch.max.bytes").max(1),
+        replica_fetch_bytes_max: entries.get(broker_settings::REPLICA_FETCH_MAX_BYTES).max(1),
         peer_domain: node::PeerDomain::new(entries.own_text(keys::PEER_DOMAIN)),
         controller_listener: listeners.controller,
         log_dirs: log_dirs(entries.properties)?,
         // Without one, a relative log directory cannot be opened either, which is reported later.
         working_dir: std::env::current_dir().unwrap_or_default(),
         static_config: static_config(entries),
-        auto_create_topics: entries.boolean("auto.create.topics.enable"),
-        delete_topics: entries.boolean("delete.topic.enable"),
-        partition_count_default: entries.is_given("num.partitions").then(|| entries.int("num.partitions")),
+        auto_create_topics: entries.get(broker_settings::AUTO_CREATE_TOPICS_ENABLE),
+        delete_topics: entries.get(broker_settings::DELETE_TOPIC_ENABLE),
+        partition_count_default: entries
+            .is_given("num.partitions")
+            .then(|| entries.get(broker_settings::NUM_PARTITIONS)),
         replication_factor_default: entries
             .is_given("default.replication.factor")
-            .then_some(replication_factor(entries, "default.replication.factor")?),
-        offsets_topic_partition_count: entries.int("offsets.topic.num.partitions"),
-        offsets_topic_replication_factor: replication_factor(entries, "offsets.topic.replication.factor")?,
-        offsets_topic_segment_bytes: entries.int("offsets.topic.segment.bytes"),
-        offsets_topic_compression: u8::try_from(entries.int("offsets.topic.compression.codec"))
-            .ok()
-            .and_then(records::Compression::from_id)
-            .unwrap_or(records::Compression::None),
-        offsets_commit_timeout: entries.millis("offsets.commit.timeout.ms")?,
-        described_partition_count_max: entries.int("max.request.partition.size.limit") as usize,
+            .then_some(replication_factor(entries, broker_settings::DEFAULT_REPLICATION_FACTOR)?),
+        offsets_topic_partition_count: entries.get(broker_settings::OFFSETS_TOPIC_NUM_PARTITIONS),
+        offsets_topic_replication_factor: replication_factor(
+            entries,
+            broker_settings::OFFSETS_TOPIC_REPLICATION_FACTOR,
+        )?,
+        offsets_topic_segment_bytes: entries.get(broker_settings::OFFSETS_TOPIC_SEGMENT_BYTES),
+        offsets_topic_compression: u8::try_from(
+            entries.get(broker_settings::OFFSETS_TOPIC_COMPRESSION_CODEC),
+        )
+        .ok()
+        .and_then(records::Compression::from_id)
+        .unwrap_or(records::Compression::None),
+        offsets_commit_timeout: entries.millis(broker_settings::OFFSETS_COMMIT_TIMEOUT_MS)?,
+        described_partition_count_max: entries.get(broker_settings::MAX_REQUEST_PARTITION_SIZE_LIMIT)
+            as usize,
         groups: group_config(entries)?,
         transactions: transaction_config(entries)?,
         request_bytes_max,
         request_memory_bytes: request_memory_bytes(entries, request_bytes_max)?.max(request_bytes_max),
-        fetch_bytes_max: entries.int("fetch.max.bytes"),
-        fetch_session_slots: entries.int("max.incremental.fetch.session.cache.slots") as usize,
+        fetch_bytes_max: entries.get(broker_settings::FETCH_MAX_BYTES),
+        fetch_session_slots: entries.get(broker_settings::MAX_INCREMENTAL_FETCH_SESSION_CACHE_SLOTS) as usize,
         log_file_count_max: LOG_FILE_COUNT_MAX_DEFAULT,
-        connection_count_max: entries.int("max.connections") as usize,
+        connection_count_max: entries.get(broker_settings::MAX_CONNECTIONS) as usize,
         socket_count_max: usize::MAX,
         connection_count_per_ip_max: connection_count_per_ip_max(entries)?,
-        connection_idle_max: entries.millis_or_never("connections.max.idle.ms"),
-        request_timeout: entries.millis("request.timeout.ms")?,
-        retention_check_interval: entries.millis("log.retention.check.interval.ms")?,
-        first_retention_delay: Some(entries.millis(INITIAL_DELAY)?)
+        connection_idle_max: entries.millis_or_never(broker_settings::CONNECTIONS_MAX_IDLE_MS),
+        request_timeout: entries.millis(broker_settings::REQUEST_TIMEOUT_MS)?,
+        retention_check_interval: entries.millis(broker_settings::LOG_RETENTION_CHECK_INTERVAL_MS)?,
+        first_retention_delay: Some(entries.millis(broker_settings::LOG_INITIAL_TASK_DELAY_MS)?)
             .filter(|_| entries.is_given(INITIAL_DELAY)),
         log_dir_reserve_bytes: log_dir_reserve_bytes(entries)?,
         scrub_bytes_per_second: scrub_bytes_per_second(entries)?,
         produce_validation: produce_validation(entries)?,
-        cleaner: entries.boolean("log.cleaner.enable").then(|| storage::CleanerConfig {
-            key_bytes_max: u64::try_from(entries.long("log.cleaner.dedupe.buffer.size")).unwrap_or(0),
-            io_bytes_per_second_max: entries.double("log.cleaner.io.max.bytes.per.second"),
+        cleaner: entries.get(broker_settings::LOG_CLEANER_ENABLE).then(|| storage::CleanerConfig {
+            key_bytes_max: u64::try_from(entries.long(broker_settings::LOG_CLEANER_DEDUPE_BUFFER_SIZE))
+                .unwrap_or(0),
+            io_bytes_per_second_max: entries.get(broker_settings::LOG_CLEANER_IO_MAX_BYTES_PER_SECOND),
         }),
-        cleaner_interval: entries.millis("log.cleaner.backoff.ms")?,
-        recovery_point_checkpoint_interval: entries.millis("log.flush.offset.checkpoint.interval.ms")?,
-        log_start_checkpoint_interval: entries.millis("log.flush.start.offset.checkpoint.interval.ms")?,
+        cleaner_interval: entries.millis(broker_settings::LOG_CLEANER_BACKOFF_MS)?,
+        recovery_point_checkpoint_interval: entries
+            .millis(broker_settings::LOG_FLUSH_OFFSET_CHECKPOINT_INTERVAL_MS)?,
+        log_start_checkpoint_interval: entries
+            .millis(broker_settings::LOG_FLUSH_START_OFFSET_CHECKPOINT_INTERVAL_MS)?,
         high_watermark_checkpoint_interval: entries
-            .millis("replica.high.watermark.checkpoint.interval.ms")?,
+            .millis(broker_settings::REPLICA_HIGH_WATERMARK_CHECKPOINT_INTERVAL_MS)?,
         flush_check_interval: entries
-            .millis("log.flush.scheduler.interval.ms")?
+            .millis(broker_settings::LOG_FLUSH_SCHEDULER_INTERVAL_MS)?
             .min(FLUSH_CHECK_INTERVAL_MAX),
-        producer_expiration_check_interval: entries.millis("producer.id.expiration.check.interval.ms")?,
-        recovery_concurrency: entries.int("num.recovery.threads.per.data.dir") as usize,
+        producer_expiration_check_interval: entries
+            .millis(broker_settings::PRODUCER_ID_EXPIRATION_CHECK_INTERVAL_MS)?,
+        recovery_concurrency: entries.get(broker_settings::NUM_RECOVERY_THREADS_PER_DATA_DIR) as usize,
         metadata_snapshot: quorum_keys::snapshot_policy(entries),
         metadata_retention: quorum_keys::retention_policy(entries),
         metadata_segment_bytes: quorum_keys::segment_bytes(entries)?,
-        metadata_segment_ms: entries.long("metadata.log.segment.ms").max(1),
-        metadata_idle_max: Some(entries.millis("metadata.max.idle.interval.ms")?)
+        metadata_segment_ms: entries.long(broker_settings::METADATA_LOG_SEGMENT_MS).max(1),
+        metadata_idle_max: Some(entries.millis(broker_settings::METADATA_MAX_IDLE_INTERVAL_MS)?)
             .filter(|max| !max.is_zero()),
         static_voters: quorum_keys::static_voters(entries, node_id, only_role, &bootstrap_controllers)?,
         bootstrap_controllers,
@@ -266,8 +279,8 @@ fn scrub_bytes_per_second(entries: &Entries<'_>) -> Result<u64, ConfigError> {
 /// `replica.selector.class`; only Kafka's built-in rack-aware selector is supported.
 fn has_rack_aware_replica_selector(entries: &Entries<'_>) -> Result<bool, ConfigError> {
     const RACK_AWARE: &str = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
-    let key = "replica.selector.class";
-    match entries.text(key).as_deref() {
+    let key = broker_settings::REPLICA_SELECTOR_CLASS.name();
+    match entries.get(broker_settings::REPLICA_SELECTOR_CLASS).as_deref() {
         None | Some("") => Ok(false),
         Some(RACK_AWARE) => Ok(true),
         Some(_) => Err(entries.error(key, format!("{key} must be {RACK_AWARE}, or not set"))),
@@ -294,55 +307,72 @@ fn static_config(entries: &Entries<'_>) -> BTreeMap<String, String> {
     config
 }
 
-fn replication_factor(entries: &Entries<'_>, key: &str) -> Result<i16, ConfigError> {
+fn replication_factor<T: SettingValue + Into<i64>>(
+    entries: &Entries<'_>,
+    key: BrokerSetting<T>,
+) -> Result<i16, ConfigError> {
     let factor = entries.long(key);
-    i16::try_from(factor).map_err(|_| entries.error(key, format!("{key} must be at most {}", i16::MAX)))
+    i16::try_from(factor)
+        .map_err(|_| entries.error(key.name(), format!("{key} must be at most {}", i16::MAX)))
 }
 
 fn transaction_config(entries: &Entries<'_>) -> Result<transactions::TransactionConfig, ConfigError> {
     Ok(transactions::TransactionConfig {
-        timeout_max_ms: entries.int("transaction.max.timeout.ms"),
+        timeout_max_ms: entries.get(broker_settings::TRANSACTION_MAX_TIMEOUT_MS),
         timeout_check_interval: entries
-            .millis("transaction.abort.timed.out.transaction.cleanup.interval.ms")?,
-        id_expiration: entries.millis("transactional.id.expiration.ms")?,
+            .millis(broker_settings::TRANSACTION_ABORT_TIMED_OUT_TRANSACTION_CLEANUP_INTERVAL_MS)?,
+        id_expiration: entries.millis(broker_settings::TRANSACTIONAL_ID_EXPIRATION_MS)?,
         id_expiration_check_interval: entries
-            .millis("transaction.remove.expired.transaction.cleanup.interval.ms")?,
-        add_partitions_backoff: entries.millis("add.partitions.to.txn.retry.backoff.ms")?,
-        completion_wait_max: entries.millis("add.partitions.to.txn.retry.backoff.max.ms")?,
-        topic_partition_count: entries.int("transaction.state.log.num.partitions"),
-        topic_replication_factor: replication_factor(entries, "transaction.state.log.replication.factor")?,
-        topic_isr_min: entries.int("transaction.state.log.min.isr"),
-        topic_segment_bytes: entries.int("transaction.state.log.segment.bytes"),
+            .millis(broker_settings::TRANSACTION_REMOVE_EXPIRED_TRANSACTION_CLEANUP_INTERVAL_MS)?,
+        add_partitions_backoff: entries.millis(broker_settings::ADD_PARTITIONS_TO_TXN_RETRY_BACKOFF_MS)?,
+        completion_wait_max: entries.millis(broker_settings::ADD_PARTITIONS_TO_TXN_RETRY_BACKOFF_MAX_MS)?,
+        topic_partition_count: entries.get(broker_settings::TRANSACTION_STATE_LOG_NUM_PARTITIONS),
+        topic_replication_factor: replication_factor(
+            entries,
+            broker_settings::TRANSACTION_STATE_LOG_REPLICATION_FACTOR,
+        )?,
+        topic_isr_min: entries.get(broker_settings::TRANSACTION_STATE_LOG_MIN_ISR),
+        topic_segment_bytes: entries.get(broker_settings::TRANSACTION_STATE_LOG_SEGMENT_BYTES),
     })
 }
 
 fn group_config(entries: &Entries<'_>) -> Result<GroupCoordinatorConfig, ConfigError> {
     Ok(GroupCoordinatorConfig {
-        group_min_session_timeout_ms: entries.int("group.min.session.timeout.ms"),
-        group_max_session_timeout_ms: entries.int("group.max.session.timeout.ms"),
-        group_max_size: entries.int("group.max.size") as usize,
-        group_initial_rebalance_delay: entries.millis("group.initial.rebalance.delay.ms")?,
-        offset_metadata_bytes_max: usize::try_from(entries.int("offset.metadata.max.bytes")).unwrap_or(0),
-        offsets_retention: Duration::from_secs(entries.long("offsets.retention.minutes") as u64 * 60),
-        offsets_retention_check_interval: entries.millis("offsets.retention.check.interval.ms")?,
+        group_min_session_timeout_ms: entries.get(broker_settings::GROUP_MIN_SESSION_TIMEOUT_MS),
+        group_max_session_timeout_ms: entries.get(broker_settings::GROUP_MAX_SESSION_TIMEOUT_MS),
+        group_max_size: entries.get(broker_settings::GROUP_MAX_SIZE) as usize,
+        group_initial_rebalance_delay: entries.millis(broker_settings::GROUP_INITIAL_REBALANCE_DELAY_MS)?,
+        offset_metadata_bytes_max: usize::try_from(entries.get(broker_settings::OFFSET_METADATA_MAX_BYTES))
+            .unwrap_or(0),
+        offsets_retention: Duration::from_secs(
+            entries.long(broker_settings::OFFSETS_RETENTION_MINUTES) as u64 * 60,
+        ),
+        offsets_retention_check_interval: entries
+            .millis(broker_settings::OFFSETS_RETENTION_CHECK_INTERVAL_MS)?,
         consumer: consumer_group_config(entries)?,
     })
 }
 
-const ASSIGNORS: &str = "group.consumer.assignors";
-const CONSUMER_SESSION: &str = "group.consumer.session.timeout.ms";
-const CONSUMER_HEARTBEAT: &str = "group.consumer.heartbeat.interval.ms";
+const ASSIGNORS: &str = broker_settings::GROUP_CONSUMER_ASSIGNORS.name();
+const CONSUMER_SESSION: &str = broker_settings::GROUP_CONSUMER_SESSION_TIMEOUT_MS.name();
+const CONSUMER_HEARTBEAT: &str = broker_settings::GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS.name();
 
 /// These are not errors, because a node must keep starting with values that an earlier release ignored.
 fn consumer_group_warnings(entries: &Entries<'_>) -> Vec<Remark> {
     let mut warnings = Vec::new();
-    for name in entries.list(ASSIGNORS).iter().filter(|name| Assignor::named(name).is_none()) {
+    for name in entries
+        .get(broker_settings::GROUP_CONSUMER_ASSIGNORS)
+        .iter()
+        .filter(|name| Assignor::named(name).is_none())
+    {
         warnings.push(format!(
             "{ASSIGNORS} lists the custom assignor {name}, which is ignored; use uniform or range"
         ));
     }
 
-    if entries.int(CONSUMER_SESSION) <= entries.int(CONSUMER_HEARTBEAT) {
+    if entries.get(broker_settings::GROUP_CONSUMER_SESSION_TIMEOUT_MS)
+        <= entries.get(broker_settings::GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS)
+    {
         warnings.push(format!(
             "{CONSUMER_HEARTBEAT} must be less than {CONSUMER_SESSION}, or a third of the session timeout is used"
         ));
@@ -352,26 +382,26 @@ fn consumer_group_warnings(entries: &Entries<'_>) -> Vec<Remark> {
 }
 
 fn consumer_group_config(entries: &Entries<'_>) -> Result<ConsumerGroupConfig, ConfigError> {
-    let names = entries.list(ASSIGNORS);
+    let names = entries.get(broker_settings::GROUP_CONSUMER_ASSIGNORS);
     let mut assignors: Vec<Assignor> = names.iter().filter_map(|name| Assignor::named(name)).collect();
     if assignors.is_empty() {
         assignors = ConsumerGroupConfig::default().assignors;
     }
 
-    let policy = entries.text("group.consumer.migration.policy").unwrap_or_default().to_lowercase();
+    let policy = entries.get(broker_settings::GROUP_CONSUMER_MIGRATION_POLICY).to_lowercase();
     Ok(ConsumerGroupConfig {
         is_enabled: entries
-            .list("group.coordinator.rebalance.protocols")
+            .get(broker_settings::GROUP_COORDINATOR_REBALANCE_PROTOCOLS)
             .iter()
             .any(|name| name == "consumer"),
         assignors,
-        max_size: entries.int("group.consumer.max.size") as usize,
+        max_size: entries.get(broker_settings::GROUP_CONSUMER_MAX_SIZE) as usize,
         session_timeout_max: entries
-            .millis("group.consumer.max.session.timeout.ms")?
-            .max(entries.millis(CONSUMER_SESSION)?),
+            .millis(broker_settings::GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS)?
+            .max(entries.millis(broker_settings::GROUP_CONSUMER_SESSION_TIMEOUT_MS)?),
         allows_upgrade: matches!(policy.as_str(), "upgrade" | "bidirectional"),
         allows_downgrade: matches!(policy.as_str(), "downgrade" | "bidirectional"),
-        regex_refresh_interval: entries.millis("group.consumer.regex.refresh.interval.ms")?,
+        regex_refresh_interval: entries.millis(broker_settings::GROUP_CONSUMER_REGEX_REFRESH_INTERVAL_MS)?,
     })
 }
 
@@ -379,7 +409,7 @@ fn consumer_group_config(entries: &Entries<'_>) -> Result<ConsumerGroupConfig, C
 fn request_memory_bytes(entries: &Entries<'_>, request_bytes_max: usize) -> Result<usize, ConfigError> {
     let key = memory::REQUEST_POOL;
     let derived = entries.defaults.get(key).and_then(|bytes| bytes.parse().ok());
-    match usize::try_from(entries.long(key)) {
+    match usize::try_from(entries.long(broker_settings::QUEUED_MAX_REQUEST_BYTES)) {
         Err(_) | Ok(0) => Ok(derived.unwrap_or(REQUEST_MEMORY_BYTES_DEFAULT)),
         Ok(bytes) if entries.is_given(key) && bytes < request_bytes_max => Err(entries
             .error(key, format!("{key} must be at least socket.request.max.bytes={request_bytes_max}"))),
@@ -388,14 +418,15 @@ fn request_memory_bytes(entries: &Entries<'_>, request_bytes_max: usize) -> Resu
 }
 
 fn connection_count_per_ip_max(entries: &Entries<'_>) -> Result<usize, ConfigError> {
-    let key = "max.connections.per.ip";
-    let overrides_key = "max.connections.per.ip.overrides";
-    let overrides =
-        controller::config::connection_overrides(&entries.text(overrides_key).unwrap_or_default());
+    let key = broker_settings::MAX_CONNECTIONS_PER_IP.name();
+    let overrides_key = broker_settings::MAX_CONNECTIONS_PER_IP_OVERRIDES.name();
+    let overrides = controller::config::connection_overrides(
+        &entries.get(broker_settings::MAX_CONNECTIONS_PER_IP_OVERRIDES),
+    );
     let overrides = overrides.ok_or_else(|| {
         entries.error(overrides_key, format!("{overrides_key} must be a list of address:count pairs"))
     })?;
-    match entries.int(key) {
+    match entries.get(broker_settings::MAX_CONNECTIONS_PER_IP) {
         0 if overrides.is_empty() => Err(entries
             .error(key, "max.connections.per.ip=0 would reject every connection; set it to at least 1")),
         count => Ok(count as usize),
@@ -404,18 +435,19 @@ fn connection_count_per_ip_max(entries: &Entries<'_>) -> Result<usize, ConfigErr
 
 /// Kafka's sample file sets the defaults, which are smaller than what the system chooses under load.
 fn socket_sizes(entries: &Entries<'_>) -> SocketSizes {
-    let configured =
-        |key| usize::try_from(entries.int(key)).ok().filter(|size| *size > 0 && !entries.has_default(key));
+    let configured = |key: BrokerSetting<i32>| {
+        usize::try_from(entries.get(key)).ok().filter(|size| *size > 0 && !entries.has_default(key.name()))
+    };
     let buffer = |key| match configured(key) {
         Some(bytes) => BufferSize::Fixed(bytes),
-        None if entries.int(key) == -1 => BufferSize::Adaptive,
+        None if entries.get(key) == -1 => BufferSize::Adaptive,
         None => BufferSize::Default,
     };
 
     SocketSizes {
-        receive: buffer("socket.receive.buffer.bytes"),
-        send: buffer("socket.send.buffer.bytes"),
-        outgoing_receive: buffer("replica.socket.receive.buffer.bytes"),
-        backlog: configured("socket.listen.backlog.size"),
+        receive: buffer(broker_settings::SOCKET_RECEIVE_BUFFER_BYTES),
+        send: buffer(broker_settings::SOCKET_SEND_BUFFER_BYTES),
+        outgoing_receive: buffer(broker_settings::REPLICA_SOCKET_RECEIVE_BUFFER_BYTES),
+        backlog: configured(broker_settings::SOCKET_LISTEN_BACKLOG_SIZE),
     }
 }

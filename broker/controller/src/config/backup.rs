@@ -2,13 +2,13 @@
 
 use image::retention_hold_key;
 
-use super::{ConfigValue, NodeConfigs};
-use crate::{BACKUP_KEY, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE};
+use super::{NodeConfigs, broker_settings, topic_settings};
+use crate::{IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE};
 
 impl NodeConfigs<'_> {
     /// Whether `ottla.remote.backup.enable` is set, although the feature level may be too low for it.
     pub fn requests_backup(&self) -> bool {
-        self.effective_broker(BACKUP_KEY) == Some(ConfigValue::Boolean(true))
+        self.broker_value(broker_settings::OTTLA_REMOTE_BACKUP_ENABLE)
     }
 
     /// Whether the cluster is backed up.
@@ -35,20 +35,19 @@ impl NodeConfigs<'_> {
         if !self.has_immutable_points() {
             return Vec::new();
         }
-        match self.effective_broker("ottla.remote.backup.exclude.topics") {
-            Some(ConfigValue::List(patterns)) => patterns,
-            _ => Vec::new(),
-        }
+        self.broker_value(broker_settings::OTTLA_REMOTE_BACKUP_EXCLUDE_TOPICS)
     }
 
     /// Whether a topic's retention deletes records that need this `retention.ms` and `retention.bytes`.
     pub fn retains_less_than(&self, topic: &str, needed_ms: i64, needed_bytes: i64) -> bool {
-        let deletes = matches!(
-            self.topic_value(topic, "cleanup.policy"),
-            Some(ConfigValue::List(policies)) if policies.iter().any(|policy| policy == "delete")
-        );
-        let is_below = |key, needed| matches!(self.topic_value(topic, key), Some(ConfigValue::Long(limit)) if (0..needed).contains(&limit));
-        deletes && (is_below("retention.ms", needed_ms) || is_below("retention.bytes", needed_bytes))
+        let policies = self.topic_value(topic, topic_settings::CLEANUP_POLICY);
+        if !policies.iter().any(|policy| policy == "delete") {
+            return false;
+        }
+
+        // A negative value is no limit.
+        (0..needed_ms).contains(&self.topic_value(topic, topic_settings::RETENTION_MS))
+            || (0..needed_bytes).contains(&self.topic_value(topic, topic_settings::RETENTION_BYTES))
     }
 
     /// Whether a restore has suspended this topic's retention, which would still delete the restored records.

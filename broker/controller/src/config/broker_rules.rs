@@ -1,7 +1,7 @@
 //! Validation of dynamic broker configs beyond type and bounds: rules that depend on the current value, on other keys, or
 //! on what this broker can change at run time.
 
-use super::{ConfigValue, NodeConfigs};
+use super::{NodeConfigs, broker_settings, topic_settings};
 
 /// Thread pool sizes. One change may at most double or halve them.
 const THREAD_POOLS: [&str; 10] = [
@@ -85,10 +85,8 @@ pub(crate) fn validate_change_for_node(
     let reject = |reason: &str| Err(format!("invalid value '{value}' for {name}: {reason}"));
     let set = |name: &str| configs.effective_broker(name)?.as_i64();
     let current = |name: &str| set(name).unwrap_or(0);
-    let has_overrides = || {
-        let overrides = configs.effective_broker("max.connections.per.ip.overrides");
-        matches!(overrides, Some(ConfigValue::String(text)) if !text.is_empty())
-    };
+    let has_overrides =
+        || !configs.broker_value(broker_settings::MAX_CONNECTIONS_PER_IP_OVERRIDES).is_empty();
 
     match name {
         _ if THREAD_POOLS.contains(&name) => {
@@ -115,9 +113,13 @@ pub(crate) fn validate_change_for_node(
             }
         }
         "log.remote.copy.lag.ms" | "log.remote.copy.lag.bytes" => {
-            let unit = if name.ends_with(".ms") { "ms" } else { "bytes" };
+            let (unit, settings) = if name.ends_with(".ms") {
+                ("ms", [topic_settings::LOCAL_RETENTION_MS, topic_settings::RETENTION_MS])
+            } else {
+                ("bytes", [topic_settings::LOCAL_RETENTION_BYTES, topic_settings::RETENTION_BYTES])
+            };
             let defaults = configs.effective_topic(|_| None);
-            let limits = ["local.retention", "retention"].map(|key| defaults.long(&format!("{key}.{unit}")));
+            let limits = settings.map(|setting| defaults.get(setting));
             if let Some(limit) = limits.into_iter().find(|limit| (0..number).contains(limit)) {
                 return reject(&format!("must not exceed the local retention of {limit} {unit}"));
             }

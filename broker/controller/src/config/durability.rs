@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use image::ConfigResourceType;
 
-use super::{ConfigValue, NodeConfigs};
+use super::{NodeConfigs, TopicSetting, topic_settings};
 
 /// The static broker key that says what an acknowledgement promises.
 pub const DURABILITY_KEY: &str = "ottla.durability";
 
-const FLUSH_KEYS: [&str; 2] = ["flush.messages", "flush.ms"];
+const FLUSH_KEYS: [TopicSetting<i64>; 2] = [topic_settings::FLUSH_MESSAGES, topic_settings::FLUSH_MS];
 
 /// The topics that may have a flush policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,21 +38,20 @@ pub fn is_fsync_durability(file: &BTreeMap<String, String>) -> bool {
 impl NodeConfigs<'_> {
     /// Whether a topic has a flush policy.
     pub fn has_flush_policy(&self, topic: &str) -> bool {
-        let is_set =
-            |key| matches!(self.topic_value(topic, key), Some(ConfigValue::Long(limit)) if limit < i64::MAX);
+        let is_set = |key| self.topic_value(topic, key) < i64::MAX;
         is_fsync_durability(self.file) || FLUSH_KEYS.into_iter().any(is_set)
     }
 
     /// The topics that have a flush policy, if there are any.
     pub fn flushed_topics(&self) -> Option<FlushedTopics> {
         let defaults = self.effective_topic(|_| None);
-        if FLUSH_KEYS.into_iter().any(|key| defaults.long(key) < i64::MAX) {
+        if FLUSH_KEYS.into_iter().any(|key| defaults.get(key) < i64::MAX) {
             return Some(FlushedTopics::All);
         }
 
         let mut names = BTreeSet::new();
         for (resource, own) in &self.image.configs {
-            let has_key = FLUSH_KEYS.into_iter().any(|key| own.contains_key(key));
+            let has_key = FLUSH_KEYS.into_iter().any(|key| own.contains_key(key.name()));
             if resource.kind == ConfigResourceType::Topic && has_key && self.has_flush_policy(&resource.name)
             {
                 names.insert(resource.name.clone());

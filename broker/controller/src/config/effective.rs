@@ -7,7 +7,8 @@ use image::{ConfigResource, ConfigResourceType, MetadataImage};
 use model::NodeId;
 
 use super::{
-    ConfigKey, ConfigType, ConfigValue, UpdateMode, broker_key, broker_key_of_name, topic_key, topic_keys,
+    BrokerSetting, ConfigKey, ConfigType, ConfigValue, GroupSetting, SettingValue, TopicSetting, UpdateMode,
+    broker_key, broker_key_of_name, topic_keys,
 };
 use super::{broker_keys, client_metrics_keys, group_keys, group_limits};
 
@@ -65,69 +66,18 @@ pub struct ConfigEntry {
     pub doc: Option<&'static str>,
 }
 
-/// The parsed effective values of one resource.
+/// The parsed effective values of one topic.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EffectiveConfig(BTreeMap<&'static str, ConfigValue>);
 
-/// The typed getters require a key that is in the table and has that type; anything else is a bug.
 impl EffectiveConfig {
-    /// A value; `None` when nothing is set and there is no default.
-    pub fn get(&self, name: &str) -> Option<&ConfigValue> {
+    /// The value of a setting.
+    pub fn get<T: SettingValue>(&self, setting: TopicSetting<T>) -> T {
+        setting.typed(self.by_name(setting.name()).cloned())
+    }
+
+    pub(super) fn by_name(&self, name: &str) -> Option<&ConfigValue> {
         self.0.get(name)
-    }
-
-    /// A boolean.
-    ///
-    /// # Panics
-    /// If the key has no value of this type, as do all the typed getters.
-    pub fn boolean(&self, name: &str) -> bool {
-        match self.get(name) {
-            Some(ConfigValue::Boolean(value)) => *value,
-            other => panic!("{name} is not a boolean: {other:?}"),
-        }
-    }
-
-    /// An integer of any width.
-    pub fn long(&self, name: &str) -> i64 {
-        match self.get(name) {
-            Some(ConfigValue::Long(value)) => *value,
-            Some(ConfigValue::Int(value)) => i64::from(*value),
-            Some(ConfigValue::Short(value)) => i64::from(*value),
-            other => panic!("{name} is not a whole number: {other:?}"),
-        }
-    }
-
-    /// A 32-bit integer.
-    pub fn int(&self, name: &str) -> i32 {
-        match self.get(name) {
-            Some(ConfigValue::Int(value)) => *value,
-            Some(ConfigValue::Short(value)) => i32::from(*value),
-            other => panic!("{name} is not an int: {other:?}"),
-        }
-    }
-
-    /// A floating-point number.
-    pub fn double(&self, name: &str) -> f64 {
-        match self.get(name) {
-            Some(ConfigValue::Double(value)) => *value,
-            other => panic!("{name} is not a double: {other:?}"),
-        }
-    }
-
-    /// A string.
-    pub fn text(&self, name: &str) -> &str {
-        match self.get(name) {
-            Some(ConfigValue::String(value) | ConfigValue::Class(value)) => value,
-            other => panic!("{name} is not a text: {other:?}"),
-        }
-    }
-
-    /// A list.
-    pub fn list(&self, name: &str) -> &[String] {
-        match self.get(name) {
-            Some(ConfigValue::List(values)) => values,
-            other => panic!("{name} is not a list: {other:?}"),
-        }
     }
 }
 
@@ -161,15 +111,32 @@ impl<'a> NodeConfigs<'a> {
         .flatten()
     }
 
-    /// The effective value of a broker key on this node, if any. A dynamic value that does not parse (written by another
-    /// version) is skipped.
-    pub fn effective_broker(&self, name: &str) -> Option<ConfigValue> {
+    /// The effective value of a broker setting on this node. A dynamic value that does not parse (written by another version)
+    /// is skipped.
+    pub fn broker_value<T: SettingValue>(&self, setting: BrokerSetting<T>) -> T {
+        setting.first_valid(self.broker_values(setting.name()).map(|(text, _)| text))
+    }
+
+    /// The dynamic value of a broker setting on this node, if it has one.
+    pub fn dynamic_value<T: SettingValue>(&self, setting: BrokerSetting<T>) -> Option<T> {
+        T::from_value(self.dynamic_broker(setting.name()))
+    }
+
+    /// The value that is set for one listener, dynamically or in `server.properties`.
+    pub fn listener_value<T: SettingValue>(&self, listener: &str, setting: BrokerSetting<T>) -> Option<T> {
+        let name = format!("listener.name.{}.{setting}", listener.to_lowercase());
+        let value = self.broker_values(&name).find_map(|(text, _)| setting.key().parse(text).ok());
+        T::from_value(value)
+    }
+
+    /// Like [`Self::broker_value`], for a name from a request or a table.
+    pub(crate) fn effective_broker(&self, name: &str) -> Option<ConfigValue> {
         let key = broker_key(name)?;
         self.broker_values(name).find_map(|(value, _)| key.parse(value).ok())
     }
 
     /// The dynamic value of a broker key on this node, if it has one. `name` may have a listener's prefix.
-    pub fn dynamic_broker(&self, name: &str) -> Option<ConfigValue> {
+    pub(crate) fn dynamic_broker(&self, name: &str) -> Option<ConfigValue> {
         let key = broker_key_of_name(name)?;
         let resources = [ConfigResource::broker(self.node), ConfigResource::cluster_default()];
         resources.iter().find_map(|resource| key.parse(self.dynamic(resource, name)?).ok())
@@ -219,22 +186,27 @@ impl<'a> NodeConfigs<'a> {
         EffectiveConfig(values.collect())
     }
 
-    /// The effective value of one topic key; `None` if the key is unknown or has no value.
-    pub fn topic_value(&self, topic: &str, name: &str) -> Option<ConfigValue> {
-        let key = topic_key(name)?;
-        let own = self.dynamic(&ConfigResource::topic(topic), name).and_then(|text| key.parse(text).ok());
+    /// The effective value of a topic's setting.
+    pub fn topic_value<T: SettingValue>(&self, topic: &str, setting: TopicSetting<T>) -> T {
+        setting.typed(self.topic_key_value(topic, setting.key()))
+    }
+
+    pub(super) fn topic_key_value(&self, topic: &str, key: &ConfigKey) -> Option<ConfigValue> {
+        let own = self.dynamic(&ConfigResource::topic(topic), key.name).and_then(|text| key.parse(text).ok());
         own.or_else(|| key.parse(&self.inherited(key)?.0).ok())
     }
 
-    /// The effective value of one group key; `None` if the key is unknown or has no value. A group's own value is limited
-    /// to this broker's bounds, which may have changed since it was set.
-    pub fn group_value(&self, group: &str, name: &str) -> Option<ConfigValue> {
-        let key = super::group_key(name)?;
+    /// The effective value of a group's setting. A group's own value is limited to this broker's bounds, which may have
+    /// changed since it was set.
+    pub fn group_value<T: SettingValue>(&self, group: &str, setting: GroupSetting<T>) -> T {
+        let key = setting.key();
         let resource = ConfigResource::new(ConfigResourceType::Group, group);
-        match self.dynamic(&resource, name).and_then(|text| key.parse(text).ok()) {
-            Some(ConfigValue::Int(own)) => Some(ConfigValue::Int(group_limits::clamp(name, own, self))),
+
+        let value = match self.dynamic(&resource, key.name).and_then(|text| key.parse(text).ok()) {
+            Some(ConfigValue::Int(own)) => Some(ConfigValue::Int(group_limits::clamp(key.name, own, self))),
             own => own.or_else(|| key.parse(&self.inherited(key)?.0).ok()),
-        }
+        };
+        setting.typed(value)
     }
 
     /// The effective values of a topic.

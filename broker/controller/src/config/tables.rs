@@ -11,6 +11,11 @@ mod topic;
 
 use super::{ConfigDefault, ConfigKey, ConfigType};
 
+pub(super) const BROKER_TABLES: &[&[ConfigKey]] =
+    &[node::KEYS, logs::KEYS, coordinators::KEYS, security::KEYS, throttles::KEYS];
+pub(super) const TOPIC_TABLES: &[&[ConfigKey]] = &[topic::KEYS];
+pub(super) const GROUP_TABLES: &[&[ConfigKey]] = &[group::KEYS];
+
 const REQUIRED: ConfigDefault = ConfigDefault::Required;
 const NULL: ConfigDefault = ConfigDefault::Null;
 
@@ -39,7 +44,7 @@ pub fn client_metrics_keys() -> impl Iterator<Item = &'static ConfigKey> {
 
 /// Broker keys; sorted by name within each area only.
 pub fn broker_keys() -> impl Iterator<Item = &'static ConfigKey> {
-    [node::KEYS, logs::KEYS, coordinators::KEYS, security::KEYS, throttles::KEYS].into_iter().flatten()
+    BROKER_TABLES.iter().copied().flatten()
 }
 
 /// Broker keys that can be changed at run time only for one listener, with the `listener.name.<listener>.` prefix.

@@ -262,7 +262,7 @@ fn a_coarser_unit_applies_when_the_finer_is_not_set() {
     ] {
         let file = BTreeMap::from([(name.to_owned(), value.to_owned())]);
         let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
-        assert_eq!(node.topic("t").long("retention.ms"), expected, "{name}={value}");
+        assert_eq!(node.topic("t").get(topic_settings::RETENTION_MS), expected, "{name}={value}");
     }
 
     let file = BTreeMap::from([
@@ -270,7 +270,7 @@ fn a_coarser_unit_applies_when_the_finer_is_not_set() {
         ("log.roll.ms".to_owned(), "9".to_owned()),
     ]);
     let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
-    assert_eq!(node.topic("t").long("segment.ms"), 9);
+    assert_eq!(node.topic("t").get(topic_settings::SEGMENT_MS), 9);
 }
 
 #[test]
@@ -291,8 +291,8 @@ fn a_stored_group_config_is_limited_to_the_current_bounds() {
     image.apply(&config(32, "g", "consumer.session.timeout.ms", Some("90000")));
     image.apply(&config(32, "g", "consumer.heartbeat.interval.ms", Some("100")));
     let node = NodeConfigs { node: NodeId(1), file: &file, image: &image };
-    assert_eq!(node.group_value("g", "consumer.session.timeout.ms"), Some(ConfigValue::Int(60_000)));
-    assert_eq!(node.group_value("g", "consumer.heartbeat.interval.ms"), Some(ConfigValue::Int(5_000)));
+    assert_eq!(node.group_value("g", group_settings::CONSUMER_SESSION_TIMEOUT_MS), 60_000);
+    assert_eq!(node.group_value("g", group_settings::CONSUMER_HEARTBEAT_INTERVAL_MS), 5_000);
 }
 
 #[test]
@@ -348,8 +348,8 @@ fn invalid_broker_defaults_leave_topic_configs_defined() {
             let configs = NodeConfigs { node: NodeId(1), file: &file, image: &image };
             let effective = configs.topic("any");
             for key in topic_keys().filter(|key| key.default_text().is_some()) {
-                assert!(effective.get(key.name).is_some(), "{} with {name}={value}", key.name);
-                assert_eq!(configs.topic_value("any", key.name).as_ref(), effective.get(key.name));
+                assert!(effective.by_name(key.name).is_some(), "{} with {name}={value}", key.name);
+                assert_eq!(configs.topic_key_value("any", key).as_ref(), effective.by_name(key.name));
             }
         }
     }

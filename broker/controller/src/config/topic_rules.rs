@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use super::effective::scaled;
-use super::{ConfigKey, EffectiveConfig, NodeConfigs, topic_key, topic_keys};
+use super::{ConfigKey, EffectiveConfig, NodeConfigs, topic_key, topic_keys, topic_settings};
 
 /// Validates a topic's complete dynamic configuration together with the node's defaults. The mirror mark has its own
 /// rules.
@@ -22,7 +22,7 @@ pub fn validate_topic_configs(
     }
 
     let effective = node.effective_topic(|name| configs.get(name).map(String::as_str));
-    if effective.boolean("remote.storage.enable") {
+    if effective.get(topic_settings::REMOTE_STORAGE_ENABLE) {
         if !node.has_bucket() {
             return Err("tiered storage is not available on this cluster, so remote.storage.enable cannot be true; give it a \
                  bucket with spec.remoteStorage, or with ottla.remote.url on every node".into());
@@ -30,8 +30,8 @@ pub fn validate_topic_configs(
         validate_tiered_topic(&effective)?;
     }
 
-    let min = effective.long("min.compaction.lag.ms");
-    let max = effective.long("max.compaction.lag.ms");
+    let min = effective.get(topic_settings::MIN_COMPACTION_LAG_MS);
+    let max = effective.get(topic_settings::MAX_COMPACTION_LAG_MS);
     if min > max {
         return Err(format!("min.compaction.lag.ms ({min}) is larger than max.compaction.lag.ms ({max})"));
     }
@@ -42,23 +42,31 @@ pub fn validate_topic_configs(
 pub(crate) fn validate_tiered_topic(topic: &EffectiveConfig) -> Result<(), String> {
     /// A local retention that equals the total one.
     const AS_TOTAL: i64 = -2;
-    if topic.list("cleanup.policy").iter().any(|policy| policy == "compact") {
+    if topic.get(topic_settings::CLEANUP_POLICY).iter().any(|policy| policy == "compact") {
         return Err(
             "remote.storage.enable cannot be true for a compacted topic; set cleanup.policy=delete".into()
         );
     }
 
     for (local_key, total_key, lag_key) in [
-        ("local.retention.bytes", "retention.bytes", "remote.copy.lag.bytes"),
-        ("local.retention.ms", "retention.ms", "remote.copy.lag.ms"),
+        (
+            topic_settings::LOCAL_RETENTION_BYTES,
+            topic_settings::RETENTION_BYTES,
+            topic_settings::REMOTE_COPY_LAG_BYTES,
+        ),
+        (
+            topic_settings::LOCAL_RETENTION_MS,
+            topic_settings::RETENTION_MS,
+            topic_settings::REMOTE_COPY_LAG_MS,
+        ),
     ] {
-        let local = topic.long(local_key);
-        let total = topic.long(total_key);
+        let local = topic.get(local_key);
+        let total = topic.get(total_key);
         if total >= 0 && (local == -1 || local > total) {
             let local = if local == -1 { "-1, no limit".to_owned() } else { local.to_string() };
             return Err(format!("{local_key} ({local}) must not be more than {total_key} ({total})"));
         }
-        if topic.boolean("remote.log.copy.disable") && local != AS_TOTAL && local != total {
+        if topic.get(topic_settings::REMOTE_LOG_COPY_DISABLE) && local != AS_TOTAL && local != total {
             return Err(format!(
                 "with remote.log.copy.disable=true new records stay on the disks, so {local_key} ({local}) must be -2 or \
                  equal to {total_key} ({total})"
@@ -66,7 +74,7 @@ pub(crate) fn validate_tiered_topic(topic: &EffectiveConfig) -> Result<(), Strin
         }
 
         let on_disks = if local == AS_TOTAL { total } else { local };
-        let lag = topic.long(lag_key);
+        let lag = topic.get(lag_key);
         if on_disks >= 0 && lag > on_disks {
             return Err(format!("{lag_key} ({lag}) must not be more than the local retention ({on_disks})"));
         }

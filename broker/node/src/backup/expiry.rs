@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use controller::config::{ConfigValue, NodeConfigs};
+use controller::config::{BrokerSetting, NodeConfigs, broker_settings};
 use env::Env;
 use image::BackupKey;
 use model::Instant;
@@ -113,16 +113,12 @@ impl<E: Env> Backup<E> {
         self.value(BackupKey::Erasing)
     }
 
-    /// For how many of these periods a point is kept. Any broker may become the coordinator, so the highest value counts.
-    fn kept_count(&self, period: &str) -> u32 {
+    /// For how many hours, days or weeks a point is kept. Any broker may become the coordinator, so the highest value counts.
+    fn kept_count(&self, setting: BrokerSetting<i32>) -> u32 {
         let image = self.metadata.image();
-        let key = format!("ottla.remote.backup.keep.{period}");
 
         let values = image.cluster.brokers.keys().map(|&node| {
-            match (NodeConfigs { node, ..self.node.configs(&image) }).effective_broker(&key) {
-                Some(ConfigValue::Int(count)) => count.unsigned_abs(),
-                _ => 0,
-            }
+            NodeConfigs { node, ..self.node.configs(&image) }.broker_value(setting).unsigned_abs()
         });
         values.max().unwrap_or(0)
     }
@@ -153,9 +149,9 @@ impl<E: Env> Backup<E> {
 
         PointRetention {
             delay: self.remote.delete_delay(),
-            hourly_count: self.kept_count("hourly"),
-            daily_count: self.kept_count("daily"),
-            weekly_count: self.kept_count("weekly"),
+            hourly_count: self.kept_count(broker_settings::OTTLA_REMOTE_BACKUP_KEEP_HOURLY),
+            daily_count: self.kept_count(broker_settings::OTTLA_REMOTE_BACKUP_KEEP_DAILY),
+            weekly_count: self.kept_count(broker_settings::OTTLA_REMOTE_BACKUP_KEEP_WEEKLY),
             keeps_newest: has_backup,
             pins,
             protected,

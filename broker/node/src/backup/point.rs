@@ -12,6 +12,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use env::Env;
 use image::{BackupKey, MetadataImage};
 use model::{Instant, Uuid};
@@ -76,7 +77,8 @@ impl Draft {
 
 impl<E: Env> Backup<E> {
     pub(super) fn interval(&self) -> Duration {
-        INTERVAL_MIN.max(Duration::from_millis(self.remote.setting("ottla.remote.upload.interval.ms")))
+        INTERVAL_MIN
+            .max(Duration::from_millis(self.remote.setting(broker_settings::OTTLA_REMOTE_UPLOAD_INTERVAL_MS)))
     }
 
     /// How long a point waits for a partition that has become unavailable.

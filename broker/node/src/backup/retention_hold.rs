@@ -4,7 +4,7 @@
 //! had been lifted. No retention applies during a restore. At its end, each topic that would lose records at once gets a
 //! *hold*, which suspends its retention until that is raised enough, or an administrator releases it.
 
-use controller::config::EffectiveConfig;
+use controller::config::{EffectiveConfig, topic_settings};
 use env::Env;
 use image::{MetadataImage, retention_hold_key};
 use model::{TimestampMs, Uuid};
@@ -93,7 +93,7 @@ impl<E: Env> Backup<E> {
 }
 
 fn needed_retention(topic: &TopicPlan, config: &EffectiveConfig, now: TimestampMs) -> NeededRetention {
-    let segment_bytes = config.int("segment.bytes").unsigned_abs().into();
+    let segment_bytes = config.get(topic_settings::SEGMENT_BYTES).unsigned_abs().into();
 
     let needs = topic.partitions.iter().filter_map(|partition| {
         let oldest = partition.oldest.as_ref()?;

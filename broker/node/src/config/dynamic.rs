@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use controller::config::{ConfigValue, NodeConfigs, connection_overrides};
+use controller::config::{BrokerSetting, NodeConfigs, SettingValue, broker_settings, connection_overrides};
 use image::MetadataImage;
 use storage::CleanerConfig;
 
@@ -44,63 +44,90 @@ pub(crate) struct ConnectionLimits {
 impl DynamicConfig {
     pub(crate) fn new(config: &NodeConfig, image: &MetadataImage) -> Self {
         let configs = NodeConfigs { node: config.node_id, file: &config.static_config, image };
-        let dynamic = |key: &str| usize::try_from(configs.dynamic_broker(key)?.as_i64()?).ok();
-        let given = |key: &str| dynamic(key).or_else(|| config.static_config.get(key)?.trim().parse().ok());
-        let rate = |count: usize| (count < i32::MAX as usize).then(|| count.max(1) as f64);
-        let given_for =
-            |name: &str, key: &str| given(&format!("listener.name.{}.{key}", name.to_lowercase()));
-        let for_listener = |listener: &ListenerConfig| {
-            let given = |key| given_for(&listener.name, key);
-            let mut peers = config.listeners.iter().filter(|it| it.role == listener.role);
-            let has_open_listener = peers.any(|it| given_for(&it.name, "max.connections") != Some(0));
-            ConnectionLimits {
-                // Nobody could connect to reopen the last listener.
-                count_max: given("max.connections")
-                    .filter(|count| *count > 0 || has_open_listener)
-                    .unwrap_or(usize::MAX),
-                rate_max: given("max.connection.creation.rate").and_then(rate),
-            }
-        };
+        let dynamic = |setting| dynamic_count(&configs, setting);
 
-        let connection_overrides = match configs.effective_broker("max.connections.per.ip.overrides") {
-            Some(ConfigValue::String(text)) => connection_overrides(&text).unwrap_or_default(),
-            _ => Vec::new(),
+        let connections = ConnectionLimits {
+            count_max: dynamic(broker_settings::MAX_CONNECTIONS)
+                .map_or(config.connection_count_max, |count| count.min(config.socket_count_max)),
+            rate_max: dynamic(broker_settings::MAX_CONNECTION_CREATION_RATE)
+                .map_or(config.security.connection_rate_max, rate_limit),
         };
-        let cleaner = config.cleaner.unwrap_or_default();
+        let listener_connections = config
+            .listeners
+            .iter()
+            .map(|listener| (listener.name.clone(), listener_limits(config, &configs, listener)));
+
+        let overrides = configs.broker_value(broker_settings::MAX_CONNECTIONS_PER_IP_OVERRIDES);
+        let connection_overrides = connection_overrides(&overrides).unwrap_or_default();
+        let per_ip_max =
+            dynamic(broker_settings::MAX_CONNECTIONS_PER_IP).unwrap_or(config.connection_count_per_ip_max);
+        // No administrator could connect to undo the removal of the last override.
+        let locks_everyone_out = per_ip_max == 0 && connection_overrides.is_empty();
+
+        let cleaner_count =
+            usize::try_from(configs.broker_value(broker_settings::LOG_CLEANER_THREADS)).unwrap_or(1);
         Self {
-            connections: ConnectionLimits {
-                count_max: dynamic("max.connections")
-                    .map_or(config.connection_count_max, |count| count.min(config.socket_count_max)),
-                rate_max: dynamic("max.connection.creation.rate")
-                    .map_or(config.security.connection_rate_max, rate),
-            },
-            listener_connections: config
-                .listeners
-                .iter()
-                .map(|it| (it.name.clone(), for_listener(it)))
-                .collect(),
-            connection_count_per_ip_max: match dynamic("max.connections.per.ip")
-                .unwrap_or(config.connection_count_per_ip_max)
-            {
-                // Nobody could connect to undo the removal of the last override.
-                0 if connection_overrides.is_empty() => usize::MAX,
-                count => count,
-            },
+            connections,
+            listener_connections: listener_connections.collect(),
+            connection_count_per_ip_max: if locks_everyone_out { usize::MAX } else { per_ip_max },
             connection_overrides,
-            cleaner: CleanerConfig {
-                key_bytes_max: dynamic("log.cleaner.dedupe.buffer.size")
-                    .map_or(cleaner.key_bytes_max, |bytes| bytes as u64),
-                io_bytes_per_second_max: match configs.dynamic_broker("log.cleaner.io.max.bytes.per.second") {
-                    Some(ConfigValue::Double(rate)) if rate > 0.0 => rate,
-                    _ => cleaner.io_bytes_per_second_max,
-                },
-            },
-            cleaner_count: given("log.cleaner.threads").unwrap_or(1).min(CLEANER_COUNT_MAX),
-            cleaner_interval: dynamic("log.cleaner.backoff.ms")
+            cleaner: cleaner_limits(config, &configs),
+            cleaner_count: cleaner_count.min(CLEANER_COUNT_MAX),
+            cleaner_interval: dynamic_count(&configs, broker_settings::LOG_CLEANER_BACKOFF_MS)
                 .map_or(config.cleaner_interval, |ms| Duration::from_millis(ms as u64)),
-            recovery_concurrency: dynamic("num.recovery.threads.per.data.dir")
+            recovery_concurrency: dynamic(broker_settings::NUM_RECOVERY_THREADS_PER_DATA_DIR)
                 .map_or(config.recovery_concurrency, |count| count * config.log_dirs.len())
                 .max(1),
         }
     }
+}
+
+fn listener_limits(
+    config: &NodeConfig,
+    configs: &NodeConfigs<'_>,
+    listener: &ListenerConfig,
+) -> ConnectionLimits {
+    let own = |listener: &ListenerConfig, setting: BrokerSetting<i32>| {
+        usize::try_from(configs.listener_value(&listener.name, setting)?).ok()
+    };
+
+    let mut peers = config.listeners.iter().filter(|other| other.role == listener.role);
+    let has_open_listener = peers.any(|peer| own(peer, broker_settings::MAX_CONNECTIONS) != Some(0));
+    let count_max = match own(listener, broker_settings::MAX_CONNECTIONS) {
+        // No administrator could connect to reopen the last listener.
+        Some(0) if !has_open_listener => usize::MAX,
+        Some(count) => count,
+        None => usize::MAX,
+    };
+
+    ConnectionLimits {
+        count_max,
+        rate_max: own(listener, broker_settings::MAX_CONNECTION_CREATION_RATE).and_then(rate_limit),
+    }
+}
+
+fn cleaner_limits(config: &NodeConfig, configs: &NodeConfigs<'_>) -> CleanerConfig {
+    let mut cleaner = config.cleaner.unwrap_or_default();
+    if let Some(bytes) = dynamic_count(configs, broker_settings::LOG_CLEANER_DEDUPE_BUFFER_SIZE) {
+        cleaner.key_bytes_max = bytes as u64;
+    }
+    if let Some(rate) = configs.dynamic_value(broker_settings::LOG_CLEANER_IO_MAX_BYTES_PER_SECOND)
+        && rate > 0.0
+    {
+        cleaner.io_bytes_per_second_max = rate;
+    }
+    cleaner
+}
+
+/// A dynamic value, unless it is negative.
+fn dynamic_count<T: SettingValue + TryInto<usize>>(
+    configs: &NodeConfigs<'_>,
+    setting: BrokerSetting<T>,
+) -> Option<usize> {
+    configs.dynamic_value(setting)?.try_into().ok()
+}
+
+/// Kafka's default, the largest integer, means no limit.
+fn rate_limit(per_second: usize) -> Option<f64> {
+    (per_second < i32::MAX as usize).then(|| per_second.max(1) as f64)
 }

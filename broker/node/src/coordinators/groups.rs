@@ -24,7 +24,7 @@ use crate::context::NodeContext;
 use crate::raft::{Applying, MetadataCache};
 use crate::replicas::{Partition, ReplicaManager};
 use cluster::ImageCluster;
-pub(crate) use cluster::{ImageTopics, number};
+pub(crate) use cluster::ImageTopics;
 use misplaced::OffsetMover;
 
 /// The topic that stores groups and offsets.

@@ -12,6 +12,7 @@ mod state_machine;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use coordinator::{Now, error_of_append};
 use env::Env;
 use model::{ErrorCode, LeaderEpoch, PartitionIndex};
@@ -41,8 +42,10 @@ pub(crate) struct ShareStore<E: Env> {
 impl<E: Env> ShareStore<E> {
     pub(super) fn new(replicas: &ReplicaManager<E>, controller: &Arc<ControllerChannel<E>>) -> Arc<Self> {
         let ReplicaManager { node, metadata, logs, .. } = replicas;
-        let updates_per_snapshot =
-            node.setting(&metadata.image(), "share.coordinator.snapshot.update.records.per.snapshot");
+        let updates_per_snapshot = node.setting(
+            &metadata.image(),
+            broker_settings::SHARE_COORDINATOR_SNAPSHOT_UPDATE_RECORDS_PER_SNAPSHOT,
+        );
         Arc::new(Self {
             node: Arc::clone(node),
             metadata: Arc::clone(metadata),
@@ -90,8 +93,10 @@ impl<E: Env> ShareStore<E> {
     }
 
     async fn prune_loop(self: Arc<Self>, shard: Weak<Shard<E, ShareCoordinator>>) {
-        let interval_ms =
-            self.node.setting(&self.metadata.image(), "share.coordinator.state.topic.prune.interval.ms");
+        let interval_ms = self.node.setting(
+            &self.metadata.image(),
+            broker_settings::SHARE_COORDINATOR_STATE_TOPIC_PRUNE_INTERVAL_MS,
+        );
         loop {
             self.node.env.sleep(Duration::from_millis(interval_ms)).await;
 

@@ -1,5 +1,6 @@
 //! The internal topics of the coordinators.
 
+use controller::config::{BrokerSetting, broker_settings};
 use wire::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 
 use super::{OFFSETS_TOPIC, SHARE_TOPIC, TRANSACTIONS_TOPIC};
@@ -30,27 +31,31 @@ pub(crate) fn transactions_topic(node_config: &NodeConfig) -> CreatableTopic {
 
 /// The state topic of share groups. By default it has as many replicas as the offsets topic, which fit the cluster.
 pub(crate) fn share_topic<E: env::Env>(node: &NodeContext<E>) -> CreatableTopic {
-    let key = |name| format!("share.coordinator.state.topic.{name}");
-    let setting = |name| node.setting(&Default::default(), &key(name));
-    let own = |name| node.config.static_config.contains_key(&key(name)).then(|| setting(name) as i16);
-    let replication_factor =
-        own("replication.factor").unwrap_or(node.config.offsets_topic_replication_factor);
+    let image = Default::default();
+    let configs = node.configs(&image);
+    let configured = |setting: BrokerSetting<i16>| {
+        configs.file.contains_key(setting.name()).then(|| configs.broker_value(setting))
+    };
+
+    let replication_factor = configured(broker_settings::SHARE_COORDINATOR_STATE_TOPIC_REPLICATION_FACTOR)
+        .unwrap_or(node.config.offsets_topic_replication_factor);
+    let isr_min = configured(broker_settings::SHARE_COORDINATOR_STATE_TOPIC_MIN_ISR)
+        .unwrap_or((replication_factor - 1).clamp(1, 2));
+    let segment_bytes = configs.broker_value(broker_settings::SHARE_COORDINATOR_STATE_TOPIC_SEGMENT_BYTES);
+
     CreatableTopic {
         name: SHARE_TOPIC.to_owned(),
-        num_partitions: setting("num.partitions") as i32,
+        num_partitions: configs.broker_value(broker_settings::SHARE_COORDINATOR_STATE_TOPIC_NUM_PARTITIONS),
         replication_factor,
         assignments: Vec::new(),
         configs: vec![
             config("cleanup.policy", "delete".to_owned()),
             config("compression.type", "producer".to_owned()),
-            config(
-                "min.insync.replicas",
-                own("min.isr").unwrap_or((replication_factor - 1).clamp(1, 2)).to_string(),
-            ),
+            config("min.insync.replicas", isr_min.to_string()),
             // Only pruning may delete records.
             config("retention.bytes", "-1".to_owned()),
             config("retention.ms", "-1".to_owned()),
-            config("segment.bytes", setting("segment.bytes").to_string()),
+            config("segment.bytes", segment_bytes.to_string()),
         ],
     }
 }

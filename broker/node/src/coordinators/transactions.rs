@@ -6,7 +6,7 @@ mod state_machine;
 
 use std::sync::Arc;
 
-use controller::config::ConfigValue;
+use controller::config::broker_settings;
 use env::Env;
 use image::MetadataImage;
 use model::{ErrorCode, PartitionIndex};
@@ -134,8 +134,7 @@ impl<E: Env> Transactions<E> {
     pub(crate) fn verifies_partitions(&self) -> bool {
         let image = self.replicas.metadata.image();
         let configs = self.replicas.node.configs(&image);
-        let value = configs.effective_broker("transaction.partition.verification.enable");
-        !matches!(value, Some(ConfigValue::Boolean(false)))
+        configs.broker_value(broker_settings::TRANSACTION_PARTITION_VERIFICATION_ENABLE)
     }
 
     async fn shard_of(&self, id: &str) -> Result<Arc<Shard<E, TransactionShard>>, ErrorCode> {

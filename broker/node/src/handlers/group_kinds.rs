@@ -1,20 +1,24 @@
 //! What the handlers of share and streams groups have in common.
 
+use controller::config::{BrokerSetting, broker_settings};
 use coordinator::{GroupKind, GroupRequest, GroupResponse};
 use env::Env;
-use model::{ConfigValue, ErrorCode};
+use model::ErrorCode;
 
 use super::Call;
 use super::groups::send_to_coordinator;
 use crate::coordinators::Coordinators;
 
-const PROTOCOLS: &str = "group.coordinator.rebalance.protocols";
+const PROTOCOLS: BrokerSetting<Vec<String>> = broker_settings::GROUP_COORDINATOR_REBALANCE_PROTOCOLS;
 
 /// The message of UNSUPPORTED_VERSION, if such groups are disabled.
 pub(super) fn why_disabled<E: Env>(call: &Call<E>, kind: GroupKind) -> Option<String> {
     let image = call.image();
     let name = kind.name();
-    let is_listed = || matches!(call.node().configs(&image).effective_broker(PROTOCOLS), Some(ConfigValue::List(all)) if all.iter().any(|it| it.eq_ignore_ascii_case(name)));
+    let is_listed = || {
+        let protocols = call.node().configs(&image).broker_value(PROTOCOLS);
+        protocols.iter().any(|protocol| protocol.eq_ignore_ascii_case(name))
+    };
     let reason = if image.features.level(&format!("{name}.version")) < 1 {
         format!("raise the feature {name}.version to 1")
     } else if kind == GroupKind::Streams && !is_listed() {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use env::Env;
 use futures::StreamExt;
 use model::{ErrorCode, Instant, LeaderEpoch, Offset, TimestampMs};
@@ -55,7 +56,9 @@ pub(crate) async fn handle<E: Env>(
     };
 
     let remote_ms = match (request.timeout_ms, &replicas.remote) {
-        (..=0, Some(remote)) => remote.setting("remote.list.offsets.request.timeout.ms").min(i32::MAX as u64),
+        (..=0, Some(remote)) => {
+            remote.setting(broker_settings::REMOTE_LIST_OFFSETS_REQUEST_TIMEOUT_MS).min(i32::MAX as u64)
+        }
         (ms, _) => ms.unsigned_abs().into(),
     };
     let deadline = replicas.node.env.now() + Duration::from_millis(remote_ms);

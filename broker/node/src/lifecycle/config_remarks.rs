@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use controller::config::{
-    ConfigValue, DURABILITY_KEY, NodeConfigs, broker_key_of_name, is_fsync_durability, is_ignored,
+    DURABILITY_KEY, NodeConfigs, broker_key_of_name, is_fsync_durability, is_ignored, topic_settings,
 };
 use image::{ConfigResourceType, MetadataDelta};
 
@@ -59,13 +59,13 @@ pub(super) fn log(before: &NodeConfigs<'_>, now: &NodeConfigs<'_>, delta: &Metad
 
 /// Warns about the configs of a topic that ask for less than the broker's durability.
 fn log_conflicts_with_durability(configs: &NodeConfigs<'_>, topic: &str) {
-    if configs.topic_value(topic, "flush.messages") != Some(ConfigValue::Long(1)) {
+    if configs.topic_value(topic, topic_settings::FLUSH_MESSAGES) != 1 {
         tracing::warn!(
             topic,
             "ignoring the topic's flush.messages, because {DURABILITY_KEY}=fsync flushes every write; remove it from the topic"
         );
     }
-    if configs.topic_value(topic, "unclean.leader.election.enable") == Some(ConfigValue::Boolean(true)) {
+    if configs.topic_value(topic, topic_settings::UNCLEAN_LEADER_ELECTION_ENABLE) {
         tracing::warn!(
             topic,
             "the topic can lose acknowledged records despite {DURABILITY_KEY}=fsync, because a replica that lacks them may \

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use controller::config::ConfigValue;
+use controller::config::topic_settings;
 use env::{Disk, Env};
 use image::{MetadataImage, MetadataVersion};
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
@@ -214,10 +214,10 @@ impl<E: Env> Node<E> {
 
             // The partitions of a topic are consecutive.
             if isr_min.0 != partition.topic_id {
-                let value = match configs.topic_value(&topic_partition.topic, "min.insync.replicas") {
-                    Some(ConfigValue::Int(count)) => usize::try_from(count).unwrap_or(0),
-                    _ => 0,
-                };
+                let value = usize::try_from(
+                    configs.topic_value(&topic_partition.topic, topic_settings::MIN_INSYNC_REPLICAS),
+                )
+                .unwrap_or(0);
                 isr_min = (partition.topic_id, value);
             }
 

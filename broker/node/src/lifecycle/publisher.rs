@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use controller::config::{ConfigValue, topics_tiered_by_kafka};
+use controller::config::{broker_settings, topics_tiered_by_kafka};
 use env::Env;
 use image::{MetadataDelta, MetadataImage, TopicChange};
 
@@ -127,11 +127,8 @@ impl<E: Env> Publisher<E> {
             self.credentials.update(image);
         }
 
-        if let Some(ConfigValue::String(levels)) =
-            self.node.configs(image).effective_broker(controller::LOG_LEVEL_KEY)
-        {
-            self.node.config.loggers.configure(&levels);
-        }
+        let levels = self.node.configs(image).broker_value(broker_settings::OTTLA_LOG_LEVEL);
+        self.node.config.loggers.configure(&levels);
 
         if !before.configs.ptr_eq(&image.configs) {
             let now = DynamicConfig::new(&self.node.config, image);

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use controller::config::ConfigValue;
+use controller::config::broker_settings;
 use env::Env;
 use model::{NodeId, TopicPartition, Uuid};
 use parking_lot::Mutex;
@@ -176,8 +176,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// new partitions (KIP-1066).
     pub(crate) fn is_cordoned(&self, dir: &Directory<E>) -> bool {
         let image = self.metadata.image();
-        let cordoned = self.node.configs(&image).effective_broker("cordoned.log.dirs");
-        let Some(ConfigValue::List(cordoned)) = cordoned else { return false };
+        let cordoned = self.node.configs(&image).broker_value(broker_settings::CORDONED_LOG_DIRS);
         let names_dir = |path: &str| self.node.config.log_dir_name(Path::new(path)) == self.dir_name(dir);
         cordoned.iter().any(|path| path == "*" || names_dir(path))
             && image.features.metadata_version().is_some_and(|version| version.has_cordoned_log_dirs())

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use env::Env;
 use storage::{PRODUCER_IDLE_MIN, ProducerCounts};
 
@@ -18,7 +19,8 @@ const IDLE_TIMES: [Duration; 3] = [Duration::from_hours(6), Duration::from_hours
 
 impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     pub(super) async fn expire_producers(self: Arc<Self>) {
-        let expiration_ms = self.node.setting(&self.metadata.image(), "producer.id.expiration.ms");
+        let expiration_ms =
+            self.node.setting(&self.metadata.image(), broker_settings::PRODUCER_ID_EXPIRATION_MS);
         let now = self.node.expiry_time(Duration::from_millis(expiration_ms));
 
         let mut turn = Turn::default();

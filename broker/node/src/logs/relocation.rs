@@ -7,7 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controller::config::ConfigValue;
+use controller::config::broker_settings;
 use env::Env;
 use storage::{LogError, OffsetCheckpoint, Relocation};
 
@@ -15,7 +15,6 @@ use super::remove::Remains;
 use super::{LogManager, LogOwner, create_files};
 use crate::context::spawn_detached;
 
-const RATE: &str = "replica.alter.log.dirs.io.max.bytes.per.second";
 /// How often a throttled move checks whether it was cancelled or the rate has changed.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -123,10 +122,11 @@ let destination = &logs.dirs.all[to].log_dir;
     async fn pace(&self, partition: &P, to: usize, size_bytes: u64, round_count: u32) -> bool {
         let mut remaining_bytes = size_bytes as f64;
         while self.is_requested_in(partition, to) && !self.dirs.all[to].log_dir.space().is_full() {
-            let bytes_per_second = match self.node.configs(&self.metadata.image()).effective_broker(RATE) {
-                Some(ConfigValue::Long(rate)) => rate.max(1) as f64 * f64::from(round_count).exp2(),
-                _ => f64::MAX,
-            };
+            let rate = self
+                .node
+                .configs(&self.metadata.image())
+                .broker_value(broker_settings::REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND);
+            let bytes_per_second = rate.max(1) as f64 * f64::from(round_count).exp2();
             let seconds = remaining_bytes / bytes_per_second;
             let wait = Duration::from_secs_f64(seconds.min(CHECK_INTERVAL.as_secs_f64()));
             if !wait.is_zero() {

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use env::{Disk, DiskUsage, Env};
 use model::Uuid;
 use storage::{LogDir, SpaceMeasurement, default_reserve_bytes};
@@ -46,9 +47,10 @@ fn fit_metadata_log(config: &mut NodeConfig, reserve_bytes: u64) {
         }
     };
 
-    let segment_bytes = limit("metadata.log.segment.bytes", reserve_bytes / 12);
-    let snapshot_bytes = limit("metadata.log.max.record.bytes.between.snapshots", reserve_bytes / 12);
-    let retention_bytes = limit("metadata.max.retention.bytes", reserve_bytes / 5 * 2);
+    let segment_bytes = limit(broker_settings::METADATA_LOG_SEGMENT_BYTES.name(), reserve_bytes / 12);
+    let snapshot_bytes =
+        limit(broker_settings::METADATA_LOG_MAX_RECORD_BYTES_BETWEEN_SNAPSHOTS.name(), reserve_bytes / 12);
+    let retention_bytes = limit(broker_settings::METADATA_MAX_RETENTION_BYTES.name(), reserve_bytes / 5 * 2);
     let snapshot = &mut config.metadata_snapshot;
     let retention = &mut config.metadata_retention;
     snapshot.record_bytes_max = snapshot.record_bytes_max.min(snapshot_bytes);

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use controller::config::{ConfigValue, EffectiveConfig};
+use controller::config::{EffectiveConfig, broker_settings, topic_settings};
 use env::Env;
 use image::MetadataImage;
 use records::{Compression, TimestampType};
@@ -23,11 +23,8 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
     /// The settings of a topic's logs in `image`.
     pub(crate) fn topic_log_config(&self, image: &MetadataImage, topic: &str) -> Arc<LogConfig> {
         let configs = self.node.configs(image);
-        let producer_id_expiration_ms = match configs.effective_broker("producer.id.expiration.ms") {
-            Some(ConfigValue::Int(ms)) => i64::from(ms),
-            Some(ConfigValue::Long(ms)) => ms,
-            _ => LogConfig::default().producer_id_expiration_ms,
-        };
+        let producer_id_expiration_ms =
+            configs.broker_value(broker_settings::PRODUCER_ID_EXPIRATION_MS).into();
 
         let validation = self.node.config.produce_validation;
         let link = image.mirror_mark(topic).link;
@@ -70,41 +67,41 @@ fn log_config(
     memory: LogMemory,
     mirror_link: &str,
 ) -> LogConfig {
-    let policies = topic.list("cleanup.policy");
+    let policies = topic.get(topic_settings::CLEANUP_POLICY);
     let unlimited = |value: i64| (value >= 0).then_some(value);
     LogConfig {
-        segment_bytes: match topic.get("internal.segment.bytes") {
-            Some(ConfigValue::Int(bytes @ 1..)) => bytes.unsigned_abs(),
-            _ => topic.int("segment.bytes").max(0) as u32,
+        segment_bytes: match topic.get(topic_settings::INTERNAL_SEGMENT_BYTES) {
+            Some(bytes @ 1..) => bytes.unsigned_abs(),
+            _ => topic.get(topic_settings::SEGMENT_BYTES).max(0) as u32,
         },
-        segment_ms: topic.long("segment.ms"),
-        segment_jitter_ms: topic.long("segment.jitter.ms"),
-        segment_index_bytes: topic.int("segment.index.bytes").max(0) as u32,
-        index_interval_bytes: topic.int("index.interval.bytes").max(0) as u32,
-        retention_ms: unlimited(topic.long("retention.ms")),
-        retention_bytes: unlimited(topic.long("retention.bytes")).map(|bytes| bytes as u64),
+        segment_ms: topic.get(topic_settings::SEGMENT_MS),
+        segment_jitter_ms: topic.get(topic_settings::SEGMENT_JITTER_MS),
+        segment_index_bytes: topic.get(topic_settings::SEGMENT_INDEX_BYTES).max(0) as u32,
+        index_interval_bytes: topic.get(topic_settings::INDEX_INTERVAL_BYTES).max(0) as u32,
+        retention_ms: unlimited(topic.get(topic_settings::RETENTION_MS)),
+        retention_bytes: unlimited(topic.get(topic_settings::RETENTION_BYTES)).map(|bytes| bytes as u64),
         cleanup_policy: CleanupPolicy {
             delete: policies.iter().any(|policy| policy == "delete"),
             compact: policies.iter().any(|policy| policy == "compact"),
         },
-        cleanable_ratio_min: topic.double("min.cleanable.dirty.ratio"),
-        compaction_lag_min_ms: topic.long("min.compaction.lag.ms"),
-        compaction_lag_max_ms: topic.long("max.compaction.lag.ms"),
-        delete_retention_ms: topic.long("delete.retention.ms"),
-        file_delete_delay_ms: topic.long("file.delete.delay.ms"),
-        max_message_bytes: topic.int("max.message.bytes").max(0) as u32,
+        cleanable_ratio_min: topic.get(topic_settings::MIN_CLEANABLE_DIRTY_RATIO),
+        compaction_lag_min_ms: topic.get(topic_settings::MIN_COMPACTION_LAG_MS),
+        compaction_lag_max_ms: topic.get(topic_settings::MAX_COMPACTION_LAG_MS),
+        delete_retention_ms: topic.get(topic_settings::DELETE_RETENTION_MS),
+        file_delete_delay_ms: topic.get(topic_settings::FILE_DELETE_DELAY_MS),
+        max_message_bytes: topic.get(topic_settings::MAX_MESSAGE_BYTES).max(0) as u32,
         max_decompressed_message_bytes: decompressed_record_limit(topic),
-        message_timestamp_type: match topic.text("message.timestamp.type") {
+        message_timestamp_type: match topic.get(topic_settings::MESSAGE_TIMESTAMP_TYPE).as_str() {
             "LogAppendTime" => TimestampType::LogAppendTime,
             _ => TimestampType::CreateTime,
         },
-        message_timestamp_before_max_ms: topic.long("message.timestamp.before.max.ms"),
-        message_timestamp_after_max_ms: topic.long("message.timestamp.after.max.ms"),
+        message_timestamp_before_max_ms: topic.get(topic_settings::MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
+        message_timestamp_after_max_ms: topic.get(topic_settings::MESSAGE_TIMESTAMP_AFTER_MAX_MS),
         compression: compression(topic),
-        flush_messages: topic.long("flush.messages"),
-        flush_ms: topic.long("flush.ms"),
+        flush_messages: topic.get(topic_settings::FLUSH_MESSAGES),
+        flush_ms: topic.get(topic_settings::FLUSH_MS),
         flush_rule: None,
-        preallocate: topic.boolean("preallocate"),
+        preallocate: topic.get(topic_settings::PREALLOCATE),
         producer_id_expiration_ms,
         produce_validation,
         memory,
@@ -119,24 +116,26 @@ const UPLOAD_WAIT_MAX: Duration = Duration::from_hours(24 * 365);
 
 fn tiering(topic: &EffectiveConfig) -> Tiering {
     // -2 means the total retention, which also limits any other value.
-    let local = |unit: &str| {
-        let limits = ["local.", ""].map(|scope| topic.long(&format!("{scope}retention.{unit}")));
+    let local = |local, total| {
+        let limits: [i64; 2] = [topic.get(local), topic.get(total)];
         limits.into_iter().filter(|limit| *limit >= 0).min()
     };
-    let interval = Duration::from_millis(topic.long("ottla.remote.upload.interval.ms").unsigned_abs());
+    let interval =
+        Duration::from_millis(topic.get(topic_settings::OTTLA_REMOTE_UPLOAD_INTERVAL_MS).unsigned_abs());
     Tiering {
-        local_retention_ms: local("ms"),
-        local_retention_bytes: local("bytes").map(i64::unsigned_abs),
+        local_retention_ms: local(topic_settings::LOCAL_RETENTION_MS, topic_settings::RETENTION_MS),
+        local_retention_bytes: local(topic_settings::LOCAL_RETENTION_BYTES, topic_settings::RETENTION_BYTES)
+            .map(i64::unsigned_abs),
         upload_interval: interval.min(UPLOAD_WAIT_MAX),
-        is_copy_disabled: topic.boolean("remote.log.copy.disable"),
+        is_copy_disabled: topic.get(topic_settings::REMOTE_LOG_COPY_DISABLE),
         copy_delay: copy_delay(topic),
     }
 }
 
 fn copy_delay(topic: &EffectiveConfig) -> Option<CopyDelay> {
     // -1 stands for the local retention, which ends any delay.
-    let time_ms = u64::try_from(topic.long("remote.copy.lag.ms")).ok();
-    let bytes = u64::try_from(topic.long("remote.copy.lag.bytes")).ok();
+    let time_ms = u64::try_from(topic.get(topic_settings::REMOTE_COPY_LAG_MS)).ok();
+    let bytes = u64::try_from(topic.get(topic_settings::REMOTE_COPY_LAG_BYTES)).ok();
     if time_ms == Some(0) || bytes == Some(0) {
         return None;
     }
@@ -145,17 +144,17 @@ fn copy_delay(topic: &EffectiveConfig) -> Option<CopyDelay> {
 }
 
 fn decompressed_record_limit(topic: &EffectiveConfig) -> Option<u64> {
-    let limit = topic.long("max.decompressed.message.bytes").unsigned_abs();
+    let limit = topic.get(topic_settings::MAX_DECOMPRESSED_MESSAGE_BYTES).unsigned_abs().into();
     (limit < records::DECOMPRESSED_BYTES_MAX as u64).then_some(limit)
 }
 
 fn compression(topic: &EffectiveConfig) -> Option<BrokerCompression> {
-    let (codec, level) = match topic.text("compression.type") {
+    let (codec, level) = match topic.get(topic_settings::COMPRESSION_TYPE).as_str() {
         "uncompressed" => (Compression::None, None),
-        "gzip" => (Compression::Gzip, Some(topic.int("compression.gzip.level"))),
+        "gzip" => (Compression::Gzip, Some(topic.get(topic_settings::COMPRESSION_GZIP_LEVEL))),
         "snappy" => (Compression::Snappy, None),
-        "lz4" => (Compression::Lz4, Some(topic.int("compression.lz4.level"))),
-        "zstd" => (Compression::Zstd, Some(topic.int("compression.zstd.level"))),
+        "lz4" => (Compression::Lz4, Some(topic.get(topic_settings::COMPRESSION_LZ4_LEVEL))),
+        "zstd" => (Compression::Zstd, Some(topic.get(topic_settings::COMPRESSION_ZSTD_LEVEL))),
         _ => return None,
     };
     Some(BrokerCompression { codec, level })

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use controller::config::broker_settings;
 use env::Env;
 use model::Offset;
 use remote::{Block, Entry, Footer};
@@ -176,7 +177,7 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         block: &Block,
     ) -> Result<Option<Bytes>, RemoteError> {
         let folder = partition.folder();
-        let quota = || self.setting("remote.log.manager.fetch.max.bytes.per.second");
+        let quota = || self.setting(broker_settings::REMOTE_LOG_MANAGER_FETCH_MAX_BYTES_PER_SECOND);
         self.store.reads.rate_limit.pace(&self.node.env, block.size_bytes(), quota).await;
 
         match self.store.block(&folder, entry, block).await {

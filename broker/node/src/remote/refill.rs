@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use controller::config::broker_settings;
 use env::Env;
 use futures::{StreamExt, TryStreamExt};
 use model::Offset;
@@ -189,11 +190,13 @@ impl<E: Env, P: RemoteOwner<E>> RemoteStorage<E, P> {
         if let RefillRate::TopicRestore = rate {
             self.store
                 .restore_rate_limit
-                .pace(env, size_bytes, || self.setting(controller::RESTORE_RATE_KEY))
+                .pace(env, size_bytes, || {
+                    self.setting(broker_settings::OTTLA_REMOTE_RESTORE_MAX_BYTES_PER_SECOND)
+                })
                 .await;
         }
 
-        let quota = || self.setting("remote.log.manager.fetch.max.bytes.per.second");
+        let quota = || self.setting(broker_settings::REMOTE_LOG_MANAGER_FETCH_MAX_BYTES_PER_SECOND);
         self.store.reads.rate_limit.pace(env, size_bytes, quota).await;
     }
 }

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use controller::config::broker_settings;
 use env::{Env, PutCondition};
 use futures::{StreamExt, TryStreamExt};
 use image::TopicRestore;
@@ -125,7 +126,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
         let store = &self.remote.store;
         let size_bytes = object.snapshot_range().end;
 
-        let upload_quota = || remote.setting("remote.log.manager.copy.max.bytes.per.second");
+        let upload_quota = || remote.setting(broker_settings::REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND);
         remote.pace_refill(size_bytes, RefillRate::TopicRestore).await;
         store.writes.rate_limit.pace(&remote.node.env, size_bytes, upload_quota).await;
         let _memory = remote.reserve_upload(size_bytes).await;

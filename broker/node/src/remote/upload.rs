@@ -6,6 +6,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use controller::config::broker_settings;
 use env::{Env, PutCondition};
 use model::Offset;
 use remote::keys::ObjectKind;
@@ -170,7 +171,7 @@ impl<E: Env, P: RemoteOwner<E>> HeadWriter<'_, E, P> {
             && start < plan.end
             && (plan.flushes || waiting_bytes >= full_bytes)
         {
-            let quota = || remote.setting("remote.log.manager.copy.max.bytes.per.second");
+            let quota = || remote.setting(broker_settings::REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND);
             remote.store.writes.rate_limit.pace(&remote.node.env, waiting_bytes.min(full_bytes), quota).await;
             let memory = remote.reserve_upload(waiting_bytes.min(full_bytes)).await;
 

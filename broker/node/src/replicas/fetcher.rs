@@ -27,7 +27,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
 use controller::MIRROR_FEATURE;
-use controller::config::ConfigValue;
+use controller::config::broker_settings;
 use env::Env;
 use image::MetadataImage;
 use model::NodeId;
@@ -159,10 +159,8 @@ impl<E: Env> FetcherManager<E> {
 
     /// Replaces all fetchers if `num.replica.fetchers` has changed.
     pub(super) fn resize(self: &Arc<Self>, image: &MetadataImage) {
-        let count = match self.node.configs(image).effective_broker("num.replica.fetchers") {
-            Some(ConfigValue::Int(count)) => count.clamp(1, FETCHER_COUNT_MAX).unsigned_abs(),
-            _ => 1,
-        };
+        let configured = self.node.configs(image).broker_value(broker_settings::NUM_REPLICA_FETCHERS);
+        let count = configured.clamp(1, FETCHER_COUNT_MAX).unsigned_abs();
 
         let mut generation = self.generation.lock();
         if generation.count_per_leader == count {

@@ -12,6 +12,7 @@ mod partition_read;
 use std::sync::Arc;
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use env::Env;
 use model::{ErrorCode, Instant, Offset, PartitionIndex};
 use storage::ReadError;
@@ -261,7 +262,7 @@ fn wait_max<E: Env>(
     if let Some(remote) = &replicas.remote
         && awaits_download(reads)
     {
-        let download_wait = Duration::from_millis(remote.setting("remote.fetch.max.wait.ms"));
+        let download_wait = Duration::from_millis(remote.setting(broker_settings::REMOTE_FETCH_MAX_WAIT_MS));
         return params.wait_max.max(download_wait);
     }
     params.wait_max

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use client::ClientError;
-use controller::config::ConfigValue;
+use controller::config::{TopicSetting, topic_settings};
 use env::Env;
 use model::{Instant, NodeId, Offset};
 use parking_lot::Mutex;
@@ -35,7 +35,7 @@ use crate::raft::MetadataCache;
 const RETRY_MIN: Duration = Duration::from_secs(1);
 const RETRY_MAX: Duration = Duration::from_secs(60);
 /// The topic setting with which an operator accepts the loss of records.
-const ACCEPTS_DATA_LOSS: &str = "unclean.leader.election.enable";
+const ACCEPTS_DATA_LOSS: TopicSetting<bool> = topic_settings::UNCLEAN_LEADER_ELECTION_ENABLE;
 /// The size of one fetch, and how long it waits for the other replica to commit the records.
 const COPY_BYTES_MAX: i32 = 1 << 20;
 const COPY_WAIT_MAX: Duration = Duration::from_millis(500);
@@ -173,9 +173,8 @@ impl<E: Env> Repairer<E> {
     /// What this attempt does with corrupt records of which it finds no copy.
     fn loss_policy(&self, partition: &Partition<E>, last_backoff: Option<&Backoff>) -> Unrecoverable {
         let image = self.metadata.image();
-        let setting =
+        let accepts_loss =
             self.node.configs(&image).topic_value(&partition.topic_partition.topic, ACCEPTS_DATA_LOSS);
-        let accepts_loss = setting == Some(ConfigValue::Boolean(true));
 
         let may_have_copy =
             !self.other_replicas(partition).is_empty() || self.bucket_for(partition).is_some();

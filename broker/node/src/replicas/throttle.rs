@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controller::config::ConfigValue;
+use controller::config::{BrokerSetting, TopicSetting, broker_settings, topic_settings};
 use env::Env;
 use model::{Instant, NodeId};
 use parking_lot::Mutex;
@@ -25,9 +25,9 @@ pub(crate) struct ReplicationThrottle<E: Env> {
     node: Arc<NodeContext<E>>,
     metadata: Arc<MetadataCache>,
     /// The broker config with the rate in bytes per second.
-    rate_key: &'static str,
+    rate_key: BrokerSetting<i64>,
     /// The topic config that lists the throttled replicas as `partition:node`. Without it, all are.
-    replicas_key: Option<&'static str>,
+    replicas_key: Option<TopicSetting<Vec<String>>>,
     debt: Mutex<Debt>,
 }
 
@@ -54,8 +54,8 @@ impl<E: Env> ReplicationThrottle<E> {
         Self::new(
             node,
             metadata,
-            "leader.replication.throttled.rate",
-            Some("leader.replication.throttled.replicas"),
+            broker_settings::LEADER_REPLICATION_THROTTLED_RATE,
+            Some(topic_settings::LEADER_REPLICATION_THROTTLED_REPLICAS),
         )
     }
 
@@ -64,21 +64,21 @@ impl<E: Env> ReplicationThrottle<E> {
         Self::new(
             node,
             metadata,
-            "follower.replication.throttled.rate",
-            Some("follower.replication.throttled.replicas"),
+            broker_settings::FOLLOWER_REPLICATION_THROTTLED_RATE,
+            Some(topic_settings::FOLLOWER_REPLICATION_THROTTLED_REPLICAS),
         )
     }
 
     /// The throttle for the records of topics that are being restored.
     pub(super) fn for_restores(node: &Arc<NodeContext<E>>, metadata: &Arc<MetadataCache>) -> Self {
-        Self::new(node, metadata, controller::RESTORE_RATE_KEY, None)
+        Self::new(node, metadata, broker_settings::OTTLA_REMOTE_RESTORE_MAX_BYTES_PER_SECOND, None)
     }
 
     fn new(
         node: &Arc<NodeContext<E>>,
         metadata: &Arc<MetadataCache>,
-        rate_key: &'static str,
-        replicas_key: Option<&'static str>,
+        rate_key: BrokerSetting<i64>,
+        replicas_key: Option<TopicSetting<Vec<String>>>,
     ) -> Self {
         let debt = Mutex::new(Debt { bytes: 0.0, updated_at: Instant::from_origin(Duration::ZERO) });
         Self { node: Arc::clone(node), metadata: Arc::clone(metadata), rate_key, replicas_key, debt }
@@ -116,7 +116,6 @@ impl<E: Env> ReplicationThrottle<E> {
 
         let Some(key) = self.replicas_key else { return true };
         let throttled = self.node.configs(&image).topic_value(&topic_partition.topic, key);
-        let Some(ConfigValue::List(throttled)) = throttled else { return false };
 
         let own = format!("{}:{}", topic_partition.partition, self.node.config.node_id);
         throttled.iter().any(|replica| *replica == own || replica == "*")
@@ -124,10 +123,7 @@ impl<E: Env> ReplicationThrottle<E> {
 
     fn bytes_per_second_max(&self) -> f64 {
         let image = self.metadata.image();
-        match self.node.configs(&image).effective_broker(self.rate_key) {
-            Some(ConfigValue::Long(rate)) => rate.max(1) as f64,
-            _ => f64::MAX,
-        }
+        self.node.configs(&image).broker_value(self.rate_key).max(1) as f64
     }
 }
 

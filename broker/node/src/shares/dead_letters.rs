@@ -12,8 +12,9 @@ mod writer;
 use std::convert::Infallible;
 use std::time::Duration;
 
+use controller::config::{GroupSetting, group_settings};
 use env::Env;
-use model::{ConfigValue, Instant};
+use model::Instant;
 use share::{DeadLetter, Delivery};
 
 use super::Shares;
@@ -22,8 +23,8 @@ use crate::metrics::Gauge;
 use error::DeadLetterError;
 pub(super) use writer::DeadLetterWriter;
 
-const TOPIC_KEY: &str = "errors.deadletterqueue.topic.name";
-const COPY_KEY: &str = "errors.deadletterqueue.copy.record.enable";
+const TOPIC_KEY: GroupSetting<String> = group_settings::ERRORS_DEADLETTERQUEUE_TOPIC_NAME;
+const COPY_KEY: GroupSetting<bool> = group_settings::ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE;
 /// The level of `share.version` from which a record may be stored as Archiving.
 const FEATURE_LEVEL: i16 = 2;
 
@@ -71,18 +72,14 @@ impl Warning {
 
 /// The topic to which brokers write once a group has this config, if it names one.
 pub(crate) fn dead_letter_topic(key: &str, value: &str) -> Option<String> {
-    if key != TOPIC_KEY {
+    if key != TOPIC_KEY.name() {
         return None;
     }
-    let definition = controller::config::group_key(key)?;
-    topic_name(definition.parse(value).ok()?)
+    topic_name(TOPIC_KEY.first_valid([value]))
 }
 
-fn topic_name(value: ConfigValue) -> Option<String> {
-    match value {
-        ConfigValue::String(name) if !name.is_empty() => Some(name),
-        _ => None,
-    }
+fn topic_name(value: String) -> Option<String> {
+    if value.is_empty() { None } else { Some(value) }
 }
 
 impl<E: Env> Shares<E> {
@@ -92,14 +89,14 @@ impl<E: Env> Shares<E> {
             return None;
         }
         Some(QueueConfig {
-            topic: topic_name(self.config(group_id, TOPIC_KEY)?)?,
-            copies_records: self.config(group_id, COPY_KEY) == Some(ConfigValue::Boolean(true)),
+            topic: topic_name(self.config(group_id, TOPIC_KEY))?,
+            copies_records: self.config(group_id, COPY_KEY),
         })
     }
 
     pub(super) fn warn_of_disabled_queue(&self, group_id: &str) {
         if !self.allows_queues()
-            && let Some(topic) = self.config(group_id, TOPIC_KEY).and_then(topic_name)
+            && let Some(topic) = topic_name(self.config(group_id, TOPIC_KEY))
         {
             tracing::warn!(
                 group_id,

@@ -2,44 +2,48 @@
 
 use std::time::Duration;
 
+use controller::config::{GroupSetting, SettingValue, group_settings};
 use env::Env;
-use model::ConfigValue;
 use share::Limits;
 
 use super::Shares;
-use crate::coordinators::number;
 use crate::replicas::IsolationLevel;
 
 impl<E: Env> Shares<E> {
     /// The limits that apply to a group now.
     pub(crate) fn limits(&self, group_id: &str) -> Limits {
-        let number = |key| number(self.config(group_id, key));
+        let number = |setting: GroupSetting<i32>| self.config(group_id, setting).unsigned_abs();
 
         // With a single lock, a partition has one batch in flight: the group slows down, but does not stop.
-        let lock_count_max =
-            if self.memory.is_exceeded() { 1 } else { number("share.partition.max.record.locks").into() };
-        let renewal = self.config(group_id, "share.renew.acknowledge.enable");
+        let lock_count_max = if self.memory.is_exceeded() {
+            1
+        } else {
+            number(group_settings::SHARE_PARTITION_MAX_RECORD_LOCKS).into()
+        };
+        let allows_renewal = self.config(group_id, group_settings::SHARE_RENEW_ACKNOWLEDGE_ENABLE);
 
         Limits {
-            lock_duration: Duration::from_millis(number("share.record.lock.duration.ms").into()),
-            delivery_count_max: number("share.delivery.count.limit") as i16,
+            lock_duration: Duration::from_millis(
+                number(group_settings::SHARE_RECORD_LOCK_DURATION_MS).into(),
+            ),
+            delivery_count_max: number(group_settings::SHARE_DELIVERY_COUNT_LIMIT) as i16,
             lock_count_max,
-            allows_renewal: renewal != Some(ConfigValue::Boolean(false)),
+            allows_renewal,
             has_dead_letter_queue: self.dead_letter_queue(group_id).is_some(),
         }
     }
 
     pub(super) fn isolation_level(&self, group_id: &str) -> IsolationLevel {
-        match self.config(group_id, "share.isolation.level") {
-            Some(ConfigValue::String(level)) if level.eq_ignore_ascii_case("read_committed") => {
-                IsolationLevel::ReadCommitted
-            }
-            _ => IsolationLevel::ReadUncommitted,
+        let level = self.config(group_id, group_settings::SHARE_ISOLATION_LEVEL);
+        if level.eq_ignore_ascii_case("read_committed") {
+            IsolationLevel::ReadCommitted
+        } else {
+            IsolationLevel::ReadUncommitted
         }
     }
 
-    pub(super) fn config(&self, group_id: &str, key: &str) -> Option<ConfigValue> {
+    pub(super) fn config<T: SettingValue>(&self, group_id: &str, setting: GroupSetting<T>) -> T {
         let image = self.replicas.metadata.image();
-        self.replicas.node.configs(&image).group_value(group_id, key)
+        self.replicas.node.configs(&image).group_value(group_id, setting)
     }
 }

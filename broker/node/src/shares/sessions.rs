@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Weak};
 
+use controller::config::broker_settings;
 use env::Env;
 use model::ErrorCode;
 use share::{ShareError, ShareKey};
@@ -95,8 +96,10 @@ impl<E: Env> Shares<E> {
 
     /// Opens an empty session. If that replaces an earlier one, the member keeps its locks.
     pub(crate) fn open_session(&self, member: &Member, owner: &SessionOwner<E>) -> Result<(), ShareError> {
-        let count_max =
-            self.replicas.node.setting(&self.replicas.metadata.image(), "group.share.max.share.sessions");
+        let count_max = self
+            .replicas
+            .node
+            .setting(&self.replicas.metadata.image(), broker_settings::GROUP_SHARE_MAX_SHARE_SESSIONS);
         let sessions = &mut self.sessions.lock().by_member;
         if sessions.len() as u64 >= count_max && !sessions.contains_key(member) {
             return Err(LIMIT_REACHED);

@@ -10,8 +10,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use controller::config::group_settings;
 use env::Env;
-use model::{ConfigValue, ErrorCode, Instant, Offset, TimestampMs};
+use model::{ErrorCode, Instant, Offset, TimestampMs};
 use share::{Delivery, Operation, ShareState};
 
 use super::Shares;
@@ -184,9 +185,7 @@ impl<E: Env> Shares<E> {
         });
         let readable = readable.ok_or(ErrorCode::KafkaStorageError)?;
 
-        let Some(ConfigValue::String(strategy)) = self.config(group_id, "share.auto.offset.reset") else {
-            return Ok(readable.end);
-        };
+        let strategy = self.config(group_id, group_settings::SHARE_AUTO_OFFSET_RESET);
         if strategy == "earliest" {
             return Ok(readable.start);
         }

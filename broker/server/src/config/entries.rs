@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use controller::config::{ConfigKey, ConfigValue, broker_key};
+use controller::config::{BrokerSetting, ConfigKey, ConfigValue, SettingValue, broker_key};
 
 use super::ConfigError;
 use super::keys::{OWN_KEYS, UNSUPPORTED};
 use crate::properties::Properties;
 
-/// Entries that [`check`](super::keys::check) has accepted. The getters panic if the key is not in the table or has
-/// another type, which is a bug in the caller.
+/// Entries that [`check`](super::keys::check) has accepted.
 pub(super) struct Entries<'a> {
     pub(super) properties: &'a Properties,
     /// Defaults that replace Kafka's.
@@ -48,7 +47,7 @@ impl<'a> Entries<'a> {
     }
 
     fn value(&self, name: &str) -> Option<ConfigValue> {
-        let key = broker_key(name).unwrap_or_else(|| panic!("{name} is in the table"));
+        let key = broker_key(name)?;
         match self.properties.get(name) {
             Some(entry) => Some(key.parse(&entry.value).expect("values are checked")),
             None => {
@@ -57,43 +56,15 @@ impl<'a> Entries<'a> {
         }
     }
 
-    pub(super) fn boolean(&self, key: &str) -> bool {
-        match self.value(key) {
-            Some(ConfigValue::Boolean(value)) => value,
-            other => panic!("{key} is not a boolean: {other:?}"),
-        }
-    }
-
-    pub(super) fn int(&self, key: &str) -> i32 {
-        match self.value(key) {
-            Some(ConfigValue::Int(value)) => value,
-            other => panic!("{key} is not an int: {other:?}"),
-        }
+    pub(super) fn get<T: SettingValue>(&self, setting: BrokerSetting<T>) -> T {
+        let given = self.properties.get(setting.name()).map(|entry| entry.value.as_str());
+        let own_default = self.defaults.get(setting.name()).map(String::as_str);
+        setting.first_valid(given.into_iter().chain(own_default))
     }
 
     /// An integer of any width.
-    pub(super) fn long(&self, key: &str) -> i64 {
-        match self.value(key) {
-            Some(ConfigValue::Long(value)) => value,
-            Some(ConfigValue::Int(value)) => value.into(),
-            Some(ConfigValue::Short(value)) => value.into(),
-            other => panic!("{key} is not an integer: {other:?}"),
-        }
-    }
-
-    pub(super) fn double(&self, key: &str) -> f64 {
-        match self.value(key) {
-            Some(ConfigValue::Double(value)) => value,
-            other => panic!("{key} is not a double: {other:?}"),
-        }
-    }
-
-    /// A string; `None` if it is not set and has no default.
-    pub(super) fn text(&self, key: &str) -> Option<String> {
-        match self.value(key)? {
-            ConfigValue::String(text) | ConfigValue::Class(text) => Some(text),
-            other => panic!("{key} is not a string: {other:?}"),
-        }
+    pub(super) fn long<T: SettingValue + Into<i64>>(&self, setting: BrokerSetting<T>) -> i64 {
+        self.get(setting).into()
     }
 
     /// The value of a key that Kafka does not have.
@@ -118,24 +89,18 @@ impl<'a> Entries<'a> {
         number.ok_or_else(|| self.error(key, format!("{key} must be a positive integer, not '{value}'")))
     }
 
-    /// A list; empty if it is not set and has no default.
-    pub(super) fn list(&self, key: &str) -> Vec<String> {
-        match self.value(key) {
-            Some(ConfigValue::List(parts)) => parts,
-            None => Vec::new(),
-            other => panic!("{key} is not a list: {other:?}"),
-        }
-    }
-
     /// A duration in milliseconds.
-    pub(super) fn millis(&self, key: &str) -> Result<Duration, ConfigError> {
+    pub(super) fn millis<T: SettingValue + Into<i64>>(
+        &self,
+        key: BrokerSetting<T>,
+    ) -> Result<Duration, ConfigError> {
         u64::try_from(self.long(key))
             .map(Duration::from_millis)
-            .map_err(|_| self.error(key, format!("{key} must be at least 0")))
+            .map_err(|_| self.error(key.name(), format!("{key} must be at least 0")))
     }
 
     /// A duration in milliseconds; negative is "never".
-    pub(super) fn millis_or_never(&self, key: &str) -> Duration {
+    pub(super) fn millis_or_never<T: SettingValue + Into<i64>>(&self, key: BrokerSetting<T>) -> Duration {
         u64::try_from(self.long(key)).map_or(Duration::MAX, Duration::from_millis)
     }
 

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use controller::config::broker_settings;
 pub(super) use model::node_properties::HostAndPort;
 use model::node_properties::{self, Endpoint, Roles};
 use node::{ListenerConfig, ListenerRole, SecurityProtocol};
@@ -14,8 +15,8 @@ use super::entries::Entries;
 const ROLES: &str = "process.roles";
 const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";
-const PROTOCOLS: &str = "listener.security.protocol.map";
-const INTER_BROKER: &str = "inter.broker.listener.name";
+const PROTOCOLS: &str = broker_settings::LISTENER_SECURITY_PROTOCOL_MAP.name();
+const INTER_BROKER: &str = broker_settings::INTER_BROKER_LISTENER_NAME.name();
 const CONTROLLERS: &str = "controller.listener.names";
 
 fn protocol_named(name: &str) -> Option<SecurityProtocol> {
@@ -162,7 +163,7 @@ fn security_protocols(
     listeners: &[Endpoint],
     controllers: &BTreeSet<String>,
 ) -> Result<BTreeMap<String, SecurityProtocol>, ConfigError> {
-    let text = entries.text(PROTOCOLS).unwrap_or_default();
+    let text = entries.get(broker_settings::LISTENER_SECURITY_PROTOCOL_MAP);
     let mut protocols = BTreeMap::new();
     for entry in text.split(',').map(str::trim).filter(|entry| !entry.is_empty()) {
         let invalid =
@@ -223,14 +224,14 @@ fn advertise(
 
 /// The inter-broker listener: the configured one, or else the one named after the inter-broker security protocol.
 fn inter_broker_name(entries: &Entries<'_>, listeners: &[ListenerConfig]) -> Result<String, ConfigError> {
-    let protocol_key = "security.inter.broker.protocol";
-    let (key, name) = match entries.text(INTER_BROKER) {
+    let protocol_key = broker_settings::SECURITY_INTER_BROKER_PROTOCOL.name();
+    let (key, name) = match entries.get(broker_settings::INTER_BROKER_LISTENER_NAME) {
         Some(_) if entries.is_given(protocol_key) => {
             let message = format!("only one of {INTER_BROKER} and {protocol_key} may be set");
             return Err(entries.error(protocol_key, message));
         }
         Some(name) => (INTER_BROKER, name.to_uppercase()),
-        None => (protocol_key, entries.text(protocol_key).unwrap_or_default()),
+        None => (protocol_key, entries.get(broker_settings::SECURITY_INTER_BROKER_PROTOCOL)),
     };
 
     let mut brokers = listeners.iter().filter(|listener| listener.role == ListenerRole::Broker);

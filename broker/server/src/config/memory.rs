@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use controller::config::broker_settings;
 use node::{MemoryConfig, NodeConfig, REQUEST_MEMORY_BYTES_DEFAULT};
 use storage::LogMemory;
 
@@ -13,11 +14,11 @@ use super::entries::Entries;
 use super::keys::{MEMORY_LIMIT, REMOTE_MEMORY};
 use super::{ConfigError, Remark};
 
-pub(super) const REQUEST_POOL: &str = "queued.max.request.bytes";
-const REQUEST_SIZE: &str = "socket.request.max.bytes";
+pub(super) const REQUEST_POOL: &str = broker_settings::QUEUED_MAX_REQUEST_BYTES.name();
+const REQUEST_SIZE: &str = broker_settings::SOCKET_REQUEST_MAX_BYTES.name();
 const CONNECTIONS: &str = "max.connections";
 const OFFSET_MAP: &str = "log.cleaner.dedupe.buffer.size";
-const REPLICA_RESPONSE: &str = "replica.fetch.response.max.bytes";
+const REPLICA_RESPONSE: &str = broker_settings::REPLICA_FETCH_RESPONSE_MAX_BYTES.name();
 
 /// A lower limit is divided as if it were this one, which is the lowest that a `KafkaCluster` accepts.
 const LIMIT_BYTES_MIN: usize = 32 << 20;
@@ -103,10 +104,14 @@ impl MemoryBudget {
 
     /// The defaults that are lower than Kafka's under this limit.
     pub(super) fn defaults(self, entries: &Entries<'_>) -> BTreeMap<&'static str, String> {
-        let positive = |key| usize::try_from(entries.long(key)).ok().filter(|number| *number > 0);
+        let positive = |number: i64| usize::try_from(number).ok().filter(|number| *number > 0);
         // A batch that the broker is configured to accept must fit into a request, and a request into its pool.
-        let batch_bytes = positive("message.max.bytes").unwrap_or(0) + REQUEST_OVERHEAD_BYTES;
-        let request_bytes = self.share(8).max(batch_bytes).min(positive(REQUEST_POOL).unwrap_or(usize::MAX));
+        let batch_bytes =
+            positive(entries.long(broker_settings::MESSAGE_MAX_BYTES)).unwrap_or(0) + REQUEST_OVERHEAD_BYTES;
+        let request_bytes = self
+            .share(8)
+            .max(batch_bytes)
+            .min(positive(entries.long(broker_settings::QUEUED_MAX_REQUEST_BYTES)).unwrap_or(usize::MAX));
         let connection_count = if self.share(1) < AMPLE_LIMIT_BYTES {
             let remote_bytes = if entries.own_text(bucket::URL).is_empty() { 0 } else { self.remote_bytes() };
             (self.share(4) - remote_bytes) / self.connection_bytes()
@@ -171,7 +176,10 @@ impl MemoryBudget {
         ];
 
         let is_cause = |key: &&str| match *key {
-            "message.max.bytes" => entries.long(key) as usize + REQUEST_OVERHEAD_BYTES > self.share(8),
+            "message.max.bytes" => {
+                entries.long(broker_settings::MESSAGE_MAX_BYTES) as usize + REQUEST_OVERHEAD_BYTES
+                    > self.share(8)
+            }
             _ => entries.is_given(key),
         };
         let given: Vec<&str> = keys.into_iter().filter(is_cause).collect();
@@ -189,7 +197,7 @@ impl MemoryBudget {
 
 /// The limits that the node takes besides its config keys.
 pub(super) fn node_limits(entries: &Entries<'_>, budget: Option<MemoryBudget>) -> MemoryConfig {
-    let replica_response_bytes_max = entries.int(REPLICA_RESPONSE) as usize;
+    let replica_response_bytes_max = entries.get(broker_settings::REPLICA_FETCH_RESPONSE_MAX_BYTES) as usize;
     let unlimited = MemoryConfig { replica_response_bytes_max, ..MemoryConfig::default() };
     let Some(budget) = budget else { return unlimited };
     let unless_given = |key, bytes| if entries.is_given(key) { usize::MAX } else { bytes };
@@ -199,7 +207,7 @@ pub(super) fn node_limits(entries: &Entries<'_>, budget: Option<MemoryBudget>) -
         connection_buffer_bytes: budget.connection_buffer_bytes(),
         decoded_request_bytes_max: unless_given(
             REQUEST_SIZE,
-            budget.share(4).max(entries.int(REQUEST_SIZE) as usize),
+            budget.share(4).max(entries.get(broker_settings::SOCKET_REQUEST_MAX_BYTES) as usize),
         ),
         uncounted_bytes_max: unlimited.uncounted_bytes_max,
         arriving_request_bytes: budget.share(16).min(unlimited.arriving_request_bytes),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use model::NodeId;
 use node::{ClusterConfig, ControllerAddress, ListenerRole};
 use quorum::{RetentionPolicy, SnapshotPolicy, Timeouts};
@@ -11,31 +12,34 @@ use super::ConfigError;
 use super::entries::Entries;
 use super::listeners::HostAndPort;
 
-const VOTERS: &str = "controller.quorum.voters";
-const SERVERS: &str = "controller.quorum.bootstrap.servers";
+const VOTERS: &str = broker_settings::CONTROLLER_QUORUM_VOTERS.name();
+const SERVERS: &str = broker_settings::CONTROLLER_QUORUM_BOOTSTRAP_SERVERS.name();
 
 pub(super) fn snapshot_policy(entries: &Entries<'_>) -> SnapshotPolicy {
-    let interval = entries.long("metadata.log.max.snapshot.interval.ms") as u64;
+    let interval = entries.long(broker_settings::METADATA_LOG_MAX_SNAPSHOT_INTERVAL_MS) as u64;
     SnapshotPolicy {
-        record_bytes_max: entries.long("metadata.log.max.record.bytes.between.snapshots") as u64,
+        record_bytes_max: entries.long(broker_settings::METADATA_LOG_MAX_RECORD_BYTES_BETWEEN_SNAPSHOTS)
+            as u64,
         interval_max: (interval > 0).then(|| Duration::from_millis(interval)),
     }
 }
 
 pub(super) fn retention_policy(entries: &Entries<'_>) -> RetentionPolicy {
     RetentionPolicy {
-        bytes_max: u64::try_from(entries.long("metadata.max.retention.bytes")).ok(),
-        age_max: u64::try_from(entries.long("metadata.max.retention.ms")).ok().map(Duration::from_millis),
+        bytes_max: u64::try_from(entries.long(broker_settings::METADATA_MAX_RETENTION_BYTES)).ok(),
+        age_max: u64::try_from(entries.long(broker_settings::METADATA_MAX_RETENTION_MS))
+            .ok()
+            .map(Duration::from_millis),
     }
 }
 
 /// Kafka's own tests use the internal key for segments smaller than `metadata.log.segment.bytes` allows.
 pub(super) fn segment_bytes(entries: &Entries<'_>) -> Result<u32, ConfigError> {
-    let internal = "internal.metadata.log.segment.bytes";
-    if !entries.is_given(internal) {
-        return Ok(entries.int("metadata.log.segment.bytes") as u32);
-    }
-    u32::try_from(entries.int(internal))
+    let internal = broker_settings::INTERNAL_METADATA_LOG_SEGMENT_BYTES.name();
+    let Some(bytes) = entries.get(broker_settings::INTERNAL_METADATA_LOG_SEGMENT_BYTES) else {
+        return Ok(entries.get(broker_settings::METADATA_LOG_SEGMENT_BYTES) as u32);
+    };
+    u32::try_from(bytes)
         .ok()
         .filter(|bytes| *bytes > 0)
         .ok_or_else(|| entries.error(internal, format!("{internal} must be at least 1")))
@@ -47,7 +51,12 @@ pub(super) fn bootstrap_controllers(entries: &Entries<'_>) -> Result<Vec<Control
         Some(HostAndPort { host, port }) if !host.is_empty() => Ok(ControllerAddress { host, port }),
         _ => Err(entries.error(SERVERS, format!("{SERVERS}: '{server}' is not of the form host:port"))),
     };
-    entries.list(SERVERS).into_iter().filter(|server| !server.is_empty()).map(address).collect()
+    entries
+        .get(broker_settings::CONTROLLER_QUORUM_BOOTSTRAP_SERVERS)
+        .into_iter()
+        .filter(|server| !server.is_empty())
+        .map(address)
+        .collect()
 }
 
 /// The voters of a static quorum. If the configuration names no controllers at all, this node is the only voter.
@@ -58,7 +67,7 @@ pub(super) fn static_voters(
     bootstrap_controllers: &[ControllerAddress],
 ) -> Result<BTreeMap<NodeId, ControllerAddress>, ConfigError> {
     let mut voters = BTreeMap::new();
-    for voter in entries.list(VOTERS) {
+    for voter in entries.get(broker_settings::CONTROLLER_QUORUM_VOTERS) {
         let parsed = || {
             let (id, address) = voter.split_once('@')?;
             let (host, port) = address.rsplit_once(':')?;
@@ -99,27 +108,32 @@ pub(super) fn static_voters(
 /// The timeouts between nodes, and whether this node joins the quorum automatically.
 pub(super) fn cluster(entries: &Entries<'_>) -> Result<ClusterConfig, ConfigError> {
     // Earlier releases ignored these keys, so values that cannot work are adjusted instead of refused.
-    let positive = |key| Duration::from_millis(entries.long(key).max(1).unsigned_abs());
+    let positive = |ms: i64| Duration::from_millis(ms.max(1).unsigned_abs());
     let second = Duration::from_secs(1);
-    let replica_lag_max = entries.millis("replica.lag.time.max.ms")?;
-    let wait_max = positive("replica.fetch.wait.max.ms").min(positive("replica.lag.time.max.ms") / 2);
+    let replica_lag_max = entries.millis(broker_settings::REPLICA_LAG_TIME_MAX_MS)?;
+    let wait_max = positive(entries.long(broker_settings::REPLICA_FETCH_WAIT_MAX_MS))
+        .min(positive(entries.long(broker_settings::REPLICA_LAG_TIME_MAX_MS)) / 2);
     Ok(ClusterConfig {
-        joins_quorum: entries.boolean("controller.quorum.auto.join.enable"),
+        joins_quorum: entries.get(broker_settings::CONTROLLER_QUORUM_AUTO_JOIN_ENABLE),
         quorum_timeouts: Timeouts {
-            election: entries.millis("controller.quorum.election.timeout.ms")?,
-            election_backoff_max: entries.millis("controller.quorum.election.backoff.max.ms")?,
-            fetch: entries.millis("controller.quorum.fetch.timeout.ms")?,
-            retry: entries.millis("controller.quorum.retry.backoff.ms")?,
+            election: entries.millis(broker_settings::CONTROLLER_QUORUM_ELECTION_TIMEOUT_MS)?,
+            election_backoff_max: entries
+                .millis(broker_settings::CONTROLLER_QUORUM_ELECTION_BACKOFF_MAX_MS)?,
+            fetch: entries.millis(broker_settings::CONTROLLER_QUORUM_FETCH_TIMEOUT_MS)?,
+            retry: entries.millis(broker_settings::CONTROLLER_QUORUM_RETRY_BACKOFF_MS)?,
         },
-        broker_session_timeout: entries.millis("broker.session.timeout.ms")?,
-        broker_heartbeat_interval: entries.millis("broker.heartbeat.interval.ms")?,
+        broker_session_timeout: entries.millis(broker_settings::BROKER_SESSION_TIMEOUT_MS)?,
+        broker_heartbeat_interval: entries.millis(broker_settings::BROKER_HEARTBEAT_INTERVAL_MS)?,
         replica_lag_max,
         replica_fetch_wait_max: wait_max,
-        replica_fetch_bytes_min: entries.int("replica.fetch.min.bytes").max(1),
-        replica_fetch_backoff: positive("replica.fetch.backoff.ms"),
-        replica_fetch_timeout: positive("replica.socket.timeout.ms").max(wait_max + second),
-        connect_timeout: positive("socket.connection.setup.timeout.ms").max(second / 10),
-        quorum_request_timeout: positive("controller.quorum.request.timeout.ms").max(second),
-        has_controlled_shutdown: entries.boolean("controlled.shutdown.enable"),
+        replica_fetch_bytes_min: entries.get(broker_settings::REPLICA_FETCH_MIN_BYTES).max(1),
+        replica_fetch_backoff: positive(entries.long(broker_settings::REPLICA_FETCH_BACKOFF_MS)),
+        replica_fetch_timeout: positive(entries.long(broker_settings::REPLICA_SOCKET_TIMEOUT_MS))
+            .max(wait_max + second),
+        connect_timeout: positive(entries.long(broker_settings::SOCKET_CONNECTION_SETUP_TIMEOUT_MS))
+            .max(second / 10),
+        quorum_request_timeout: positive(entries.long(broker_settings::CONTROLLER_QUORUM_REQUEST_TIMEOUT_MS))
+            .max(second),
+        has_controlled_shutdown: entries.get(broker_settings::CONTROLLED_SHUTDOWN_ENABLE),
     })
 }

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use node::{RemoteConfig, RestoreConfig};
 
 use super::entries::Entries;
@@ -13,7 +14,7 @@ use super::keys::{
 };
 use super::{ConfigError, MemoryBudget, Remark};
 
-const KAFKAS_SWITCH: &str = "remote.log.storage.system.enable";
+const KAFKAS_SWITCH: &str = broker_settings::REMOTE_LOG_STORAGE_SYSTEM_ENABLE.name();
 const MEMORY_BYTES: RangeInclusive<u64> = 2 << 20..=2 << 30;
 /// Ten years.
 const DELETE_DELAY_MS_MAX: u64 = 3650 * 86_400_000;
@@ -111,7 +112,7 @@ fn restore(entries: &Entries<'_>) -> Result<Option<RestoreConfig>, ConfigError> 
 }
 
 fn check_without_bucket(entries: &Entries<'_>, remarks: &mut Vec<Remark>) -> Result<(), ConfigError> {
-    if entries.boolean(KAFKAS_SWITCH) {
+    if entries.get(broker_settings::REMOTE_LOG_STORAGE_SYSTEM_ENABLE) {
         let message = format!(
             "{KAFKAS_SWITCH}: Apache Kafka's tiered storage is not supported; if a topic has remote.storage.enable=true, keep \
              Apache Kafka on this node and copy the cluster with a mirror link (docs/migrate/with-a-link.md), and otherwise \
@@ -122,7 +123,7 @@ fn check_without_bucket(entries: &Entries<'_>, remarks: &mut Vec<Remark>) -> Res
 
     // The user would rely on a backup that does not exist, or get an empty cluster.
     let needs = [
-        (controller::BACKUP_KEY, entries.boolean(controller::BACKUP_KEY)),
+        (controller::BACKUP_KEY, entries.get(broker_settings::OTTLA_REMOTE_BACKUP_ENABLE)),
         (RESTORE_POINT, !entries.own_text(RESTORE_POINT).is_empty()),
     ];
     if let Some((key, _)) = needs.into_iter().find(|(_, is_set)| *is_set) {

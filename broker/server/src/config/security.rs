@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use controller::config::broker_settings;
 use credentials::{JwksSettings, ListenerKeytab, RefusedSerials, TlsSettings};
 use env::machine::{ClientAuth, TlsAlgorithms};
 use node::{ListenerSecurity, QuotaWindows, SecurityConfig, SecurityProtocol};
@@ -92,9 +93,13 @@ pub(super) fn read(
             .and_then(|key| TokenKey::new(trim_like_java(&key))),
         authentication_timeout: Duration::from_millis(entries.own_positive(own::AUTHENTICATION_TIMEOUT)?),
         unauthenticated_count_max: entries.own_positive(own::UNAUTHENTICATED_MAX)? as usize,
-        unauthenticated_bytes_max: usize::try_from(entries.int("sasl.server.max.receive.size")).unwrap_or(0),
-        failed_authentication_delay: entries.millis("connection.failed.authentication.delay.ms")?,
-        connection_rate_max: Some(entries.int("max.connection.creation.rate"))
+        unauthenticated_bytes_max: usize::try_from(
+            entries.get(broker_settings::SASL_SERVER_MAX_RECEIVE_SIZE),
+        )
+        .unwrap_or(0),
+        failed_authentication_delay: entries
+            .millis(broker_settings::CONNECTION_FAILED_AUTHENTICATION_DELAY_MS)?,
+        connection_rate_max: Some(entries.get(broker_settings::MAX_CONNECTION_CREATION_RATE))
             .filter(|rate| *rate < i32::MAX)
             .map(|rate| f64::from(rate.max(1))),
         quota_windows: quota_windows(entries),
@@ -194,11 +199,11 @@ fn listener(
 }
 
 fn authorizer(entries: &Entries<'_>) -> Result<Option<AuthorizerConfig>, ConfigError> {
-    let key = "authorizer.class.name";
-    match entries.text(key).as_deref() {
-        None | Some("") => return Ok(None),
-        Some(AUTHORIZER) => {}
-        Some(_) => {
+    let key = broker_settings::AUTHORIZER_CLASS_NAME.name();
+    match entries.get(broker_settings::AUTHORIZER_CLASS_NAME).as_str() {
+        "" => return Ok(None),
+        AUTHORIZER => {}
+        _ => {
             return Err(entries
                 .error(key, format!("{key} must be {AUTHORIZER}, or empty; Java classes cannot be loaded")));
         }
@@ -228,11 +233,14 @@ fn authorizer(entries: &Entries<'_>) -> Result<Option<AuthorizerConfig>, ConfigE
 fn quota_windows(entries: &Entries<'_>) -> QuotaWindows {
     let span = |size_key, count: i64| Duration::from_secs((entries.long(size_key) * count.max(1)) as u64);
     QuotaWindows {
-        window: span("quota.window.size.seconds", 1),
-        burst: span("quota.window.size.seconds", entries.long("quota.window.num") - 1),
+        window: span(broker_settings::QUOTA_WINDOW_SIZE_SECONDS, 1),
+        burst: span(
+            broker_settings::QUOTA_WINDOW_SIZE_SECONDS,
+            entries.long(broker_settings::QUOTA_WINDOW_NUM) - 1,
+        ),
         mutation_burst: span(
-            "controller.quota.window.size.seconds",
-            entries.long("controller.quota.window.num"),
+            broker_settings::CONTROLLER_QUOTA_WINDOW_SIZE_SECONDS,
+            entries.long(broker_settings::CONTROLLER_QUOTA_WINDOW_NUM),
         ),
     }
 }

@@ -2,12 +2,35 @@
 
 use std::time::Duration;
 
-use controller::config::NodeConfigs;
+use controller::config::{GroupSetting, NodeConfigs, broker_settings, group_settings};
 use coordinator::{
     ClusterMetadata, ConsumerGroupSettings, GroupKind, KindSettings, StreamsSettings, TopicInfo, TopicLookup,
 };
 use image::{MetadataImage, TopicsImage};
-use model::{ConfigValue, ErrorCode, Uuid};
+use model::{ErrorCode, Uuid};
+
+/// The keys that each type of group has under its own prefix.
+struct TimingSettings {
+    session_timeout: GroupSetting<i32>,
+    heartbeat_interval: GroupSetting<i32>,
+    assignment_interval: GroupSetting<i32>,
+}
+
+const CONSUMER_TIMING: TimingSettings = TimingSettings {
+    session_timeout: group_settings::CONSUMER_SESSION_TIMEOUT_MS,
+    heartbeat_interval: group_settings::CONSUMER_HEARTBEAT_INTERVAL_MS,
+    assignment_interval: group_settings::CONSUMER_ASSIGNMENT_INTERVAL_MS,
+};
+const SHARE_TIMING: TimingSettings = TimingSettings {
+    session_timeout: group_settings::SHARE_SESSION_TIMEOUT_MS,
+    heartbeat_interval: group_settings::SHARE_HEARTBEAT_INTERVAL_MS,
+    assignment_interval: group_settings::SHARE_ASSIGNMENT_INTERVAL_MS,
+};
+const STREAMS_TIMING: TimingSettings = TimingSettings {
+    session_timeout: group_settings::STREAMS_SESSION_TIMEOUT_MS,
+    heartbeat_interval: group_settings::STREAMS_HEARTBEAT_INTERVAL_MS,
+    assignment_interval: group_settings::STREAMS_ASSIGNMENT_INTERVAL_MS,
+};
 
 /// The topics and group configs of a metadata image.
 pub(crate) struct ImageCluster<'a> {
@@ -21,61 +44,45 @@ impl ClusterMetadata for ImageCluster<'_> {
     }
 
     fn group_settings(&self, group_id: &str) -> ConsumerGroupSettings {
-        self.timing(
-            group_id,
-            [
-                "consumer.session.timeout.ms",
-                "consumer.heartbeat.interval.ms",
-                "consumer.assignment.interval.ms",
-            ],
-        )
+        self.timing(group_id, &CONSUMER_TIMING)
     }
 
     fn kind_settings(&self, kind: GroupKind, group_id: &str) -> KindSettings {
-        let keys = ["session.timeout", "heartbeat.interval", "assignment.interval"]
-            .map(|key| format!("{}.{key}.ms", kind.name()));
+        let (timing, size_max) = match kind {
+            GroupKind::Share => (&SHARE_TIMING, broker_settings::GROUP_SHARE_MAX_SIZE),
+            GroupKind::Streams => (&STREAMS_TIMING, broker_settings::GROUP_STREAMS_MAX_SIZE),
+        };
         KindSettings {
-            timing: self.timing(group_id, keys.each_ref().map(String::as_str)),
-            size_max: number(self.configs.effective_broker(&format!("group.{}.max.size", kind.name())))
-                as usize,
+            timing: self.timing(group_id, timing),
+            size_max: self.configs.broker_value(size_max).unsigned_abs() as usize,
         }
     }
 
     fn streams_settings(&self, group_id: &str) -> StreamsSettings {
-        let value = |key| self.configs.group_value(group_id, key);
-        let Some(ConfigValue::List(location_tags)) = value("streams.rack.aware.assignment.tags") else {
-            unreachable!("the tags are a list with a default");
-        };
-        let Some(ConfigValue::Long(acceptable_recovery_lag)) = value("streams.acceptable.recovery.lag")
-        else {
-            unreachable!("the recovery lag is a long with a default");
-        };
-
+        let configs = &self.configs;
+        let standby_count = configs.group_value(group_id, group_settings::STREAMS_NUM_STANDBY_REPLICAS);
         StreamsSettings {
-            location_tags,
-            acceptable_recovery_lag,
-            task_offset_interval_ms: number(value("streams.task.offset.interval.ms")) as i32,
-            standby_count: number(value("streams.num.standby.replicas")) as usize,
-            initial_delay: self.millis(group_id, "streams.initial.rebalance.delay.ms"),
+            location_tags: configs.group_value(group_id, group_settings::STREAMS_RACK_AWARE_ASSIGNMENT_TAGS),
+            acceptable_recovery_lag: configs
+                .group_value(group_id, group_settings::STREAMS_ACCEPTABLE_RECOVERY_LAG),
+            task_offset_interval_ms: configs
+                .group_value(group_id, group_settings::STREAMS_TASK_OFFSET_INTERVAL_MS),
+            standby_count: standby_count.unsigned_abs() as usize,
+            initial_delay: self.millis(group_id, group_settings::STREAMS_INITIAL_REBALANCE_DELAY_MS),
         }
     }
 }
 
-/// The value of an integer config that has a default.
-pub(crate) fn number(value: Option<ConfigValue>) -> u32 {
-    match value {
-        Some(ConfigValue::Int(number)) => number.unsigned_abs(),
-        other => unreachable!("{other:?} is not an integer"),
-    }
-}
-
 impl ImageCluster<'_> {
-    fn millis(&self, group_id: &str, key: &str) -> Duration {
-        Duration::from_millis(number(self.configs.group_value(group_id, key)).into())
+    fn millis(&self, group_id: &str, setting: GroupSetting<i32>) -> Duration {
+        Duration::from_millis(self.configs.group_value(group_id, setting).unsigned_abs().into())
     }
 
-    fn timing(&self, group_id: &str, keys: [&str; 3]) -> ConsumerGroupSettings {
-        let [session_timeout, heartbeat, assignment_interval] = keys.map(|key| self.millis(group_id, key));
+    fn timing(&self, group_id: &str, settings: &TimingSettings) -> ConsumerGroupSettings {
+        let session_timeout = self.millis(group_id, settings.session_timeout);
+        let assignment_interval = self.millis(group_id, settings.assignment_interval);
+
+        let heartbeat = self.millis(group_id, settings.heartbeat_interval);
         let heartbeat_interval = if heartbeat < session_timeout { heartbeat } else { session_timeout / 3 };
         ConsumerGroupSettings { session_timeout, heartbeat_interval, assignment_interval }
     }

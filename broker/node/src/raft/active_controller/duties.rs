@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use controller::config::ConfigValue;
+use controller::config::broker_settings;
 use controller::{
     Heartbeats, PeriodicElections, decide_activation, decide_fence_stale_brokers, decide_register_controller,
     decide_remove_expired_tokens, no_op_record,
@@ -88,11 +88,10 @@ impl<E: Env> ActiveController<E> {
 
     /// Removes expired delegation tokens at an interval. Logins refuse them even before that.
     pub(super) async fn remove_expired_tokens(self: Arc<Self>) {
-        let interval = self
+        let interval_ms = self
             .node
             .configs(&self.metadata.image())
-            .effective_broker("delegation.token.expiry.check.interval.ms");
-        let Some(ConfigValue::Long(interval_ms)) = interval else { unreachable!("the key has a default") };
+            .broker_value(broker_settings::DELEGATION_TOKEN_EXPIRY_CHECK_INTERVAL_MS);
         loop {
             self.node.env.sleep(Duration::from_millis(interval_ms.unsigned_abs())).await;
             while self.raft.is_active() {

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use controller::config::ConfigValue;
+use controller::config::topic_settings;
 use env::Env;
 use image::{ConfigResourceType, MetadataDelta, MetadataImage};
 use model::Uuid;
@@ -89,10 +89,10 @@ impl<E: Env> Assigner<E> {
 
     /// `min.insync.replicas` of a topic.
     pub(super) fn isr_min(&self, image: &MetadataImage, topic: &str) -> usize {
-        match self.replicas.node.configs(image).topic_value(topic, "min.insync.replicas") {
-            Some(ConfigValue::Int(count)) => usize::try_from(count).unwrap_or(1),
-            _ => 1,
-        }
+        usize::try_from(
+            self.replicas.node.configs(image).topic_value(topic, topic_settings::MIN_INSYNC_REPLICAS),
+        )
+        .unwrap_or(1)
     }
 
     /// The open partitions whose configs may have changed.

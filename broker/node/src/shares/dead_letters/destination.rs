@@ -2,17 +2,16 @@
 //!
 //! Brokers write dead letters with their own permissions, so a topic must opt in with a config.
 
-use controller::config::NodeConfigs;
+use controller::config::{BrokerSetting, NodeConfigs, TopicSetting, broker_settings, topic_settings};
 use image::{ConfigResource, MetadataImage};
-use model::{ConfigValue, ErrorCode, NodeId, PartitionIndex, Uuid};
+use model::{ErrorCode, NodeId, PartitionIndex, Uuid};
 use wire::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 
 use super::DeadLetterError;
-use crate::coordinators::number;
 
-pub(super) const ENABLE_KEY: &str = "errors.deadletterqueue.group.enable";
-pub(super) const PREFIX_KEY: &str = "errors.deadletterqueue.topic.name.prefix";
-const AUTO_CREATE_KEY: &str = "errors.deadletterqueue.auto.create.topics.enable";
+pub(super) const ENABLE_KEY: TopicSetting<bool> = topic_settings::ERRORS_DEADLETTERQUEUE_GROUP_ENABLE;
+pub(super) const PREFIX_KEY: BrokerSetting<String> =
+    broker_settings::ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX;
 
 /// The partition of a queue that gets the dead letters of one source partition.
 pub(super) struct Destination {
@@ -33,14 +32,13 @@ impl Destination {
         if name.starts_with("__") {
             return Err(DeadLetterError::ReservedName);
         }
-        if let Some(ConfigValue::String(prefix)) = configs.effective_broker(PREFIX_KEY)
-            && !name.starts_with(&prefix)
-        {
+        let prefix = configs.broker_value(PREFIX_KEY);
+        if !name.starts_with(&prefix) {
             return Err(DeadLetterError::LacksPrefix(prefix));
         }
 
         let topic = image.topic(name).ok_or(DeadLetterError::TopicMissing)?;
-        if configs.topic_value(name, ENABLE_KEY) != Some(ConfigValue::Boolean(true)) {
+        if !configs.topic_value(name, ENABLE_KEY) {
             return Err(DeadLetterError::NotEnabled);
         }
         let overrides = image.config(&ConfigResource::topic(name));
@@ -67,13 +65,13 @@ impl Destination {
 
 /// The largest batch that a topic accepts.
 pub(super) fn batch_bytes_max(configs: &NodeConfigs<'_>, topic: &str) -> usize {
-    let limit = |key| number(configs.topic_value(topic, key)) as usize;
-    limit("max.message.bytes").min(limit("segment.bytes"))
+    let limit = |setting: TopicSetting<i32>| configs.topic_value(topic, setting).unsigned_abs() as usize;
+    limit(topic_settings::MAX_MESSAGE_BYTES).min(limit(topic_settings::SEGMENT_BYTES))
 }
 
 /// The topic to create for a queue that has none, if the broker's configs allow that.
 pub(super) fn topic_to_create(configs: &NodeConfigs<'_>, name: &str) -> Option<CreatableTopic> {
-    if configs.effective_broker(AUTO_CREATE_KEY) != Some(ConfigValue::Boolean(true)) {
+    if !configs.broker_value(broker_settings::ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE) {
         return None;
     }
 
@@ -86,6 +84,6 @@ pub(super) fn topic_to_create(configs: &NodeConfigs<'_>, name: &str) -> Option<C
         num_partitions: -1,
         replication_factor: -1,
         assignments: Vec::new(),
-        configs: vec![config(ENABLE_KEY, "true"), config("message.timestamp.type", "CreateTime")],
+        configs: vec![config(ENABLE_KEY.name(), "true"), config("message.timestamp.type", "CreateTime")],
     })
 }
