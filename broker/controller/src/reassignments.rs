@@ -178,7 +178,7 @@ pub fn list_partition_reassignments(
     request: &ListPartitionReassignmentsRequest,
 ) -> ListPartitionReassignmentsResponse {
     let ids = |nodes: &[NodeId]| nodes.iter().map(|id| id.0).collect::<Vec<i32>>();
-    let of = |topic: &TopicImage, desired: Option<&[i32]>| {
+    let describe = |topic: &TopicImage, desired: Option<&[i32]>| {
         let desired: Option<BTreeSet<i32>> = desired.map(|desired| desired.iter().copied().collect());
         let named = topic.partitions.iter().filter(|(index, partition)| {
             partition.is_reassigning() && desired.as_ref().is_none_or(|desired| desired.contains(&index.0))
@@ -193,11 +193,13 @@ pub fn list_partition_reassignments(
     };
 
     let topics: Vec<OngoingTopicReassignment> = match &request.topics {
-        None => image.topics.by_name.keys().filter_map(|name| Some(of(image.topic(name)?, None))).collect(),
+        None => {
+            image.topics.by_name.keys().filter_map(|name| Some(describe(image.topic(name)?, None))).collect()
+        }
         Some(topics) => topics
             .iter()
             .filter_map(|requested| {
-                Some(of(image.topic(&requested.name)?, Some(&requested.partition_indexes)))
+                Some(describe(image.topic(&requested.name)?, Some(&requested.partition_indexes)))
             })
             .collect(),
     };

@@ -5,7 +5,7 @@
 //! | folder | main type | job |
 //! |---|---|---|
 //! | `lifecycle` | [`Node`] | start, registration, heartbeats and shutdown; builds and connects the other parts |
-//! | `handlers` | `Router` | one handler for each API, and the rights that it requires |
+//! | `handlers` | `Router` | one handler for each API, and the permissions that it requires |
 //! | `network` | `SocketServer` | listeners, connections, SASL, dispatch and throttling |
 //! | `backup` | `Backup` | recovery points, and the restore from one |
 //! | `coordinators` | `Coordinators` | the coordinator runtime, groups and producer ids |

@@ -97,20 +97,19 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let flusher = Flusher::new(&dirs);
         let producers = Arc::new(ProducerPool::new(node.config.memory.producer_state_bytes));
         let flushes_every_write = controller::config::is_fsync_durability(&node.config.static_config);
-        let (table, changed, unopened, has_timed_flushes) = Default::default();
         Self {
             node,
             metadata,
             dirs,
-            table,
-            changed,
-            unopened,
+            table: Default::default(),
+            changed: Default::default(),
+            unopened: Default::default(),
             failures,
             files,
             flusher,
             producers,
             flushes_every_write,
-            has_timed_flushes,
+            has_timed_flushes: Default::default(),
         }
     }
 

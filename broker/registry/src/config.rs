@@ -47,7 +47,7 @@ pub struct Config {
     pub login: Option<Login>,
 }
 
-/// The Kafka listener at which callers' passwords and rights are checked.
+/// The Kafka listener at which callers' passwords and permissions are checked.
 #[derive(Debug)]
 pub struct Login {
     /// Its address and TLS settings.

@@ -39,7 +39,7 @@ impl Principal {
         Self::parse(Self::NODE).expect("it has a type")
     }
 
-    /// `Ottla:schema-registry`. It has fixed rights, whether or not the cluster has an authorizer.
+    /// `Ottla:schema-registry`. It has fixed permissions, whether or not the cluster has an authorizer.
     pub fn registry() -> Self {
         Self::parse(Self::REGISTRY).expect("it has a type")
     }

@@ -131,7 +131,6 @@ impl WorkloadContext {
         planted: Option<Planted>,
     ) -> Self {
         let bootstrap = plan.brokers().map(|id| format!("{}:{PORT}", host_name(id))).collect();
-        let (stopped, running_count) = Default::default();
         let replicas_count = plan.replicas_count;
         let isr_min = plan.isr_min as usize;
         let target_rate = (env.now(), plan.target_rate);
@@ -148,8 +147,8 @@ impl WorkloadContext {
             planted,
             target_rate,
             pause_factor,
-            stopped,
-            running_count,
+            stopped: Default::default(),
+            running_count: Default::default(),
         }
     }
 

@@ -203,7 +203,7 @@ pub enum AppendError {
         current_epoch: CoordinatorEpoch,
     },
     /// The topic belongs to a mirror link, and producers may not write to it.
-    #[error("{}", crate::ReadOnly::of(.link))]
+    #[error("{}", crate::ReadOnly::from_mark(.link))]
     ReadOnlyMirror {
         /// The link, as the topic's mark has it.
         link: Arc<str>,

@@ -17,7 +17,7 @@ pub enum ReadOnly<'a> {
 
 impl<'a> ReadOnly<'a> {
     /// Interprets the link of a mark. No link's id has a slash; workers put the state after one.
-    pub fn of(mark: &'a str) -> Self {
+    pub fn from_mark(mark: &'a str) -> Self {
         match mark.split_once('/') {
             Some((link, "fence")) => Self::FencedSource(link),
             Some((link, "stopping")) => Self::FailingOver(link),

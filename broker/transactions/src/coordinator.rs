@@ -56,8 +56,14 @@ pub struct Markers {
 impl TransactionCoordinator {
     /// The coordinator of an empty partition.
     pub fn new(config: Arc<TransactionConfig>) -> Self {
-        let (ids, ongoing, deadlines, prepared, timers) = Default::default();
-        Self { config, ids, ongoing, deadlines, prepared, timers }
+        Self {
+            config,
+            ids: Default::default(),
+            ongoing: Default::default(),
+            deadlines: Default::default(),
+            prepared: Default::default(),
+            timers: Default::default(),
+        }
     }
 
     /// Applies a record of the log. Call [`TransactionCoordinator::on_loaded`] after the last.

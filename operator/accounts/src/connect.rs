@@ -1,4 +1,4 @@
-//! Reads what decides whether the workers of a `KafkaConnect` have their rights.
+//! Reads what decides whether the workers of a `KafkaConnect` have their permissions.
 
 use client::{Client, ClientError};
 use env::Env;
@@ -8,7 +8,7 @@ use plan::managed::Verdict;
 
 use crate::{acls_of, lacks_authorizer};
 
-/// The rights that the user `name`, who is no super user, lacks to run the workers.
+/// The permissions that the user `name`, who is no super user, lacks to run the workers.
 ///
 /// # Errors
 /// The ACLs cannot be read.

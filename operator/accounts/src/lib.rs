@@ -57,7 +57,7 @@ pub fn lacks_authorizer(error: &ClientError) -> bool {
     error.code() == Some(ErrorCode::SecurityDisabled)
 }
 
-/// Applies changes. A failure does not stop the later ones, so that rights are withdrawn in any case; only the old
+/// Applies changes. A failure does not stop the later ones, so that permissions are withdrawn in any case; only the old
 /// credential and the old DENYs stay until the new ones are set.
 ///
 /// # Errors

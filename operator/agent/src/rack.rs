@@ -100,13 +100,13 @@ mod tests {
     fn the_annotation_applies_at_once_and_the_cached_rack_after_the_timeout() {
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
-        let of = |label: &str| RackSource {
+        let source_with = |label: &str| RackSource {
             label: label.to_owned(),
             annotation: path("annotation"),
             cached: path("rack"),
             timeout: TIMEOUT,
         };
-        let source = of("zone");
+        let source = source_with("zone");
         // Without an annotation or a cached rack there is no result, however long the wait.
         assert_eq!(source.find(TIMEOUT * 100), None);
         fs::write(path("annotation"), "").unwrap();
@@ -115,7 +115,7 @@ mod tests {
         source.cache("a");
         assert_eq!(source.find(TIMEOUT / 2), None);
         assert_eq!(source.find(TIMEOUT).as_deref(), Some("a"));
-        assert_eq!(of("region").find(TIMEOUT), None);
+        assert_eq!(source_with("region").find(TIMEOUT), None);
         fs::write(path("annotation"), "b").unwrap();
         assert_eq!(source.find(Duration::ZERO).as_deref(), Some("b"));
 

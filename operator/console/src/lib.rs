@@ -1,6 +1,6 @@
 //! The web console: static pages, and the requests under `api/` that they make.
 //!
-//! It stores nothing and has no rights of its own. Every request is made with its user's client (`session`), so the
+//! It stores nothing and has no permissions of its own. Every request is made with its user's client (`session`), so the
 //! brokers decide what each user sees and changes. Resources are only read (`resources`), and what they own is never
 //! changed. No request outlives its connection: a search or a tail is a series of short requests (`records`).
 
@@ -49,7 +49,7 @@ pub struct Settings {
     pub tunnels: Option<Arc<dyn Tunnels>>,
     /// Whether a cluster is shown without a login if its listeners have none.
     pub allows_anonymous: bool,
-    /// Whether users may produce, and change groups and topics, as far as their rights go.
+    /// Whether users may produce, and change groups and topics, as far as their permissions go.
     pub allows_writes: bool,
     /// The names under which it is reached, besides `localhost`.
     pub hosts: Vec<String>,

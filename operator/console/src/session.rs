@@ -1,4 +1,4 @@
-//! A user's connection to a cluster. The console has no rights of its own: every request uses its session's client.
+//! A user's connection to a cluster. The console has no permissions of its own: every request uses its session's client.
 //!
 //! Logins with the same credentials at the same listener share a session, and so its connections and its snapshot.
 
@@ -226,7 +226,7 @@ impl Session {
     }
 
     /// Whether the brokers cannot tell this session from one with `credential` at `listener`. A name is not enough: two
-    /// listeners, certificates or tokens can give the same name different rights.
+    /// listeners, certificates or tokens can give the same name different permissions.
     pub fn was_opened_with(&self, credential: &Credential, listener: &Listener) -> bool {
         let own = &self.clients.lock().listener;
         own.keys == listener.keys

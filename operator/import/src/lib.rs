@@ -1,7 +1,7 @@
 //! Converts Strimzi's manifests to Ottla's resources. docs/migrate/from-strimzi.md describes the result.
 //!
 //! Invariants: every field of the input is converted, named in a note, or listed as not needed, and a converted cluster never admits a
-//! client that the original refuses for lack of credentials or rights.
+//! client that the original refuses for lack of credentials or permissions.
 
 mod checks;
 mod client_certificates;

@@ -188,7 +188,7 @@ mod tests {
 
     #[test]
     fn unnamed_ports_are_derived_from_the_first_listener() {
-        let of = |ports: &[u16], index| {
+        let ports_for = |ports: &[u16], index| {
             let ports = required(&listeners(ports), false, index)?.1;
             let mut numbers: Vec<u16> = ports.listeners.into_values().collect();
             numbers.push(ports.http);
@@ -196,11 +196,11 @@ mod tests {
         };
 
         // The quorum's listener sorts before the others by its name.
-        assert_eq!(of(&[9092], 0), Some(vec![9093, 9092, 9094]));
-        assert_eq!(of(&[9092, 9093, 9095], 0), Some(vec![9094, 9092, 9093, 9095, 9096]));
-        assert_eq!(of(&[9092], 2), Some(vec![9113, 9112, 9114]));
-        assert_eq!(of(&[65534], 0), None);
-        assert_eq!(of(&[65525], 1), None);
+        assert_eq!(ports_for(&[9092], 0), Some(vec![9093, 9092, 9094]));
+        assert_eq!(ports_for(&[9092, 9093, 9095], 0), Some(vec![9094, 9092, 9093, 9095, 9096]));
+        assert_eq!(ports_for(&[9092], 2), Some(vec![9113, 9112, 9114]));
+        assert_eq!(ports_for(&[65534], 0), None);
+        assert_eq!(ports_for(&[65525], 1), None);
 
         let (_, secured) = required(&listeners(&[9092]), true, 1).unwrap();
         assert_eq!(

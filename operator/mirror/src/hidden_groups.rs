@@ -1,4 +1,4 @@
-//! Warns if the link's rights may hide selected groups from it.
+//! Warns if the link's permissions may hide selected groups from it.
 //!
 //! ListGroups leaves out the groups that a user may not describe, without an error, unless the user may describe the
 //! cluster. So the link requests the offsets of a sample name for each expression of `groups.include`.

@@ -218,7 +218,6 @@ pub(crate) struct Meters {
 
 impl PartitionState {
     pub(crate) fn new(route: Arc<Route>) -> Self {
-        let (lag, meters) = Default::default();
         Self {
             route,
             progress: None,
@@ -230,10 +229,10 @@ impl PartitionState {
             problem: None,
             retried: None,
             tombstone_ms: None,
-            lag,
+            lag: Default::default(),
             record_count: 0,
             byte_count: 0,
-            meters,
+            meters: Default::default(),
         }
     }
 }

@@ -193,7 +193,6 @@ impl<E: Env> Store<E> {
         // With a key for each rank, compaction replaces a claim only by one to the same partitions.
         let key = format!("{CLAIM}/{}/{}", rank.index, rank.count);
         let claim = append(client, &partition, &[(key.into_bytes(), b"{}".to_vec())]).await?.0;
-        let (workers_max, writes, position, entries, staged) = Default::default();
         let client = client.clone();
         let uncontested_until = Offset(claim + 1).into();
         let store = Self {
@@ -201,12 +200,12 @@ impl<E: Env> Store<E> {
             partition,
             rank,
             claim,
-            workers_max,
+            workers_max: Default::default(),
             uncontested_until,
-            writes,
-            position,
-            entries,
-            staged,
+            writes: Default::default(),
+            position: Default::default(),
+            entries: Default::default(),
+            staged: Default::default(),
         };
         store.catch_up().await?;
         Ok(store)

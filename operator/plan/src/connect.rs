@@ -1,4 +1,4 @@
-//! The workers of a `KafkaConnect`: their configuration, their rights, their Kubernetes objects and their restarts.
+//! The workers of a `KafkaConnect`: their configuration, their permissions, their Kubernetes objects and their restarts.
 
 mod check;
 mod config;

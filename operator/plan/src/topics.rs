@@ -52,12 +52,12 @@ impl Topic {
     /// This topic, with the values of `live` for each key that `follows` selects: a config key, `partitions` or
     /// `replicas`.
     fn with_live_values(&self, live: &Topic, follows: impl Fn(&str) -> bool) -> Topic {
-        let of = |topic: &Topic, follows_here: bool| -> BTreeMap<String, String> {
+        let configs_in = |topic: &Topic, follows_here: bool| -> BTreeMap<String, String> {
             let configs = topic.configs.iter().filter(|(key, _)| follows(key) == follows_here);
             configs.map(|(key, value)| (key.clone(), value.clone())).collect()
         };
-        let mut configs = of(self, false);
-        configs.extend(of(live, true));
+        let mut configs = configs_in(self, false);
+        configs.extend(configs_in(live, true));
         Topic {
             partition_count: if follows("partitions") { live.partition_count } else { self.partition_count },
             replication_factor: self.replication_factor.filter(|_| !follows("replicas")),

@@ -128,7 +128,7 @@ pub(crate) async fn enforce<T: Manifest>(
     }
 }
 
-/// Adds the hash annotation, which reveals when a field is no longer wanted.
+/// Adds the hash annotation, which reveals when a field is no longer desired.
 fn with_hash(desired: &Value) -> Value {
     let mut with_hash = desired.clone();
     with_hash["metadata"]["annotations"][APPLIED] = format!("{:016x}", hash_of(desired)).into();

@@ -65,7 +65,7 @@ pub struct CertificateFiles {
 impl CertificateFiles {
     /// The name of the keystore in a pod's directory of certificates, and in their Secret.
     pub const KEYSTORE: &str = "node.pem";
-    /// The name of the schema registry's keystore, whose certificate has the same CA and only the registry's rights.
+    /// The name of the schema registry's keystore, whose certificate has the same CA and only the registry's permissions.
     pub const REGISTRY_KEYSTORE: &str = "schema-registry.pem";
     /// The name of the truststore in the same places.
     pub const TRUSTSTORE: &str = "authorities.pem";

@@ -92,15 +92,14 @@ struct Leader<E: Env> {
 
 impl<E: Env> Default for Leader<E> {
     fn default() -> Self {
-        let (ready, is_ready, window) = Default::default();
         Self {
             connection: None,
             is_connecting: false,
             in_flight: 0,
             in_flight_bytes: 0,
-            window,
-            ready,
-            is_ready,
+            window: Default::default(),
+            ready: Default::default(),
+            is_ready: Default::default(),
         }
     }
 }

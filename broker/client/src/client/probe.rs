@@ -11,7 +11,7 @@ use wire::MetadataRequest;
 use super::{Client, Lane};
 
 impl<E: Env> Client<E> {
-    /// The brokers of the cached metadata that do not respond within `limit`. This needs no rights. Their connections
+    /// The brokers of the cached metadata that do not respond within `limit`. This needs no permissions. Their connections
     /// leave the pool, so that a request for any broker does not wait on one of them.
     pub async fn unresponsive_brokers(&self, limit: Duration) -> BTreeSet<NodeId> {
         let probe = |id: NodeId| async move {

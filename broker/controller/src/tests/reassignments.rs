@@ -36,11 +36,11 @@ impl World {
 
         let for_topic = |result: wire::elect_leaders_response::ReplicaElectionResult| {
             let topic = result.topic;
-            let of = move |p: wire::elect_leaders_response::PartitionResult| {
+            let summarize = move |p: wire::elect_leaders_response::PartitionResult| {
                 assert_eq!(p.error_code == 0, p.error_message.is_none());
                 (topic.clone(), p.partition_id, code(p.error_code))
             };
-            result.partition_result.into_iter().map(of).collect::<Vec<_>>()
+            result.partition_result.into_iter().map(summarize).collect::<Vec<_>>()
         };
         response.replica_election_results.into_iter().flat_map(for_topic).collect()
     }
@@ -98,10 +98,10 @@ impl World {
 
         let request = ListPartitionReassignmentsRequest { topics, ..Default::default() };
         let response = list_partition_reassignments(&self.image, &request);
-        let of = |topic: wire::list_partition_reassignments_response::OngoingTopicReassignment| {
+        let summarize = |topic: wire::list_partition_reassignments_response::OngoingTopicReassignment| {
             (topic.name, topic.partitions.iter().map(|partition| partition.partition_index).collect())
         };
-        response.topics.into_iter().map(of).collect()
+        response.topics.into_iter().map(summarize).collect()
     }
 
     /// Sets the ISR of all partitions of a topic, as AlterPartition would.

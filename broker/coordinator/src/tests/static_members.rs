@@ -9,10 +9,10 @@ fn group(harness: &mut Harness) -> (String, String, String) {
     let (dynamic, token) = harness.start_dynamic(Join::new("g"));
     harness.advance_ms(6_000);
     let joined = harness.complete("g", vec![i1, i2, token]);
-    let of = |instance_id: &str| {
+    let member_with = |instance_id: &str| {
         joined.iter().find(|join| join.member_id.starts_with(instance_id)).unwrap().member_id.clone()
     };
-    (of("i1-"), of("i2-"), dynamic)
+    (member_with("i1-"), member_with("i2-"), dynamic)
 }
 
 /// A static member joins in one step, with an id made of its instance id.

@@ -73,21 +73,21 @@ fn a_commit_that_would_repeat_a_long_group_id_too_often_is_rejected() {
 #[test]
 fn a_producer_is_fenced_like_its_consumer() {
     let mut harness = Harness::new();
-    let of = |member_id: &str, generation| TxnOffsetCommitRequest {
+    let commit_by = |member_id: &str, generation| TxnOffsetCommitRequest {
         member_id: member_id.to_owned(),
         generation_id_or_member_epoch: generation,
         ..request(1, 10)
     };
-    assert_eq!(send(&mut harness, &of("member", 1)), [ErrorCode::IllegalGeneration], "no such group");
+    assert_eq!(send(&mut harness, &commit_by("member", 1)), [ErrorCode::IllegalGeneration], "no such group");
 
     let member = harness.stable_group("g", 1).remove(0);
     let id = member.member_id.as_str();
     let generation = member.generation_id;
-    assert_eq!(send(&mut harness, &of("other", generation)), [ErrorCode::UnknownMemberId]);
-    assert_eq!(send(&mut harness, &of(id, generation + 1)), [ErrorCode::IllegalGeneration]);
+    assert_eq!(send(&mut harness, &commit_by("other", generation)), [ErrorCode::UnknownMemberId]);
+    assert_eq!(send(&mut harness, &commit_by(id, generation + 1)), [ErrorCode::IllegalGeneration]);
     assert!(!harness.coordinator.offsets().is_pending("g", "t", 0));
-    assert_eq!(send(&mut harness, &of(id, generation)), [ErrorCode::None]);
-    assert_eq!(send(&mut harness, &of("", -1)), [ErrorCode::None], "a client from before KIP-447");
+    assert_eq!(send(&mut harness, &commit_by(id, generation)), [ErrorCode::None]);
+    assert_eq!(send(&mut harness, &commit_by("", -1)), [ErrorCode::None], "a client from before KIP-447");
 }
 
 #[test]

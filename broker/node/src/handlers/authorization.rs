@@ -1,4 +1,4 @@
-//! Authorization of requests: the rights that each API requires, and the ACLs that grant them.
+//! Authorization of requests: the permissions that each API requires, and the ACLs that grant them.
 //!
 //! Dispatch routes only requests that implement [`RequiredRights`], so an API without a declaration does not compile.
 
@@ -17,7 +17,7 @@ pub(crate) use access::{Access, AccessControl};
 
 /// Declares what a principal needs for a request. It is not called without an authorizer, or for super users.
 pub(crate) trait RequiredRights: wire::Request {
-    /// Checks the rights, and removes from the request every resource for which one is missing.
+    /// Checks the permissions, and removes from the request every resource for which one is missing.
     fn authorize(&mut self, access: &Access) -> Verdict<Self::Response>;
 }
 

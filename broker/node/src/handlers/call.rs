@@ -40,7 +40,7 @@ impl<E: Env> CommonParts<E> {
     }
 }
 
-/// Everything about a request but its body: its header, its client, and that client's rights and quotas.
+/// Everything about a request but its body: its header, its client, and that client's permissions and quotas.
 #[derive(Clone)]
 pub(crate) struct Call<E: Env> {
     pub(super) context: RequestContext,
@@ -98,7 +98,7 @@ impl<E: Env> Call<E> {
         let is_used_by_nodes = listener.role == ListenerRole::Controller
             || listener.name == self.node().config.inter_broker_listener;
 
-        // An administrator may send WriteTxnMarkers without these rights.
+        // An administrator may send WriteTxnMarkers without these permissions.
         let has_rights = self
             .parts
             .control_of(&self.requester)
@@ -110,7 +110,7 @@ impl<E: Env> Call<E> {
         self.parts.access_control.is_some()
     }
 
-    /// The principal's rights; `None` if it has all, as a super user or without an authorizer.
+    /// The principal's permissions; `None` if it has all, as a super user or without an authorizer.
     pub(super) fn access(&self) -> Option<Access> {
         self.access_of(&self.requester)
     }

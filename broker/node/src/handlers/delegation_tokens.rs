@@ -1,4 +1,4 @@
-//! The four APIs of delegation tokens. They check their rights here, because the kind of login is checked first and applies
+//! The four APIs of delegation tokens. They check their permissions here, because the kind of login is checked first and applies
 //! to super users too.
 
 use controller::{Context, Decision, TokenChange};

@@ -65,7 +65,7 @@ fn begin<E: Env>(
     partition.check_leader(LeaderEpoch::NONE)?;
     let start = partition.with(|log| {
         let policy = log.config().cleanup_policy;
-        let read_only = log.config().mirror_link.as_deref().map(storage::ReadOnly::of);
+        let read_only = log.config().mirror_link.as_deref().map(storage::ReadOnly::from_mark);
         if policy.compact && !policy.delete
             || !matches!(read_only, None | Some(storage::ReadOnly::Diverged(_)))
         {

@@ -260,7 +260,7 @@ impl<E: Env> BrokerParts<E> {
     }
 }
 
-/// Decodes the body as `R`, reserves the memory for its response, checks the rights that `R` declares, and runs `handler`
+/// Decodes the body as `R`, reserves the memory for its response, checks the permissions that `R` declares, and runs `handler`
 /// unless the whole request is denied. This is the only way from a frame to a handler. Bytes behind the body are ignored,
 /// as Kafka's brokers do.
 fn authorize<R: RequiredRights, E: Env>(

@@ -89,7 +89,7 @@ pub(crate) async fn heartbeat<E: Env>(
     response
 }
 
-/// Creates internal topics as if the client had requested it, with its rights and quota.
+/// Creates internal topics as if the client had requested it, with its permissions and quota.
 async fn create<E: Env>(mut call: Call<E>, mut topics: Vec<CreatableTopic>) -> Result<(), String> {
     call.context.head.api_key = ApiKey::CreateTopics;
     call.context.head.api_version = CREATE_TOPICS_VERSION;

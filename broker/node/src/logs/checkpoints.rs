@@ -38,8 +38,15 @@ impl Checkpoints {
     /// The files as the last shutdown left them.
     pub(crate) fn new(shutdown_state: &Checkpointed) -> Self {
         let file = |which, offsets: &Offsets| {
-            let (is_certain, outdated, visits) = Default::default();
-            (which, Mutex::new(CheckpointFile { offsets: offsets.clone(), is_certain, outdated, visits }))
+            (
+                which,
+                Mutex::new(CheckpointFile {
+                    offsets: offsets.clone(),
+                    is_certain: Default::default(),
+                    outdated: Default::default(),
+                    visits: Default::default(),
+                }),
+            )
         };
         Self {
             files: [

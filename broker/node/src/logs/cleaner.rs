@@ -66,8 +66,14 @@ enum CleaningOutcome {
 
 impl<E: Env, P: LogOwner<E>> Cleaner<E, P> {
     pub(super) fn new(logs: Arc<LogManager<E, P>>, raft: Arc<MetadataLog<E>>) -> Self {
-        let (visits, due, running, ended) = Default::default();
-        Self { logs, raft, visits, due, running, ended }
+        Self {
+            logs,
+            raft,
+            visits: Default::default(),
+            due: Default::default(),
+            running: Default::default(),
+            ended: Default::default(),
+        }
     }
 
     pub(super) async fn run(mut self) {

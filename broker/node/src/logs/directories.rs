@@ -74,8 +74,14 @@ impl<E: Env> LogDirs<E> {
             space_low: Notify::new(),
             deletions: Semaphore::new(DELETION_COUNT_MAX),
         });
-        let (requested, move_due, report_due, retention_due) = Default::default();
-        Self { all: all.collect(), requested_dirs: requested, move_due, report_due, retention_due }
+        let requested = Default::default();
+        Self {
+            all: all.collect(),
+            requested_dirs: requested,
+            move_due: Default::default(),
+            report_due: Default::default(),
+            retention_due: Default::default(),
+        }
     }
 
     /// The directory that a log is in.

@@ -36,8 +36,13 @@ pub(crate) struct CorruptSegment {
 
 impl<E: Env> DiskFailures<E> {
     pub(super) fn new(node: Arc<NodeContext<E>>) -> Self {
-        let (transient_count, corrupt, repair_due, retries_repairs) = Default::default();
-        Self { node, transient_count, corrupt, repair_due, retries_repairs }
+        Self {
+            node,
+            transient_count: Default::default(),
+            corrupt: Default::default(),
+            repair_due: Default::default(),
+            retries_repairs: Default::default(),
+        }
     }
 
     /// Handles a storage error. This is the only place that takes a log directory offline.

@@ -108,8 +108,11 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         }
 
         let checkpointed = opening.shutdown_state.checkpointed.get(home.index).filter(|_| is_known);
-        let offset = |of: fn(&Checkpointed) -> &Offsets| {
-            checkpointed.and_then(|checkpointed| of(checkpointed).get(partition)).copied().unwrap_or_default()
+        let offset = |select: fn(&Checkpointed) -> &Offsets| {
+            checkpointed
+                .and_then(|checkpointed| select(checkpointed).get(partition))
+                .copied()
+                .unwrap_or_default()
         };
         let log = OpenLog {
             env: self.node.env.clone(),
@@ -117,10 +120,10 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
             dir: dir.clone(),
             config: Arc::clone(&opening.config),
             is_clean: opening.shutdown_state.is_clean,
-            recovery_point: offset(|of| &of.recovery_points),
-            log_start_offset: offset(|of| &of.log_starts),
-            high_watermark: offset(|of| &of.high_watermarks),
-            first_dirty_offset: offset(|of| &of.first_dirty_offsets),
+            recovery_point: offset(|select| &select.recovery_points),
+            log_start_offset: offset(|select| &select.log_starts),
+            high_watermark: offset(|select| &select.high_watermarks),
+            first_dirty_offset: offset(|select| &select.first_dirty_offsets),
         };
 
         let mut log = log.open().await?;

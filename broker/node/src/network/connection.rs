@@ -273,7 +273,7 @@ impl<E: Env> Connection<E> {
         }
     }
 
-    /// Before its first node request, a connection may be a node's if it has the rights of one, and is on a listener for
+    /// Before its first node request, a connection may be a node's if it has the permissions of one, and is on a listener for
     /// nodes or has a broker's client id on the inter-broker listener.
     fn budget_of(&self) -> BudgetOf {
         let server = Arc::clone(&self.server);

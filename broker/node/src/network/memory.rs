@@ -112,7 +112,9 @@ impl RequestMemory {
     pub(crate) fn views(&self) -> Vec<MemoryPoolView> {
         let of_budget = |budget: Budget| {
             let pools = self.pools(budget);
-            let sum = |of: fn(&Pool) -> usize| pools.for_frames().chain([&*pools.responses]).map(of).sum();
+            let sum = |measure: fn(&Pool) -> usize| {
+                pools.for_frames().chain([&*pools.responses]).map(measure).sum()
+            };
             let bytes_max: usize = sum(Pool::size_bytes);
             let free_bytes = sum(Pool::free_bytes);
             let waiting_count = sum(Pool::waiting_count);

@@ -23,7 +23,7 @@ pub(crate) struct Peer {
     pub(crate) broker: Mutex<Option<(NodeId, BrokerEpoch)>>,
     /// Whether its last fetch was an authorized follower's, which no client quota applies to.
     pub(crate) is_replica: AtomicBool,
-    /// Whether it has made a request that only nodes make, with the rights of a node and on a listener that nodes use.
+    /// Whether it has made a request that only nodes make, with the permissions of a node and on a listener that nodes use.
     pub(crate) is_node: AtomicBool,
     /// Whether it has sent ApiVersions.
     pub(super) has_negotiated: AtomicBool,

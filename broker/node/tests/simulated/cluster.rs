@@ -384,7 +384,7 @@ fn an_unpolled_fetcher_does_not_block_the_client() {
             write(&client, TOPIC, 0..600).await;
 
             let leaders = client.all_topics().await.unwrap();
-            let of = |node: i32| {
+            let led_by = |node: i32| {
                 let mut partitions = leaders.topics[TOPIC].partitions.iter();
                 let led = partitions.find(|partition| partition.leader == NodeId(node)).unwrap();
                 TopicPartition::new(TOPIC, led.index)
@@ -393,7 +393,7 @@ fn an_unpolled_fetcher_does_not_block_the_client() {
             let config =
                 FetcherConfig { fetch_bytes_max: 100, partition_bytes_max: 100, ..FetcherConfig::default() };
             let mut fetcher = Fetcher::new(client.clone(), config);
-            fetcher.assign(of(1), Offset(0));
+            fetcher.assign(led_by(1), Offset(0));
             assert!(!fetcher.poll(Duration::from_secs(5)).await.partitions.is_empty());
 
             // The second node is fenced, while the client still has its partitions cached.
@@ -402,7 +402,7 @@ fn an_unpolled_fetcher_does_not_block_the_client() {
                 world.sleep(Duration::from_millis(100)).await;
             }
 
-            fetcher.assign(of(2), Offset(0));
+            fetcher.assign(led_by(2), Offset(0));
             for _ in 0..3 {
                 fetcher.poll(Duration::from_secs(1)).await;
                 client.refresh().await.unwrap();

@@ -71,9 +71,9 @@ fn a_fetch_with_an_unknown_topic_waits_for_its_other_partitions() {
         };
         let (response, _) = futures::join!(socket.request(&request, 11), producing);
         let topics = response.unwrap().responses;
-        let of = |name: &str| &topics.iter().find(|it| it.topic == name).unwrap().partitions[0];
-        assert_eq!(of(TOPIC).high_watermark, 1);
-        assert_eq!(of("unknown").error_code, ErrorCode::UnknownTopicOrPartition.code());
+        let first_partition = |name: &str| &topics.iter().find(|it| it.topic == name).unwrap().partitions[0];
+        assert_eq!(first_partition(TOPIC).high_watermark, 1);
+        assert_eq!(first_partition("unknown").error_code, ErrorCode::UnknownTopicOrPartition.code());
 
         request.topics.remove(0);
         let began = world.now();

@@ -53,7 +53,7 @@ impl Caller {
         }
     }
 
-    /// Subjects that belong to no topic, and the registry itself, have the rights of `own_topic`.
+    /// Subjects that belong to no topic, and the registry itself, have the permissions of `own_topic`.
     pub(super) async fn require(
         &self,
         own_topic: &str,

@@ -8,7 +8,7 @@ impl Settings {
     /// Returns the number of worker threads: `given`, or one for each CPU as far as the memory limit allows. Lets each
     /// of them recover a log and process a large batch, unless a key or the memory limit says otherwise.
     pub fn divide_work(&mut self, cpu_count: usize, given: Option<usize>) -> usize {
-        let limit = |of: fn(MemoryBudget) -> usize| self.memory.map_or(usize::MAX, of);
+        let limit = |derive: fn(MemoryBudget) -> usize| self.memory.map_or(usize::MAX, derive);
         let affordable = limit(MemoryBudget::worker_threads_max);
         let node = &mut self.node;
         let worker_count = given.unwrap_or(cpu_count.min(affordable));

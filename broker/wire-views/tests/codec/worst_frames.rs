@@ -47,9 +47,9 @@ fn the_worst_frame_of_each_message_is_decoded_within_the_bound() {
                 match accepted {
                     Ok(()) => {
                         let ratio = reserved as f64 / bytes.len() as f64;
-                        let of = worst.entry(limits.factor).or_insert((0.0, String::new()));
-                        if ratio > of.0 {
-                            *of = (ratio, format!("{} v{version} {path:?}", schema.name));
+                        let worst_so_far = worst.entry(limits.factor).or_insert((0.0, String::new()));
+                        if ratio > worst_so_far.0 {
+                            *worst_so_far = (ratio, format!("{} v{version} {path:?}", schema.name));
                         }
                     }
                     Err(DecodeError::OverBudget { .. }) if limits == Limits::REQUEST => {}

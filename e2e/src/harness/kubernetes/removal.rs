@@ -59,8 +59,10 @@ impl Traces {
     /// Records the current network namespaces of its processes.
     pub fn note_namespaces(&mut self) -> Result<()> {
         let own = fs::read_link("/proc/self/ns/net")?;
-        let of = |id: &u32| fs::read_link(format!("/proc/{id}/ns/net")).ok();
-        self.namespaces.extend(self.processes().iter().filter_map(of).filter(|namespace| *namespace != own));
+        let network_namespace = |id: &u32| fs::read_link(format!("/proc/{id}/ns/net")).ok();
+        self.namespaces.extend(
+            self.processes().iter().filter_map(network_namespace).filter(|namespace| *namespace != own),
+        );
         Ok(())
     }
 

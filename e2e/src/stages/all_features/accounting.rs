@@ -23,8 +23,8 @@ fn keys(records: &[Value]) -> Counts {
     count(records.iter().map(|record| text(record, "/key").to_owned()))
 }
 
-fn journals(runs: &[Applications], of: fn(&Applications) -> &Application) -> Result<Counts> {
-    Ok(count(runs.iter().map(|run| of(run).finished()).collect::<Result<Vec<_>>>()?.concat()))
+fn journals(runs: &[Applications], select: fn(&Applications) -> &Application) -> Result<Counts> {
+    Ok(count(runs.iter().map(|run| select(run).finished()).collect::<Result<Vec<_>>>()?.concat()))
 }
 
 fn compare(what: &str, expected: &Counts, found: &Counts) -> Result<()> {

@@ -24,7 +24,7 @@ pub(super) const OTHER_REALM: &str = "OTHER.TEST";
 pub(super) const SERVICE: &str = "kafka/localhost@OTTLA.TEST";
 /// Another service, whose keys are in the broker's keytab too.
 pub(super) const WEB_SERVICE: &str = "HTTP/localhost@OTTLA.TEST";
-/// She has all rights on the topics that start with [`TOPIC`].
+/// She has all permissions on the topics that start with [`TOPIC`].
 pub(super) const ALICE: &str = "alice@OTTLA.TEST";
 pub(super) const TOPIC: &str = "app";
 /// The listener with GSSAPI and its default rule, SCRAM, and PLAIN.

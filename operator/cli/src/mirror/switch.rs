@@ -142,7 +142,7 @@ pub fn last_known_lag(link: &Link, name: &str) -> String {
 
 /// Why a topic with this link in its mark is read-only, and what its release does.
 pub fn effect_of_release(mark: &str) -> String {
-    match ReadOnly::of(mark) {
+    match ReadOnly::from_mark(mark) {
         ReadOnly::Copy(link) => {
             format!(
                 "a read-only copy of the link '{link}'; releasing it fails it over, which cannot be undone"

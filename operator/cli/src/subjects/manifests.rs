@@ -92,9 +92,9 @@ fn read(files: &[PathBuf], only: Option<&str>) -> Result<Vec<Vec<(KafkaSchema, P
     }
 
     if clusters.is_empty() {
-        let of = only.map(|name| format!(" of the cluster '{name}'")).unwrap_or_default();
+        let qualifier = only.map(|name| format!(" of the cluster '{name}'")).unwrap_or_default();
         return Err(CommandError::new(
-            format!("the manifests have no KafkaSchema{of}"),
+            format!("the manifests have no KafkaSchema{qualifier}"),
             "ottla example schemas",
         ));
     }

@@ -64,10 +64,10 @@ pub async fn complete(
 /// Moves a cursor that is far behind to the last `kept` offsets of each partition. Returns how many it skips.
 pub fn catch_up(cursor: &mut Cursor, ranges: &Ranges, kept: usize) -> i64 {
     let behind = |cursor: &Cursor| {
-        let of = |(partition, range): (&TopicPartition, &LogRange)| {
+        let unread = |(partition, range): (&TopicPartition, &LogRange)| {
             Some(range.end.0 - (*cursor.0.get(&partition.partition.0)?).clamp(range.start.0, range.end.0))
         };
-        ranges.iter().filter_map(of).fold(0, i64::saturating_add)
+        ranges.iter().filter_map(unread).fold(0, i64::saturating_add)
     };
 
     let before = behind(cursor);

@@ -148,8 +148,11 @@ impl Candidates<'_> {
         let matched = self.pods.iter().filter(|pods| all_hold(managed, &pods.before));
         let (workers, nodes): (Vec<&Labels>, Vec<&Labels>) =
             matched.map(|pods| &pods.after).partition(|labels| !labels.contains_key(POOL));
-        let values = |key: &str, of: &[&Labels]| {
-            Requirement::one_of(key, of.iter().filter_map(|labels| labels.get(key)).map(String::as_str))
+        let values = |key: &str, label_sets: &[&Labels]| {
+            Requirement::one_of(
+                key,
+                label_sets.iter().filter_map(|labels| labels.get(key)).map(String::as_str),
+            )
         };
         let is_exact = |selector: &Vec<Requirement>, desired: &[&Labels]| {
             self.pods.iter().all(|pods| all_hold(selector, &pods.after) == desired.contains(&&pods.after))

@@ -19,20 +19,20 @@ const REMOVED_PVC: &str = "data-demo-more-10";
 
 /// For each concern, values that have all changed once its work is done.
 fn progress_markers(harness: &Harness) -> [(&'static str, Vec<Value>); 8] {
-    let of = |kind, name: &str, pointer| {
+    let field = |kind, name: &str, pointer| {
         json!(harness.get(kind, name).and_then(|one| one.pointer(pointer).cloned()))
     };
     let for_nodes =
-        |kind, prefix, pointer| (0..3).map(|id| of(kind, &format!("{prefix}-{id}"), pointer)).collect();
+        |kind, prefix, pointer| (0..3).map(|id| field(kind, &format!("{prefix}-{id}"), pointer)).collect();
     let metadata = harness.metadata();
     [
-        ("Identity", vec![of(SECRET, "demo-identity", "/data/formedNodes")]),
-        ("Certificates", vec![of(SECRET, "demo-certificates", "/data/node.pem")]),
-        ("Objects", vec![of(SERVICE, BOOTSTRAP, "/metadata/uid")]),
+        ("Identity", vec![field(SECRET, "demo-identity", "/data/formedNodes")]),
+        ("Certificates", vec![field(SECRET, "demo-certificates", "/data/node.pem")]),
+        ("Objects", vec![field(SERVICE, BOOTSTRAP, "/metadata/uid")]),
         ("Storage", for_nodes(PVC, "data-demo-nodes", "/spec/resources")),
         ("Configuration", vec![json!(metadata.config(&ConfigResource::cluster_default()).get(DYNAMIC_KEY))]),
         ("Restarts", for_nodes(POD, "demo-nodes", "/metadata/uid")),
-        ("Scale", vec![of(PVC, REMOVED_PVC, "/metadata/uid")]),
+        ("Scale", vec![field(PVC, REMOVED_PVC, "/metadata/uid")]),
         ("Topics", vec![json!(metadata.topic(NOTES).is_some())]),
     ]
 }

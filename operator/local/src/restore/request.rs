@@ -117,7 +117,9 @@ pub(crate) fn resolve_all(
 }
 
 fn overlaid(top: &Restore, base: &Restore) -> Restore {
-    let list = |of: fn(&Restore) -> &Vec<String>| of(if of(top).is_empty() { base } else { top }).clone();
+    let list = |select: fn(&Restore) -> &Vec<String>| {
+        select(if select(top).is_empty() { base } else { top }).clone()
+    };
 
     // A time replaces a point, and a point replaces a time.
     let mut base = base.clone();

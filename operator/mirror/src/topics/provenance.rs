@@ -1,6 +1,6 @@
 //! Where a source topic's records come from, and how far other links are trusted about that.
 //!
-//! A mirror mark needs rights on its topic, but any tenant's link can write a record of origins for any name. A record
+//! A mirror mark needs permissions on its topic, but any tenant's link can write a record of origins for any name. A record
 //! that announces a copy, or says that a topic came from this link's target, keeps the topic from being copied. So:
 //!
 //! - It is confirmed if it has the topic's id, and the target has the original or the writer is a link of the same
@@ -188,7 +188,7 @@ impl Facts<'_> {
             return Effect::Return { is_confirmed: !is_copied };
         }
 
-        // The link has rights on the copy's name, so it would see an original of that name.
+        // The link has permissions on the copy's name, so it would see an original of that name.
         let would_see = is_direct && record.source_topic == name;
         // With naming Identity, links that start together can each take over the other's source topic.
         let may_circle =

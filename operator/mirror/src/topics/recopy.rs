@@ -158,7 +158,7 @@ pub(super) async fn recopy<E: Env>(
             }
         }
 
-        // The operator grants the rights for all this while the topics are reported.
+        // The operator grants the permissions for all this while the topics are reported.
         prepared.recopy = (prepared.problems.len() > problems || !recopy.ranges.is_empty()).then_some(recopy);
         return;
     }

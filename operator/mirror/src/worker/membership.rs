@@ -43,18 +43,17 @@ pub(super) async fn join<E: Env>(link: &Link<E>) -> Result<Session<'_, E>, (&'st
 
     // Only a claim that was written within the generation is ordered correctly against those of later owners.
     confirm(link, rank, &member_until).await.map_err(during("stay in the workers' group"))?;
-    let (routes, returning, group_sync, flushing, mm2_state, acl_sync) = Default::default();
     Ok(Session {
         link,
         rank,
         member_until,
         store,
-        routes,
-        returning,
-        group_sync,
-        flushing,
-        mm2_state,
-        acl_sync,
+        routes: Default::default(),
+        returning: Default::default(),
+        group_sync: Default::default(),
+        flushing: Default::default(),
+        mm2_state: Default::default(),
+        acl_sync: Default::default(),
     })
 }
 

@@ -213,7 +213,7 @@ impl Cluster {
         self.client.create_acls(acls).await.into_iter().for_each(|(_, created)| created.unwrap());
     }
 
-    /// Restarts the cluster so that the tests' clients, and so the workers, have only these rights and those on topics.
+    /// Restarts the cluster so that the tests' clients, and so the workers, have only these permissions and those on topics.
     pub async fn restrict(&self, rights: &[Acl]) {
         let general = [
             Acl { operation: Operation::ClusterAction, ..acl(ResourceType::Cluster, CLUSTER_NAME) },

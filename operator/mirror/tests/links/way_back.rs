@@ -106,14 +106,17 @@ fn a_link_back_follows_later_deletions_unless_its_source_retains_less() {
 #[test]
 fn after_a_drill_a_revoked_acl_ends_on_both_clusters_or_is_named() {
     with_clusters(1, 1, async |a, b| {
-        let of = |user: &str, acl| Acl { principal: format!("User:{user}"), ..acl };
+        let granted_to = |user: &str, acl| Acl { principal: format!("User:{user}"), ..acl };
         let grants = [
-            of("prefix", Acl { pattern_type: PatternType::Prefixed, ..acl(ResourceType::Topic, "ord") }),
-            of("literal", acl(ResourceType::Topic, TOPIC)),
-            of("group", acl(ResourceType::Group, GROUP)),
+            granted_to(
+                "prefix",
+                Acl { pattern_type: PatternType::Prefixed, ..acl(ResourceType::Topic, "ord") },
+            ),
+            granted_to("literal", acl(ResourceType::Topic, TOPIC)),
+            granted_to("group", acl(ResourceType::Group, GROUP)),
         ];
-        let early = of("early", grants[0].clone());
-        let late = of("late", grants[1].clone());
+        let early = granted_to("early", grants[0].clone());
+        let late = granted_to("late", grants[1].clone());
         a.create_acls(&[&grants[..], std::slice::from_ref(&early)].concat()).await;
         let settings = |name: &str| json!({"name": name, "acls": {"sync": true}});
         Link::with_ten_records(a, b, PRESERVING, settings("dr")).await.promote().await;

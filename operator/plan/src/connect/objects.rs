@@ -131,13 +131,13 @@ impl KafkaConnect {
         files.insert(ConnectLogging::LOG4J_1_FILE.to_owned(), logging.log4j_1().into_bytes());
         files.insert(ConnectLogging::LOG4J_2_FILE.to_owned(), logging.log4j_2().into_bytes());
 
-        let of = |name| self.metadata(name, live);
+        let metadata_for = |name| self.metadata(name, live);
         let secret = |name, files: &Files| Secret {
-            metadata: of(name),
+            metadata: metadata_for(name),
             data: Some(secret_data(files)),
             ..Default::default()
         };
-        let service = |name, spec| Service { metadata: of(name), spec: Some(spec), status: None };
+        let service = |name, spec| Service { metadata: metadata_for(name), spec: Some(spec), status: None };
         // Workers forward requests to their leader before it is ready.
         let headless = ServiceSpec {
             cluster_ip: Some("None".into()),

@@ -1,4 +1,4 @@
-//! The rights that the workers themselves need. Those of a connector depend on its plugin.
+//! The permissions that the workers themselves need. Those of a connector depend on its plugin.
 
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
@@ -13,7 +13,7 @@ use crate::Reason;
 use crate::managed::Verdict;
 
 impl KafkaConnect {
-    /// Names the rights that the user `name`, who is no super user, lacks. `acls` include its own and those of `User:*`;
+    /// Names the permissions that the user `name`, who is no super user, lacks. `acls` include its own and those of `User:*`;
     /// `absent` are the storage topics that do not exist yet.
     pub fn missing_rights(&self, name: &str, acls: &BTreeSet<Acl>, absent: &[String]) -> Option<Verdict> {
         let mut authorizer = Authorizer::new(AuthorizerConfig::default());

@@ -146,7 +146,7 @@ impl KafkaMirrorLink {
                     &[Delete],
                 );
 
-                // Every group must be lowered to the cuts, also one that the link does not copy.
+                // Every group must be lowered to the truncation offsets, also one that the link does not copy.
                 let truncates = recopy.is_some_and(|recopy| !recopy.ranges.is_empty())
                     // Under `ottla up`, a link has no status.
                     || self.status.state.is_none() && self.request.as_ref().is_some_and(|it| it.starts_with("lose-"));
@@ -179,7 +179,7 @@ impl KafkaMirrorLink {
     }
 
     /// In mode `MirrorMaker2`, adds what the workers read of the link in the opposite direction, as far as the grant
-    /// covers it. They copy without these rights too.
+    /// covers it. They copy without these permissions too.
     fn allow_translating_back(&self, rules: &mut Rules, side: Side, grant: Option<&MirrorNamespace>) {
         let Some(names) = self.mirror_maker2_names() else { return };
         let prefixes = grant.map(|grant| grant.prefixes.as_slice());

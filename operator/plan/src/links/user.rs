@@ -101,9 +101,9 @@ impl ObjectExt for LinkUser {
 pub enum UserStep {
     /// Apply this object.
     Apply(Box<LinkUser>),
-    /// Delete it: none is wanted, or the wanted one has another cluster or principal.
+    /// Delete it: none is desired, or the desired one has another cluster or principal.
     Delete,
-    /// Nothing: there is none and none is wanted, or it is being deleted.
+    /// Nothing: there is none and none is desired, or it is being deleted.
     Skip,
     /// It does not belong to this link.
     Conflict(Verdict),

@@ -121,8 +121,8 @@ impl NamespacePolicy {
             return;
         }
 
-        let bounds = |of: fn(&LimitRangeItem) -> &Amounts| {
-            self.ranges_of("Container").filter_map(move |(_, item)| amount(of(item), resource))
+        let bounds = |select: fn(&LimitRangeItem) -> &Amounts| {
+            self.ranges_of("Container").filter_map(move |(_, item)| amount(select(item), resource))
         };
         let min = bounds(|item| &item.min).max();
         let max = bounds(|item| &item.max).min();

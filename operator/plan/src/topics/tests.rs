@@ -37,10 +37,11 @@ fn an_impossible_change_is_rejected_with_its_field() {
 #[test]
 fn the_replication_factor_changes_until_every_partition_has_it() {
     let desired = topic(3, 2, &[]);
-    let of = |from| changes(&desired, &Topic { replication_factor: from, ..desired.clone() }).unwrap();
-    assert_eq!(of(Some(2)), []);
-    assert_eq!(of(Some(3)), [Change::Resize { from: Some(3), to: 2 }]);
-    assert_eq!(of(None), [Change::Resize { from: None, to: 2 }]);
+    let changes_from =
+        |from| changes(&desired, &Topic { replication_factor: from, ..desired.clone() }).unwrap();
+    assert_eq!(changes_from(Some(2)), []);
+    assert_eq!(changes_from(Some(3)), [Change::Resize { from: Some(3), to: 2 }]);
+    assert_eq!(changes_from(None), [Change::Resize { from: None, to: 2 }]);
     let any = Topic { replication_factor: None, ..desired.clone() };
     assert_eq!(changes(&any, &topic(3, 1, &[])), Ok(Vec::new()));
 }

@@ -106,7 +106,7 @@ impl KafkaUser {
         let owned: BTreeSet<UserPart> =
             inherited.map_or(&self.status.managed, |it| &it.parts).iter().copied().collect();
         let declared = account::declared_parts(&self.spec);
-        // A new resource must not inherit rights either, so even the parts that it does not declare count.
+        // A new resource must not inherit permissions either, so even the parts that it does not declare count.
         let mut foreign = &account.parts() - &owned;
         foreign.retain(|part| !(self.is_owner() || inherited.is_some()) || declared.contains(part));
         let is_restored = inheritance.other_owner(self).is_none() && self.is_restored(facts);

@@ -21,7 +21,8 @@ pub(super) async fn preview<E: Env>(
         Err(problem) => return Some(PreviewStatus { of, plan: None, problems: vec![problem] }),
     };
     let plan = plan::cluster::plan(&proposed);
-    let (mut observed, mut unavailable) = Default::default();
+    let mut observed = Default::default();
+    let mut unavailable = Default::default();
 
     if let Some(client) = client {
         unavailable = roll::unavailable_partitions(client, &plan).await;

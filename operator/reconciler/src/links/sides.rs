@@ -76,7 +76,7 @@ pub(super) async fn prepare<E: Env>(
     Ok(Prepared { connection: access.connection(secret.as_ref()).ok_or_else(waiting), pending })
 }
 
-/// Makes a side's `KafkaUser` the wanted one, or deletes it. Returns it if it is the wanted one.
+/// Makes a side's `KafkaUser` the desired one, or deletes it. Returns it if it is the desired one.
 pub(super) async fn set_user<E: Env>(
     context: &Context<E>,
     resource: &Resource,

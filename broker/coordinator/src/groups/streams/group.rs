@@ -47,17 +47,16 @@ impl Default for StreamsGroup {
     fn default() -> Self {
         let metadata =
             Arc::new(wire::StreamsGroupMetadataValue { epoch: INITIAL_EPOCH, ..Default::default() });
-        let (assignment_timestamp, topology, members, targets, currents, holders, soft) = Default::default();
         Self {
             metadata,
             assignment_epoch: INITIAL_EPOCH,
-            assignment_timestamp,
-            topology,
-            members,
-            targets,
-            currents,
-            holders,
-            soft,
+            assignment_timestamp: Default::default(),
+            topology: Default::default(),
+            members: Default::default(),
+            targets: Default::default(),
+            currents: Default::default(),
+            holders: Default::default(),
+            soft: Default::default(),
         }
     }
 }

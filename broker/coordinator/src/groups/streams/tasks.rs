@@ -91,7 +91,7 @@ impl Current {
     }
 
     pub(crate) fn to_record(&self) -> Record {
-        let of = |held: &HeldTasks| {
+        let by_role = |held: &HeldTasks| {
             let mut lists = lists(held.keys(), |subtopology_id, partitions| TaskIds {
                 subtopology_id,
                 partitions,
@@ -104,8 +104,8 @@ impl Current {
             lists
         };
 
-        let [active_tasks, standby_tasks] = of(&self.assigned);
-        let [active_tasks_pending_revocation, standby_tasks_pending_revocation] = of(&self.revoking);
+        let [active_tasks, standby_tasks] = by_role(&self.assigned);
+        let [active_tasks_pending_revocation, standby_tasks_pending_revocation] = by_role(&self.revoking);
         Record {
             member_epoch: self.epoch,
             previous_member_epoch: self.previous_epoch,

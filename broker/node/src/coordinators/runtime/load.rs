@@ -27,9 +27,12 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             return;
         }
 
-        let (state, deadlines_changed, listed_end) = Default::default();
-        let shard =
-            Arc::new(Shard { partition: Arc::clone(partition), state, deadlines_changed, listed_end });
+        let shard = Arc::new(Shard {
+            partition: Arc::clone(partition),
+            state: Default::default(),
+            deadlines_changed: Default::default(),
+            listed_end: Default::default(),
+        });
         self.shards.write().insert(partition.topic_partition.partition, Arc::clone(&shard));
 
         let load = Arc::clone(self).load(Arc::clone(&shard));

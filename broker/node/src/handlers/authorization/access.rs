@@ -32,7 +32,7 @@ impl AccessControl {
         Self { config, authorizer: RwLock::new(None), version: AtomicU64::new(0), metrics }
     }
 
-    /// The fixed rights of [`Principal::registry`]. No ACL and no setting of the cluster adds to them or limits them.
+    /// The fixed permissions of [`Principal::registry`]. No ACL and no setting of the cluster adds to them or limits them.
     pub(crate) fn for_registry(metrics: Arc<Metrics>) -> Self {
         let mut authorizer = Authorizer::default();
         for operation in [Operation::Create, Operation::Read, Operation::Write, Operation::DescribeConfigs] {
@@ -92,7 +92,7 @@ impl AccessControl {
     }
 }
 
-/// The rights of one request's principal, who is not a super user.
+/// The permissions of one request's principal, who is not a super user.
 pub(crate) struct Access {
     pub(crate) control: Arc<AccessControl>,
     pub(crate) requester: Arc<Requester>,

@@ -1,4 +1,4 @@
-//! The rights of requests that concern the cluster as a whole, including all requests between nodes.
+//! The permissions of requests that concern the cluster as a whole, including all requests between nodes.
 
 use controller::ApiError;
 use model::ErrorCode;

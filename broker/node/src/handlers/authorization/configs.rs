@@ -1,4 +1,4 @@
-//! The rights to describe and alter configurations.
+//! The permissions to describe and alter configurations.
 
 use image::ConfigResourceType;
 use model::ErrorCode;

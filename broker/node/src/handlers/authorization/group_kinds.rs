@@ -1,4 +1,4 @@
-//! The rights for share and streams groups.
+//! The permissions for share and streams groups.
 
 use controller::ApiError;
 use model::{ErrorCode, Uuid};

@@ -1,4 +1,4 @@
-//! The rights to join, describe and delete consumer groups, and to commit and fetch their offsets.
+//! The permissions to join, describe and delete consumer groups, and to commit and fetch their offsets.
 
 use coordinator::offset_fetch;
 use model::{ErrorCode, NodeId, Uuid};

@@ -1,4 +1,4 @@
-//! The rights to read and change mirror marks, and to write as a mirror link.
+//! The permissions to read and change mirror marks, and to write as a mirror link.
 
 use security::acl::Operation::{Alter, Delete, Describe, Write};
 use security::acl::ResourceType::Topic;

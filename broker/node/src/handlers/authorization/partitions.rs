@@ -1,4 +1,4 @@
-//! The rights to write, read and delete the records of partitions.
+//! The permissions to write, read and delete the records of partitions.
 
 use model::ErrorCode;
 use security::acl::Operation::{ClusterAction, Delete, Describe, IdempotentWrite, Write};

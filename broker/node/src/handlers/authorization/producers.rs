@@ -1,4 +1,4 @@
-//! The rights to commit offsets in a transaction, to write transaction markers, and to describe producers.
+//! The permissions to commit offsets in a transaction, to write transaction markers, and to describe producers.
 
 use model::ErrorCode;
 use security::acl::Operation::{Alter, ClusterAction, Read, Write};

@@ -1,4 +1,4 @@
-//! The rights to describe, create, change and delete topics.
+//! The permissions to describe, create, change and delete topics.
 
 use model::{ErrorCode, Uuid};
 use security::acl::Operation::{Alter, Create, Delete, Describe, DescribeConfigs};

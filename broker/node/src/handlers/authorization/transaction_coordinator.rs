@@ -1,4 +1,4 @@
-//! The rights to extend, end, describe and list transactions.
+//! The permissions to extend, end, describe and list transactions.
 
 use std::collections::BTreeSet;
 

@@ -88,7 +88,7 @@ fn a_write_that_waits_for_a_follower_holds_no_request_memory() {
     });
 }
 
-/// The clients pose as followers, which their rights do not allow. The follower's first fetch lists all partitions.
+/// The clients pose as followers, which their permissions do not allow. The follower's first fetch lists all partitions.
 #[test]
 fn a_follower_reconnects_while_stalled_clients_hold_all_their_memory() {
     with_cluster(small_pools, async |cluster| {

@@ -114,7 +114,7 @@ fn default_entity(entity_type: &str) -> QuotaEntity {
     QuotaEntity([(entity_type.to_owned(), None)].into())
 }
 
-/// Gives every client the rights of a node.
+/// Gives every client the permissions of a node.
 fn without_authorizer(config: &mut NodeConfig) {
     config.security.authorizer = None;
 }

@@ -23,7 +23,7 @@ pub struct Source {
 }
 
 impl Source {
-    /// The record without its omitted headers, read with the user's rights.
+    /// The record without its omitted headers, read with the user's permissions.
     pub async fn fetch(&self, call: &Call<'_>) -> Result<Record> {
         model::validate_topic_name(&self.topic).map_err(|error| Kind::Invalid.error(error.to_string()))?;
         let offset = self.offset.parse().map_err(|_| {

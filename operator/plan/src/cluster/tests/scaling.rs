@@ -174,12 +174,13 @@ fn the_last_broker_of_a_rack_stays_while_a_partition_needs_that_rack() {
 
 #[test]
 fn a_topic_with_many_partitions_does_not_hide_the_others() {
-    let of = |topic: String, count| {
+    let partitions_in = |topic: String, count| {
         (0..count).map(move |index| TopicPartition::new(&topic, PartitionIndex(index)))
     };
-    let small = (10..21).flat_map(|number| of(format!("topic{number}"), 2));
-    let names =
-        summarize_partitions(&of("__consumer_offsets".to_owned(), 50).chain(small).collect::<Vec<_>>());
+    let small = (10..21).flat_map(|number| partitions_in(format!("topic{number}"), 2));
+    let names = summarize_partitions(
+        &partitions_in("__consumer_offsets".to_owned(), 50).chain(small).collect::<Vec<_>>(),
+    );
     assert_eq!(names[..2], ["__consumer_offsets-0,1,2,3,4,5,6,7,8,9 and 40 more", "topic10-0,1"]);
     assert_eq!(names[9..], ["topic18-0,1", "partitions of 2 more topic(s)"]);
 }
