@@ -39,6 +39,9 @@ impl Connect {
         };
         let plan = connector.plan(live.as_ref(), workers, observed_at);
         let failure = self.carry_out(&connector, &plan, &connector.config(workers)).await.err();
+
+        // A change begins to settle when its steps end. Without steps, the status uses the plan's time, so that both agree on
+        // whether an earlier change has settled.
         let now = if plan.steps.is_empty() { observed_at } else { clock() };
         connector.outcome(live.as_ref(), workers, &plan, failure.as_ref(), now)
     }
@@ -57,7 +60,7 @@ impl Connect {
         connector: &mut KafkaConnector,
         listed: Option<&Live>,
     ) -> Result<Option<Live>, Error> {
-        if connector.changed_at().is_none() {
+        if connector.current_spec_applied_at().is_none() {
             connector.status.password_keys = self.password_keys(&connector.spec.class).await?;
         }
         match listed {

@@ -76,9 +76,14 @@ impl Connect {
         }))
     }
 
-    /// The installed connectors, or `all` plugins.
-    pub async fn plugins(&self, all: bool) -> Result<Vec<Plugin>, Error> {
-        self.call(Method::GET, &format!("/connector-plugins?connectorsOnly={}", !all), None).await
+    /// The installed connectors, and on request the other plugins.
+    pub async fn plugins(&self, includes_other_plugins: bool) -> Result<Vec<Plugin>, Error> {
+        self.call(
+            Method::GET,
+            &format!("/connector-plugins?connectorsOnly={}", !includes_other_plugins),
+            None,
+        )
+        .await
     }
 
     /// The keys that a class declares as passwords. An unknown class declares none.

@@ -15,7 +15,7 @@ use crate::error::{Kind, Result};
 pub struct Hosts {
     pub names: Vec<String>,
     /// Whether it listens on more than loopback, so that any IP address may be its own.
-    pub has_any_address: bool,
+    pub allows_any_ip_address: bool,
 }
 
 pub fn header(headers: &HeaderMap, name: HeaderName) -> Option<&str> {
@@ -30,7 +30,7 @@ impl Hosts {
             authority.as_ref().map_or("", |it| it.host().trim_matches(['[', ']']).trim_end_matches('.'));
         let is_own = host.eq_ignore_ascii_case("localhost")
             || self.names.iter().any(|name| name.eq_ignore_ascii_case(host))
-            || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback() || self.has_any_address);
+            || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback() || self.allows_any_ip_address);
         is_own.then_some(()).ok_or_else(|| {
             Kind::Refused.error(format!(
                 "The console does not serve the host name {host:?}. Open it as localhost, or add the name with \
@@ -68,7 +68,7 @@ mod tests {
 
     #[test]
     fn only_loopback_and_listed_hosts_are_served() {
-        let mut hosts = Hosts { names: vec!["console.example.com".to_owned()], has_any_address: false };
+        let mut hosts = Hosts { names: vec!["console.example.com".to_owned()], allows_any_ip_address: false };
         for own in ["localhost", "LOCALHOST:1", "127.0.0.1:8080", "[::1]:80", "Console.example.com."] {
             assert!(hosts.check(&headers(&[("host", own)])).is_ok(), "{own}");
         }
@@ -81,7 +81,7 @@ mod tests {
 
         assert!(hosts.check(&headers(&[])).is_err());
         assert!(hosts.check(&headers(&[("host", "localhost"), ("host", "example.com")])).is_err());
-        hosts.has_any_address = true;
+        hosts.allows_any_ip_address = true;
         assert!(hosts.check(&headers(&[("host", "10.0.0.1:8080")])).is_ok());
         assert!(hosts.check(&headers(&[("host", "example.com")])).is_err());
     }

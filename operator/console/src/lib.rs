@@ -1,6 +1,7 @@
 //! The web console: static pages, and the requests under `api/` that they make.
 //!
-//! It stores nothing and has no permissions of its own. Every request is made with its user's client (`session`), so the
+//! It stores nothing. Every request is made with the credentials of the user who has logged in (`session`), or without
+//! a login with those of the console's properties. So the
 //! brokers decide what each user sees and changes. Resources are only read (`resources`), and what they own is never
 //! changed. No request outlives its connection: a search or a tail is a series of short requests (`records`).
 
@@ -77,7 +78,7 @@ impl Console {
         let given = settings.properties.map(|properties| Target::given(&properties, settings.requires_login));
         let given = given.transpose()?;
         if let Some(target) = &given {
-            let credential = session::Credential::None;
+            let credential = session::Credential::FromProperties;
             credential.client(&env, &target.listeners[0]).map_err(|error| error.message)?;
             target
                 .registry
@@ -93,7 +94,7 @@ impl Console {
             tunnels: settings.tunnels,
             allows_anonymous: settings.allows_anonymous,
             allows_writes: settings.allows_writes,
-            hosts: Hosts { names: settings.hosts, has_any_address: false },
+            hosts: Hosts { names: settings.hosts, allows_any_ip_address: false },
             has_tls: false,
             logins: Logins::new(env),
             reads: Semaphore::new(READS_IN_PROGRESS_MAX),
@@ -107,7 +108,8 @@ impl Console {
         tls: Option<Arc<Tls>>,
         stop: impl Future<Output = ()>,
     ) {
-        self.hosts.has_any_address = listener.local_addr().is_ok_and(|address| !address.ip().is_loopback());
+        self.hosts.allows_any_ip_address =
+            listener.local_addr().is_ok_and(|address| !address.ip().is_loopback());
         self.has_tls = tls.is_some();
         let console = Arc::new(self);
         let handshake = tls.map(|tls| {
@@ -157,8 +159,10 @@ impl Console {
                 .collect());
         }
 
-        for (target, tunnels) in targets.iter_mut().zip(self.tunnels.iter().cycle()) {
-            target.forward_registry(tunnels.as_ref()).await;
+        if let Some(tunnels) = &self.tunnels {
+            for target in &mut targets {
+                target.forward_registry(tunnels.as_ref()).await;
+            }
         }
         Ok(targets)
     }

@@ -84,8 +84,8 @@ impl Logins {
         if let Some(session) = self.live(&key) {
             return Ok(session);
         }
-        let client = Credential::None.client(&self.env, listener)?;
-        Ok(self.insert(key, None, Credential::None, listener, client))
+        let client = Credential::FromProperties.client(&self.env, listener)?;
+        Ok(self.insert(key, None, Credential::FromProperties, listener, client))
     }
 
     /// Logs in at each listener that takes such credentials until one accepts them. Returns the session's cookie.

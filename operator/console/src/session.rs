@@ -19,7 +19,7 @@ use security::sasl::Mechanism;
 use crate::error::{Kind, Result};
 use crate::pages::copies::Copies;
 use crate::snapshot::{Backlogs, Snapshots};
-use crate::target::{Authentication, Keys, Listener, Method, Target};
+use crate::target::{Authentication, Listener, Method, PropertyMap, Target};
 
 /// How long after its last request a session still measures throughput and lag.
 const SAMPLING_MAX: Duration = Duration::from_secs(15 * 60);
@@ -31,8 +31,8 @@ const CALL_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// What a user has logged in with.
 pub enum Credential {
-    /// Nothing, or what the console's own properties have.
-    None,
+    /// No user has logged in, so the client has the credentials of the console's own properties, if any.
+    FromProperties,
     Password {
         user: String,
         password: Secret,
@@ -66,13 +66,13 @@ struct Clients {
     /// For records. A quota delays a whole connection, which must not be that of the other pages.
     reading: Option<Client<Machine>>,
     /// With the keys that it was made from.
-    registry: Option<(Keys, Arc<Registry>)>,
+    registry: Option<(PropertyMap, Arc<Registry>)>,
 }
 
 impl Credential {
     pub fn method(&self) -> Option<Method> {
         match self {
-            Self::None => None,
+            Self::FromProperties => None,
             Self::Password { .. } => Some(Method::Password),
             Self::Token(_) => Some(Method::Token),
             Self::Certificate { .. } => Some(Method::Certificate),
@@ -82,7 +82,7 @@ impl Credential {
     /// Its public and its secret part.
     fn parts(&self) -> (&str, &str) {
         match self {
-            Self::None => ("", ""),
+            Self::FromProperties => ("", ""),
             Self::Password { user, password } => (user, password.expose()),
             Self::Token(token) => ("", token.expose()),
             Self::Certificate { certificate, key } => (certificate, key.expose()),
@@ -126,8 +126,8 @@ impl Credential {
         Ok(Client::new(tls.map_or_else(|| env.clone(), |tls| env.with_tls(tls.tls())), config)?)
     }
 
-    /// A client of the schema registry that `keys` name.
-    pub fn registry(&self, keys: &Keys) -> Result<Registry> {
+    /// A client of the schema registry that `properties` name.
+    pub fn registry(&self, properties: &PropertyMap) -> Result<Registry> {
         let lookup = |key: &str| match (key, self) {
             ("basic.auth.user.info", Self::Password { user, password }) => {
                 Some(format!("{user}:{}", password.expose()))
@@ -139,7 +139,7 @@ impl Credential {
             ("schema.registry.ssl.keystore.key", Self::Certificate { key, .. }) => {
                 Some(key.expose().to_owned())
             }
-            _ => keys.get(key).cloned(),
+            _ => properties.get(key).cloned(),
         };
         Ok(Registry::new(registry_client::Config::read(None, &lookup, CALL_TIME_MAX / 2)?)?)
     }
@@ -203,13 +203,15 @@ impl Session {
 
     /// The client of the cluster's schema registry, if it has one.
     pub fn registry(&self, target: &Target) -> Result<Option<Arc<Registry>>> {
-        let Some(keys) = &target.registry else { return Ok(None) };
+        let Some(properties) = &target.registry else { return Ok(None) };
         let mut clients = self.clients.lock();
-        if let Some((_, registry)) = clients.registry.as_ref().filter(|(made_from, _)| made_from == keys) {
+        if let Some((_, registry)) =
+            clients.registry.as_ref().filter(|(made_from, _)| made_from == properties)
+        {
             return Ok(Some(Arc::clone(registry)));
         }
-        let registry = Arc::new(self.credential.registry(keys)?);
-        clients.registry = Some((keys.clone(), Arc::clone(&registry)));
+        let registry = Arc::new(self.credential.registry(properties)?);
+        clients.registry = Some((properties.clone(), Arc::clone(&registry)));
         Ok(Some(registry))
     }
 

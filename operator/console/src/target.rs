@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 /// The keys of a Kafka client's properties file.
-pub type Keys = BTreeMap<String, String>;
+pub type PropertyMap = BTreeMap<String, String>;
 
 pub const BOOTSTRAP: &str = "bootstrap.servers";
 /// Through a tunnel, Kubernetes vouches for the peer's name, and TLS checks only its CA.
@@ -28,7 +28,7 @@ pub struct Target {
     /// In the order in which they are tried. Either all or none of them authenticate users.
     pub listeners: Vec<Listener>,
     /// The `schema.registry.*` keys, if it has a registry.
-    pub registry: Option<Keys>,
+    pub registry: Option<PropertyMap>,
     /// Its `KafkaCluster`, if that is known.
     pub object: Option<Value>,
 }
@@ -36,7 +36,7 @@ pub struct Target {
 #[derive(Clone)]
 pub struct Listener {
     /// With an `authentication`, they hold no credentials.
-    pub keys: Keys,
+    pub keys: PropertyMap,
     pub authentication: Option<Authentication>,
     pub tunnels: Option<Arc<dyn Tunnels>>,
 }
@@ -84,7 +84,7 @@ impl Listener {
 impl Target {
     /// The cluster of a client's properties. With `requires_login`, each user's credentials replace those of the file.
     pub fn given(properties: &Properties, requires_login: bool) -> Result<Self, String> {
-        let mut keys: Keys =
+        let mut keys: PropertyMap =
             properties.iter().map(|(key, entry)| (key.clone(), entry.value.clone())).collect();
         keys.entry(BOOTSTRAP.to_owned()).or_insert_with(|| "127.0.0.1:9092".to_owned());
 
@@ -133,15 +133,16 @@ impl Target {
                 Some(_) => Some(Authentication::for_mechanism(text(&status["saslMechanism"])).ok()?),
             };
 
-            let mut keys = truststore("", &status["certificates"]);
-            keys.insert(BOOTSTRAP.to_owned(), status["bootstrap"].as_str()?.to_owned());
-            keys.insert(PROTOCOL.to_owned(), transport(text(&status["securityProtocol"]).ends_with("SSL")));
+            let mut properties = truststore("", &status["certificates"]);
+            properties.insert(BOOTSTRAP.to_owned(), status["bootstrap"].as_str()?.to_owned());
+            properties
+                .insert(PROTOCOL.to_owned(), transport(text(&status["securityProtocol"]).ends_with("SSL")));
 
             let is_internal = spec["type"] == "internal";
             let is_preferred = is_internal == tunnels.is_none();
             let tunnels = tunnels.filter(|_| is_internal).cloned();
-            keys.extend(tunnels.as_ref().map(|_| (NAME_CHECK.to_owned(), String::new())));
-            Some((is_preferred, Listener { keys, authentication, tunnels }))
+            properties.extend(tunnels.as_ref().map(|_| (NAME_CHECK.to_owned(), String::new())));
+            Some((is_preferred, Listener { keys: properties, authentication, tunnels }))
         };
 
         let mut listeners: Vec<_> =
@@ -163,9 +164,9 @@ impl Target {
 
         let registry = &cluster["status"]["schemaRegistry"];
         let registry = registry["url"].as_str().map(|url| {
-            let mut keys = truststore("schema.registry.", &registry["certificates"]);
-            keys.insert(REGISTRY_URL.to_owned(), url.to_owned());
-            keys
+            let mut properties = truststore("schema.registry.", &registry["certificates"]);
+            properties.insert(REGISTRY_URL.to_owned(), url.to_owned());
+            properties
         });
         let key = key(text(&cluster["metadata"]["namespace"]), text(&cluster["metadata"]["name"]));
         Self { key, listeners, registry, object: Some(cluster.clone()) }
@@ -173,16 +174,16 @@ impl Target {
 
     /// Points the registry's URL at a tunnel. Without one it stays as it is, and its calls fail.
     pub async fn forward_registry(&mut self, tunnels: &dyn Tunnels) {
-        let Some(keys) = &mut self.registry else { return };
-        let Ok(url) = keys[REGISTRY_URL].parse::<hyper::Uri>() else { return };
+        let Some(properties) = &mut self.registry else { return };
+        let Ok(url) = properties[REGISTRY_URL].parse::<hyper::Uri>() else { return };
         let (Some(scheme), Some(host), Some(port)) = (url.scheme(), url.host(), url.port_u16()) else {
             return;
         };
 
         match tokio::time::timeout(TUNNEL_TIME_MAX, tunnels.open(host, port)).await {
             Ok(Ok((host, port))) => {
-                keys.insert(REGISTRY_URL.to_owned(), format!("{scheme}://{host}:{port}"));
-                keys.insert(format!("schema.registry.{NAME_CHECK}"), String::new());
+                properties.insert(REGISTRY_URL.to_owned(), format!("{scheme}://{host}:{port}"));
+                properties.insert(format!("schema.registry.{NAME_CHECK}"), String::new());
             }
             failure => tracing::debug!(?failure, "failed to open a tunnel to the schema registry"),
         }
@@ -207,9 +208,9 @@ fn transport(has_tls: bool) -> String {
     if has_tls { "SSL" } else { "PLAINTEXT" }.to_owned()
 }
 
-fn truststore(prefix: &str, certificates: &Value) -> Keys {
+fn truststore(prefix: &str, certificates: &Value) -> PropertyMap {
     let bundle = items(certificates).iter().map(text).collect::<Vec<_>>().join("\n");
-    Keys::from([(format!("{prefix}ssl.truststore.certificates"), bundle)])
+    PropertyMap::from([(format!("{prefix}ssl.truststore.certificates"), bundle)])
 }
 
 #[cfg(test)]

@@ -301,7 +301,7 @@ impl StateMachine for GroupCoordinator {
         self.next_deadline()
     }
 
-    fn deadline_retention(&self) -> Option<std::time::Duration> {
+    fn next_timer_retention(&self) -> Option<std::time::Duration> {
         self.next_retention()
     }
 

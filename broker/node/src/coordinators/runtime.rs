@@ -374,7 +374,8 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
     }
 
     fn on_deadline(&self, state: &S, now: Now) -> Option<S::Decision> {
-        let wall = state.deadline_retention().map_or(now.wall, |retention| self.node.expiry_time(retention));
+        let wall =
+            state.next_timer_retention().map_or(now.wall, |retention| self.node.expiry_time(retention));
         state.on_deadline(Now { wall, ..now })
     }
 

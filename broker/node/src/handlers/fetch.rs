@@ -128,14 +128,14 @@ async fn fetch<E: Env>(
         None => Vec::new(),
     };
     let is_small = context.partitions.len() <= UNRESERVED_PARTITION_COUNT_MAX;
-    let memory_requested = || {
+    let memory_release_requested = || {
         if is_small {
             memory.keep_for_response(0);
         }
-        memory.requested()
+        memory.release_requested()
     };
 
-    let mut reads = read_allowed(replicas, &memory_requested, &mut context, deny, &limits).await;
+    let mut reads = read_allowed(replicas, &memory_release_requested, &mut context, deny, &limits).await;
     if is_over_quota() {
         // Other connections have used it while this fetch waited.
         reads.iter_mut().for_each(PartitionRead::withhold_records);

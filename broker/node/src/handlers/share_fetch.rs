@@ -103,7 +103,9 @@ async fn begin_or_back_off<E: Env>(
         result => return result,
     };
 
-    env::timeout(&call.node().env, wait_max(request), call.memory.requested()).await;
+    env::timeout(&call.node().env, wait_max(request), call.memory.release_requested()).await;
+
+    // An existing session that outgrew the memory limit has been closed, so only an opening request can be retried.
     if request.share_session_epoch != INITIAL_EPOCH {
         return Err(error);
     }
@@ -216,7 +218,7 @@ async fn acquire_authorized<E: Env>(
         }
     });
 
-    results.extend(shares.fetch(fetch, || call.memory.requested()).await);
+    results.extend(shares.fetch(fetch, || call.memory.release_requested()).await);
     results
 }
 

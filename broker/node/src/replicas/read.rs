@@ -48,15 +48,15 @@ pub(crate) enum ShareDelivery {
 /// Runs a fetch, and returns a read for each partition of `context`. Idle partitions that change meanwhile are added.
 ///
 /// `deny` returns the errors for those of some partitions that the client may not read. The fetch stops waiting when a
-/// future of `memory_requested` completes, so that one client's `max_wait_ms` cannot block requests that need memory.
+/// future of `memory_release_requested` completes, so that one client's `max_wait_ms` cannot block requests that need memory.
 pub(crate) async fn read_allowed<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
-    memory_requested: &impl Fn() -> F,
+    memory_release_requested: &impl Fn() -> F,
     context: &mut FetchContext,
     deny: impl Fn(&[PartitionFetch]) -> Denials,
     params: &FetchParams,
 ) -> Vec<PartitionRead<E>> {
-    let mut reads = wait_for_enough(replicas, memory_requested, context, deny, params).await;
+    let mut reads = wait_for_enough(replicas, memory_release_requested, context, deny, params).await;
 
     for (fetch, read) in context.partitions.iter().zip(&mut reads) {
         let Some(partition) = &read.partition else { continue };
@@ -127,7 +127,7 @@ async fn verify_unless_sequential<E: Env>(
 /// Reads all partitions repeatedly until there are enough bytes, there is an error, or the deadline passes.
 async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
     replicas: &ReplicaManager<E>,
-    memory_requested: &impl Fn() -> F,
+    memory_release_requested: &impl Fn() -> F,
     context: &mut FetchContext,
     deny: impl Fn(&[PartitionFetch]) -> Denials,
     params: &FetchParams,
@@ -174,7 +174,7 @@ async fn wait_for_enough<E: Env, F: Future<Output = ()>>(
         tokio::select! {
             biased;
             _ = env::timeout(env, sleep, waiter.woken()) => {}
-            () = memory_requested() => deadline = env.now(),
+            () = memory_release_requested() => deadline = env.now(),
         }
     }
 }

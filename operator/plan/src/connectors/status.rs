@@ -86,7 +86,7 @@ impl KafkaConnector {
         self.record(&mut status, done, now);
         let obstacle = failure.map(|failure| self.failed(failure, &redactor)).or(plan.obstacle.clone());
         let verdict = obstacle.unwrap_or_else(|| {
-            let changed_at = self.changed_at().filter(|_| done.is_empty());
+            let changed_at = self.current_spec_applied_at().filter(|_| done.is_empty());
             status.last_change_time = Some(changed_at.unwrap_or(now).to_string());
             let is_settled = changed_at.is_some() && !self.is_settling(now);
             self.verdict(&status, workers, is_settled)

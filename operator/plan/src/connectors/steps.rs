@@ -59,13 +59,13 @@ impl KafkaConnector {
     }
 
     /// When the current spec was last applied, if that is known.
-    pub fn changed_at(&self) -> Option<Timestamp> {
+    pub fn current_spec_applied_at(&self) -> Option<Timestamp> {
         time(self.status.last_change_time.as_ref())
             .filter(|_| self.status.observed_generation == self.generation)
     }
 
     pub(super) fn is_settling(&self, now: Timestamp) -> bool {
-        self.changed_at().is_some_and(|changed| now.duration_since(changed).abs() < SETTLING)
+        self.current_spec_applied_at().is_some_and(|changed| now.duration_since(changed).abs() < SETTLING)
     }
 
     /// The plan, given the connector of this name if there is one.

@@ -45,16 +45,19 @@ pub(crate) trait StateMachine: Send + Sync + 'static {
     /// The records to append as one batch; there may be none.
     fn encode(decision: &Self::Decision) -> Result<Vec<EncodedRecord>, EncodeError>;
 
-    /// The group or transactional id of a decision's first record, for the log.
+    /// The group or transactional id of a decision's first record, for warnings.
     fn key_of(decision: &Self::Decision) -> &str;
 
-    /// Whether the records hold data that a client has sent to be stored, to which `max.message.bytes` applies.
+    /// Whether the records are a client's data, such as offset commits. `max.message.bytes` limits those, and the node's
+    /// limit for state all others. Requests that list groups or transactions do not wait for client data to commit, so it must
+    /// not remove anything from such a list.
     fn is_client_data(decision: &Self::Decision) -> bool;
 
     /// Applies a decision whose records start at `first_offset`. Returns `None` if it has no responses.
     fn on_appended(&mut self, decision: Self::Decision, first_offset: Offset) -> Option<Self::Held>;
 
-    /// Discards a decision whose records were not appended.
+    /// Discards a decision whose records were not appended. If a timer led to it, that timer must expire again later. The
+    /// caller responds to a request.
     fn on_append_failed(&mut self, decision: Self::Decision, now: Now);
 
     /// The responses to send, now that the wait for the commit has ended.
@@ -63,9 +66,10 @@ pub(crate) trait StateMachine: Send + Sync + 'static {
     /// When the next timer expires.
     fn deadline(&self) -> Option<Instant>;
 
-    /// The age at which the next timer deletes state by its stored timestamps, if it does. That timer stores no timestamp, and
-    /// gets the [time for expiries](crate::context::NodeContext::expiry_time) as its wall clock.
-    fn deadline_retention(&self) -> Option<Duration> {
+    /// The retention period that the next timer enforces, if any. `on_deadline` then gets a
+    /// [wall clock](crate::context::NodeContext::expiry_time) that ignores forward steps for this long, so that nothing expires
+    /// early. It must not store that time.
+    fn next_timer_retention(&self) -> Option<Duration> {
         None
     }
 

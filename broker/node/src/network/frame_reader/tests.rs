@@ -376,8 +376,8 @@ fn holders_are_notified_of_contention_one_at_a_time() {
             held.push(peer.takes(frame_size).share);
         }
 
-        assert!(held[0].requested().now_or_never().is_none());
-        let mut requested: Vec<_> = held.iter().map(|share| Box::pin(share.requested())).collect();
+        assert!(held[0].release_requested().now_or_never().is_none());
+        let mut requested: Vec<_> = held.iter().map(|share| Box::pin(share.release_requested())).collect();
         for requested in &mut requested {
             assert!(futures::poll!(requested).is_pending());
         }

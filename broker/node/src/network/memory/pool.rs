@@ -141,14 +141,14 @@ impl RequestMemoryShare {
 
     /// Completes when others wait for memory and it is this holder's turn to release it. Never completes for an empty
     /// share.
-    pub(crate) async fn requested(&self) {
+    pub(crate) async fn release_requested(&self) {
         match &self.0 {
             [None, None] => std::future::pending().await,
-            [Some(held), None] | [None, Some(held)] => held.requested().await,
+            [Some(held), None] | [None, Some(held)] => held.release_requested().await,
             [Some(one), Some(other)] => tokio::select! {
                 biased;
-                () = one.requested() => {}
-                () = other.requested() => {}
+                () = one.release_requested() => {}
+                () = other.release_requested() => {}
             },
         }
     }
@@ -167,7 +167,7 @@ impl Held {
         }
     }
 
-    async fn requested(&self) {
+    async fn release_requested(&self) {
         while self.pool.waiting_count() == 0 {
             self.pool.requested.notified().await;
         }

@@ -13,7 +13,7 @@ use crate::cluster::{Facts, Problem};
 
 /// For `status.bucketWait`.
 pub(in crate::cluster) fn status(facts: &Facts) -> Option<BucketWait> {
-    let needs_bucket = facts.cluster.spec.has_backup() && remote::level(facts) != Some(0);
+    let needs_bucket = facts.cluster.spec.has_backup() && remote::feature_level(facts) != Some(0);
     let is_restored = restore::status(facts).is_some_and(|restore| restore.is_complete());
     if !needs_bucket || is_restored || remote::used_location(facts).is_some() {
         return None;

@@ -42,6 +42,7 @@ fn may_be_inherited(facts: &Facts, key: &str) -> bool {
         return keys.iter().any(|inherited| inherited == key);
     }
 
-    let is_unknown = facts.cluster.spec.remote_storage.is_some() && restore::probed(facts).is_none();
+    let is_unknown =
+        facts.cluster.spec.remote_storage.is_some() && restore::backup_and_restore_report(facts).is_none();
     (is_unknown || restore::status(facts).is_some()) && !DERIVED_KEYS.contains(&key)
 }

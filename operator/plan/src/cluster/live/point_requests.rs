@@ -38,7 +38,7 @@ pub enum PointResponse {
 /// Whether the stored status has a request that the brokers have not accepted yet.
 pub fn needs_point_request(facts: &Facts) -> bool {
     let stored = [stored_on_demand(facts), stored_before_stop(facts)];
-    stored.iter().flatten().any(is_unsent)
+    stored.iter().flatten().any(awaits_acceptance)
 }
 
 /// Checks that the backup does not hold up the stop of the pods.
@@ -70,7 +70,7 @@ pub(in crate::cluster) fn needs_last_point(facts: &Facts) -> bool {
     });
     has_brokers
         && makes_backups(facts)
-        && remote::level(facts) != Some(0)
+        && remote::feature_level(facts) != Some(0)
         && restore::unfinished(facts).is_none()
 }
 
@@ -105,7 +105,8 @@ pub(in crate::cluster) fn before_stop(
 pub(in crate::cluster) fn stored_before_stop(facts: &Facts) -> Option<PointRequestStatus> {
     let stored = facts.status.backup_before_stop.clone()?;
 
-    // Clients keep writing while a stop is held, so it needs a new point afterwards.
+    // Clients keep writing while a stop is paused, or waits for an approval or a maintenance window. So it needs
+    // a new point afterwards.
     let is_held = needs_last_point(facts) && approval::hold(facts).is_some() && pods::are_all_ready(facts);
     if is_held || facts.cluster.spec.state == ClusterState::Running {
         return None;
@@ -165,9 +166,10 @@ fn fulfils(newest: &BackupStatus, request: &PointRequestStatus) -> bool {
         return newest.point > *after;
     }
 
-    // Brokers of 0.3.0 accept no request, so their next periodic point counts. Only this case compares two machines' clocks.
-    let was_refused = request.message.is_some();
-    was_refused
+    // While no broker has accepted the request, which those of 0.3.0 never do, the next periodic point counts.
+    // Only this case compares two machines' clocks.
+    let has_failed = request.message.is_some();
+    has_failed
         && time_between(&request.request_time, &newest.point_time).is_some_and(|time| time.is_positive())
 }
 
@@ -181,13 +183,13 @@ fn cause_to_give_up(facts: &Facts, request: &PointRequestStatus) -> Option<Strin
         return None;
     }
 
-    let problem = restore::probed(facts).and_then(|probed| probed.backup_problem.as_ref());
+    let problem = restore::backup_and_restore_report(facts).and_then(|probed| probed.backup_problem.as_ref());
     let reported = problem.map(|problem| problem.message.clone()).or_else(|| request.message.clone());
     Some(reported.unwrap_or_else(|| format!("it took more than {} minutes", WAIT_MAX.as_mins())))
 }
 
 fn with_response(mut request: PointRequestStatus, response: Option<&PointResponse>) -> PointRequestStatus {
-    if !is_unsent(&request) {
+    if !awaits_acceptance(&request) {
         return request;
     }
 
@@ -217,7 +219,7 @@ fn is_pending(request: &PointRequestStatus) -> bool {
     request.state == PointRequestState::Pending
 }
 
-fn is_unsent(request: &PointRequestStatus) -> bool {
+fn awaits_acceptance(request: &PointRequestStatus) -> bool {
     is_pending(request) && request.after.is_none()
 }
 

@@ -5,7 +5,7 @@ use api::RemoteStorage;
 use crate::cluster::Facts;
 
 /// The last known level of its feature.
-pub(in crate::cluster) fn level(facts: &Facts) -> Option<i16> {
+pub(in crate::cluster) fn feature_level(facts: &Facts) -> Option<i16> {
     let known = facts.features.as_ref().unwrap_or(&facts.status.features);
     (!known.is_empty()).then(|| known.get(RemoteStorage::FEATURE).map_or(0, |feature| feature.level))
 }
@@ -16,5 +16,5 @@ pub(in crate::cluster) fn used_location(facts: &Facts) -> Option<String> {
     let owned = || facts.health.iter().flat_map(|health| &health.bucket.owned);
     let used = owned().find(|location| Some(*location) == desired.as_ref());
     let used = used.or(facts.status.remote_location.as_ref()).or_else(|| owned().next());
-    used.filter(|_| level(facts) != Some(0)).cloned()
+    used.filter(|_| feature_level(facts) != Some(0)).cloned()
 }

@@ -13,7 +13,7 @@ use crate::object::{ObjectExt, StatefulSetExt};
 /// The phase until a broker reports one.
 pub(in crate::cluster) const PENDING: &str = "Pending";
 
-pub(in crate::cluster) fn probed(facts: &Facts) -> Option<&ProbedRecovery> {
+pub(in crate::cluster) fn backup_and_restore_report(facts: &Facts) -> Option<&ProbedRecovery> {
     facts.health.as_ref()?.recovery.as_ref()
 }
 
@@ -25,7 +25,7 @@ pub(in crate::cluster) fn status(facts: &Facts) -> Option<RestoreStatus> {
 
     let spec = &facts.cluster.spec;
     let stored = facts.status.restore.clone().filter(|stored| stored.phase != PENDING);
-    match (stored, probed(facts).and_then(|it| it.restore.clone())) {
+    match (stored, backup_and_restore_report(facts).and_then(|it| it.restore.clone())) {
         // A broker that starts may report an earlier phase.
         (Some(stored), probed) if stored.is_complete() => {
             let newest = probed.filter(RestoreStatus::is_complete).unwrap_or_else(|| stored.clone());
@@ -47,7 +47,7 @@ pub(in crate::cluster) fn status(facts: &Facts) -> Option<RestoreStatus> {
 
 /// Whether `ifBackupExists` has found no backup.
 fn has_started_empty(facts: &Facts) -> bool {
-    let Some(probed) = probed(facts) else { return false };
+    let Some(probed) = backup_and_restore_report(facts) else { return false };
 
     // A broker that restarts with the keys may report the first phase until it has read the metadata.
     let is_verifying = probed.restore.as_ref().is_some_and(|restore| restore.phase == "Verifying");
@@ -66,7 +66,7 @@ fn is_pending(facts: &Facts) -> bool {
         |it: &api::Condition| it.kind == RESTORED && it.reason == Reason::RestoreIgnored.as_str();
     let spec = &facts.cluster.spec;
     if spec.remote_storage.is_none()
-        || probed(facts).is_some()
+        || backup_and_restore_report(facts).is_some()
         || facts.status.conditions.iter().any(is_ignored)
     {
         return false;
@@ -103,7 +103,7 @@ pub(in crate::cluster) fn unfinished(facts: &Facts) -> Option<RestoreStatus> {
 
 /// Whether the brokers report an unfinished restore. They then have no record that the bucket lacks, and no clients.
 pub fn is_restoring(facts: &Facts) -> bool {
-    probed(facts).is_some_and(|it| it.restore.is_some()) && unfinished(facts).is_some()
+    backup_and_restore_report(facts).is_some_and(|it| it.restore.is_some()) && unfinished(facts).is_some()
 }
 
 /// Whether reassignments and feature updates wait. Brokers for which the restore itself waits can still be scaled away.

@@ -127,13 +127,14 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
 pub fn grants(facts: &Facts) -> Grants {
     let mut grants = Grants::from(&facts.cluster.spec);
     grants.workloads = facts.workload_settings();
-    grants.tiering = crate::topics::Tiering::from_spec(&facts.cluster.spec, remote::level(facts));
+    grants.tiering = crate::topics::Tiering::from_spec(&facts.cluster.spec, remote::feature_level(facts));
 
     let restore = restore::status(facts);
     let allows_workers = facts.cluster.metadata.annotations.get(ALLOW_WORKERS).is_some_and(|it| it == "true");
     grants.recovery = Recovery {
-        cluster_uid: (remote::level(facts) > Some(0) || restore.is_some() && remote::level(facts).is_none())
-            .then(|| facts.uid.clone()),
+        cluster_uid: (remote::feature_level(facts) > Some(0)
+            || restore.is_some() && remote::feature_level(facts).is_none())
+        .then(|| facts.uid.clone()),
         has_backup: facts.cluster.spec.has_backup(),
         is_restored: restore.is_some(),
         is_unfinished: restore.as_ref().is_some_and(|it| !it.is_complete()),

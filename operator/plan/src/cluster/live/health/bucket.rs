@@ -84,7 +84,7 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
 /// The condition, if the spec has a bucket or the cluster still needs one.
 pub(in crate::cluster) fn bucket_condition(facts: &Facts) -> Option<Condition> {
     let spec = &facts.cluster.spec;
-    let level = remote::level(facts);
+    let level = remote::feature_level(facts);
     let previous = &facts.status.conditions;
     if spec.remote_storage.is_none() && level.unwrap_or(0) == 0 {
         return None;

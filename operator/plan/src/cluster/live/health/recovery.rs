@@ -105,14 +105,14 @@ pub(in crate::cluster) fn makes_backups(facts: &Facts) -> bool {
 
 /// For `status.backup`.
 pub(in crate::cluster) fn backup_status(facts: &Facts) -> Option<BackupStatus> {
-    restore::probed(facts)
+    restore::backup_and_restore_report(facts)
         .map_or(&facts.status.backup, |it| &it.point)
         .clone()
         .filter(|_| makes_backups(facts))
 }
 
 fn backup(facts: &Facts) -> Finding {
-    if remote::level(facts) == Some(0) {
+    if remote::feature_level(facts) == Some(0) {
         let message =
             format!("nothing is backed up until you set {}: 2 in spec.features", RemoteStorage::FEATURE);
         return Finding::new(false, Reason::RemoteStorageNotEnabled, message);
@@ -121,7 +121,7 @@ fn backup(facts: &Facts) -> Finding {
         return Finding::new(None, Reason::Restoring, "the backup begins when the restore is complete");
     }
 
-    let probed = restore::probed(facts).cloned().unwrap_or_default();
+    let probed = restore::backup_and_restore_report(facts).cloned().unwrap_or_default();
     if let Some(finding) = lack_at_stop(facts).or_else(|| backup_failure(facts, &probed)) {
         return finding;
     }
@@ -174,7 +174,7 @@ fn progress(facts: &Facts, restore: &RestoreStatus) -> Finding {
         text += &format!(", with {done} of {all} partitions");
     }
 
-    match restore::probed(facts) {
+    match restore::backup_and_restore_report(facts) {
         _ if facts.cluster.spec.state == ClusterState::Stopped => {
             text += "; set spec.state to Running to continue it"
         }
@@ -187,7 +187,7 @@ fn progress(facts: &Facts, restore: &RestoreStatus) -> Finding {
         RESTORED,
         Reason::Restoring,
         text,
-        restore::probed(facts).and_then(|it| it.restore_problem.as_ref()),
+        restore::backup_and_restore_report(facts).and_then(|it| it.restore_problem.as_ref()),
     )
 }
 
