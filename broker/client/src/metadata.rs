@@ -237,7 +237,8 @@ mod tests {
             [(0, 5, 5), (20, 4, 5), (25, 5, 5), (31, 4, 5), (40, 4, 5), (41, 4, 4)]
         {
             let now = Instant::default() + Duration::from_secs(seconds);
-            known = known.merged(response(Uuid([1; 16]), 1, reported), false, &config, now);
+            known =
+                known.merged(response(Uuid([1; 16]), 1, reported), /* complete */ false, &config, now);
             assert_eq!(
                 known.leader("t", PartitionIndex(0)).unwrap().1,
                 LeaderEpoch(expected),
@@ -250,7 +251,12 @@ mod tests {
     fn a_stale_leader_epoch_is_ignored() {
         let leader_after = |responses: &[MetadataResponse]| {
             let merge = |known: Metadata, response: &MetadataResponse| {
-                known.merged(response.clone(), false, &ClientConfig::default(), Instant::default())
+                known.merged(
+                    response.clone(),
+                    /* complete */ false,
+                    &ClientConfig::default(),
+                    Instant::default(),
+                )
             };
             responses.iter().fold(Metadata::default(), merge).leader("t", PartitionIndex(0)).unwrap()
         };

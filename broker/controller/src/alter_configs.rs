@@ -92,7 +92,7 @@ pub fn decide_incremental_alter_configs(
         };
 
         let outcome = check_not_duplicate(&duplicates, &target)
-            .and_then(|()| alter(context, &target, &changes()?, false));
+            .and_then(|()| alter(context, &target, &changes()?, /* replaces */ false));
         let (error_code, error_message) = outcome_fields(outcome.map(|changed| records.extend(changed)));
         responses.push(incremental_alter_configs_response::AlterConfigsResourceResponse {
             error_code,
@@ -143,7 +143,7 @@ pub fn decide_alter_configs(
             ConfigResourceType::BrokerLogger => {
                 Err(invalid_request("logger levels can be changed only with IncrementalAlterConfigs"))
             }
-            _ => alter(context, &target, &changes()?, true),
+            _ => alter(context, &target, &changes()?, /* replaces */ true),
         });
 
         let (error_code, error_message) = outcome_fields(outcome.map(|changed| records.extend(changed)));

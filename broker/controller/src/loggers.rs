@@ -200,13 +200,13 @@ mod tests {
     fn a_logger_inherits_from_its_nearest_ancestor() {
         let mut levels = levels();
         let changes = [change("ottla.node", 0, Some("DEBUG")), change("ottla.node.raft", 0, Some("FATAL"))];
-        levels.alter(&changes, true).unwrap();
+        levels.alter(&changes, /* validate_only */ true).unwrap();
         assert_eq!(level(&levels, "ottla.node"), "INFO");
-        levels.alter(&changes, false).unwrap();
+        levels.alter(&changes, /* validate_only */ false).unwrap();
         let loggers = ["root", "ottla.storage", "ottla.node.logs", "ottla.node.raft"];
         assert_eq!(loggers.map(|name| level(&levels, name)), ["INFO", "WARN", "DEBUG", "FATAL"]);
         assert_eq!(levels.effective()["ottla_node::raft"], LogLevel::Fatal);
-        levels.alter(&[change("ottla.node.raft", 1, None)], false).unwrap();
+        levels.alter(&[change("ottla.node.raft", 1, None)], /* validate_only */ false).unwrap();
         assert_eq!(level(&levels, "ottla.node.raft"), "DEBUG");
     }
 
@@ -222,7 +222,8 @@ mod tests {
             (change("root", 2, Some("DEBUG")), ErrorCode::InvalidRequest),
             (change("ottla", 0, Some("WARN")), ErrorCode::InvalidRequest),
         ] {
-            let outcome = levels.alter(&[change("ottla", 0, Some("TRACE")), invalid.clone()], false);
+            let outcome = levels
+                .alter(&[change("ottla", 0, Some("TRACE")), invalid.clone()], /* validate_only */ false);
             assert_eq!(outcome.unwrap_err().code, code, "{invalid:?}");
             assert_eq!(level(&levels, "ottla"), "INFO");
         }
@@ -233,7 +234,10 @@ mod tests {
         let mut levels = levels();
         levels.configure("WARN");
         levels
-            .alter(&[change("root", 0, Some("TRACE")), change("ottla.client", 0, Some("OFF"))], false)
+            .alter(
+                &[change("root", 0, Some("TRACE")), change("ottla.client", 0, Some("OFF"))],
+                /* validate_only */ false,
+            )
             .unwrap();
         levels.configure("WARN");
         assert_eq!(level(&levels, "root"), "TRACE");

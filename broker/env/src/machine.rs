@@ -97,7 +97,9 @@ impl Machine {
     pub fn for_node(&self, dirs: impl IntoIterator<Item = PathBuf>) -> io::Result<Self> {
         let reserved = self.runtimes.keep(threads::workers("ottla-quorum", 1)?);
         let dirs = dirs.into_iter().chain([PathBuf::new()]);
-        let volumes = dirs.map(|dir| Volume::new(&self.runtimes, dir, true)).collect::<io::Result<_>>()?;
+        let volumes = dirs
+            .map(|dir| Volume::new(&self.runtimes, dir, /* is_guarded */ true))
+            .collect::<io::Result<_>>()?;
         let tasks = Some(Handle::current());
         Ok(Self { disk: MachineDisk::new(volumes), reserved: Some(reserved), tasks, ..self.clone() })
     }

@@ -445,10 +445,12 @@ impl Quorum {
                 self.advance_commit(now, actions);
             }
             Event::LogStartMoved(start) => self.log.move_start(start),
-            Event::SnapshotWritten(id) => self.snapshot.done(id, true, now),
-            Event::SnapshotFailed(id) => self.snapshot.done(id, false, now),
+            Event::SnapshotWritten(id) => self.snapshot.done(id, /* is_written */ true, now),
+            Event::SnapshotFailed(id) => self.snapshot.done(id, /* is_written */ false, now),
             Event::SnapshotFetched { id, is_complete: true } => self.install(id, now, actions),
-            Event::SnapshotFetched { is_complete: false, .. } => self.finish_fetch(true, now),
+            Event::SnapshotFetched { is_complete: false, .. } => {
+                self.finish_fetch(/* has_failed */ true, now)
+            }
             Event::SnapshotPartFetched => {
                 if let Role::Follower(follower) = &mut self.role {
                     follower.until = now + self.config.timeouts.fetch;
@@ -472,7 +474,7 @@ impl Quorum {
                 self.voters_are_bootstrap = false;
                 self.committed = self.committed.max(Some(id.end_offset));
                 self.snapshot.installed(id, now);
-                self.finish_fetch(false, now);
+                self.finish_fetch(/* has_failed */ false, now);
             }
             Event::ProcessExited(node) => self.on_process_exit(node, now),
             Event::LeaderFound { epoch, leader } => {

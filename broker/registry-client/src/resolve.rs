@@ -94,7 +94,7 @@ impl Registry {
                     let version = Version::Number(reference.version);
                     let mut used = match planned.iter().find(|it| it.is(&reference.subject, version)) {
                         Some(planned) => planned.clone(),
-                        None => self.version(&reference.subject, version, true).await?,
+                        None => self.version(&reference.subject, version, /* deleted */ true).await?,
                     };
                     bytes += used.schema.len();
 

@@ -67,8 +67,8 @@ impl Registry {
 
         let context = subject.strip_prefix(":.").and_then(|rest| rest.split_once(':'));
         let context = context.map(|(context, _)| format!(":.{context}:"));
-        let inherited = self.setting(setting, context.as_deref(), true).await?;
-        self.set(setting, Some(subject), inherited.as_deref().unwrap_or("BACKWARD"), false).await
+        let inherited = self.setting(setting, context.as_deref(), /* inherits */ true).await?;
+        self.set(setting, Some(subject), inherited.as_deref().unwrap_or("BACKWARD"), /* force */ false).await
     }
 
     /// The registry's value of a setting, or the subject's own value, which it may not have unless it `inherits`.

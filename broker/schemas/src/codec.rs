@@ -108,12 +108,12 @@ impl Decoder {
 
     /// The data as JSON on one line. JSON data is not validated against its schema.
     pub fn decode(&self, framed: &Framed<'_>) -> Result<String, Invalid> {
-        self.text(framed, false)
+        self.text(framed, /* writes_times */ false)
     }
 
     /// Like [`decode`](Self::decode), but Avro's dates and times are strings in ISO 8601.
     pub fn decode_readable(&self, framed: &Framed<'_>) -> Result<String, Invalid> {
-        self.text(framed, true)
+        self.text(framed, /* writes_times */ true)
     }
 
     /// Whether `RecordNameStrategy` registers this schema under `name`.

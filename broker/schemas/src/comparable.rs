@@ -20,8 +20,8 @@ impl Schema {
     pub fn comparable(&self, is_normalized: bool) -> String {
         match &self.0 {
             Language::Avro(schema) => schema.print(avro::Form::Comparable),
-            Language::Json(schema) if is_normalized => schema.print(true),
-            Language::Json(schema) => schema.print_with_doubles(false),
+            Language::Json(schema) if is_normalized => schema.print(/* sorts_keys */ true),
+            Language::Json(schema) => schema.print_with_doubles(/* sorts_keys */ false),
             Language::Protobuf(schema) if is_normalized => schema.print(schema.normalized_form),
             Language::Protobuf(schema) => schema.print(protobuf::Form::Short),
         }
@@ -35,7 +35,7 @@ impl Schema {
                 Some(schema.rewritten(rewrite, is_normalized)?.print(form))
             }
             (Language::Json(schema), Rewrite::Karapace) if !is_normalized => {
-                Some(schema.print_with_doubles(true))
+                Some(schema.print_with_doubles(/* sorts_keys */ true))
             }
             _ => None,
         }

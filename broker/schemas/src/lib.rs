@@ -148,7 +148,7 @@ impl Schema {
     pub fn canonical(&self) -> String {
         match &self.0 {
             Language::Avro(schema) => schema.print(avro::Form::Canonical),
-            Language::Json(schema) => schema.print(false),
+            Language::Json(schema) => schema.print(/* sorts_keys */ false),
             Language::Protobuf(schema) => schema.canonical(),
         }
     }
@@ -157,7 +157,7 @@ impl Schema {
     pub fn normalized(&self) -> String {
         match &self.0 {
             Language::Avro(schema) => schema.print(avro::Form::Normalized),
-            Language::Json(schema) => schema.print(true),
+            Language::Json(schema) => schema.print(/* sorts_keys */ true),
             Language::Protobuf(schema) => schema.normalized(),
         }
     }

@@ -37,7 +37,7 @@ impl JaasEntry {
     /// # Errors
     /// What is wrong with the syntax.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let (tokens, _) = tokens(text, false).map_err(|(_, reason)| reason)?;
+        let (tokens, _) = tokens(text, /* is_file */ false).map_err(|(_, reason)| reason)?;
         Self::from_tokens(&tokens)
     }
 

@@ -98,9 +98,13 @@ impl Cluster {
 
         if let Some((bucket, (objects, _))) = cluster.bucket.as_ref().zip(restore.as_ref()) {
             bucket.with_objects(|stored| stored.clone_from(objects));
-            objects
-                .keys()
-                .for_each(|key| agreement.checker.heads.lock().check_change(objects, key, None, false));
+            objects.keys().for_each(|key| {
+                agreement
+                    .checker
+                    .heads
+                    .lock()
+                    .check_change(objects, key, None, /* allows_data_loss */ false)
+            });
         }
 
         for (index, member) in cluster.members.iter().enumerate() {

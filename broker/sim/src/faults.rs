@@ -387,14 +387,14 @@ fn start_fault(
             from.iter().chain(before).for_each(cut_power);
         }
         Fault::DelayedRestart => {
-            cluster.set_held_down(index, true);
+            cluster.set_held_down(index, /* is_held_down */ true);
             if rng.one_in(2) {
                 cut_power(member)
             } else {
                 host.kill()
             }
             let cluster = cluster.clone();
-            return Box::new(move || cluster.set_held_down(index, false));
+            return Box::new(move || cluster.set_held_down(index, /* is_held_down */ false));
         }
         Fault::GracefulShutdown => member.request_stop(),
         Fault::Pause => {

@@ -336,7 +336,7 @@ async fn create(context: &WorkloadContext, topics: &[SharedTopic], configs: &[(&
             ..CreateTopic::default()
         })
         .collect();
-    for (name, created) in client.create_topics(&expected, false).await {
+    for (name, created) in client.create_topics(&expected, /* validate_only */ false).await {
         created.unwrap_or_else(|error| panic!("failed to create topic {name} in a healthy cluster: {error}"));
     }
 }

@@ -184,9 +184,9 @@ impl TransactionMetadata {
     /// reject whatever that producer still sends.
     pub(crate) fn fenced(&self, cluster_version: TransactionVersion, now: TimestampMs) -> Self {
         if cluster_version.bumps_epoch() {
-            return self.prepared(false, cluster_version, now);
+            return self.prepared(/* is_commit */ false, cluster_version, now);
         }
-        let aborted = self.prepared(false, TransactionVersion::V0, now);
+        let aborted = self.prepared(/* is_commit */ false, TransactionVersion::V0, now);
         Self { producer: self.producer.bumped(), last_epoch: None, ..aborted }
     }
 

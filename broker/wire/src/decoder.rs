@@ -434,7 +434,7 @@ mod tests {
 
     #[test]
     fn invalid_utf8_is_replaced() {
-        let text = decoder(b"\0\x05a\xff\xc3\xa9\xe2").string(false);
+        let text = decoder(b"\0\x05a\xff\xc3\xa9\xe2").string(/* flexible */ false);
         assert_eq!(text.as_deref(), Ok("a\u{fffd}é\u{fffd}"));
     }
 
@@ -445,16 +445,20 @@ mod tests {
         let shape =
             Shape { entry_count: 2, nested_count: 3, text_bytes: 5, inherited_text_bytes: 2 + 2 * 4 + 2 };
         for _ in 0..2 {
-            decoder.string(true).unwrap();
+            decoder.string(/* flexible */ true).unwrap();
             decoder
-                .array(true, |topic| topic.string(true).and_then(|_| topic.array(true, Decoder::i8)))
+                .array(/* flexible */ true, |topic| {
+                    topic
+                        .string(/* flexible */ true)
+                        .and_then(|_| topic.array(/* flexible */ true, Decoder::i8))
+                })
                 .unwrap();
             assert_eq!(decoder.take_shape(), shape);
             decoder = decoder.restart(0, limits);
         }
 
         decoder.limit_elements(1);
-        decoder.string(true).unwrap();
+        decoder.string(/* flexible */ true).unwrap();
         assert_eq!(decoder.array(true, Decoder::i8), Err(DecodeError::TooManyElements { at: 3, count: 2 }));
     }
 
@@ -469,15 +473,15 @@ mod tests {
 
     #[test]
     fn lengths_are_checked_against_the_input_and_the_budget() {
-        let announced = decoder(b"\x7f\xff\xff\xff....").array(false, Decoder::i8);
+        let announced = decoder(b"\x7f\xff\xff\xff....").array(/* flexible */ false, Decoder::i8);
         assert_eq!(announced, Err(DecodeError::TooManyElements { at: 4, count: i32::MAX as u32 }));
-        let announced = decoder(b"\0\0\0\x05....").array(false, Decoder::i8);
+        let announced = decoder(b"\0\0\0\x05....").array(/* flexible */ false, Decoder::i8);
         assert_eq!(announced, Err(DecodeError::Truncated { at: 4, needed: 5, left: 4 }));
         // Six bytes pay for 24; three elements reserve 3 * 8, four 4 * 8.
         let large = |d: &mut Decoder| d.i8().map(i64::from);
         assert!(decoder(b"\x04...").array(true, large).is_err(), "four bytes pay for 16");
         assert_eq!(decoder(b"\x04.....").array(true, large).map(|elements| elements.len()), Ok(3));
-        let refused = decoder(b"\x05.....").array(true, large);
+        let refused = decoder(b"\x05.....").array(/* flexible */ true, large);
         assert_eq!(refused, Err(DecodeError::OverBudget { at: 1, needed: 32, left: 24 }));
     }
 

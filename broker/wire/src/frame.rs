@@ -82,7 +82,7 @@ pub fn decode_request(frame: Bytes) -> Result<(RequestHead, Decoder), DecodeErro
     }
 
     let correlation_id = decoder.i32()?;
-    let client_id = decoder.nullable_string(false)?;
+    let client_id = decoder.nullable_string(/* flexible */ false)?;
     if api_key.request_header_version(api_version) >= 2 {
         decoder.skip_tagged_fields()?;
     }

@@ -43,7 +43,10 @@ async fn describe<E: Env>(
     resource: ConfigResource,
     keys: Option<&[String]>,
 ) -> Result<Vec<ConfigEntry>, ClientError> {
-    let outcome = client.describe_configs(std::slice::from_ref(&resource), keys, false).await.pop();
+    let outcome = client
+        .describe_configs(std::slice::from_ref(&resource), keys, /* with_documentation */ false)
+        .await
+        .pop();
     let (_, entries) =
         outcome.ok_or_else(|| ClientError::Invalid(format!("the response lacks {resource}")))?;
     entries

@@ -22,7 +22,9 @@ pub fn for_new<E: Env>(client: &Client<E>, request: &CreateTopic, created: &Crea
 pub async fn for_altered<E: Env>(client: &Client<E>, name: &str, changes: &[AlterConfig]) -> Vec<String> {
     let Ok(topic) = client.topic(name).await else { return Vec::new() };
     let keys = RISK_KEYS.map(str::to_owned);
-    let described = client.describe_configs(&[ConfigResource::topic(name)], Some(&keys), true).await;
+    let described = client
+        .describe_configs(&[ConfigResource::topic(name)], Some(&keys), /* with_documentation */ true)
+        .await;
     let mut configs = BTreeMap::new();
     for entry in described.into_iter().flat_map(|(_, entries)| entries).flatten() {
         let inherited = entry.synonyms.iter().find(|(.., source)| *source != ConfigSource::Topic);

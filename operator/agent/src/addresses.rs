@@ -48,7 +48,7 @@ impl AddressSource {
             }
             tokio::time::sleep(POLL_INTERVAL).await;
             // The certificate is waited for afterwards.
-            self.update(configuration, false)?;
+            self.update(configuration, /* needs_certificate */ false)?;
         }
         Ok(())
     }
@@ -59,14 +59,15 @@ impl AddressSource {
         let mut has_failed = false;
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            let outcome = self.update(&mut configuration, true).and_then(|has_changed| {
-                is_written &= !has_changed;
-                if !is_written {
-                    configuration::write(&properties, &configuration.properties)?;
-                    is_written = true;
-                }
-                Ok(())
-            });
+            let outcome =
+                self.update(&mut configuration, /* needs_certificate */ true).and_then(|has_changed| {
+                    is_written &= !has_changed;
+                    if !is_written {
+                        configuration::write(&properties, &configuration.properties)?;
+                        is_written = true;
+                    }
+                    Ok(())
+                });
             if let Some(error) = outcome.as_ref().err().filter(|_| !has_failed) {
                 tracing::warn!(%error, "failed to update the advertised addresses; retrying");
             }

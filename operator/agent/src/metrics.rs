@@ -36,7 +36,7 @@ mod tests {
     #[test]
     fn metrics_are_in_the_prometheus_text_format() {
         let space = Space { size_bytes: 100, available_bytes: 7 };
-        let text = page(true, &[(0, space), (1, space)]);
+        let text = page(/* is_broker_ready */ true, &[(0, space), (1, space)]);
         let samples: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
         let expected = [
             "ottla_agent_up 1",

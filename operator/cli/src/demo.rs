@@ -153,9 +153,9 @@ mod tests {
     #[test]
     fn the_commands_use_the_default_port_only_if_it_was_free() {
         assert!(commands("ottla", "t", "127.0.0.1:9092", false).contains("produce t\n"));
-        let busy = commands("ottla", "t", "127.0.0.1:39092", false);
+        let busy = commands("ottla", "t", "127.0.0.1:39092", /* keep */ false);
         assert!(busy.contains("up --free-ports") && busy.contains("produce t -b ADDRESS\n"), "{busy}");
-        let kept = commands("ottla", "t", "127.0.0.1:1", true);
+        let kept = commands("ottla", "t", "127.0.0.1:1", /* keep */ true);
         assert!(kept.ends_with("t -b 127.0.0.1:1 --from-beginning --exit-at-end | grep hello\n"), "{kept}");
     }
 }

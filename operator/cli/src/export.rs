@@ -51,7 +51,7 @@ pub async fn run(client: Client<Machine>, args: Export) -> CommandResult {
         metadata.topics.values().filter(|topic| is_needed(&topic.name, topic.is_internal)).collect();
     let resources: Vec<ConfigResource> =
         topics.iter().map(|topic| ConfigResource::topic(&topic.name)).collect();
-    let configs = client.describe_configs(&resources, None, false).await;
+    let configs = client.describe_configs(&resources, None, /* with_documentation */ false).await;
     let mut configs: BTreeMap<String, _> =
         configs.into_iter().map(|(resource, outcome)| (resource.name, outcome)).collect();
     let reassignments = client.list_partition_reassignments().await?;

@@ -289,7 +289,8 @@ async fn cancel(client: &Client<Machine>, args: &Cancel) -> CommandResult {
     }
 
     let targets = moving.keys().map(|tp| (tp.clone(), None)).collect();
-    let outcomes = client.alter_partition_reassignments(&targets, true).await;
+    let outcomes =
+        client.alter_partition_reassignments(&targets, /* allow_replication_factor_change */ true).await;
     let done = report_outcomes(outcomes, |tp| format!("{tp} reverts to its original replicas"), |_, _| None)?;
     gate::assign_log_dirs(client, &origins).await?;
 

@@ -112,10 +112,14 @@ pub async fn run(command: Schemas) -> CommandResult {
 async fn list(args: List) -> CommandResult {
     let registry = args.connect.client()?;
     let prefix = args.prefix.as_deref();
-    let mut live = registry.subjects(prefix, false).await?;
+    let mut live = registry.subjects(prefix, /* deleted */ false).await?;
     live.sort();
 
-    let mut all = if args.deleted { registry.subjects(prefix, true).await? } else { live.clone() };
+    let mut all = if args.deleted {
+        registry.subjects(prefix, /* deleted */ true).await?
+    } else {
+        live.clone()
+    };
     all.sort();
     let rows = all.into_iter().map(|name| {
         let is_deleted = live.binary_search(&name).is_err();
@@ -135,7 +139,7 @@ async fn versions(args: Versions) -> CommandResult {
     let subject = args.subject.as_str();
     let all = registry.versions(subject, args.deleted).await.map_err(about(subject))?;
     let live = if args.deleted {
-        registry.versions(subject, false).await.or_else(|error| match error.code() {
+        registry.versions(subject, /* deleted */ false).await.or_else(|error| match error.code() {
             Some(registry_client::code::SUBJECT_NOT_FOUND) => Ok(Vec::new()),
             _ => Err(error),
         })?

@@ -124,7 +124,7 @@ pub async fn run(env: Machine, command: Tokens) -> CommandResult {
                 ),
                 _ => error.into(),
             })?;
-            output::print(&view(&[token], true, now), output)?;
+            output::print(&view(&[token], /* shows_hmac */ true, now), output)?;
         }
         Tokens::List(List { connect, principal, show_hmac, output }) => {
             let principals = Some(&principal[..]).filter(|all| !all.is_empty());

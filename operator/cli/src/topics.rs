@@ -232,7 +232,7 @@ async fn create(client: Client<Machine>, args: Create) -> CommandResult {
     let is_tolerated =
         |error: &ClientError| args.if_not_exists && error.code() == Some(ErrorCode::TopicAlreadyExists);
     if topics.len() > 1 && !args.validate_only {
-        let errors = precheck::errors(client.create_topics(&topics, true).await);
+        let errors = precheck::errors(client.create_topics(&topics, /* validate_only */ true).await);
         precheck::fail_on(errors.filter(|error| !is_tolerated(error)), "no topic was created")?;
     }
 
@@ -338,7 +338,8 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
         topics.iter().map(|topic| ConfigResource::topic(&topic.name)).collect();
     let mut configs: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
     let mut min_isr: BTreeMap<String, usize> = BTreeMap::new();
-    for (resource, outcome) in client.describe_configs(&resources, None, false).await {
+    for (resource, outcome) in client.describe_configs(&resources, None, /* with_documentation */ false).await
+    {
         let all = outcome?;
         let desired = all.iter().find(|config| config.name == "min.insync.replicas");
         let desired = desired.and_then(|config| config.value.as_ref()?.parse().ok());

@@ -84,8 +84,10 @@ impl Connect {
                 Step::Create => self.create(name, config, connector.spec.state).await?,
                 Step::Configure => self.configure(name, config).await?,
                 Step::Set(state) => self.set_state(name, *state).await?,
-                Step::RestartFailed | Step::Restart(RestartScope::Failed) => self.restart(name, true).await?,
-                Step::Restart(RestartScope::All) => self.restart(name, false).await?,
+                Step::RestartFailed | Step::Restart(RestartScope::Failed) => {
+                    self.restart(name, /* only_failed */ true).await?
+                }
+                Step::Restart(RestartScope::All) => self.restart(name, /* only_failed */ false).await?,
                 Step::Restart(RestartScope::Task(id)) => self.restart_task(name, *id).await?,
                 Step::SkipRestart(_) => {}
             }
@@ -104,8 +106,12 @@ impl Connect {
             Err(error) => return Err(error.into()),
         };
 
-        let mut installed: Vec<_> =
-            self.plugins(false).await?.into_iter().map(|plugin| plugin.class).collect();
+        let mut installed: Vec<_> = self
+            .plugins(/* includes_other_plugins */ false)
+            .await?
+            .into_iter()
+            .map(|plugin| plugin.class)
+            .collect();
         installed.dedup();
 
         let is_named = |full: &String| {

@@ -218,7 +218,9 @@ pub async fn validate_throttles<E: Env>(
     copies: &BTreeMap<&TopicPartition, (&[NodeId], &[NodeId])>,
     bytes_per_second: u64,
 ) -> Vec<ClientError> {
-    let outcomes = client.incremental_alter_configs(&throttle_configs(copies, bytes_per_second), true).await;
+    let outcomes = client
+        .incremental_alter_configs(&throttle_configs(copies, bytes_per_second), /* validate_only */ true)
+        .await;
     outcomes.into_iter().filter_map(|(_, outcome)| outcome.err()).collect()
 }
 
@@ -263,7 +265,9 @@ pub async fn remove_throttles<E: Env>(
         .collect();
 
     let mut deletions = BTreeMap::new();
-    for (resource, entries) in client.describe_configs(&resources, Some(&keys), false).await {
+    for (resource, entries) in
+        client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await
+    {
         let entries = match entries {
             Ok(entries) => entries,
             // A deleted topic has no throttles left.
@@ -299,7 +303,9 @@ pub async fn cordon<E: Env>(
     }
 
     let resources: Vec<ConfigResource> = brokers.iter().map(|id| ConfigResource::broker(Some(*id))).collect();
-    for (resource, entries) in client.describe_configs(&resources, Some(&[CORDONED.to_owned()]), false).await
+    for (resource, entries) in client
+        .describe_configs(&resources, Some(&[CORDONED.to_owned()]), /* with_documentation */ false)
+        .await
     {
         let is_cordoned =
             entries?.iter().any(|entry| entry.value.as_ref().is_some_and(|dirs| !dirs.is_empty()));
@@ -318,7 +324,7 @@ pub(crate) async fn alter<E: Env>(
     client: &Client<E>,
     configs: &BTreeMap<ConfigResource, Vec<AlterConfig>>,
 ) -> Result<(), ClientError> {
-    let outcomes = client.incremental_alter_configs(configs, false).await;
+    let outcomes = client.incremental_alter_configs(configs, /* validate_only */ false).await;
     outcomes.into_iter().try_for_each(|(_, outcome)| outcome)
 }
 

@@ -79,8 +79,9 @@ pub(crate) async fn partitions<E: Env>(
     let resources: Vec<ConfigResource> = affected.keys().map(|name| ConfigResource::topic(*name)).collect();
 
     let mut partitions = Vec::new();
-    for (resource, entries) in
-        client.describe_configs(&resources, Some(&[MIN_ISR_KEY.to_owned()]), false).await
+    for (resource, entries) in client
+        .describe_configs(&resources, Some(&[MIN_ISR_KEY.to_owned()]), /* with_documentation */ false)
+        .await
     {
         let value =
             entries?.into_iter().find(|entry| entry.name == MIN_ISR_KEY).and_then(|entry| entry.value);

@@ -148,7 +148,7 @@ mod tests {
 
     #[test]
     fn voters_follow_the_desired_controllers_and_their_directory_ids() {
-        let all: Vec<QuorumReplica> = (0..3).map(|id| replica(id, 1, true)).collect();
+        let all: Vec<QuorumReplica> = (0..3).map(|id| replica(id, 1, /* is_caught_up */ true)).collect();
         assert_eq!(next_step(&quorum(all.clone(), vec![replica(7, 1, true)]), &[0, 1, 2]), "done");
         assert_eq!(next_step(&quorum(all.clone(), vec![]), &[0]), "remove 2");
         assert_eq!(next_step(&quorum(all.clone(), vec![]), &[1, 2, 3]), "wait for {NodeId(3)}");

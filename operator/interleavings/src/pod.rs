@@ -57,14 +57,14 @@ pub async fn run(harness: Arc<Harness>, object: Arc<Value>, log_dirs: Vec<String
     let pod = Arc::new(Pod { harness: Arc::clone(&harness), object, placement, config, is_broker, address });
     harness.pause(100..2000).await;
     if let Err(reason) = pod.prepare(&agent, &log_dirs).await {
-        pod.report("Pending", json!({"waiting": {"reason": reason}}), false);
+        pod.report("Pending", json!({"waiting": {"reason": reason}}), /* is_ready */ false);
         pod.deleted().await;
     }
 
     while !pod.is_deleted() {
-        pod.report_running(false);
+        pod.report_running(/* is_ready */ false);
         host.start(|env| Arc::clone(&pod).run_node(env)).ended().await;
-        pod.report("Running", json!({"terminated": {"exitCode": 0}}), false);
+        pod.report("Running", json!({"terminated": {"exitCode": 0}}), /* is_ready */ false);
         harness.pause(500..1500).await;
     }
 

@@ -433,11 +433,11 @@ mod tests {
     }
 
     async fn open(env: &Machine, path: &Path) -> DataDir {
-        DataDir::open(env, path, "demo", false).await.unwrap()
+        DataDir::open(env, path, "demo", /* is_restore */ false).await.unwrap()
     }
 
     async fn refused(env: &Machine, path: &Path, cluster: &str) -> String {
-        match DataDir::open(env, path, cluster, false).await {
+        match DataDir::open(env, path, cluster, /* is_restore */ false).await {
             Ok(_) => panic!("opened"),
             Err(error) => error.to_string(),
         }

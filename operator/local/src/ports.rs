@@ -189,7 +189,7 @@ mod tests {
     #[test]
     fn unnamed_ports_are_derived_from_the_first_listener() {
         let ports_for = |ports: &[u16], index| {
-            let ports = required(&listeners(ports), false, index)?.1;
+            let ports = required(&listeners(ports), /* is_secured */ false, index)?.1;
             let mut numbers: Vec<u16> = ports.listeners.into_values().collect();
             numbers.push(ports.http);
             Some(numbers)
@@ -202,7 +202,7 @@ mod tests {
         assert_eq!(ports_for(&[65534], 0), None);
         assert_eq!(ports_for(&[65525], 1), None);
 
-        let (_, secured) = required(&listeners(&[9092]), true, 1).unwrap();
+        let (_, secured) = required(&listeners(&[9092]), /* is_secured */ true, 1).unwrap();
         assert_eq!(
             (secured.listeners[CONTROLLER_LISTENER], secured.http, secured.listeners[REPLICATION_LISTENER]),
             (9103, 9104, 9105)
@@ -226,7 +226,7 @@ mod tests {
 
     #[test]
     fn free_ports_differ() {
-        let nodes = Ports::free(&listeners(&[1, 2]), false, 3, &mut Vec::new()).unwrap();
+        let nodes = Ports::free(&listeners(&[1, 2]), /* is_secured */ false, 3, &mut Vec::new()).unwrap();
         let numbers = nodes.iter().flat_map(|ports| ports.listeners.values().copied().chain([ports.http]));
         let mut numbers: Vec<u16> = numbers.collect();
         numbers.sort_unstable();

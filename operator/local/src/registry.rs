@@ -122,7 +122,8 @@ mod tests {
         let mut resources = Resources::parse("f.yaml", &file()).unwrap();
         assert_eq!(take_port(&resources, true, &mut held).unwrap(), None);
         resources.cluster.spec.schema_registry = serde_json::from_str(r#"{"enabled": true}"#).unwrap();
-        let [first, second] = [(); 2].map(|()| take_port(&resources, true, &mut held).unwrap().unwrap());
+        let [first, second] =
+            [(); 2].map(|()| take_port(&resources, /* use_free_ports */ true, &mut held).unwrap().unwrap());
         assert!(first > 0 && second > 0 && first != second);
     }
 }

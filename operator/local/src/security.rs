@@ -298,7 +298,9 @@ fn ca(dir: &Path, role: CaRole, cluster: &KafkaCluster, now: Timestamp) -> Resul
 
     let ca = match &stored {
         // The second step records when the new phase began.
-        Some(ca) => ca.advanced(cluster, now, true).and_then(|ca| ca.advanced(cluster, now, true)),
+        Some(ca) => ca
+            .advanced(cluster, now, /* is_stored */ true)
+            .and_then(|ca| ca.advanced(cluster, now, /* is_stored */ true)),
         None => Ca::new(role, cluster, now),
     };
     let ca = ca.map_err(not_issued)?;

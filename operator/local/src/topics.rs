@@ -126,7 +126,7 @@ async fn warnings(
     let keys = topics::RISK_KEYS.map(str::to_owned);
     let mut warnings = Vec::new();
     for (ConfigResource { name, .. }, entries) in
-        client.describe_configs(&resources, Some(&keys), false).await
+        client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await
     {
         let Some(Topic { desired, .. }) = desired.get(&name) else { continue };
         // The broker that responds may not know of the latest changes, so the manifest's values win.
@@ -178,7 +178,8 @@ pub(crate) async fn observe(
         return Ok(existing);
     }
 
-    for (resource, entries) in client.describe_configs(&resources, None, false).await {
+    for (resource, entries) in client.describe_configs(&resources, None, /* with_documentation */ false).await
+    {
         let own = entries?.into_iter().filter(|entry| entry.source.is_own());
         if let Some(topic) = existing.get_mut(&resource.name) {
             topic.configs = own.map(|entry| (entry.name, entry.value.unwrap_or_default())).collect();
@@ -291,17 +292,19 @@ async fn apply(
         1 + partitions(topic.partition_count.unwrap_or(default_count)) + topic.configs.len()
     };
     for creations in batches(&plan.creations, records) {
-        let outcomes = client.create_topics(creations, false).await;
+        let outcomes = client.create_topics(creations, /* validate_only */ false).await;
         failed.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));
     }
     for growths in batches(&plan.growths, |growth| partitions(growth.count)) {
-        let outcomes = client.create_partitions(growths, false).await;
+        let outcomes = client.create_partitions(growths, /* validate_only */ false).await;
         failed.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));
     }
 
     let alterations: Vec<_> = plan.alterations.clone().into_iter().collect();
     for alterations in batches(&alterations, |(_, configs)| configs.len()) {
-        let outcomes = client.incremental_alter_configs(&alterations.iter().cloned().collect(), false).await;
+        let outcomes = client
+            .incremental_alter_configs(&alterations.iter().cloned().collect(), /* validate_only */ false)
+            .await;
         failed.extend(outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic.name, outcome.err()?))));
     }
 
@@ -365,7 +368,7 @@ async fn resize(
             ))
         })?;
     let targets = targets.into_iter().map(|(partition, replicas)| (partition, Some(replicas))).collect();
-    Ok(client.alter_partition_reassignments(&targets, true).await)
+    Ok(client.alter_partition_reassignments(&targets, /* allow_replication_factor_change */ true).await)
 }
 
 /// Waits until each partition of these topics has a leader, for at most the client's deadline.

@@ -91,7 +91,7 @@ pub(crate) async fn sync_once<E: Env>(session: &Session<'_, E>, routes: &Routes)
     if !session.link.config.settings.acls.sync {
         return Ok(());
     }
-    round(session, routes, true).await.map(drop).map_err(sync_failed)
+    round(session, routes, /* syncs */ true).await.map(drop).map_err(sync_failed)
 }
 
 /// All ACLs; `None` on a cluster without an authorizer.

@@ -33,7 +33,12 @@ async fn describe<E: Env>(
     names: &[String],
 ) -> Vec<Result<Vec<ConfigEntry>, ClientError>> {
     let resources: Vec<ConfigResource> = names.iter().map(ConfigResource::topic).collect();
-    client.describe_configs(&resources, None, false).await.into_iter().map(|(_, entries)| entries).collect()
+    client
+        .describe_configs(&resources, None, /* with_documentation */ false)
+        .await
+        .into_iter()
+        .map(|(_, entries)| entries)
+        .collect()
 }
 
 /// The configs to create copies with, on a target with these defaults. The other keys follow, because the target may not
@@ -177,7 +182,11 @@ async fn has_own_records<E: Env>(session: &Session<'_, E>, route: &Arc<Route>) -
 
 async fn alter<E: Env>(client: &Client<E>, topic: &str, changes: &[AlterConfig]) -> Result<(), ClientError> {
     let changes = BTreeMap::from([(ConfigResource::topic(topic), changes.to_vec())]);
-    client.incremental_alter_configs(&changes, false).await.into_iter().try_for_each(|(_, outcome)| outcome)
+    client
+        .incremental_alter_configs(&changes, /* validate_only */ false)
+        .await
+        .into_iter()
+        .try_for_each(|(_, outcome)| outcome)
 }
 
 async fn sync<E: Env>(session: &Session<'_, E>, routes: &[&Arc<Route>], synced: &mut Synced) {

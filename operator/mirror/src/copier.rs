@@ -297,7 +297,7 @@ impl<'a, E: Env> Copier<'a, E> {
                 && now.saturating_since(copying.written_at) > STALL
             {
                 self.stalled_bytes += copying.buffered_bytes;
-                self.fetcher.set_paused(partition, true);
+                self.fetcher.set_paused(partition, /* is_paused */ true);
             }
         }
     }

@@ -86,7 +86,8 @@ pub(crate) async fn run<E: Env>(session: &Session<'_, E>) {
 
         let now = link.env().wall_clock().0;
         local_records::search_gaps(session).await;
-        let Synced { problems, warnings, .. } = sync(session, &routes, &mut groups, false).await;
+        let Synced { problems, warnings, .. } =
+            sync(session, &routes, &mut groups, /* is_final */ false).await;
         if problems.is_empty() && !is_paused {
             link.monitor.lock().base.groups_synced_at_ms = Some(now);
         }

@@ -45,7 +45,11 @@ impl Defaults {
     /// `name` is a topic that does not exist yet.
     pub(crate) async fn describe<E: Env>(client: &Client<E>, name: &str) -> Self {
         let probe = CreateTopic { name: name.to_owned(), ..Default::default() };
-        let probed = client.create_topics(&[probe], true).await.pop().and_then(|(_, created)| created.ok());
+        let probed = client
+            .create_topics(&[probe], /* validate_only */ true)
+            .await
+            .pop()
+            .and_then(|(_, created)| created.ok());
         let (replication_factor, configs) = probed.map(|it| (it.replication_factor, it.configs)).unzip();
         Self {
             replication_factor,
@@ -81,7 +85,7 @@ pub(crate) async fn ensure_topic<E: Env>(client: &Client<E>, name: &str) -> Resu
         configs: configs.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
     };
 
-    for (_, created) in client.create_topics(&[topic], false).await {
+    for (_, created) in client.create_topics(&[topic], /* validate_only */ false).await {
         match created {
             Err(error) if error.code() != Some(ErrorCode::TopicAlreadyExists) => return Err(error),
             _ => {}

@@ -68,8 +68,8 @@ mod tests {
 
     #[test]
     fn an_interrupted_cluster_is_neither_ready_nor_known_to_be_available() {
-        let before =
-            ["Ready", "Available", "StorageReady"].map(|kind| condition(&[], kind, true, "R", "", 1, "1"));
+        let before = ["Ready", "Available", "StorageReady"]
+            .map(|kind| condition(&[], kind, /* status */ true, "R", "", 1, "1"));
         let summary = |conditions: &[Condition]| -> Vec<String> {
             conditions.iter().map(|one| format!("{}={}", one.kind, one.status)).collect()
         };

@@ -48,7 +48,9 @@ impl Registrar {
         let write = async {
             match change {
                 Some(LevelChange::Set(level)) => {
-                    registry.set(Setting::Compatibility, Some(subject), level.name(), false).await?
+                    registry
+                        .set(Setting::Compatibility, Some(subject), level.name(), /* force */ false)
+                        .await?
                 }
                 Some(LevelChange::Remove) => registry.unset_level(subject).await?,
                 None => {}
@@ -71,7 +73,7 @@ impl Registrar {
         if let Some(alias) = self.registry.subject_config(schema.subject()).await.map_err(failure)?.alias() {
             return Err(SchemaError::Alias(alias));
         }
-        match self.registry.delete(schema.subject(), None, false).await {
+        match self.registry.delete(schema.subject(), None, /* permanent */ false).await {
             Err(error) if !error.is_not_found() => Err(failure(error)),
             _ => Ok(()),
         }

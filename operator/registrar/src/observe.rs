@@ -66,7 +66,8 @@ pub(crate) async fn registered(
         .id
         .zip(stored.version)
         .ok_or_else(|| Error::Unusable("the registry returned it without an id or a version".to_owned()))?;
-    let latest_version = registry.versions(subject, false).await?.into_iter().fold(version, i32::max);
+    let latest_version =
+        registry.versions(subject, /* deleted */ false).await?.into_iter().fold(version, i32::max);
     Ok(Registered { id, version, latest_version })
 }
 
@@ -79,7 +80,7 @@ async fn find(
     if let Some(planned) = planned.iter().find(|it| it.is(subject, version)) {
         return Ok(Some(planned.clone()));
     }
-    match registry.version(subject, version, false).await {
+    match registry.version(subject, version, /* deleted */ false).await {
         Err(error) if error.is_not_found() => Ok(None),
         found => found.map(Some),
     }

@@ -34,7 +34,7 @@ pub struct RegistryFacts {
 /// The file of the registry of a valid cluster.
 pub fn registry_properties(spec: &KafkaClusterSpec, facts: &RegistryFacts) -> String {
     let mut text = String::new();
-    let mut set = |key: &str, value: &str| text.extend([key, "=", &escaped(value, false), "\n"]);
+    let mut set = |key: &str, value: &str| text.extend([key, "=", &escaped(value, /* is_key */ false), "\n"]);
     let scheme = if spec.registry_has_tls() { "https" } else { "http" };
     set("listeners", &format!("{scheme}://{}", facts.bind));
 

@@ -141,13 +141,15 @@ impl<E: Env> Client<E> {
         &self,
         brokers: &[NodeId],
     ) -> Vec<(NodeId, Result<Vec<LogDir>, ClientError>)> {
-        let each = brokers.iter().map(|broker| async move { (*broker, self.log_dirs(*broker, true).await) });
+        let each = brokers.iter().map(|broker| async move {
+            (*broker, self.log_dirs(*broker, /* with_replicas */ true).await)
+        });
         join_all(each).await
     }
 
     /// Describes a broker's log directories without their replicas, which is cheap however many it has.
     pub async fn describe_log_dir_space(&self, broker: NodeId) -> Result<Vec<LogDir>, ClientError> {
-        self.log_dirs(broker, false).await
+        self.log_dirs(broker, /* with_replicas */ false).await
     }
 
     async fn log_dirs(&self, broker: NodeId, with_replicas: bool) -> Result<Vec<LogDir>, ClientError> {

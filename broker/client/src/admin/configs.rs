@@ -287,7 +287,10 @@ impl<E: Env> Client<E> {
             value: value.clone(),
         });
         let request = [(resource, changes.collect())].into();
-        self.incremental_alter_configs(&request, false).await.into_iter().try_for_each(|(_, outcome)| outcome)
+        self.incremental_alter_configs(&request, /* validate_only */ false)
+            .await
+            .into_iter()
+            .try_for_each(|(_, outcome)| outcome)
     }
 
     /// Lists the config resources of the given types, or of all types if `kinds` is empty. An older broker returns only

@@ -68,7 +68,7 @@ impl<E: Env> Client<E> {
         &self,
         levels: &BTreeMap<String, (i16, UpgradeType)>,
     ) -> Result<(), ClientError> {
-        self.request_feature_update(levels, false).await
+        self.request_feature_update(levels, /* validate_only */ false).await
     }
 
     /// Fails as [`Client::update_features`] would, and changes nothing.
@@ -76,7 +76,7 @@ impl<E: Env> Client<E> {
         &self,
         levels: &BTreeMap<String, (i16, UpgradeType)>,
     ) -> Result<(), ClientError> {
-        self.request_feature_update(levels, true).await
+        self.request_feature_update(levels, /* validate_only */ true).await
     }
 
     async fn request_feature_update(

@@ -193,7 +193,7 @@ impl<E: Env> Client<E> {
         group: &str,
         partitions: Option<&[TopicPartition]>,
     ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
-        self.request_offsets(group, partitions, false).await
+        self.request_offsets(group, partitions, /* is_stable */ false).await
     }
 
     /// [`Client::fetch_offsets`] once no open transaction has an offset of the group in these partitions; until then it
@@ -203,7 +203,7 @@ impl<E: Env> Client<E> {
         group: &str,
         partitions: &[TopicPartition],
     ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
-        self.request_offsets(group, Some(partitions), true).await
+        self.request_offsets(group, Some(partitions), /* is_stable */ true).await
     }
 
     /// [`Client::fetch_stable_offsets`] for the partitions in which the group has a committed offset.
@@ -211,7 +211,7 @@ impl<E: Env> Client<E> {
         &self,
         group: &str,
     ) -> Result<BTreeMap<TopicPartition, OffsetCommit>, ClientError> {
-        self.request_offsets(group, None, true).await
+        self.request_offsets(group, None, /* is_stable */ true).await
     }
 
     async fn request_offsets(

@@ -38,8 +38,13 @@ impl<E: Env> Client<E> {
     pub async fn describe_privileged_users(&self, broker: NodeId) -> Result<PrivilegedUsers, ClientError> {
         let keys = [PrivilegedUsers::SUPER_USERS, PrivilegedUsers::NODE_LOGINS].map(str::to_owned);
         let mut configs = Vec::new();
-        for (_, described) in
-            self.describe_configs(&[ConfigResource::broker(Some(broker))], Some(&keys), false).await
+        for (_, described) in self
+            .describe_configs(
+                &[ConfigResource::broker(Some(broker))],
+                Some(&keys),
+                /* with_documentation */ false,
+            )
+            .await
         {
             configs.extend(described?);
         }

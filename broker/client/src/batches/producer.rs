@@ -224,7 +224,12 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         let producer = self.queues.get_mut(partition).and_then(|queue| queue.producer.as_mut());
         if let (Some((producer, sequence)), Ok(header)) = (producer, BatchHeader::parse(&batch)) {
             if self.transactional_id.is_some() {
-                let flag = BatchAttributes::new(Compression::None, TimestampType::CreateTime, true, false);
+                let flag = BatchAttributes::new(
+                    Compression::None,
+                    TimestampType::CreateTime,
+                    /* transactional */ true,
+                    /* control */ false,
+                );
                 let header =
                     BatchHeader { attributes: BatchAttributes(header.attributes.0 | flag.0), ..header };
                 batch[..BATCH_HEADER_SIZE_BYTES].copy_from_slice(&header.to_bytes());

@@ -119,7 +119,10 @@ impl Sasl {
                 ClientExchange::delegation_token(*mechanism, token_id, hmac, || env.random_u64())
             }
             Self::OAuthBearer { tokens, extensions } => {
-                let token = tokens.token().await.map_err(|reason| failure(address, reason, false))?;
+                let token = tokens
+                    .token()
+                    .await
+                    .map_err(|reason| failure(address, reason, /* is_retriable */ false))?;
                 ClientExchange::bearer(&token, extensions)
             }
             Self::Gssapi(tickets) => {
@@ -188,7 +191,7 @@ async fn renew<E: Env>(
 /// Returns the session's lifetime, if it has one.
 async fn log_in<E: Env>(handle: &Handle<E>, sasl: &Sasl) -> Result<Option<Duration>, ClientError> {
     let address = &*handle.shared.address;
-    let failed = |reason: String| failure(address, reason, false);
+    let failed = |reason: String| failure(address, reason, /* is_retriable */ false);
     let no_sasl =
         || failed("the listener does not use SASL; set security.protocol to PLAINTEXT or SSL".to_owned());
     let version =

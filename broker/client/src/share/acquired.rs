@@ -40,9 +40,8 @@ impl Acquired {
 
         let Some(first_offset) = ranges.first().map(|(first, _)| Offset(*first)) else { return Ok(None) };
         let bytes = data.records.as_ref().and_then(|records| records.as_bytes()).cloned().unwrap_or_default();
-        let next = crate::fetcher::next_offset(&bytes, true).map_err(|error| ClientError::Corrupt {
-            partition: partition.to_string(),
-            reason: error.to_string(),
+        let next = crate::fetcher::next_offset(&bytes, /* check_crcs */ true).map_err(|error| {
+            ClientError::Corrupt { partition: partition.to_string(), reason: error.to_string() }
         })?;
         let batches = FetchedPartition {
             partition: partition.clone(),

@@ -309,14 +309,14 @@ impl Group {
             self.leader = Some(member.id.clone());
         }
         self.pending_joins.remove(&member.id);
-        self.count(&member, true);
+        self.count(&member, /* is_added */ true);
         self.members.insert(member.id.clone(), Arc::new(member));
     }
 
     /// Removes a member. If it was the leader, another member takes over.
     pub(crate) fn remove(&mut self, member_id: &str) -> Option<Arc<Member>> {
         let member = self.members.remove(member_id)?;
-        self.count(&member, false);
+        self.count(&member, /* is_added */ false);
         if let Some(instance_id) = &member.instance_id {
             self.static_members.remove(instance_id);
         }
@@ -333,15 +333,15 @@ impl Group {
         let mut member = Member::clone(&old);
         change(&mut member);
         assert_eq!((&old.id, &old.instance_id), (&member.id, &member.instance_id));
-        self.count(&old, false);
-        self.count(&member, true);
+        self.count(&old, /* is_added */ false);
+        self.count(&member, /* is_added */ true);
         self.members.insert(member.id.clone(), Arc::new(member));
     }
 
     /// Gives a static member a new id, and leaves everything else as it is. Returns the member that had the old id.
     pub(crate) fn replace_static_member(&mut self, old_id: &str, new_id: Arc<str>) -> Option<Arc<Member>> {
         let old = self.members.remove(old_id)?;
-        self.count(&old, false);
+        self.count(&old, /* is_added */ false);
         let member = Member {
             id: new_id.clone(),
             awaiting_join: None,
@@ -349,7 +349,7 @@ impl Group {
             is_new: false,
             ..Member::clone(&old)
         };
-        self.count(&member, true);
+        self.count(&member, /* is_added */ true);
         if self.is_leader(old_id) {
             self.leader = Some(new_id.clone());
         }

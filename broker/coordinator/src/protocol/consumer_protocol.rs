@@ -20,7 +20,7 @@ const LIMITS: Limits = Limits { factor: 6, ..Limits::REQUEST };
 pub(crate) fn subscribed_topics(subscription: Bytes) -> Result<BTreeSet<Arc<str>>, DecodeError> {
     let mut decoder = Decoder::new(subscription, LIMITS);
     let _version = decoder.i16()?;
-    let topics = decoder.array(false, |d| d.string(false))?;
+    let topics = decoder.array(/* flexible */ false, |d| d.string(/* flexible */ false))?;
     Ok(topics.into_iter().map(Arc::from).collect())
 }
 

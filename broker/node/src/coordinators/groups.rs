@@ -293,7 +293,7 @@ impl StateMachine for GroupCoordinator {
     ) -> Vec<(RequestToken, GroupResponse)> {
         by_token(match committed {
             Ok(()) => held.release(),
-            Err(error) => held.fail(error_of_append(error, false)),
+            Err(error) => held.fail(error_of_append(error, /* is_offset_commit */ false)),
         })
     }
 

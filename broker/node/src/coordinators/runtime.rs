@@ -166,7 +166,9 @@ impl<E: Env, S: StateMachine> CoordinatorRuntime<E, S> {
             (read(state), log_end(&shard.partition)?)
         };
         mistakes::inject!(OffsetsAreReadBeforeTheirCommit => return Ok(result));
-        self.committed(&shard.partition, end).await.map_err(|error| error_of_append(error, false))?;
+        self.committed(&shard.partition, end)
+            .await
+            .map_err(|error| error_of_append(error, /* is_offset_commit */ false))?;
         Ok(result)
     }
 

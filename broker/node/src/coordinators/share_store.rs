@@ -83,7 +83,9 @@ impl<E: Env> ShareStore<E> {
         let state = match written.await {
             Ok(pending) => pending.response().await.ok_or(ErrorCode::NotCoordinator)??,
             Err(WriteError::Loading) => return Err(ErrorCode::CoordinatorLoadInProgress),
-            Err(WriteError::Append(error)) => return Err(error_of_append(error, false)),
+            Err(WriteError::Append(error)) => {
+                return Err(error_of_append(error, /* is_offset_commit */ false));
+            }
         };
 
         if self.node.is_restoring(&image) {

@@ -42,20 +42,22 @@ impl<E: Env> Coordinators<E> {
         };
 
         let partition = shard.partition();
-        let check =
-            match self.admit(&write, partition).map_err(|error| error_of_append(error.code(), false))? {
-                Admission::Now(check) => check,
-                Admission::AfterVerification(guard) => {
-                    match self.verify(&write, std::slice::from_ref(&partition.topic_partition)).await.pop() {
-                        Some(ErrorCode::None) => TransactionCheck::Verified(guard),
-                        // Clients retry this error without looking for the group's coordinator again.
-                        Some(ErrorCode::NetworkException) | None => {
-                            return Err(ErrorCode::CoordinatorLoadInProgress);
-                        }
-                        Some(error) => return Err(error_of_append(error, false)),
+        let check = match self
+            .admit(&write, partition)
+            .map_err(|error| error_of_append(error.code(), /* is_offset_commit */ false))?
+        {
+            Admission::Now(check) => check,
+            Admission::AfterVerification(guard) => {
+                match self.verify(&write, std::slice::from_ref(&partition.topic_partition)).await.pop() {
+                    Some(ErrorCode::None) => TransactionCheck::Verified(guard),
+                    // Clients retry this error without looking for the group's coordinator again.
+                    Some(ErrorCode::NetworkException) | None => {
+                        return Err(ErrorCode::CoordinatorLoadInProgress);
                     }
+                    Some(error) => return Err(error_of_append(error, /* is_offset_commit */ false)),
                 }
-            };
+            }
+        };
 
         let producer = TransactionalProducer { id, epoch, check };
         let written = self.groups.runtime.write_as(&shard, Some(producer), |coordinator, token, now| {
@@ -67,7 +69,7 @@ impl<E: Env> Coordinators<E> {
 
         let pending = written.await.map_err(|error| match error {
             WriteError::Loading => ErrorCode::CoordinatorLoadInProgress,
-            WriteError::Append(error) => error_of_append(error, true),
+            WriteError::Append(error) => error_of_append(error, /* is_offset_commit */ true),
         })?;
         match pending.response().await {
             Some(GroupResponse::TxnOffsetCommit(response)) => Ok(response),

@@ -109,7 +109,7 @@ fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified
     let env = &call.node().env;
     let mut reasons = Vec::new();
     let mut tried = Vec::new();
-    for (name, security) in listeners(call, true) {
+    for (name, security) in listeners(call, /* has_sasl */ true) {
         let context = ServerContext {
             config: &security.sasl,
             credential: &|mechanism, user| call.credentials().get(mechanism, user),
@@ -137,7 +137,7 @@ fn by_password<E: Env>(call: &Call<E>, user: &str, password: &str) -> Identified
 fn by_token<E: Env>(call: &Call<E>, token: &str) -> Identified {
     let mut reasons = Vec::new();
     let mut without_key = Vec::new();
-    for (name, security) in listeners(call, true) {
+    for (name, security) in listeners(call, /* has_sasl */ true) {
         let is_enabled = security.sasl.mechanisms.contains(&Mechanism::OAuthBearer);
         let Some(validator) = security.sasl.oauth.as_ref().filter(|_| is_enabled) else { continue };
         match validator.validate(token, &security.signing_keys.borrow(), call.node().env.wall_clock()) {
@@ -156,7 +156,7 @@ fn by_token<E: Env>(call: &Call<E>, token: &str) -> Identified {
 /// The first listener that trusts the certificate decides.
 fn by_certificate<E: Env>(call: &Call<E>, chain: &[&[u8]]) -> Identified {
     let mut reasons = Vec::new();
-    for (name, security) in listeners(call, false) {
+    for (name, security) in listeners(call, /* has_sasl */ false) {
         let Some(trust) = security.client_trust.get() else { continue };
         if let Err(reason) = trust.verify(chain) {
             reasons.push(format!("{name}: {reason}"));

@@ -63,8 +63,8 @@ impl<E: Env> Call<E> {
 fn envelope(request_data: Bytes, requester: &Requester) -> Result<EnvelopeRequest, EncodeError> {
     let mut principal = Encoder::new();
     principal.i16(PRINCIPAL_VERSION);
-    principal.string(requester.principal().principal_type(), true)?;
-    principal.string(requester.principal().name(), true)?;
+    principal.string(requester.principal().principal_type(), /* flexible */ true)?;
+    principal.string(requester.principal().name(), /* flexible */ true)?;
     principal.bool(requester.has_token_login());
 
     // No tagged fields.
@@ -108,7 +108,10 @@ fn decode_principal(bytes: Bytes) -> Result<Option<(Principal, bool)>, DecodeErr
     if decoder.i16()? != PRINCIPAL_VERSION {
         return Ok(None);
     }
-    Ok(Some((Principal::new(&decoder.string(true)?, &decoder.string(true)?), decoder.bool()?)))
+    Ok(Some((
+        Principal::new(&decoder.string(/* flexible */ true)?, &decoder.string(/* flexible */ true)?),
+        decoder.bool()?,
+    )))
 }
 
 /// Forwarded requests have no parts in files.

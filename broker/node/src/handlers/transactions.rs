@@ -106,8 +106,15 @@ pub(crate) async fn add_partitions<E: Env>(
     if call.version() < BATCHED_VERSION {
         let id = &request.v3_and_below_transactional_id;
         let producer = Producer::new(request.v3_and_below_producer_id, request.v3_and_below_producer_epoch);
-        response.results_by_topic_v3_and_below =
-            add(&coordinators, &call, id, producer, &request.v3_and_below_topics, false).await;
+        response.results_by_topic_v3_and_below = add(
+            &coordinators,
+            &call,
+            id,
+            producer,
+            &request.v3_and_below_topics,
+            /* verify_only */ false,
+        )
+        .await;
         return response;
     }
 

@@ -437,7 +437,7 @@ impl<E: Env> Connection<E> {
                         Some(response)
                     });
                     let response = ResponseState::Later { response, _memory: RequestMemoryShare::default() };
-                    self.in_flight.push_back(InFlightRequest::new(response, true, budget));
+                    self.in_flight.push_back(InFlightRequest::new(response, /* blocks */ true, budget));
                     closes(close(reason))
                 }
                 Admission::Close(reason) => closes(CloseReason::Authentication(reason)),
@@ -566,7 +566,7 @@ mod tests {
     }
 
     fn waiting() -> InFlightRequest<SimEnv> {
-        later(false)
+        later(/* blocks */ false)
     }
 
     fn later(blocks: bool) -> InFlightRequest<SimEnv> {
@@ -576,7 +576,10 @@ mod tests {
 
     /// A response that is ready.
     fn ready(size_bytes: usize) -> InFlightRequest<SimEnv> {
-        in_flight(ResponseState::Ready(vec![Part::Bytes(Bytes::from(vec![0; size_bytes]))]), false)
+        in_flight(
+            ResponseState::Ready(vec![Part::Bytes(Bytes::from(vec![0; size_bytes]))]),
+            /* blocks */ false,
+        )
     }
 
     #[test]
@@ -595,7 +598,7 @@ mod tests {
         held.truncate(1);
         assert!(may_accept(&held));
 
-        held.push_back(later(true));
+        held.push_back(later(/* blocks */ true));
         assert!(!may_accept(&held), "it must not be overtaken");
     }
 }

@@ -265,7 +265,7 @@ impl<E: Env> Assigner<E> {
         let earlier_state = unopened.shutdown_state_of(&topic, index);
         let shutdown_state = earlier_state.unwrap_or_else(|| Arc::clone(&changes.shutdown_state));
 
-        unopened.set_busy(topic_partition, true);
+        unopened.set_busy(topic_partition, /* is_busy */ true);
         changes.openings.push(Opening { topic, index, registration, config, shutdown_state });
     }
 
@@ -294,7 +294,7 @@ impl<E: Env> Assigner<E> {
         }
 
         logs.unopened.remove(topic_partition);
-        logs.unopened.set_busy(topic_partition, true);
+        logs.unopened.set_busy(topic_partition, /* is_busy */ true);
         changes.removals.push(Removal { topic_partition: topic_partition.clone(), partition });
     }
 

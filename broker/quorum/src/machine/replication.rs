@@ -163,7 +163,7 @@ impl Quorum {
         if is_following && self.committed < Some(id.end_offset) {
             actions.push(Action::InstallSnapshot(id));
         } else {
-            self.finish_fetch(true, now);
+            self.finish_fetch(/* has_failed */ true, now);
         }
     }
 

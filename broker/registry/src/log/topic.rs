@@ -20,7 +20,13 @@ impl<E: Env> Log<E> {
             replication_factor: Some(1),
             ..Default::default()
         };
-        match self.client().create_topics(&[probe], true).await.pop().and_then(|(_, outcome)| outcome.err()) {
+        match self
+            .client()
+            .create_topics(&[probe], /* validate_only */ true)
+            .await
+            .pop()
+            .and_then(|(_, outcome)| outcome.err())
+        {
             Some(error) if error.is_timeout() => Err(error),
             error => Ok(error.and_then(|error| error.code()) != Some(ErrorCode::TopicAlreadyExists)),
         }
@@ -61,7 +67,12 @@ impl<E: Env> Log<E> {
             ..Default::default()
         };
 
-        match self.client().create_topics(&[topic], false).await.pop().and_then(|(_, outcome)| outcome.err())
+        match self
+            .client()
+            .create_topics(&[topic], /* validate_only */ false)
+            .await
+            .pop()
+            .and_then(|(_, outcome)| outcome.err())
         {
             None => tracing::info!(topic = self.topic(), replicas, "created the topic"),
             Some(error) if error.code() == Some(ErrorCode::TopicAlreadyExists) => {}
@@ -84,7 +95,11 @@ impl<E: Env> Log<E> {
 
         let described = self
             .client()
-            .describe_configs(&[ConfigResource::topic(name)], Some(&["cleanup.policy".to_owned()]), false)
+            .describe_configs(
+                &[ConfigResource::topic(name)],
+                Some(&["cleanup.policy".to_owned()]),
+                /* with_documentation */ false,
+            )
             .await;
         for (_, configs) in described {
             if let Some(policy) = configs

@@ -55,10 +55,10 @@ pub(super) fn problems(
             )),
             Ok(old) => {
                 if !level.starts_with("FORWARD") {
-                    problems.extend(candidate.schema.incompatibilities(&old, true));
+                    problems.extend(candidate.schema.incompatibilities(&old, /* is_reader_new */ true));
                 }
                 if !level.starts_with("BACKWARD") {
-                    problems.extend(old.incompatibilities(&candidate.schema, false));
+                    problems.extend(old.incompatibilities(&candidate.schema, /* is_reader_new */ false));
                 }
             }
         }
@@ -84,7 +84,9 @@ pub fn check(
     let previous: Vec<&Version> = match against {
         None => state.versions(subject).iter().filter(|version| !version.is_deleted).collect(),
         // The first schema of a subject is compatible.
-        Some(VersionId::Latest) => version(state, subject, VersionId::Latest, false).into_iter().collect(),
+        Some(VersionId::Latest) => {
+            version(state, subject, VersionId::Latest, /* with_deleted */ false).into_iter().collect()
+        }
         Some(id @ VersionId::Number(number)) => {
             vec![version(state, subject, id, false).map_err(|_| ApiError::version_not_found(number))?]
         }
@@ -98,7 +100,7 @@ pub fn check(
         &settings.config,
         previous.last().map(|version| &*version.content),
         0,
-        false,
+        /* names_version */ false,
     );
     Ok(problems(state, settings, subject, &candidate, &contract, &previous))
 }

@@ -7,7 +7,7 @@ use crate::store::{Change, Key, State, Version};
 
 /// `DELETE /subjects/{subject}`; returns the versions' numbers.
 pub fn subject(state: &State, settings: &Settings, subject: &str, is_permanent: bool) -> Decision<Vec<i32>> {
-    let mut versions = versions(state, subject, true)?;
+    let mut versions = versions(state, subject, /* with_deleted */ true)?;
     let has_live = versions.iter().any(|version| !version.is_deleted);
     if is_permanent && has_live {
         let message = format!("Subject '{subject}' was not deleted first before being permanently deleted");

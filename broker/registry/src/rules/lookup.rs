@@ -130,7 +130,7 @@ pub fn by_schema(
     let latest = versions.last().map(|version| &*version.content);
     let normalize = Normalize { by_client: normalize, by_config: settings.normalizes() };
     let mut candidate = Candidate::new(state, subject, request, normalize, None)?;
-    let completed = candidate.contract.completed(&settings.config, latest, 0, false);
+    let completed = candidate.contract.completed(&settings.config, latest, 0, /* names_version */ false);
 
     // What a registration would find comes first.
     let found = [false, true].into_iter().find_map(|is_lookup| {

@@ -127,7 +127,8 @@ impl Candidate {
                 }
 
                 // A new version would lack the custom options of the file, which a compiler also reorders.
-                let has_custom_options = || self.shortened() != Some(self.schema.comparable(false));
+                let has_custom_options =
+                    || self.shortened() != Some(self.schema.comparable(/* is_normalized */ false));
                 if self.is_descriptor && !self.is_lookup && !self.is_normalized && has_custom_options() {
                     steps.push(step(Some(Rewrite::AllOptions), true, any));
                 }

@@ -18,7 +18,7 @@ pub fn register(
     request: &SchemaRequest,
     normalize: bool,
 ) -> Decision<Version> {
-    subject::validate(subject, false)?;
+    subject::validate(subject, /* may_be_context */ false)?;
     let edits_tags = [&request.schema_tags_to_add, &request.schema_tags_to_remove]
         .into_iter()
         .flatten()

@@ -93,7 +93,7 @@ fn has_defaults(scope: &Scope) -> bool {
 
 /// `PUT /config`. It changes the fields of the request, removes those that are null, and returns all.
 pub fn set_config(state: &State, settings: &Settings, scope: &Scope, request: &Config) -> Decision<Config> {
-    subject::validate(name(scope), true)?;
+    subject::validate(name(scope), /* may_be_context */ true)?;
     let mut accepted = Config::new();
     for (field, sent) in request {
         let stored_name = if field == REQUESTED_LEVEL { LEVEL } else { field };
@@ -167,8 +167,8 @@ pub fn config(state: &State, settings: &Settings, scope: &Scope, inherits: bool)
 
 /// `DELETE /config`; returns the config that it had.
 pub fn delete_config(state: &State, settings: &Settings, scope: &Scope) -> Decision<Config> {
-    let previous =
-        config(state, settings, scope, false).map_err(|_| ApiError::subject_not_found(name(scope)))?;
+    let previous = config(state, settings, scope, /* inherits */ false)
+        .map_err(|_| ApiError::subject_not_found(name(scope)))?;
     settings.require_writable(name(scope))?;
     Ok((
         state.config(scope).map(|_| Change::Remove(Key::Config(scope.clone()))).into_iter().collect(),
@@ -184,7 +184,7 @@ pub fn set_mode(
     request: &Config,
     is_forced: bool,
 ) -> Decision<Option<Mode>> {
-    subject::validate(name(scope), true)?;
+    subject::validate(name(scope), /* may_be_context */ true)?;
     if request.get("mode").is_some_and(Json::is_null) {
         return Ok((mode_removals(state, [scope]), None));
     }
@@ -212,7 +212,9 @@ pub fn set_mode(
                 deleted.binary_search(&((*referrer).into(), version.number)).is_err()
             };
             if state.referrers(subject, *number).any(|referrer| is_outside(&referrer)) {
-                super::delete::require_unreferenced(state, subject, *number, true, None)?;
+                super::delete::require_unreferenced(
+                    state, subject, *number, /* is_permanent */ true, None,
+                )?;
             }
         }
 
@@ -254,7 +256,7 @@ pub fn delete_mode(
     scope: &Scope,
     below: Option<&[Scope]>,
 ) -> Decision<Option<Mode>> {
-    let previous = mode(state, settings, scope, false).ok();
+    let previous = mode(state, settings, scope, /* inherits */ false).ok();
     if previous.is_none() && below.is_none() {
         return Err(ApiError::subject_not_found(name(scope)));
     }

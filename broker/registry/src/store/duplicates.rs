@@ -46,7 +46,11 @@ impl State {
         let form = |content: &Content| {
             let parse = || rules::parse(self, subject, content.kind, &content.text, &content.references);
             // A parser's panic must not keep the topic from loading.
-            catch_unwind(AssertUnwindSafe(|| parse().map(|schema| schema.comparable(true)))).ok()?.ok()
+            catch_unwind(AssertUnwindSafe(|| {
+                parse().map(|schema| schema.comparable(/* is_normalized */ true))
+            }))
+            .ok()?
+            .ok()
         };
         first.kind == second.kind
             && (first.references == second.references || targets(first) == targets(second))

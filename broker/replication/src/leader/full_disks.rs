@@ -209,7 +209,7 @@ mod tests {
         let mut view = view(&[1, 2], &[2, 3]);
         assert_eq!(next(&mut view, Offset(5), 100), None);
         assert!(view.has_min_isr(2) && view.lacks_space_in_isr(2));
-        view.set_follower_full(NodeId(2), false);
+        view.set_follower_full(NodeId(2), /* is_full */ false);
         assert!(!view.lacks_space_in_isr(2));
     }
 }

@@ -119,7 +119,7 @@ impl<'a> Files<'a> {
                         Some(index) => check.enter(format_args!("{}/{number}", new.oneof_decl[index].name())),
                         None => check.enter(number),
                     }
-                    self.check_field(check, (reader, new_field), (writer, field), false);
+                    self.check_field(check, (reader, new_field), (writer, field), /* is_in_map */ false);
                     check.leave();
                 }
                 (_, Some(index)) if kept[index].is_some() => check.fail_at(
@@ -169,7 +169,7 @@ impl<'a> Files<'a> {
             }
             (Content::Map(reader, new), Content::Map(writer, old)) => {
                 for (new, old) in new.field.iter().zip(&old.field).take(if is_in_map { 0 } else { 2 }) {
-                    self.check_field(check, (reader, new), (writer, old), true);
+                    self.check_field(check, (reader, new), (writer, old), /* is_in_map */ true);
                 }
             }
             // Karapace stores the entry of a map as an ordinary message.

@@ -22,20 +22,20 @@ impl Protobuf {
     /// The file as a base64 `FileDescriptorProto`. If it cannot be linked with its options, it has
     /// none but those that affect records.
     pub(crate) fn serialized(&self) -> String {
-        let linked = self.link(true, &[]).or_else(|_| self.link_for_records());
+        let linked = self.link(/* keeps_options */ true, &[]).or_else(|_| self.link_for_records());
         STANDARD.encode(match linked.ok().and_then(|pool| pool.get_file_by_name(ROOT_NAME)) {
             Some(file) => file.encode_to_vec(),
-            None => self.resolved(self.root_index(), false).encode_to_vec(),
+            None => self.resolved(self.root_index(), /* keeps_options */ false).encode_to_vec(),
         })
     }
 
     pub(super) fn link_for_records(&self) -> Result<DescriptorPool, Invalid> {
-        self.link(false, &[])
+        self.link(/* keeps_options */ false, &[])
     }
 
     /// A pool that can decode the file's own descriptor, with its custom options.
     pub(super) fn link_for_options(&self) -> Result<DescriptorPool, Invalid> {
-        self.link(false, &[DESCRIPTOR_FILE])
+        self.link(/* keeps_options */ false, &[DESCRIPTOR_FILE])
     }
 
     fn link(&self, keeps_options: bool, more: &[&str]) -> Result<DescriptorPool, Invalid> {

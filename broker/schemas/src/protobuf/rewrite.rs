@@ -29,7 +29,7 @@ impl Protobuf {
             (Rewrite::Confluent, _) => self.in_confluent(is_normalized)?,
             (Rewrite::Karapace, Some(_)) => self.descriptor_in_karapace(),
             (Rewrite::Karapace, None) => {
-                let mut file = self.read_by_java(false)?;
+                let mut file = self.read_by_java(/* rounds */ false)?;
                 options::visit(&mut file, &mut |options| options.iter_mut().for_each(option_in_karapace));
                 file.enum_type.iter_mut().for_each(drop_reserved);
                 visit_messages(&mut file.message_type, &|message| {

@@ -10,7 +10,7 @@ use super::{JaasEntry, Token, tokens};
 /// What is wrong with the syntax, and on which line.
 pub fn parse_sections(text: &str) -> Result<BTreeMap<String, Vec<JaasEntry>>, String> {
     let at = |line: usize, reason: &str| format!("line {line}: {reason}");
-    let (tokens, lines) = tokens(text, true).map_err(|(line, reason)| at(line, &reason))?;
+    let (tokens, lines) = tokens(text, /* is_file */ true).map_err(|(line, reason)| at(line, &reason))?;
     let line_of = |rest: &[Token]| lines[tokens.len() - rest.len()];
     let mut sections = BTreeMap::new();
     let mut rest = &tokens[..];

@@ -182,7 +182,7 @@ impl Check<'_> {
             configs: [("internal.segment.bytes".to_owned(), (2 * RECORD_BYTES).to_string())].into(),
             ..CreateTopic::default()
         };
-        for (_, created) in self.client.create_topics(&[expected], false).await {
+        for (_, created) in self.client.create_topics(&[expected], /* validate_only */ false).await {
             self.expect(created);
         }
 
@@ -218,7 +218,7 @@ impl Check<'_> {
             value: Some((*value).to_owned()),
         };
         let changes = [(resource, configs.iter().map(set).collect())].into();
-        for (_, altered) in self.client.incremental_alter_configs(&changes, false).await {
+        for (_, altered) in self.client.incremental_alter_configs(&changes, /* validate_only */ false).await {
             self.expect(altered);
         }
     }

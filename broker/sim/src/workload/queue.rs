@@ -67,7 +67,10 @@ impl Queue {
         let altered = self
             .context
             .client()
-            .incremental_alter_configs(&[(ConfigResource::group(GROUP), configs.into())].into(), false)
+            .incremental_alter_configs(
+                &[(ConfigResource::group(GROUP), configs.into())].into(),
+                /* validate_only */ false,
+            )
             .await;
         altered.into_iter().for_each(|(_, it)| it.expect("a healthy cluster takes a config"));
         self.context.env.sleep(super::REACTION_MAX).await;

@@ -116,7 +116,7 @@ pub(crate) async fn relax_isr_min(context: WorkloadContext, topic: &str) {
     let name = "min.insync.replicas".to_owned();
     let value = Some("1".to_owned());
     let changes = [(ConfigResource::topic(topic), vec![AlterConfig { name, op: AlterConfigOp::Set, value }])];
-    context.client().incremental_alter_configs(&changes.into(), false).await;
+    context.client().incremental_alter_configs(&changes.into(), /* validate_only */ false).await;
 }
 
 /// Makes a random change to a topic. Returns its new state, or `None` if the outcome is unknown.
@@ -137,7 +137,7 @@ async fn change(
             topic.partitions_count += 1;
             let expected =
                 NewPartitions { topic: name.to_owned(), count: topic.partitions_count, assignments: None };
-            let added = client.create_partitions(&[expected], false).await;
+            let added = client.create_partitions(&[expected], /* validate_only */ false).await;
             added.into_iter().all(|(_, outcome)| outcome.is_ok())
         }
         1 | 2 => {
@@ -146,7 +146,7 @@ async fn change(
                 AlterConfig { name: CONFIG.to_owned(), op: AlterConfigOp::Set, value: Some(value.clone()) };
             let changes = BTreeMap::from([(ConfigResource::topic(name), vec![change])]);
             topic.config = Some(value);
-            let altered = client.incremental_alter_configs(&changes, false).await;
+            let altered = client.incremental_alter_configs(&changes, /* validate_only */ false).await;
             altered.into_iter().all(|(_, outcome)| outcome.is_ok())
         }
         3 if topic.committed.is_some() => {
@@ -195,7 +195,7 @@ async fn create(
         ..CreateTopic::default()
     };
 
-    let created = client.create_topics(&[expected], false).await;
+    let created = client.create_topics(&[expected], /* validate_only */ false).await;
     let (_, created) = created.into_iter().next()?;
     let created = created.ok()?;
     context.history.topic_created(name, created.id);
@@ -261,7 +261,13 @@ async fn describe(client: &Client<SimEnv>, name: &str, expected: Option<&Topic>)
         Topic { id: described.id, partitions_count, config: None, end: Offset(0), committed: None };
     if expected.is_some() {
         let keys = [CONFIG.to_owned()];
-        let configs = client.describe_configs(&[ConfigResource::topic(name)], Some(&keys), false).await;
+        let configs = client
+            .describe_configs(
+                &[ConfigResource::topic(name)],
+                Some(&keys),
+                /* with_documentation */ false,
+            )
+            .await;
         let (_, entries) = configs.into_iter().next()?;
         let mut entries = entries.ok()?.into_iter();
         found.config =

@@ -121,7 +121,9 @@ async fn save_topic(
 /// Also true if the user may not describe the topic's configs.
 async fn may_be_compacted(client: &Client<Machine>, name: &str) -> bool {
     let keys = ["cleanup.policy".to_owned()];
-    let mut described = client.describe_configs(&[ConfigResource::topic(name)], Some(&keys), false).await;
+    let mut described = client
+        .describe_configs(&[ConfigResource::topic(name)], Some(&keys), /* with_documentation */ false)
+        .await;
     let Some((_, Ok(entries))) = described.pop() else { return true };
     entries.into_iter().filter_map(|entry| entry.value).any(|policy| policy.contains("compact"))
 }

@@ -98,12 +98,14 @@ async fn fetch(
         Choice::Id(id) => registry.schema(SchemaId::Id(*id), Some(default)).await?,
         Choice::Version(subject, version) => {
             let subject = subject.as_deref().unwrap_or(default);
-            registry.version(subject, *version, false).await.map_err(|error| match error.code() {
-                Some(code::SUBJECT_NOT_FOUND) => CommandError::new(
-                    error.to_string(),
-                    format!("ottla schemas register {} FILE", quote(subject)),
-                ),
-                _ => about(subject)(error),
+            registry.version(subject, *version, /* deleted */ false).await.map_err(|error| {
+                match error.code() {
+                    Some(code::SUBJECT_NOT_FOUND) => CommandError::new(
+                        error.to_string(),
+                        format!("ottla schemas register {} FILE", quote(subject)),
+                    ),
+                    _ => about(subject)(error),
+                }
             })?
         }
     };

@@ -202,8 +202,10 @@ async fn start(
     // Set the log directories first, so that a new replica is created in the right one and is not copied twice.
     gate::assign_log_dirs(client, relocated).await?;
     let targets = reassigned.iter().map(|(tp, replicas)| (tp.clone(), Some(replicas.clone()))).collect();
-    let errors: Vec<_> =
-        precheck::errors(client.alter_partition_reassignments(&targets, true).await).collect();
+    let errors: Vec<_> = precheck::errors(
+        client.alter_partition_reassignments(&targets, /* allow_replication_factor_change */ true).await,
+    )
+    .collect();
     let accepted = format!(
         "{} of {} accepted",
         reassigned.len() - errors.len(),

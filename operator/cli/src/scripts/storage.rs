@@ -158,7 +158,8 @@ fn print_list(singular: &str, plural: &str, items: &[String]) {
 fn version_mapping(release: Option<String>) -> Result<(), Error> {
     let level = release.as_deref().map(features::release_version).transpose();
     let level = level.map_err(|reason| Error::failed(format!("--release-version: {reason}")))?;
-    let mut levels: BTreeMap<String, i16> = features::levels(level, &[], false).map_err(Error::Failed)?;
+    let mut levels: BTreeMap<String, i16> =
+        features::levels(level, &[], /* has_static_voters */ false).map_err(Error::Failed)?;
     let version = levels[METADATA_VERSION];
     levels.insert(KRAFT_VERSION.to_owned(), i16::from(version >= DYNAMIC_QUORUM_FROM));
     print_line(&format!(

@@ -230,7 +230,8 @@ async fn create(client: &Client<Machine>, options: &Options) -> Result<(), Error
 
     let topic =
         CreateTopic { name, partition_count: options.partitions, replication_factor, assignments, configs };
-    for (name, outcome) in client.create_topics(std::slice::from_ref(&topic), false).await {
+    for (name, outcome) in client.create_topics(std::slice::from_ref(&topic), /* validate_only */ false).await
+    {
         match outcome {
             Ok(created) => {
                 print_line(&format!("Created topic {name}."));
@@ -260,6 +261,6 @@ async fn add_partitions(client: &Client<Machine>, options: &Options, topics: &[S
                 .then(|| assignments.iter().skip(existing).cloned().collect()),
         }
     });
-    let outcomes = client.create_partitions(&grown.collect::<Vec<_>>(), false).await;
+    let outcomes = client.create_partitions(&grown.collect::<Vec<_>>(), /* validate_only */ false).await;
     outcomes.into_iter().try_for_each(|(_, outcome)| Ok(outcome?))
 }

@@ -31,7 +31,9 @@ pub async fn read(
     };
     let everywhere = all_namespaces || clusters.iter().any(has_grants);
     let resources = async |kind: &str| match list(kubectl, &[kind], everywhere).await {
-        Err(_) if everywhere && !all_namespaces => (list(kubectl, &[kind], false).await, true),
+        Err(_) if everywhere && !all_namespaces => {
+            (list(kubectl, &[kind], /* all_namespaces */ false).await, true)
+        }
         listed => (listed, false),
     };
     let pods = ["pods", "--selector", "ottla.dev/pool"];

@@ -82,7 +82,7 @@ pub fn list(clusters: &[Value]) -> String {
             "CONNECTORS",
         ],
         &rows,
-        false,
+        /* no_headers */ false,
     )
 }
 

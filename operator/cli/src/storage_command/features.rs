@@ -120,7 +120,7 @@ mod tests {
     #[test]
     fn only_the_release_4_4_has_dead_letter_queues() {
         for (release, expected) in [(None, [30, 1]), (Some(33), [33, 2])] {
-            let levels = levels(release, &[], false).unwrap();
+            let levels = levels(release, &[], /* has_static_voters */ false).unwrap();
             assert_eq!([levels[METADATA_VERSION], levels[SHARE_VERSION]], expected);
         }
     }

@@ -46,7 +46,7 @@ pub async fn run(args: Delete) -> CommandResult {
     }
 
     // The registry deletes permanently only what is soft-deleted.
-    let mut deleted = match registry.delete(subject, args.version, false).await {
+    let mut deleted = match registry.delete(subject, args.version, /* permanent */ false).await {
         Err(error)
             if args.permanent
                 && matches!(error.code(), Some(code::SUBJECT_SOFT_DELETED | code::VERSION_SOFT_DELETED)) =>
@@ -59,7 +59,7 @@ pub async fn run(args: Delete) -> CommandResult {
     if args.permanent {
         // After the soft deletion, `latest` means another version.
         let version = args.version.map(|version| deleted.first().copied().map_or(version, Version::Number));
-        deleted = registry.delete(subject, version, true).await.map_err(about(subject))?;
+        deleted = registry.delete(subject, version, /* permanent */ true).await.map_err(about(subject))?;
     }
 
     let how = if args.permanent { "permanently deleted" } else { "soft-deleted" };

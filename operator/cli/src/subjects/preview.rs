@@ -72,7 +72,8 @@ impl<'a> Preview<'a> {
             return Ok(Effect::Registered(registered));
         }
 
-        let version = self.versions(subject, true).await?.last().map_or(1, |last| last.saturating_add(1));
+        let version =
+            self.versions(subject, /* deleted */ true).await?.last().map_or(1, |last| last.saturating_add(1));
         let new = StoredSchema {
             subject: Some(subject.to_owned()),
             version: Some(version),
@@ -106,14 +107,14 @@ impl<'a> Preview<'a> {
 
         let level = match schema.spec.compatibility {
             Some(level) => Some(level.name().to_owned()),
-            None => registry.setting(Setting::Compatibility, Some(subject), true).await?,
+            None => registry.setting(Setting::Compatibility, Some(subject), /* inherits */ true).await?,
         };
 
         // A level that is unknown counts as the strictest.
         let level = level.as_deref().unwrap_or("FULL_TRANSITIVE");
         let count = if level.ends_with("TRANSITIVE") { usize::MAX } else { usize::from(level != "NONE") };
-        for version in self.versions(subject, false).await?.into_iter().rev().take(count) {
-            let stored = registry.version(subject, Version::Number(version), false).await?;
+        for version in self.versions(subject, /* deleted */ false).await?.into_iter().rev().take(count) {
+            let stored = registry.version(subject, Version::Number(version), /* deleted */ false).await?;
             let old = match registry.resolve(&stored).await {
                 Err(Error::Unusable(reason)) => {
                     return Ok(vec![format!("version {version} cannot be compared: {reason}")]);
@@ -123,10 +124,10 @@ impl<'a> Preview<'a> {
 
             let mut reasons = Vec::new();
             if !level.starts_with("FORWARD") {
-                reasons.extend(new.incompatibilities(&old, true));
+                reasons.extend(new.incompatibilities(&old, /* is_reader_new */ true));
             }
             if !level.starts_with("BACKWARD") {
-                reasons.extend(old.incompatibilities(&new, false));
+                reasons.extend(old.incompatibilities(&new, /* is_reader_new */ false));
             }
             if !reasons.is_empty() {
                 reasons.push(format!("{{oldSchemaVersion: {version}, compatibility: '{level}'}}"));

@@ -97,7 +97,8 @@ impl Candidate {
         let (kind, text) = file::read(&self.file, self.kind)?;
         let mut references = Vec::new();
         for (name, subject, version) in &self.reference {
-            let stored = registry.version(subject, *version, false).await.map_err(about(subject))?;
+            let stored =
+                registry.version(subject, *version, /* deleted */ false).await.map_err(about(subject))?;
             references.push(Reference {
                 name: name.clone(),
                 subject: subject.clone(),
@@ -137,7 +138,7 @@ pub async fn check(args: Check) -> CommandResult {
     // A mistyped subject would otherwise pass without a sign.
     if is_compatible
         && registry
-            .versions(subject, false)
+            .versions(subject, /* deleted */ false)
             .await
             .is_err_and(|error| error.code() == Some(code::SUBJECT_NOT_FOUND))
     {

@@ -59,7 +59,7 @@ struct Scope {
 }
 
 pub async fn compatibility(args: Compatibility) -> CommandResult {
-    run(Setting::Compatibility, args.scope, args.set, false).await
+    run(Setting::Compatibility, args.scope, args.set, /* force */ false).await
 }
 
 pub async fn mode(args: Mode) -> CommandResult {
@@ -76,11 +76,15 @@ async fn run(setting: Setting, scope: Scope, new: Option<String>, force: bool) -
         (None, _) => {}
     }
 
-    let own = if subject.is_some() { registry.setting(setting, subject, false).await? } else { None };
+    let own = if subject.is_some() {
+        registry.setting(setting, subject, /* inherits */ false).await?
+    } else {
+        None
+    };
     let (value, source) = match own {
         Some(value) => (Some(value), "subject"),
         // The rights on a subject's topic do not cover the global setting itself.
-        None => (registry.setting(setting, subject, true).await?, "registry"),
+        None => (registry.setting(setting, subject, /* inherits */ true).await?, "registry"),
     };
 
     let (kind, key, columns): (_, _, &[&str]) = match setting {

@@ -113,7 +113,13 @@ pub async fn run(env: Machine, args: DeleteRecords) -> CommandResult {
 /// Brokers refuse to delete the records of a topic that is only compacted, and a dry run must say so too.
 async fn check_cleanup_policy(client: &Client<Machine>, topics: &BTreeSet<&str>) -> Result<(), CommandError> {
     let resources: Vec<ConfigResource> = topics.iter().map(|topic| ConfigResource::topic(*topic)).collect();
-    let described = client.describe_configs(&resources, Some(&["cleanup.policy".to_owned()]), false).await;
+    let described = client
+        .describe_configs(
+            &resources,
+            Some(&["cleanup.policy".to_owned()]),
+            /* with_documentation */ false,
+        )
+        .await;
     let problems = described.into_iter().filter_map(|(resource, entries)| {
         let policy = entries.ok()?.pop()?.value?;
         (policy.contains("compact") && !policy.contains("delete")).then(|| {

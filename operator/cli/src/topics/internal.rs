@@ -72,7 +72,8 @@ async fn describe_state(client: &Client<Machine>, topic: &str) -> Option<String>
 
     let resources = [ConfigResource::topic(topic)];
     let keys = [CLEANUP_POLICY.to_owned()];
-    let (_, described) = client.describe_configs(&resources, Some(&keys), false).await.pop()?;
+    let (_, described) =
+        client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await.pop()?;
     let may_be_compacted = match described {
         Ok(entries) => entries.iter().any(|entry| entry.value.as_deref() == Some(COMPACT)),
         Err(error) if error.code() == Some(ErrorCode::UnknownTopicOrPartition) => return None,

@@ -30,7 +30,8 @@ pub async fn for_broker(call: &Call<'_>) -> Result<Value> {
 /// The configs that the parameter `q` selects: the resource's own first, and the defaults last.
 async fn describe(call: &Call<'_>, resource: ConfigResource, right: &str) -> Result<Value> {
     let mut entries =
-        only(call.client.describe_configs(&[resource], None, true).await).map_err(needing(right))?;
+        only(call.client.describe_configs(&[resource], None, /* with_documentation */ true).await)
+            .map_err(needing(right))?;
     let selects = call.selector();
     entries.retain(|entry| selects(&entry.name));
     entries

@@ -56,7 +56,9 @@ async fn unmarked(call: &Call<'_>, snapshot: &Snapshot) -> Copies {
     }
 
     let read = async |id: &str| {
-        let link = tokio::time::timeout(REPORT_TIME_MAX, Link::read(&call.client, id, true)).await;
+        let link =
+            tokio::time::timeout(REPORT_TIME_MAX, Link::read(&call.client, id, /* has_state_topic */ true))
+                .await;
         Some((id.to_owned(), link.ok()?.ok()?))
     };
     let reports: BTreeMap<_, _> =

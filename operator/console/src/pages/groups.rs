@@ -154,7 +154,7 @@ pub async fn preview_deletion(call: &Call<'_>) -> Result<Value> {
     let positions = positions(call, &group).await?;
     let snapshot = call.snapshot().await?;
     let partitions = positions.partitions();
-    let copies = super::copies::read(call, &snapshot, true).await.links;
+    let copies = super::copies::read(call, &snapshot, /* is_for_change */ true).await.links;
     let links: BTreeSet<&String> =
         partitions.iter().filter_map(|partition| copies.get(&partition.topic)).collect();
     Ok(json!({"offsets": partitions.len(), "links": links, "kind": group.kind}))

@@ -65,7 +65,7 @@ pub async fn require_unowned(call: &Call<'_>, topic: &str) -> Result<()> {
     require_not_internal(call, topic).await?;
     call.session.snapshots.forget();
     let snapshot = call.snapshot().await?;
-    let owners = TopicOwners::read(call, &snapshot, true).await;
+    let owners = TopicOwners::read(call, &snapshot, /* is_for_change */ true).await;
     if let Some(Owner { kind, name, .. }) = owners.owner(topic) {
         return Err(
             Kind::Conflict.error(format!("{kind} {name} owns topic {topic}. Change that resource instead."))
@@ -92,7 +92,8 @@ async fn is_run_by_operator(call: &Call<'_>, snapshot: &Snapshot) -> bool {
     let resources = [ConfigResource::broker(Some(*broker))];
     let keys = [OPERATOR_KEY.to_owned()];
     let entries =
-        only(call.client.describe_configs(&resources, Some(&keys), false).await).unwrap_or_default();
+        only(call.client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await)
+            .unwrap_or_default();
     // Its value is hidden.
     entries.iter().any(|entry| entry.name == OPERATOR_KEY && entry.source == ConfigSource::StaticBroker)
 }

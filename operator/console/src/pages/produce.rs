@@ -118,7 +118,7 @@ pub async fn template(call: &Call<'_>) -> Result<Value> {
 
 async fn encoder(call: &Call<'_>, subject: &str, message: Option<&str>) -> Result<Encoder> {
     let registry = super::subjects::registry(call)?;
-    let stored = registry.version(subject, Version::Latest, false).await?;
+    let stored = registry.version(subject, Version::Latest, /* deleted */ false).await?;
     let id = stored
         .id
         .ok_or_else(|| Kind::Unavailable.error("The schema registry's response has no schema id."))?;

@@ -131,7 +131,8 @@ pub async fn commit(call: &Call<'_>) -> Result<Value> {
 async fn require_delete_policy(call: &Call<'_>, name: &str) -> Result<()> {
     let resources = [ConfigResource::topic(name)];
     let keys = ["cleanup.policy".to_owned()];
-    let entries = only(call.client.describe_configs(&resources, Some(&keys), false).await);
+    let entries =
+        only(call.client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await);
     match entries.ok().and_then(|mut entries| entries.pop()?.value) {
         Some(policy) if policy.contains("compact") && !policy.contains("delete") => Err(Kind::Invalid.error(format!(
             "Topic {name} has cleanup.policy={policy}, which does not allow deleting records. Produce tombstones instead."

@@ -54,7 +54,7 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
     current.require_known(&partitions)?;
     let bounds = bounds(&call.client, &partitions, &current.offsets, to).await?;
     let snapshot = call.snapshot().await?;
-    let copies = super::copies::read(call, &snapshot, true).await.links;
+    let copies = super::copies::read(call, &snapshot, /* is_for_change */ true).await.links;
     let change = |(partition, bounds): (TopicPartition, admin::reset::Bounds)| {
         let position = new_offset(to, bounds)?;
         let copied =

@@ -39,9 +39,9 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
     let registry = registry(call)?;
     let selects = call.selector();
     // This prefix includes the subjects of all contexts, where the registry has those.
-    let mut subjects = registry.subjects(Some(":*:"), false).await.unwrap_or_default();
+    let mut subjects = registry.subjects(Some(":*:"), /* deleted */ false).await.unwrap_or_default();
     if subjects.is_empty() {
-        subjects = registry.subjects(None, false).await?;
+        subjects = registry.subjects(None, /* deleted */ false).await?;
     }
 
     subjects.retain(|subject| selects(subject));
@@ -67,12 +67,12 @@ pub async fn list(call: &Call<'_>) -> Result<Value> {
 /// Fills in what the registry reports about a row's subject.
 async fn add_details(registry: &Registry, row: &mut Value) {
     let subject = row["subject"].as_str().unwrap_or_default().to_owned();
-    let Ok(latest) = registry.version(&subject, Version::Latest, false).await else { return };
+    let Ok(latest) = registry.version(&subject, Version::Latest, /* deleted */ false).await else { return };
     row["type"] = json!(latest.schema_type);
     row["latest"] = json!(latest.version);
     let count = match latest.version {
         Some(1) => Some(1),
-        _ => registry.versions(&subject, false).await.ok().map(|versions| versions.len()),
+        _ => registry.versions(&subject, /* deleted */ false).await.ok().map(|versions| versions.len()),
     };
     row["versions"] = json!(count);
 }

@@ -77,7 +77,7 @@ fn summary<'a>(
 
 pub async fn list(call: &Call<'_>) -> Result<Value> {
     let snapshot = call.snapshot().await?;
-    let owners = TopicOwners::read(call, &snapshot, false).await;
+    let owners = TopicOwners::read(call, &snapshot, /* is_for_change */ false).await;
     let readers = readers(&snapshot);
     let selects = call.selector();
     let rates = call.session.snapshots.history.lock().rates.clone();
@@ -124,7 +124,7 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
     }
 
     let topic = snapshot.metadata.topics.get(name).ok_or_else(|| no_topic(name))?;
-    let owners = TopicOwners::read(call, &snapshot, false).await;
+    let owners = TopicOwners::read(call, &snapshot, /* is_for_change */ false).await;
     let readers = readers(&snapshot);
     let mut value = json!(summary(&snapshot, topic, &readers, &call.session.snapshots.history.lock().rates));
     value["owner"] = json!(owners.owner(name));

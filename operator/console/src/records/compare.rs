@@ -32,7 +32,7 @@ pub fn holds(condition: &Condition, record: &Decoded, seen: &mut BTreeMap<String
 
     let values = record.values(field);
     let results: Vec<bool> =
-        values.iter().filter_map(|json| compare(json, operator, literal, true)).collect();
+        values.iter().filter_map(|json| compare(json, operator, literal, /* opens_arrays */ true)).collect();
     let now = match (&values[..], &results[..]) {
         ([], _) => Seen::Absent,
         (_, []) => Seen::OtherType,
@@ -54,9 +54,9 @@ fn compare(json: &str, operator: Operator, literal: &Literal, opens_arrays: bool
         None if json == "null" => return (operator == Operator::Unequal).then_some(true),
         None if operator == Operator::Contains && json.starts_with('[') && opens_arrays => {
             let items: Vec<&RawValue> = serde_json::from_str(json).ok()?;
-            return Some(
-                items.iter().any(|it| compare(it.get(), Operator::Equal, literal, false) == Some(true)),
-            );
+            return Some(items.iter().any(|it| {
+                compare(it.get(), Operator::Equal, literal, /* opens_arrays */ false) == Some(true)
+            }));
         }
         None if operator != Operator::Contains && json.starts_with(['{', '[']) => return None,
         None => json_text::readable(json),

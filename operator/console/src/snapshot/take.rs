@@ -183,8 +183,10 @@ async fn min_isr(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<Stri
         .collect();
     let resources: Vec<ConfigResource> = names.into_iter().map(ConfigResource::topic).collect();
     let keys = ["min.insync.replicas".to_owned()];
-    let described =
-        tokio::time::timeout(PART_TIME_MAX, client.describe_configs(&resources, Some(&keys), false));
+    let described = tokio::time::timeout(
+        PART_TIME_MAX,
+        client.describe_configs(&resources, Some(&keys), /* with_documentation */ false),
+    );
     let described = described.await.unwrap_or_default().into_iter();
     described
         .filter_map(|(topic, entries)| {

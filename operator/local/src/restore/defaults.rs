@@ -55,7 +55,9 @@ pub(super) fn is_edited(restored: &Restored, key: &str, value: &str) -> bool {
 
 async fn describe(client: &Client<Machine>) -> Result<BTreeMap<String, String>, UpError> {
     let mut defaults = BTreeMap::new();
-    for (_, entries) in client.describe_configs(&[ConfigResource::broker(None)], None, false).await {
+    for (_, entries) in
+        client.describe_configs(&[ConfigResource::broker(None)], None, /* with_documentation */ false).await
+    {
         defaults.extend(entries?.into_iter().filter_map(|entry| Some((entry.name, entry.value?))));
     }
     Ok(defaults)
@@ -71,7 +73,7 @@ async fn replace(client: &Client<Machine>, name: &str, value: &str) -> Result<()
     };
 
     let changes = [(ConfigResource::broker(None), vec![change])].into();
-    for (_, outcome) in client.incremental_alter_configs(&changes, false).await {
+    for (_, outcome) in client.incremental_alter_configs(&changes, /* validate_only */ false).await {
         outcome?;
     }
     Ok(())

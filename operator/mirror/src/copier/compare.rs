@@ -194,9 +194,12 @@ pub(crate) async fn differing<E: Env>(
 ) -> Result<Vec<TopicPartition>, Problem> {
     const ACTION: &str = "read the last copied record";
     let mut last = BTreeMap::new();
-    for (partition, record) in
-        fingerprints(target, ends.iter().map(|(partition, end)| (partition.clone(), end - 1)).collect(), true)
-            .await
+    for (partition, record) in fingerprints(
+        target,
+        ends.iter().map(|(partition, end)| (partition.clone(), end - 1)).collect(),
+        /* keeps_offsets */ true,
+    )
+    .await
     {
         let record = record.map_err(|error| Side::Target.failed(ACTION, &error))?;
         let next = if is_compacted { record.offset + 1 } else { ends[&partition] };

@@ -110,7 +110,12 @@ pub(super) fn open(
 
 /// Appends a batch without its transactional flag. Its CRC is stale.
 fn append_plain(to: &mut Vec<u8>, bytes: &[u8], header: BatchHeader) {
-    let transactional = BatchAttributes::new(Compression::None, TimestampType::CreateTime, true, false);
+    let transactional = BatchAttributes::new(
+        Compression::None,
+        TimestampType::CreateTime,
+        /* transactional */ true,
+        /* control */ false,
+    );
     let attributes = BatchAttributes(header.attributes.0 & !transactional.0);
     to.extend_from_slice(&BatchHeader { attributes, leader_epoch: LeaderEpoch::NONE, ..header }.to_bytes());
     to.extend_from_slice(&bytes[records::BATCH_HEADER_SIZE_BYTES..]);

@@ -71,7 +71,7 @@ impl<E: Env> Copier<'_, E> {
                     copying.buffered_bytes = copying.buffered_bytes + held_bytes;
                     copying.held = Some(fetched);
                     self.buffered_bytes += held_bytes;
-                    self.fetcher.set_paused(&topic_partition, true);
+                    self.fetcher.set_paused(&topic_partition, /* is_paused */ true);
                     records.push(record);
                     waiting.push((topic_partition, attempt));
                 }

@@ -41,7 +41,9 @@ async fn configs<E: Env>(client: &Client<E>, partitions: &[TopicPartition], keys
     let resources: Vec<ConfigResource> = topics.into_iter().map(ConfigResource::topic).collect();
     let keys: Vec<String> = keys.iter().map(ToString::to_string).collect();
     let mut configs = Configs::new();
-    for (resource, entries) in client.describe_configs(&resources, Some(&keys), false).await {
+    for (resource, entries) in
+        client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await
+    {
         let values = entries.map(|entries| {
             entries.into_iter().filter_map(|entry| Some((entry.name, entry.value?))).collect()
         });
@@ -210,7 +212,7 @@ pub(super) async fn observe<E: Env>(
             (is_taken_over && is_compacted(&source_configs, &topic_partition.topic)?)
                 .then(|| (target.clone(), end - 1))
         });
-    let taken_over = fingerprints(&link.target, taken_over.collect(), true).await;
+    let taken_over = fingerprints(&link.target, taken_over.collect(), /* keeps_offsets */ true).await;
 
     let now = Now::read(link.env());
     let mut beginnings = BTreeMap::new();

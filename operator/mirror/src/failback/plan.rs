@@ -175,7 +175,9 @@ fn in_partition_order(side: Side, offsets: Offsets) -> Result<Vec<Offset>, Probl
 async fn is_compacted<E: Env>(client: &Client<E>, side: Side, topic: &str) -> Result<bool, Problem> {
     let resources = [ConfigResource::topic(topic)];
     let keys = ["cleanup.policy".to_owned()];
-    let Some((_, entries)) = client.describe_configs(&resources, Some(&keys), false).await.pop() else {
+    let Some((_, entries)) =
+        client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await.pop()
+    else {
         return Ok(true);
     };
 

@@ -119,7 +119,9 @@ pub(super) async fn copy_configs<E: Env>(
     let store = &session.store;
     let mut records = Vec::new();
     let mut groups_with_queue = Vec::new();
-    for (resource, entries) in session.link.source.describe_configs(&resources, None, false).await {
+    for (resource, entries) in
+        session.link.source.describe_configs(&resources, None, /* with_documentation */ false).await
+    {
         let mut desired: Configs = match entries {
             Ok(entries) => entries
                 .into_iter()
@@ -186,8 +188,11 @@ async fn require_own_queue<E: Env>(
     synced: &mut Synced,
 ) {
     let keys = [QUEUE_TOPIC.to_owned()];
-    for (_, entries) in
-        session.link.target.describe_configs(std::slice::from_ref(group), Some(&keys), false).await
+    for (_, entries) in session
+        .link
+        .target
+        .describe_configs(std::slice::from_ref(group), Some(&keys), /* with_documentation */ false)
+        .await
     {
         match entries {
             Ok(entries) if entries.iter().filter_map(|it| it.value.as_ref()).any(|name| !name.is_empty()) => {
@@ -235,7 +240,8 @@ async fn alter<E: Env>(
         let op = if value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
         let change =
             [(group.clone(), vec![AlterConfig { name: name.clone(), op, value: value.clone() }])].into();
-        let outcomes = session.link.target.incremental_alter_configs(&change, false).await;
+        let outcomes =
+            session.link.target.incremental_alter_configs(&change, /* validate_only */ false).await;
         match (outcomes.into_iter().try_for_each(|(_, outcome)| outcome), value) {
             (Ok(()), Some(value)) => drop(copied.insert(name, value)),
             (Ok(()), None) => drop(copied.remove(&name)),

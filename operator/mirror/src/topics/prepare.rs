@@ -227,7 +227,7 @@ pub(super) async fn prepare<E: Env>(
     }
 
     if !growths.is_empty() {
-        for (name, outcome) in link.target.create_partitions(&growths, false).await {
+        for (name, outcome) in link.target.create_partitions(&growths, /* validate_only */ false).await {
             prepared.note(&name, "add partitions", outcome);
         }
     }
@@ -333,7 +333,7 @@ async fn create<E: Env>(
             });
         }
 
-        for (name, created) in link.target.create_topics(&topics, false).await {
+        for (name, created) in link.target.create_topics(&topics, /* validate_only */ false).await {
             let source = sources.get(&name).copied().unwrap_or(&name);
             if let Some(created) = prepared.note(source, "create the topic", created) {
                 tracing::info!(topic = name, source, "created a copy");

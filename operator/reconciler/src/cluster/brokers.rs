@@ -71,7 +71,7 @@ pub(super) fn connect<E: Env>(env: &E, brokers: &[Broker]) -> Option<Client<E>> 
 pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<BrokerConfigs, ClientError> {
     let resource = ConfigResource::broker(Some(NodeId(node_id)));
     let mut configs = BrokerConfigs::default();
-    for (_, outcome) in client.describe_configs(&[resource], None, true).await {
+    for (_, outcome) in client.describe_configs(&[resource], None, /* with_documentation */ true).await {
         for entry in outcome? {
             // Synonyms with other names are only fallbacks for a key that is not set.
             let own = entry.synonyms.into_iter().filter(|(name, ..)| *name == entry.name);
@@ -97,5 +97,9 @@ pub(super) async fn alter<E: Env>(client: &Client<E>, change: &ConfigChange) -> 
     let op = if change.value.is_some() { AlterConfigOp::Set } else { AlterConfigOp::Delete };
     let change = AlterConfig { name: change.key.clone(), op, value: change.value.clone() };
     let changes = [(ConfigResource::broker(None), vec![change])].into();
-    client.incremental_alter_configs(&changes, false).await.into_iter().try_for_each(|(_, outcome)| outcome)
+    client
+        .incremental_alter_configs(&changes, /* validate_only */ false)
+        .await
+        .into_iter()
+        .try_for_each(|(_, outcome)| outcome)
 }

@@ -177,7 +177,9 @@ async fn min_isr<E: Env>(
         return BTreeMap::new();
     }
 
-    let described = client.describe_configs(&resources, Some(&[MIN_ISR.to_owned()]), false).await;
+    let described = client
+        .describe_configs(&resources, Some(&[MIN_ISR.to_owned()]), /* with_documentation */ false)
+        .await;
     let values = described.into_iter().filter_map(|(resource, entries)| {
         let entry = entries.ok()?.into_iter().find(|entry| entry.name == MIN_ISR)?;
         Some((resource.name, entry.value?.parse().ok()?))

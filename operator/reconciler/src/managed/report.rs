@@ -80,7 +80,11 @@ impl<K: Kind> Report<K> {
                 let status = K::status(&resource.object, &verdict, observed.as_ref(), &context.now());
                 resource = write::set_status(context, resource, &status).await?;
             }
-            if is_released { write::set_finalizer(context, resource, false).await } else { Ok(resource) }
+            if is_released {
+                write::set_finalizer(context, resource, /* is_desired */ false).await
+            } else {
+                Ok(resource)
+            }
         };
 
         let (resource, requeue) = match written.await {

@@ -20,7 +20,7 @@ pub(crate) async fn add_finalizer<E: Env, K: Kind>(
     context: &Context<E>,
     resource: Arc<Resource<K>>,
 ) -> Written<K> {
-    set_finalizer(context, resource, true).await
+    set_finalizer(context, resource, /* is_desired */ true).await
 }
 
 /// Records the resource's namespace on it unless it has that record, so that a copy in another namespace is recognized.
@@ -32,7 +32,7 @@ pub(crate) async fn record_namespace<E: Env, K: Kind>(
         return Ok(resource);
     }
     let body = json!({"metadata": {"annotations": {(plan::links::HOME_NAMESPACE): resource.key.namespace}}});
-    let outcome = patch(context, &resource, false, body).await;
+    let outcome = patch(context, &resource, /* is_status */ false, body).await;
     written(resource, outcome)
 }
 
@@ -48,7 +48,7 @@ pub(super) async fn set_finalizer<E: Env, K: Kind>(
     let others = resource.finalizers.iter().map(String::as_str).filter(|one| *one != K::FINALIZER);
     let finalizers: Vec<&str> = others.chain(is_desired.then_some(K::FINALIZER)).collect();
     let body = json!({"metadata": {"finalizers": finalizers}});
-    let outcome = patch(context, &resource, false, body).await;
+    let outcome = patch(context, &resource, /* is_status */ false, body).await;
     written(resource, outcome)
 }
 
@@ -63,7 +63,7 @@ pub(crate) async fn set_status<E: Env, K: Kind>(
     }
     let outcome = async {
         let status = replacing(&to_value(&resource.object.status)?, to_value(status)?);
-        patch(context, &resource, true, json!({"metadata": {}, "status": status})).await
+        patch(context, &resource, /* is_status */ true, json!({"metadata": {}, "status": status})).await
     };
     let outcome = outcome.await;
     written(resource, outcome)

@@ -214,7 +214,7 @@ async fn validate<E: Env>(
 ) -> Vec<Task> {
     let is_new = |task: &&Task| task.changes.is_none() && !task.resource.object.has_finalizer;
     let new: Vec<kafka::DesiredTopic<'_>> = tasks.iter().filter(is_new).map(Task::desired).collect();
-    let mut failures = kafka::create(client, &new, true).await;
+    let mut failures = kafka::create(client, &new, /* validate_only */ true).await;
     if tasks.iter().any(|task| task.new_replication_factor().is_some()) {
         // Brokers that are temporarily down count too.
         let registered = client.describe_cluster().await.map_or(usize::MAX, |cluster| cluster.brokers.len());
@@ -258,7 +258,7 @@ async fn execute<E: Env>(
 ) -> Vec<Task> {
     let missing = tasks.iter().filter(|task| task.changes.is_none());
     let missing: Vec<kafka::DesiredTopic<'_>> = missing.map(Task::desired).collect();
-    let mut failures = kafka::create(client, &missing, false).await;
+    let mut failures = kafka::create(client, &missing, /* validate_only */ false).await;
     let changes: Vec<(kafka::DesiredTopic<'_>, &[Change])> = tasks.iter().filter_map(Task::changes).collect();
     failures.extend(kafka::change(client, &changes).await);
     without_failed(tasks, failures, brokers, reports)

@@ -51,7 +51,9 @@ pub(super) async fn describe<E: Env>(
     let mut found = partitions(client, names).await?;
     let resources: Vec<ConfigResource> = found.keys().map(ConfigResource::topic).collect();
     for resources in resources.chunks(DESCRIBED_MAX) {
-        for (resource, outcome) in client.describe_configs(resources, None, false).await {
+        for (resource, outcome) in
+            client.describe_configs(resources, None, /* with_documentation */ false).await
+        {
             match outcome {
                 Ok(entries) => {
                     let risk_configs = risk_configs(&entries);
@@ -79,7 +81,9 @@ pub(super) async fn describe_risk_configs<E: Env>(
 ) {
     let resources: Vec<ConfigResource> = found.keys().map(ConfigResource::topic).collect();
     let keys = RISK_KEYS.map(str::to_owned);
-    for (resource, outcome) in client.describe_configs(&resources, Some(&keys), false).await {
+    for (resource, outcome) in
+        client.describe_configs(&resources, Some(&keys), /* with_documentation */ false).await
+    {
         if let (Some(found), Ok(entries)) = (found.get_mut(&resource.name), outcome) {
             found.risk_configs = risk_configs(&entries);
         }
@@ -241,11 +245,15 @@ pub(super) async fn change<E: Env>(
     let topics: Vec<DesiredTopic<'_>> = desired.iter().map(|(desired, _)| *desired).collect();
     let mut failures = BTreeMap::new();
     if !growths.is_empty() {
-        record_failures(&mut failures, &topics, client.create_partitions(&growths, false).await);
+        record_failures(
+            &mut failures,
+            &topics,
+            client.create_partitions(&growths, /* validate_only */ false).await,
+        );
     }
 
     if !alterations.is_empty() {
-        let outcomes = client.incremental_alter_configs(&alterations, false).await;
+        let outcomes = client.incremental_alter_configs(&alterations, /* validate_only */ false).await;
         let outcomes = outcomes.into_iter().map(|(resource, outcome)| (resource.name, outcome));
         record_failures(&mut failures, &topics, outcomes);
     }

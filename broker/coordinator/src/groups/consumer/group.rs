@@ -199,7 +199,7 @@ impl ConsumerGroup {
             return member.clone();
         }
         let member = Member { id: Arc::from(member_id), ..Member::default() };
-        self.index(&member, true);
+        self.index(&member, /* is_added */ true);
         member
     }
 
@@ -208,19 +208,19 @@ impl ConsumerGroup {
         if let Some((shared, _)) = self.subscriptions.0.get_key_value(&metadata.subscription) {
             metadata.subscription = Arc::clone(shared);
         }
-        self.index(&member, false);
+        self.index(&member, /* is_added */ false);
         member.metadata = Arc::new(metadata);
-        self.index(&member, true);
+        self.index(&member, /* is_added */ true);
         self.members.insert(member.id.clone(), member);
     }
 
     fn set_current(&mut self, member_id: &str, current: CurrentAssignment) {
         let mut member = self.member_or_new(member_id);
         for partition in current.held().filter(|partition| member.current.held_since(partition).is_none()) {
-            self.holders.change(partition, true);
+            self.holders.change(partition, /* is_added */ true);
         }
         for partition in member.current.held().filter(|partition| current.held_since(partition).is_none()) {
-            self.holders.change(partition, false);
+            self.holders.change(partition, /* is_added */ false);
         }
         member.current = Arc::new(current);
         self.members.insert(member.id.clone(), member);
@@ -228,9 +228,9 @@ impl ConsumerGroup {
 
     fn remove_member(&mut self, member_id: &str) {
         let Some(member) = self.members.remove(member_id) else { return };
-        self.index(&member, false);
+        self.index(&member, /* is_added */ false);
         for partition in member.current.held() {
-            self.holders.change(partition, false);
+            self.holders.change(partition, /* is_added */ false);
         }
     }
 

@@ -154,7 +154,7 @@ impl Transition<'_> {
             }
             // A leader rejoins to trigger a new assignment, for example when the partition count changes.
             GroupState::Stable if is_unchanged && !is_leader => {
-                let response = self.join_response(&request.member_id, false);
+                let response = self.join_response(&request.member_id, /* with_members */ false);
                 self.respond(joining, response);
             }
             GroupState::PreparingRebalance | GroupState::CompletingRebalance | GroupState::Stable => {
@@ -185,7 +185,7 @@ impl Transition<'_> {
             } else {
                 // An older client would compute an assignment if it were named the leader, so name the replaced member.
                 let leader = old_leader.as_deref().unwrap_or_default().to_owned();
-                JoinGroupResponse { leader, ..self.join_response(&member_id, false) }
+                JoinGroupResponse { leader, ..self.join_response(&member_id, /* with_members */ false) }
             };
             self.respond(joining, response);
             return;

@@ -170,7 +170,7 @@ impl ConsumerTransition<'_> {
             return Ok(self.downgrade_or_keep(topics));
         }
 
-        self.update_epoch(topics, false);
+        self.update_epoch(topics, /* is_changed */ false);
         self.update_target(topics, context.cluster.group_settings(&self.group_id).assignment_interval);
         self.restart_classic_session(&member);
 

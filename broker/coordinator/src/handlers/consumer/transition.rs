@@ -240,7 +240,7 @@ impl<'a> ConsumerTransition<'a> {
             self.write(ConsumerRecord::assignment_epoch(&self.group_id, assignment_epoch));
             self.group.soft = SoftState::default();
         } else if let Some(topics) = topics {
-            self.update_epoch(topics, true);
+            self.update_epoch(topics, /* is_changed */ true);
         } else {
             self.bump_epoch(self.group.metadata_hash);
         }

@@ -56,7 +56,7 @@ impl GroupCoordinator {
         request: &AlterShareGroupOffsetsRequest,
         now: Now,
     ) -> Result<Decision, Rejection> {
-        let mut draft = self.idle_share_group(&request.group_id, true, now)?;
+        let mut draft = self.idle_share_group(&request.group_id, /* may_create */ true, now)?;
         let topics = context.cluster.topics();
         let mut change = StateChange::default();
         let mut responses = Vec::new();
@@ -112,7 +112,7 @@ impl GroupCoordinator {
         request: &DeleteShareGroupOffsetsRequest,
         now: Now,
     ) -> Result<Decision, Rejection> {
-        let mut draft = self.idle_share_group(&request.group_id, false, now)?;
+        let mut draft = self.idle_share_group(&request.group_id, /* may_create */ false, now)?;
         let topics = context.cluster.topics();
         let mut change = StateChange::default();
         let mut responses = Vec::new();
@@ -153,7 +153,7 @@ impl GroupCoordinator {
         success: GroupResponse,
         now: Now,
     ) -> Result<Decision, Rejection> {
-        let mut draft = self.idle_share_group(group_id, false, now)?;
+        let mut draft = self.idle_share_group(group_id, /* may_create */ false, now)?;
         let topics = context.cluster.topics();
         let deleted = draft
             .group

@@ -78,7 +78,7 @@ impl Session {
         let security = self.security.clone().unwrap_or_default();
         if let Stage::AwaitsToken { exchange, is_bare: true } = stage {
             let is_gssapi = exchange.mechanism() == Mechanism::Gssapi;
-            return Ok(match self.evaluate(server, &security, exchange, true, &frame) {
+            return Ok(match self.evaluate(server, &security, exchange, /* is_bare */ true, &frame) {
                 // It ends with the client's token.
                 Ok(_) if is_gssapi && self.stage.is_none() => Admission::Respond(Vec::new()),
                 Ok((token, _)) => Admission::Respond(vec![Part::Bytes(
@@ -103,33 +103,42 @@ impl Session {
             (Stage::AwaitsToken { exchange, .. }, ApiKey::SaslAuthenticate) => {
                 let request: SaslAuthenticateRequest = decode(&head, body)?;
                 let respond = |response| encode::<SaslAuthenticateRequest, E>(&head, &response);
-                Ok(match self.evaluate(server, &security, exchange, false, &request.auth_bytes) {
-                    Ok((token, lifetime)) => {
-                        let lifetime = lifetime
-                            .filter(|_| head.api_version > *SaslAuthenticateRequest::VERSIONS.start());
-                        let session_lifetime_ms = lifetime
-                            .map_or(0, |lifetime| i64::try_from(lifetime.as_millis()).unwrap_or(i64::MAX));
-                        Admission::Respond(respond(SaslAuthenticateResponse {
-                            auth_bytes: token.into(),
-                            session_lifetime_ms,
-                            ..Default::default()
-                        }))
-                    }
-                    Err(FailedLogin { failure, is_retriable: true }) => {
-                        Admission::Fail(Vec::new(), failure.reason)
-                    }
-                    Err(FailedLogin { failure: LoginError { message, reason }, .. }) => {
-                        let error_code = ErrorCode::SaslAuthenticationFailed.code();
-                        Admission::Fail(
-                            respond(SaslAuthenticateResponse {
-                                error_code,
-                                error_message: Some(message),
+                Ok(
+                    match self.evaluate(
+                        server,
+                        &security,
+                        exchange,
+                        /* is_bare */ false,
+                        &request.auth_bytes,
+                    ) {
+                        Ok((token, lifetime)) => {
+                            let lifetime = lifetime
+                                .filter(|_| head.api_version > *SaslAuthenticateRequest::VERSIONS.start());
+                            let session_lifetime_ms = lifetime.map_or(0, |lifetime| {
+                                i64::try_from(lifetime.as_millis()).unwrap_or(i64::MAX)
+                            });
+                            Admission::Respond(respond(SaslAuthenticateResponse {
+                                auth_bytes: token.into(),
+                                session_lifetime_ms,
                                 ..Default::default()
-                            }),
-                            reason,
-                        )
-                    }
-                })
+                            }))
+                        }
+                        Err(FailedLogin { failure, is_retriable: true }) => {
+                            Admission::Fail(Vec::new(), failure.reason)
+                        }
+                        Err(FailedLogin { failure: LoginError { message, reason }, .. }) => {
+                            let error_code = ErrorCode::SaslAuthenticationFailed.code();
+                            Admission::Fail(
+                                respond(SaslAuthenticateResponse {
+                                    error_code,
+                                    error_message: Some(message),
+                                    ..Default::default()
+                                }),
+                                reason,
+                            )
+                        }
+                    },
+                )
             }
             (Stage::AwaitsToken { .. }, ApiKey::SaslHandshake) => {
                 let response = SaslHandshakeResponse {

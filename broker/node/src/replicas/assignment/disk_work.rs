@@ -136,7 +136,7 @@ impl<E: Env> Assigner<E> {
             return None;
         }
 
-        logs.unopened.set_busy(&topic_partition, false);
+        logs.unopened.set_busy(&topic_partition, /* is_busy */ false);
         let partition = partition?;
         logs.table.insert(topic_partition.clone(), topic_id, Arc::clone(&partition));
 
@@ -171,7 +171,7 @@ impl<E: Env> Assigner<E> {
             let mut changes = self.current_changes(applying.clone());
             for Retired { topic_partition, .. } in &std::mem::take(&mut group) {
                 turn.step().await;
-                logs.unopened.set_busy(topic_partition, false);
+                logs.unopened.set_busy(topic_partition, /* is_busy */ false);
                 self.assign_unless_stopping(&mut changes, topic_partition);
             }
             self.start_disk_work(changes);

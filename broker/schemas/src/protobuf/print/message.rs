@@ -188,7 +188,7 @@ impl Printer<'_> {
         self.section(!plain.is_empty());
         for field in plain {
             self.before_groups(&[field], nested, scope);
-            self.field(field, false, inlined, scope);
+            self.field(field, /* is_in_oneof */ false, inlined, scope);
         }
 
         self.section(!oneofs.is_empty());
@@ -196,9 +196,9 @@ impl Printer<'_> {
             self.before_groups(&fields, nested, scope);
             self.open(format_args!("oneof {}", oneof.name()));
             self.option_lines(written!(oneof), scope);
-            self.section(true);
+            self.section(/* has_content */ true);
             for field in fields {
-                self.field(field, true, inlined, scope);
+                self.field(field, /* is_in_oneof */ true, inlined, scope);
             }
             self.close();
         }
@@ -229,7 +229,7 @@ impl Printer<'_> {
             }
             self.open(format_args!("extend {extendee}"));
             for field in fields {
-                self.field(field, false, inlined, scope);
+                self.field(field, /* is_in_oneof */ false, inlined, scope);
             }
             self.close();
         }
@@ -298,11 +298,9 @@ impl Printer<'_> {
         }
 
         // Some compilers write the implied JSON name into the descriptor.
-        if let Some(name) = field
-            .json_name
-            .as_ref()
-            .filter(|&name| self.keeps_json_names || *name != camel_case(field.name(), false))
-        {
+        if let Some(name) = field.json_name.as_ref().filter(|&name| {
+            self.keeps_json_names || *name != camel_case(field.name(), /* is_next_upper */ false)
+        }) {
             options.push(("json_name".to_owned(), Value::Scalar(quote(name.as_bytes()))));
         }
 
@@ -318,7 +316,8 @@ fn is_map(field: &FieldDescriptorProto) -> bool {
     field.label() == Label::Repeated
         && field.extendee.is_none()
         && field.oneof_index.is_none()
-        && simple_type_name(field).strip_suffix("Entry") == Some(&camel_case(field.name(), true))
+        && simple_type_name(field).strip_suffix("Entry")
+            == Some(&camel_case(field.name(), /* is_next_upper */ true))
 }
 
 fn is_map_key(field: &FieldDescriptorProto) -> bool {

@@ -91,7 +91,8 @@ impl TransactionHistory {
 
     /// The commit was acknowledged.
     pub(super) fn committed(&self, transaction: TransactionId) {
-        self.0.lock().transactions[transaction.0].resolve(true, || "its commit was acknowledged".to_owned());
+        self.0.lock().transactions[transaction.0]
+            .resolve(/* is_committed */ true, || "its commit was acknowledged".to_owned());
     }
 
     /// A consumer advanced over `offsets`, and got `records`.
@@ -119,7 +120,7 @@ impl TransactionHistory {
         for (offset, value) in written.filter(|(offset, _)| !records.contains_key(offset)) {
             let transaction = inner.records[value.number as usize].transaction;
             let skipped = || format!("{value} was skipped at {partition}@{offset}");
-            inner.transactions[transaction.0].resolve(false, skipped);
+            inner.transactions[transaction.0].resolve(/* is_committed */ false, skipped);
         }
     }
 
@@ -193,7 +194,7 @@ impl Transaction {
                 panic!("aborted read: {}, but its transaction is open or aborted", seen())
             }
             Progress::Abandoned => panic!("atomicity: {}, but its transaction is incomplete", seen()),
-            Progress::CommitRequested => self.resolve(true, seen),
+            Progress::CommitRequested => self.resolve(/* is_committed */ true, seen),
         }
     }
 

@@ -305,7 +305,7 @@ impl TransactionalProducer {
     /// Commits this transaction, whose writes must all have succeeded. After an error its result is unknown.
     pub(super) async fn commit(&mut self) -> Result<(), ClientError> {
         self.shared.history.commit_requested(self.transaction);
-        self.end(true).await?;
+        self.end(/* is_commit */ true).await?;
         self.shared.history.committed(self.transaction);
         Ok(())
     }
@@ -314,7 +314,7 @@ impl TransactionalProducer {
     /// [`TransactionalProducer::recover`] completes it.
     pub(super) async fn abort(&mut self, has_failed: bool) {
         self.has_failure |= has_failed;
-        if self.end(false).await.is_ok() {
+        if self.end(/* is_commit */ false).await.is_ok() {
             self.shared.context.succeeded("abort-transaction");
         }
     }

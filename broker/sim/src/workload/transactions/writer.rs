@@ -68,7 +68,7 @@ impl Writer {
         producer.begin().await;
         for _ in 0..self.rng.range(1..4) {
             if self.write_batch(producer).await.is_err() {
-                return producer.abort(true).await;
+                return producer.abort(/* has_failed */ true).await;
             }
         }
 
@@ -77,7 +77,7 @@ impl Writer {
         }
 
         if self.rng.one_in(5) {
-            producer.abort(false).await;
+            producer.abort(/* has_failed */ false).await;
         } else if producer.commit().await.is_ok() {
             self.shared.context.succeeded("commit-transaction");
         }

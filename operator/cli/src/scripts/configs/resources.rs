@@ -34,7 +34,7 @@ pub async fn alter(
 
     let request = [(resource, alterations)].into();
     client
-        .incremental_alter_configs(&request, false)
+        .incremental_alter_configs(&request, /* validate_only */ false)
         .await
         .into_iter()
         .try_for_each(|(_, outcome)| outcome)?;
@@ -70,7 +70,8 @@ pub async fn describe(
 
     let resources: Vec<ConfigResource> =
         names.into_iter().map(|name| ConfigResource { kind, name }).collect();
-    for (resource, configs) in client.describe_configs(&resources, None, false).await {
+    for (resource, configs) in client.describe_configs(&resources, None, /* with_documentation */ false).await
+    {
         print_line(&match (resource.name.as_str(), shows_all) {
             ("", _) => format!("Default configs for {} in the cluster are:", entity_type.plural()),
             (name, true) => format!("All configs for {} {name} are:", entity_type.singular()),

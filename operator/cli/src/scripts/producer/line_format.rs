@@ -130,7 +130,7 @@ mod tests {
         let pairs: Vec<String> = properties.split(';').map(str::to_owned).collect();
         let format = LineFormat::read(&mut Settings::read(None, &pairs).unwrap())
             .map_err(|error| format!("{error:?}"))?;
-        let record = format.record(line.into(), true)?;
+        let record = format.record(line.into(), /* is_first */ true)?;
         let text = |bytes: &Option<Bytes>| {
             bytes.as_ref().map_or("∅".into(), |bytes| String::from_utf8_lossy(bytes).into_owned())
         };

@@ -95,7 +95,9 @@ pub async fn cancel(client: &Client<Machine>, options: &Options, target: &Target
         .filter(|partition| target.replicas.contains_key(partition))
         .map(|partition| (partition, None))
         .collect();
-    let errors = errors(client.alter_partition_reassignments(&cancelled, true).await);
+    let errors = errors(
+        client.alter_partition_reassignments(&cancelled, /* allow_replication_factor_change */ true).await,
+    );
 
     if !errors.is_empty() {
         return Err(terse(&format!(

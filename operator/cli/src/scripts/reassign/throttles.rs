@@ -31,7 +31,7 @@ async fn alter(
     changes: BTreeMap<ConfigResource, Vec<AlterConfig>>,
 ) -> Result<(), Error> {
     client
-        .incremental_alter_configs(&changes, false)
+        .incremental_alter_configs(&changes, /* validate_only */ false)
         .await
         .into_iter()
         .try_for_each(|(_, outcome)| Ok(outcome?))

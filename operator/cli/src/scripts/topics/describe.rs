@@ -49,7 +49,7 @@ pub async fn run(client: &Client<Machine>, options: &Options) -> Result<(), Erro
     let resources: Vec<ConfigResource> = names.iter().map(ConfigResource::topic).collect();
     let topics = client.describe_topics(&names).await;
     let topics: Vec<DescribedTopic> = topics.into_iter().map(|(_, topic)| topic).collect::<Result<_, _>>()?;
-    let configs = client.describe_configs(&resources, None, false).await;
+    let configs = client.describe_configs(&resources, None, /* with_documentation */ false).await;
     let reassignments = match client.list_partition_reassignments().await {
         Err(error) if error.code() == Some(ErrorCode::ClusterAuthorizationFailed) => Reassignments::new(),
         Err(ClientError::Unsupported { .. }) => Reassignments::new(),

@@ -124,7 +124,7 @@ fn restricts_tls(spec: &KafkaClusterSpec) -> bool {
 /// Why pods with the current spec could not start. A paused cluster starts none.
 pub(in crate::cluster) fn missing_files(facts: &Facts) -> Option<Problem> {
     let files = Files::stored(facts);
-    let security = NodeSecurity::from_spec(&facts.cluster.spec, true);
+    let security = NodeSecurity::from_spec(&facts.cluster.spec, /* is_broker */ true);
     let awaited = match security.files().find(|(listener, file)| !files.contains(&file.name(listener))) {
         Some((listener, render::ListenerFile::Keytab)) => format!("listener {listener} has its keytab"),
         Some((listener, _)) => format!("listener {listener} has its certificates"),

@@ -246,7 +246,7 @@ pub(in crate::cluster) fn pending_sources(facts: &Facts) -> Vec<String> {
 /// The files that brokers with the current spec read.
 fn needed(facts: &Facts) -> impl Iterator<Item = (&Listener, ListenerFile)> {
     let spec = &facts.cluster.spec;
-    let security = NodeSecurity::from_spec(spec, true);
+    let security = NodeSecurity::from_spec(spec, /* is_broker */ true);
     let listener = |name: &str| spec.listeners.iter().find(|listener| listener.name == name);
     let files = security.files().filter_map(|(name, file)| Some((listener(name)?, file)));
     files.collect::<Vec<_>>().into_iter()
@@ -269,8 +269,9 @@ fn used_files(facts: &Facts) -> BTreeSet<String> {
         );
     }
 
-    for security in
-        running.map(|spec| spec.security).chain([NodeSecurity::from_spec(&facts.cluster.spec, true)])
+    for security in running
+        .map(|spec| spec.security)
+        .chain([NodeSecurity::from_spec(&facts.cluster.spec, /* is_broker */ true)])
     {
         names.extend(security.delegation_tokens.then(|| TokenKey::FILE.to_owned()));
         for (listener, file) in security.files() {
