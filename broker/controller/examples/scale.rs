@@ -65,8 +65,8 @@ impl Controller {
             let (fenced, changed) = self.decide(decide_fence_stale_brokers);
             assert!(!fenced.is_empty());
             times.push(started.elapsed());
-            left = left - fenced.len();
-            record_count = record_count + changed;
+            left -= fenced.len();
+            record_count += changed;
         }
         (record_count, times)
     }

@@ -63,7 +63,7 @@ impl<'a> RecordStream<'a> {
                 }
 
                 next = record.offset.plus(1);
-                index = index + 1;
+                index += 1;
                 if let Err(stopped) = visit(record) {
                     return Ok(Err(stopped));
                 }
@@ -133,7 +133,7 @@ fn whole_records(bytes: &[u8], count_max: i32) -> (i32, usize) {
         let mut record = rest;
         let length = varint::take_i32(&mut record).and_then(|length| usize::try_from(length).ok());
         let Some(after) = length.and_then(|length| record.get(length..)) else { break };
-        count = count + 1;
+        count += 1;
         rest = after;
     }
     (count, bytes.len() - rest.len())

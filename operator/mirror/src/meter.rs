@@ -38,8 +38,8 @@ impl Meter {
                 [Window { start: now, count: 0.0, sum: 0.0, min: value, max: value }, self.windows[0]];
         }
         let window = &mut self.windows[0];
-        window.count = window.count + 1.0;
-        window.sum = window.sum + value;
+        window.count += 1.0;
+        window.sum += value;
         window.min = window.min.min(value);
         window.max = window.max.max(value);
         self.last = value;

@@ -36,7 +36,7 @@ impl Destination {
 
     /// Counts an entry and its bytes against the limits.
     pub(crate) fn charge(&mut self, entries: u64, bytes: u64) -> Result<(), String> {
-        self.entries = self.entries + entries;
+        self.entries += entries;
         self.bytes = self.bytes.saturating_add(bytes);
         let excess = if self.entries > self.limits.entries {
             format!("{} files and directories", self.limits.entries)

@@ -380,8 +380,8 @@ impl<E: Env, T: Send> BatchProducer<E, T> {
         while let Some(Write { tag, result: Some(Ok(offset)), .. }) =
             queue.writes.pop_front_if(|write| matches!(write.result, Some(Ok(_))))
         {
-            queue.first = queue.first + 1;
-            queue.sent = queue.sent - 1;
+            queue.first += 1;
+            queue.sent -= 1;
             queue.acknowledged_at = Some(self.client.env().now());
             queue.failing_since = None;
             events.push((partition.clone(), Ok(Acknowledged { tag, offset })));
@@ -483,8 +483,8 @@ impl<T> Queue<T> {
         let Write { bytes, offsets, .. } = self.writes.get(self.sent)?;
         let number = self.first + self.sent as u64;
         let part = Part { number, topic_id: self.topic_id, bytes: bytes.clone(), offsets: *offsets };
-        self.sent = self.sent + 1;
-        self.in_flight = self.in_flight + 1;
+        self.sent += 1;
+        self.in_flight += 1;
         Some((part, self.sent < self.writes.len()))
     }
 }

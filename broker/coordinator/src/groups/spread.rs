@@ -18,7 +18,7 @@ pub(crate) fn spread(
         if owners[item].is_none() && loads[owner] < quota + usize::from(spare_count > 0) {
             spare_count -= usize::from(loads[owner] == quota);
             owners[item] = Some(owner);
-            loads[owner] = loads[owner] + 1;
+            loads[owner] += 1;
         }
     }
 

@@ -56,9 +56,10 @@ macro_rules! describe_handler {
             for group_id in super::groups::at_most_twice(request.group_ids, |id| Some(id)) {
                 let read = |it: &coordinator::GroupCoordinator| it.$read(&group_id, &image.topics);
                 // A group that remains from before a downgrade of the feature is still described.
-                let found = match group_id.is_empty() {
-                    true => Err(ErrorCode::InvalidGroupId),
-                    false => coordinators.groups.with_coordinator(&group_id, &image, read).await,
+                let found = if group_id.is_empty() {
+                    Err(ErrorCode::InvalidGroupId)
+                } else {
+                    coordinators.groups.with_coordinator(&group_id, &image, read).await
                 };
                 let described = match disabled {
                     Some(_) => {

@@ -22,7 +22,7 @@ fn a_disk_failure_in_a_coordinator_log_stops_the_node() {
             let flushed = [("log.flush.interval.messages".to_owned(), "1".to_owned())];
             let node = Node::start(env, NodeConfig { static_config: flushed.into(), ..config() });
             let reason = node.await.unwrap().failed().await;
-            assert!(reason.contains("__consumer_offsets"), "{reason}");
+            assert!(reason.message.contains("__consumer_offsets"), "{reason}");
         });
 
         let client = client_of(&world);

@@ -31,8 +31,8 @@ pub async fn count(State(app): State<Arc<App>>, request: Request, next: Next) ->
     let response = next.run(request).await;
     let mut requests = app.requests.0.lock();
     let (count, time) = requests.entry((route, response.status().as_u16())).or_default();
-    *count = *count + 1;
-    *time = *time + started.elapsed();
+    *count += 1;
+    *time += started.elapsed();
     response
 }
 

@@ -154,7 +154,6 @@ pub fn replacements(full: bool) -> Vec<(&'static str, Fault)> {
                 ensure!(member.snapshot_count()? > 0, "node {} has no snapshot", member.host.number);
             }
             cluster.replace(&[1, 2, 3], Kind::Kafka, context)?;
-            let known = known;
             let found = cluster.metadata()?;
             ensure!(known == found, "Ottla reported\n{known:#?}\nand Apache Kafka\n{found:#?}");
             Ok(())

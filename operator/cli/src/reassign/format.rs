@@ -142,7 +142,7 @@ fn documents(text: &str) -> Result<Vec<Document>, String> {
         heading =
             [CURRENT_HEADING, PROPOSED_HEADING].into_iter().find(|known| other.contains(known)).or(heading);
         rest = after;
-        line = line + 1;
+        line += 1;
     }
 
     if heading == Some(PROPOSED_HEADING) {

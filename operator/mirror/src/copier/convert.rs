@@ -298,7 +298,7 @@ impl Encoder {
         }
 
         contents.next = record.offset.0 + 1;
-        contents.record_count = contents.record_count + 1;
+        contents.record_count += 1;
         contents.max_timestamp =
             contents.max_timestamp.max(Some(record.timestamp.0).filter(|time| *time > 0));
         Ok(())

@@ -68,7 +68,7 @@ impl<E: Env> Copier<'_, E> {
             match (record.flatten(), self.copying(&topic_partition)) {
                 (Some(record), Some(copying)) => {
                     let held_bytes = fetched.bytes.len();
-                    copying.buffered_bytes = copying.buffered_bytes + held_bytes;
+                    copying.buffered_bytes += held_bytes;
                     copying.held = Some(fetched);
                     self.buffered_bytes += held_bytes;
                     self.fetcher.set_paused(&topic_partition, /* is_paused */ true);
@@ -218,8 +218,8 @@ impl<E: Env> Copier<'_, E> {
         }
 
         let tag = Tag { source: partition.clone(), size_bytes: bytes.len(), contents };
-        copying.writes = copying.writes + 1;
-        copying.buffered_bytes = copying.buffered_bytes + tag.size_bytes;
+        copying.writes += 1;
+        copying.buffered_bytes += tag.size_bytes;
         self.buffered_bytes += tag.size_bytes;
 
         match offsets {
@@ -281,7 +281,7 @@ impl<E: Env> Copier<'_, E> {
             }
 
             let Some(copying) = self.copying(&topic_partition) else { continue };
-            copying.writes = copying.writes - 1;
+            copying.writes -= 1;
             copying.written_at = instant;
 
             // Markers and aborted batches after the last write count as copied too.

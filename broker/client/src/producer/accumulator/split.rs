@@ -28,7 +28,7 @@ pub(in crate::producer) async fn result_of(
             Completion::Split(count, [first, _]) if index < count => result = first,
             Completion::Split(count, [_, second]) => {
                 result = second;
-                index = index - count;
+                index -= count;
             }
         }
     }

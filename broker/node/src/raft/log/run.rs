@@ -177,10 +177,10 @@ impl<E: Env> Driver<E> {
                 biased;
                 _ = stopped.wait_for(|stopped| *stopped) => break,
                 Some(input) = receiver.recv() => self.event_of(input),
-                () = log.work.notified() => match std::mem::take(&mut log.state.lock().is_append_blocked) {
-                    true => Event::DiskFull,
-                    false => Event::Tick,
-                },
+                () = log.work.notified() => {
+                    let was_blocked = std::mem::take(&mut log.state.lock().is_append_blocked);
+                    if was_blocked { Event::DiskFull } else { Event::Tick }
+                }
                 () = tick => Event::Tick,
             };
 

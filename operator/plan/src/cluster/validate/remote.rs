@@ -5,7 +5,7 @@ use api::{RemoteStorage, Violation};
 use crate::Reason;
 use crate::cluster::live::configuration::running_spec;
 use crate::cluster::live::pods;
-use crate::cluster::live::remote::{level, used_location};
+use crate::cluster::live::remote::{feature_level, used_location};
 use crate::cluster::{Facts, Problem};
 
 /// The tags of the releases without tiered storage begin like this.
@@ -23,7 +23,7 @@ pub(super) fn violation(facts: &Facts) -> Option<Violation> {
 
 /// Why no pod may get the spec.
 pub(super) fn stranding(facts: &Facts) -> Option<Problem> {
-    let level = level(facts).filter(|level| *level > 0)?;
+    let level = feature_level(facts).filter(|level| *level > 0)?;
     let disable = format!(
         "first disable tiered storage on every topic and set {}: 0 in spec.features",
         RemoteStorage::FEATURE
