@@ -103,6 +103,36 @@ fn keep_writing(world: &World, client: &Client<SimEnv>) -> Arc<AtomicI64> {
 }
 
 #[test]
+fn a_move_keeps_set_aside_bytes_and_what_recovery_must_know() {
+    run(1, |world, host, client| async move {
+        create_partitions(&client, 1, &[]).await;
+        fill(&client, 3).await;
+        assert_eq!(move_to(&client, DIR).await, None);
+        wait_for(&world, &client, ["0", ""]).await;
+
+        let env = host.boot();
+        let path = |dir: &str, name: &str| Path::new(dir).join(first().to_string()).join(name);
+        let several_chunks: Vec<u8> = (0..=250).cycle().take(600_000).collect();
+        let files = [
+            ("00000000000000000001.damaged", several_chunks),
+            ("00000000000000000000.corrupt", Vec::new()),
+            ("flushed-offset", b"3".to_vec()),
+            ("evicted-producers", b"1".to_vec()),
+        ];
+        for (name, contents) in &files {
+            env.disk().write_atomic(&path(DIR, name), contents.clone().into()).await.unwrap();
+        }
+
+        assert_eq!(move_to(&client, OTHER).await, None);
+        wait_for(&world, &client, ["", "0"]).await;
+
+        for (name, contents) in files {
+            assert!(env.disk().read(&path(OTHER, name)).await.is_ok_and(|copy| copy == contents), "{name}");
+        }
+    });
+}
+
+#[test]
 fn new_logs_are_spread_over_the_directories() {
     run(1, |_, _, client| async move {
         create_partitions(&client, 6, &[]).await;

@@ -21,6 +21,7 @@ use std::sync::Arc;
 use env::{Disk, Env, File, OpenMode};
 use model::{Offset, TopicPartition, Uuid};
 
+use super::corruption::{CORRUPT_SUFFIX, SET_ASIDE_SUFFIX};
 use super::retention::SUFFIXES;
 use super::{Completion, Log, segment_list};
 use crate::access::LogAccess;
@@ -31,6 +32,7 @@ use crate::file_ops::{remove_if_exists, sync_dir};
 use crate::leader_epochs::LeaderEpochs;
 use crate::log_dir::{LogDir, PartitionDir, PartitionDirState};
 use crate::log_location::{LogLocation, NamedFile, file_path};
+use crate::offset_file::{EVICTED_PRODUCERS, FLUSHED_OFFSET};
 use crate::{partition_metadata, small_file};
 
 /// Marks a directory that replaces any other directory of the same partition.
@@ -120,6 +122,8 @@ impl<E: Env> Relocation<E> {
 
         self.write_small(SUPERSEDES_FILE_NAME.as_ref(), &[]).await?;
         self.copy_small(log, partition_metadata::FILE_NAME.as_ref()).await?;
+        // Only a repair sets bytes aside, so these files do not change during the move.
+        self.copy_all_with_suffix(log, SET_ASIDE_SUFFIX).await?;
 
         let mut round_count = 0;
         loop {
@@ -224,7 +228,10 @@ impl<E: Env> Relocation<E> {
         for offset in snapshots.into_iter().filter(|offset| !self.copied.contains_key(offset)) {
             self.copy_small(log, &file_path(Path::new(""), offset, "snapshot")).await?;
         }
-        self.copy_small(log, segment_list::FILE_NAME.as_ref()).await?;
+        for name in [segment_list::FILE_NAME, FLUSHED_OFFSET.name, EVICTED_PRODUCERS.name] {
+            self.copy_small(log, name.as_ref()).await?;
+        }
+        self.copy_all_with_suffix(log, CORRUPT_SUFFIX).await?;
         self.write_small(LeaderEpochs::FILE_NAME.as_ref(), &epochs).await?;
         Ok(self.sync_dir(&self.dir).await?)
     }
@@ -352,6 +359,38 @@ impl<E: Env> Relocation<E> {
             Some(contents) => self.write_small(name, &contents).await,
             None => Ok(()),
         }
+    }
+
+    /// Copies files that the log does not keep track of, and that may be as large as a segment.
+    async fn copy_all_with_suffix(&self, log: &impl LogAccess<E>, suffix: &str) -> Result<(), StorageError> {
+        let dir = log.with(|log| log.dir().to_owned());
+        let entries = self.env.disk().list(&dir).await.map_err(StorageError::during("list", &dir))?;
+
+        for entry in entries {
+            if Path::new(&entry.name).extension().is_some_and(|extension| extension == suffix) {
+                self.copy_whole(&dir.join(&entry.name), &self.dir.join(&entry.name)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn copy_whole(&self, from: &Path, to: &Path) -> Result<(), StorageError> {
+        let original = match self.env.disk().open(from, OpenMode::Read) {
+            // An administrator may remove set-aside bytes at any time.
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            opened => opened.map_err(StorageError::during("open", from))?,
+        };
+        let size_bytes = original.size_bytes().map_err(StorageError::during("get the size of", from))?;
+        let copy = self.env.disk().open(to, OpenMode::Create).map_err(StorageError::during("create", to))?;
+
+        for position in (0..size_bytes).step_by(CHUNK_BYTES as usize) {
+            let chunk_bytes = CHUNK_BYTES.min(size_bytes - position) as usize;
+            let chunk =
+                original.read_at(position, chunk_bytes).await.map_err(StorageError::during("read", from))?;
+            copy.write_at(&mut [IoSlice::new(&chunk)], position)
+                .map_err(StorageError::during("write", to))?;
+        }
+        copy.sync().await.map_err(StorageError::during("fsync", to))
     }
 
     async fn write_small(&self, name: &Path, contents: &[u8]) -> Result<(), StorageError> {
