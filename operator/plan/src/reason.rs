@@ -104,7 +104,7 @@ reasons! {
         /// Every replica is in its ISR.
         AllReplicasInSync,
         /// This area of reconciliation has no work and no problem.
-        AsDesired,
+        AsWanted,
         /// `spec.config` has [authorizer keys](../operations/turn-on-authorization.md#super-users) that have no
         /// effect. `ConfigurationReady` stays `True`.
         ConfigIgnored,

@@ -78,7 +78,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         let (reason, message) = match (first, &warning) {
             (Some(problem), _) => (problem.reason, problem.message.as_str()),
             (None, Some(warning)) => (Reason::ConfigIgnored, warning.as_str()),
-            (None, None) => (Reason::AsDesired, "no problems found"),
+            (None, None) => (Reason::AsWanted, "no problems found"),
         };
 
         conditions.push(condition(

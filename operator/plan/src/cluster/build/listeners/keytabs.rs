@@ -52,7 +52,7 @@ pub(in crate::cluster) fn condition(facts: &Facts) -> Option<Condition> {
         listeners.iter().filter_map(|listener| gap(facts, &files, listener)).unzip();
     let (reason, message) = match reasons.first() {
         Some(reason) => (*reason, messages.join("; ")),
-        None => (Reason::AsDesired, "the keytabs have a key for every advertised host".to_owned()),
+        None => (Reason::AsWanted, "the keytabs have a key for every advertised host".to_owned()),
     };
     let Facts { status, generation, now, .. } = facts;
     Some(crate::condition(

@@ -70,7 +70,7 @@ pub(super) fn report(topology: &Topology, probe: &Probe) -> Report {
         part.push_str(&message[..message.floor_char_boundary(DETAIL_BYTES_MAX)]);
         Finding::new(false, *reason, text)
     } else if unknown.is_empty() {
-        Finding::new(true, Reason::AsDesired, "every broker can read and write the bucket")
+        Finding::new(true, Reason::AsWanted, "every broker can read and write the bucket")
     } else {
         Finding::new(
             None,

@@ -134,7 +134,7 @@ fn backup(facts: &Facts) -> Finding {
     };
 
     let warning = point.warning.map(|warning| format!(", but {warning}")).unwrap_or_default();
-    Finding::new(true, Reason::AsDesired, format!("the recovery point in status.backup is recent{warning}"))
+    Finding::new(true, Reason::AsWanted, format!("the recovery point in status.backup is recent{warning}"))
 }
 
 /// What the backup of a stopped cluster lacks.
