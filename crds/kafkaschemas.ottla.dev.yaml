@@ -115,7 +115,7 @@ spec:
                   description: The use of another subject's schema.
                   properties:
                     name:
-                      description: 'What the text calls the schema: the full name of an Avro type, a `$ref`, or the path of an import.'
+                      description: "What the text calls the schema: the full name of an Avro type, a `$ref`, or the path of an import."
                       maxLength: 1024
                       minLength: 1
                       type: string
@@ -171,17 +171,17 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .subject
-              message: 'a subject has no control characters: remove the line break or tab'
+              message: "a subject has no control characters: remove the line break or tab"
               reason: FieldValueForbidden
-              rule: '!has(self.subject) || !self.subject.matches(''[[:cntrl:]]'')'
+              rule: "!has(self.subject) || !self.subject.matches('[[:cntrl:]]')"
             - fieldPath: .subject
-              message: 'only a subject in a context starts with '':'': write it as '':.CONTEXT:NAME'''
+              message: "only a subject in a context starts with ':': write it as ':.CONTEXT:NAME'"
               reason: FieldValueForbidden
-              rule: '!has(self.subject) || !self.subject.startsWith('':'') || self.subject.matches(''^:[.][^:]+:.'')'
+              rule: "!has(self.subject) || !self.subject.startsWith(':') || self.subject.matches('^:[.][^:]+:.')"
             - fieldPath: .subject
-              message: 'the schema registry reserves this name: use another subject'
+              message: "the schema registry reserves this name: use another subject"
               reason: FieldValueForbidden
-              rule: '!has(self.subject) || !(self.subject in [''*'', ''__GLOBAL'', ''__EMPTY''])'
+              rule: "!has(self.subject) || !(self.subject in ['*', '__GLOBAL', '__EMPTY'])"
           status:
             default: {}
             description: Observed state of a `KafkaSchema`.
@@ -210,7 +210,7 @@ spec:
                       description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
+                      description: "Status of the condition: `True`, `False` or `Unknown`."
                       type: string
                     type:
                       description: |-
@@ -269,17 +269,17 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .spec.cluster
-          message: 'a subject cannot move to another cluster: restore the previous value, or create another KafkaSchema'
+          message: "a subject cannot move to another cluster: restore the previous value, or create another KafkaSchema"
           reason: FieldValueForbidden
           rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.id)
         - fieldPath: .spec.clusterNamespace
-          message: 'a subject cannot move to another cluster: restore the previous value, or create another KafkaSchema'
+          message: "a subject cannot move to another cluster: restore the previous value, or create another KafkaSchema"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '''') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '''') || !has(oldSelf.status) || !has(oldSelf.status.id)'
+          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.id)"
         - fieldPath: .spec.subject
-          message: 'a subject cannot be renamed: restore the previous name, or create another KafkaSchema'
+          message: "a subject cannot be renamed: restore the previous name, or create another KafkaSchema"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.subject) ? self.spec.subject : self.metadata.name) == (has(oldSelf.spec.subject) ? oldSelf.spec.subject : self.metadata.name) || !has(oldSelf.status) || !has(oldSelf.status.id)'
+          rule: "(has(self.spec.subject) ? self.spec.subject : self.metadata.name) == (has(oldSelf.spec.subject) ? oldSelf.spec.subject : self.metadata.name) || !has(oldSelf.status) || !has(oldSelf.status.id)"
     selectableFields:
     - jsonPath: .spec.cluster
     served: true

@@ -90,7 +90,7 @@ spec:
                 - Delete
                 type: string
               drift:
-                description: 'How the operator handles drift: changes made to the topic directly in Kafka.'
+                description: "How the operator handles drift: changes made to the topic directly in Kafka."
                 properties:
                   keys:
                     additionalProperties:
@@ -104,7 +104,7 @@ spec:
                       - Observe
                       - Ignore
                       type: string
-                    description: 'Drift modes for individual settings: keys of `config`, `partitions` and `replicas`.'
+                    description: "Drift modes for individual settings: keys of `config`, `partitions` and `replicas`."
                     maxProperties: 100
                     type: object
                   mode:
@@ -185,31 +185,31 @@ spec:
                 - fieldPath: .point
                   message: use latest, a name or a pin from 'ottla backups list', or a time in UTC such as 2027-01-31T12:00:00Z
                   reason: FieldValueForbidden
-                  rule: '!has(self.point) || self.point.matches(''^((pin:)?[A-Za-z0-9._-]{1,63}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z)$'')'
+                  rule: "!has(self.point) || self.point.matches('^((pin:)?[A-Za-z0-9._-]{1,63}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z)$')"
                 - fieldPath: .until
                   message: use a time in UTC such as 2027-01-31T12:00:00Z
                   reason: FieldValueForbidden
-                  rule: '!has(self.until) || self.until.matches(''^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$'')'
+                  rule: "!has(self.until) || self.until.matches('^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$')"
                 - fieldPath: .until
-                  message: 'the time chooses the recovery point: remove either point or until'
+                  message: "the time chooses the recovery point: remove either point or until"
                   reason: FieldValueForbidden
-                  rule: '!has(self.until) || !has(self.point) || self.point == ''latest'''
+                  rule: "!has(self.until) || !has(self.point) || self.point == 'latest'"
                 - fieldPath: .topic
                   message: use one exact topic name, with letters, digits, '.', '_' and '-'
                   reason: FieldValueForbidden
-                  rule: '!has(self.topic) || self.topic.matches(''^[A-Za-z0-9._-]*$'')'
+                  rule: "!has(self.topic) || self.topic.matches('^[A-Za-z0-9._-]*$')"
                 - fieldPath: .topic
-                  message: 'an internal topic of Kafka is restored only with its whole cluster: for group offsets, use groups'
+                  message: "an internal topic of Kafka is restored only with its whole cluster: for group offsets, use groups"
                   reason: FieldValueForbidden
-                  rule: '!has(self.topic) || !(self.topic in [''__consumer_offsets'', ''__transaction_state'', ''__share_group_state''])'
+                  rule: "!has(self.topic) || !(self.topic in ['__consumer_offsets', '__transaction_state', '__share_group_state'])"
                 - fieldPath: .topicId
                   message: use a topic ID of 22 characters, as 'ottla backups list --topic NAME' prints it
                   reason: FieldValueForbidden
-                  rule: '!has(self.topicId) || self.topicId.matches(''^[A-Za-z0-9_-]{22}$'')'
+                  rule: "!has(self.topicId) || self.topicId.matches('^[A-Za-z0-9_-]{22}$')"
                 - fieldPath: .supersedes
                   message: use a topic ID of 22 characters, as 'ottla backups list --topic NAME' prints it
                   reason: FieldValueForbidden
-                  rule: '!has(self.supersedes) || self.supersedes.matches(''^[A-Za-z0-9_-]{22}$'')'
+                  rule: "!has(self.supersedes) || self.supersedes.matches('^[A-Za-z0-9_-]{22}$')"
               topicName:
                 description: |-
                   Name of the topic in Kafka. Defaults to `metadata.name`; set it for a name that is valid in Kafka but
@@ -224,11 +224,11 @@ spec:
             - fieldPath: .topicName
               message: use letters, digits, '.', '_' and '-', and not '.' or '..' alone
               reason: FieldValueForbidden
-              rule: '!has(self.topicName) || self.topicName.matches(''^[a-zA-Z0-9._-]*$'') && !(self.topicName in [''.'', ''..''])'
+              rule: "!has(self.topicName) || self.topicName.matches('^[a-zA-Z0-9._-]*$') && !(self.topicName in ['.', '..'])"
             - fieldPath: .topicName
-              message: 'this is an internal topic of Kafka: use another name'
+              message: "this is an internal topic of Kafka: use another name"
               reason: FieldValueForbidden
-              rule: '!has(self.topicName) || !(self.topicName in [''__consumer_offsets'', ''__transaction_state'', ''__share_group_state''])'
+              rule: "!has(self.topicName) || !(self.topicName in ['__consumer_offsets', '__transaction_state', '__share_group_state'])"
           status:
             default: {}
             description: Observed state of a `KafkaTopic`.
@@ -293,7 +293,7 @@ spec:
                       description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
+                      description: "Status of the condition: `True`, `False` or `Unknown`."
                       type: string
                     type:
                       description: |-
@@ -341,7 +341,7 @@ spec:
                     minimum: 0
                     type: integer
                   phase:
-                    description: '`Pending` until the brokers accept it, then `Verifying`, `Records` and `Complete`.'
+                    description: "`Pending` until the brokers accept it, then `Verifying`, `Records` and `Complete`."
                     type: string
                   point:
                     description: Name of the recovery point.
@@ -391,21 +391,21 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .metadata.name
-          message: 'a topic name has at most 249 characters: set a shorter one in spec.topicName'
+          message: "a topic name has at most 249 characters: set a shorter one in spec.topicName"
           reason: FieldValueForbidden
           rule: has(self.spec.topicName) || size(self.metadata.name) <= 249
         - fieldPath: .spec.cluster
-          message: 'a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic'
+          message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic"
           reason: FieldValueForbidden
           rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.topicId)
         - fieldPath: .spec.clusterNamespace
-          message: 'a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic'
+          message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '''') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '''') || !has(oldSelf.status) || !has(oldSelf.status.topicId)'
+          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.topicId)"
         - fieldPath: .spec.topicName
-          message: 'a topic cannot be renamed: restore the previous name, or create another KafkaTopic'
+          message: "a topic cannot be renamed: restore the previous name, or create another KafkaTopic"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.topicName) ? self.spec.topicName : self.metadata.name) == (has(oldSelf.spec.topicName) ? oldSelf.spec.topicName : self.metadata.name) || !has(oldSelf.status) || !has(oldSelf.status.topicId)'
+          rule: "(has(self.spec.topicName) ? self.spec.topicName : self.metadata.name) == (has(oldSelf.spec.topicName) ? oldSelf.spec.topicName : self.metadata.name) || !has(oldSelf.status) || !has(oldSelf.status.topicId)"
     selectableFields:
     - jsonPath: .spec.cluster
     served: true

@@ -62,7 +62,7 @@ spec:
                   for a user of a `kerberos` or `oauth` listener.
                 properties:
                   password:
-                    description: 'For SCRAM: the source of the password. Without it, the operator generates one.'
+                    description: "For SCRAM: the source of the password. Without it, the operator generates one."
                     properties:
                       valueFrom:
                         description: Where the password is stored.
@@ -86,7 +86,7 @@ spec:
                             type: object
                             x-kubernetes-validations:
                             - fieldPath: .name
-                              message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                              message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                               reason: FieldValueForbidden
                               rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                         required:
@@ -96,7 +96,7 @@ spec:
                     - valueFrom
                     type: object
                   renewalDays:
-                    description: 'For `tls`: how many days before it expires a certificate is renewed. Defaults to 30.'
+                    description: "For `tls`: how many days before it expires a certificate is renewed. Defaults to 30."
                     maximum: 3649
                     minimum: 1
                     type: integer
@@ -125,11 +125,11 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .password
-                  message: 'only scram-sha-512 and scram-sha-256 have a password: remove the field'
+                  message: "only scram-sha-512 and scram-sha-256 have a password: remove the field"
                   reason: FieldValueForbidden
-                  rule: '!has(self.password) || self.type in [''scram-sha-512'', ''scram-sha-256'']'
+                  rule: "!has(self.password) || self.type in ['scram-sha-512', 'scram-sha-256']"
                 - fieldPath: .validityDays
-                  message: 'only the type tls has validityDays and renewalDays: remove them'
+                  message: "only the type tls has validityDays and renewalDays: remove them"
                   reason: FieldValueForbidden
                   rule: self.type == 'tls' || !has(self.validityDays) && !has(self.renewalDays)
                 - fieldPath: .renewalDays
@@ -234,11 +234,11 @@ spec:
                             reason: FieldValueForbidden
                             rule: self.type == 'cluster' || has(self.name)
                           - fieldPath: .name
-                            message: 'the name of a user resource is a principal: write it as User:alice, or use ''*'''
+                            message: "the name of a user resource is a principal: write it as User:alice, or use '*'"
                             reason: FieldValueForbidden
                             rule: self.type != 'user' || !has(self.name) || self.name == '*' || self.name.startsWith('User:')
                           - fieldPath: .name
-                            message: 'there is only one cluster: remove name and patternType'
+                            message: "there is only one cluster: remove name and patternType"
                             reason: FieldValueForbidden
                             rule: self.type != 'cluster' || self.patternType == 'literal' && (!has(self.name) || self.name == 'kafka-cluster')
                         type:
@@ -257,9 +257,9 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .host
-                        message: 'use one IP address, a subnet such as 10.0.0.0/8, or ''*'': Kafka does not match host names'
+                        message: "use one IP address, a subnet such as 10.0.0.0/8, or '*': Kafka does not match host names"
                         reason: FieldValueForbidden
-                        rule: '!has(self.host) || self.host == ''*'' || isIP(self.host) || isCIDR(self.host)'
+                        rule: "!has(self.host) || self.host == '*' || isIP(self.host) || isCIDR(self.host)"
                     maxItems: 1000
                     type: array
                     x-kubernetes-list-type: atomic
@@ -321,7 +321,7 @@ spec:
                 - fieldPath: .controllerMutationRate
                   message: use a rate above 0, or remove the field for no limit
                   reason: FieldValueForbidden
-                  rule: '!has(self.controllerMutationRate) || self.controllerMutationRate > 0.0'
+                  rule: "!has(self.controllerMutationRate) || self.controllerMutationRate > 0.0"
               template:
                 description: Metadata for the objects that the operator creates for the user.
                 properties:
@@ -346,13 +346,13 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .labels
-                          message: 'the operator sets app.kubernetes.io/managed-by and the labels under ottla.dev/: remove them'
+                          message: "the operator sets app.kubernetes.io/managed-by and the labels under ottla.dev/: remove them"
                           reason: FieldValueForbidden
-                          rule: '!has(self.labels) || !(''app.kubernetes.io/managed-by'' in self.labels) && self.labels.all(key, !key.startsWith(''ottla.dev/''))'
+                          rule: "!has(self.labels) || !('app.kubernetes.io/managed-by' in self.labels) && self.labels.all(key, !key.startsWith('ottla.dev/'))"
                         - fieldPath: .annotations
-                          message: 'the operator uses strimzi.io/force-renew and the annotations under ottla.dev/: remove them'
+                          message: "the operator uses strimzi.io/force-renew and the annotations under ottla.dev/: remove them"
                           reason: FieldValueForbidden
-                          rule: '!has(self.annotations) || !(''strimzi.io/force-renew'' in self.annotations) && self.annotations.all(key, !key.startsWith(''ottla.dev/''))'
+                          rule: "!has(self.annotations) || !('strimzi.io/force-renew' in self.annotations) && self.annotations.all(key, !key.startsWith('ottla.dev/'))"
                     type: object
                 type: object
               userName:
@@ -370,19 +370,19 @@ spec:
             - fieldPath: .userName
               message: use printable ASCII characters, without 'User:' at the start and without a space at either end
               reason: FieldValueForbidden
-              rule: '!has(self.userName) || self.userName.matches(''^[ -~]*$'') && !self.userName.startsWith(''User:'') && !self.userName.startsWith('' '') && !self.userName.endsWith('' '')'
+              rule: "!has(self.userName) || self.userName.matches('^[ -~]*$') && !self.userName.startsWith('User:') && !self.userName.startsWith(' ') && !self.userName.endsWith(' ')"
             - fieldPath: .userName
-              message: '''*'' stands for all users and ANONYMOUS for all unauthenticated clients: use another name'
+              message: "'*' stands for all users and ANONYMOUS for all unauthenticated clients: use another name"
               reason: FieldValueForbidden
-              rule: '!has(self.userName) || !(self.userName in [''*'', ''ANONYMOUS''])'
+              rule: "!has(self.userName) || !(self.userName in ['*', 'ANONYMOUS'])"
             - fieldPath: .userName
               message: use letters, digits, '.', '_', '@' and '-' in a common name; for any other subject, remove spec.authentication and write the whole subject here
               reason: FieldValueForbidden
-              rule: '!has(self.userName) || !has(self.authentication) || !(self.authentication.type in [''tls'', ''tls-external'']) || self.userName.matches(''^[a-zA-Z0-9._@-]*$'')'
+              rule: "!has(self.userName) || !has(self.authentication) || !(self.authentication.type in ['tls', 'tls-external']) || self.userName.matches('^[a-zA-Z0-9._@-]*$')"
             - fieldPath: .listener
-              message: 'the listener is for the Secret, which only SCRAM and tls users have: remove the field'
+              message: "the listener is for the Secret, which only SCRAM and tls users have: remove the field"
               reason: FieldValueForbidden
-              rule: '!has(self.listener) || has(self.authentication) && self.authentication.type != ''tls-external'''
+              rule: "!has(self.listener) || has(self.authentication) && self.authentication.type != 'tls-external'"
           status:
             default: {}
             description: Observed state of a `KafkaUser`.
@@ -430,7 +430,7 @@ spec:
                       description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
+                      description: "Status of the condition: `True`, `False` or `Unknown`."
                       type: string
                     type:
                       description: |-
@@ -469,7 +469,7 @@ spec:
                 format: int64
                 type: integer
               seal:
-                description: 'Outside the cluster''s namespace: the operator''s signature of `username`, `managed` and `certificates`.'
+                description: "Outside the cluster's namespace: the operator's signature of `username`, `managed` and `certificates`."
                 type: string
               secret:
                 description: Name of the Secret with the user's credentials.
@@ -486,29 +486,29 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .metadata.name
-          message: 'the common name of a certificate has at most 64 characters: set a shorter one in spec.userName'
+          message: "the common name of a certificate has at most 64 characters: set a shorter one in spec.userName"
           reason: FieldValueForbidden
-          rule: '!has(self.spec.authentication) || self.spec.authentication.type != ''tls'' || size(has(self.spec.userName) ? self.spec.userName : self.metadata.name) <= 64'
+          rule: "!has(self.spec.authentication) || self.spec.authentication.type != 'tls' || size(has(self.spec.userName) ? self.spec.userName : self.metadata.name) <= 64"
         - fieldPath: .spec.authentication.password.valueFrom.secretKeyRef.name
-          message: 'the operator writes the Secret that has the user''s name: keep the password in another Secret'
+          message: "the operator writes the Secret that has the user's name: keep the password in another Secret"
           reason: FieldValueForbidden
-          rule: '!has(self.spec.authentication) || !has(self.spec.authentication.password) || self.spec.authentication.password.valueFrom.secretKeyRef.name != self.metadata.name'
+          rule: "!has(self.spec.authentication) || !has(self.spec.authentication.password) || self.spec.authentication.password.valueFrom.secretKeyRef.name != self.metadata.name"
         - fieldPath: .spec.cluster
-          message: 'a user cannot move to another cluster: restore the previous value, or create another KafkaUser'
+          message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser"
           reason: FieldValueForbidden
-          rule: '!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster'
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster"
         - fieldPath: .spec.clusterNamespace
-          message: 'a user cannot move to another cluster: restore the previous value, or create another KafkaUser'
+          message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser"
           reason: FieldValueForbidden
-          rule: '!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '''') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '''')'
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '')"
         - fieldPath: .spec.userName
-          message: 'a user cannot be renamed: restore the previous name, or create another KafkaUser'
+          message: "a user cannot be renamed: restore the previous name, or create another KafkaUser"
           reason: FieldValueForbidden
-          rule: '!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.userName) ? self.spec.userName : self.metadata.name) == (has(oldSelf.spec.userName) ? oldSelf.spec.userName : self.metadata.name)'
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.userName) ? self.spec.userName : self.metadata.name) == (has(oldSelf.spec.userName) ? oldSelf.spec.userName : self.metadata.name)"
         - fieldPath: .spec.authentication
-          message: 'a change to or from tls and tls-external changes the user''s principal: create another KafkaUser'
+          message: "a change to or from tls and tls-external changes the user's principal: create another KafkaUser"
           reason: FieldValueForbidden
-          rule: '!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.authentication) && self.spec.authentication.type in [''tls'', ''tls-external'']) == (has(oldSelf.spec.authentication) && oldSelf.spec.authentication.type in [''tls'', ''tls-external''])'
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.authentication) && self.spec.authentication.type in ['tls', 'tls-external']) == (has(oldSelf.spec.authentication) && oldSelf.spec.authentication.type in ['tls', 'tls-external'])"
     selectableFields:
     - jsonPath: .spec.cluster
     served: true

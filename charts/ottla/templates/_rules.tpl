@@ -47,13 +47,13 @@
   verbs:
   - patch
 - apiGroups:
-  - ''
+  - ""
   resources:
   - namespaces
   verbs:
   - get
 - apiGroups:
-  - ''
+  - ""
   resources:
   - secrets
   verbs:
@@ -62,7 +62,7 @@
   - patch
   - delete
 - apiGroups:
-  - ''
+  - ""
   resources:
   - configmaps
   verbs:
@@ -70,7 +70,7 @@
   - create
   - patch
 - apiGroups:
-  - ''
+  - ""
   resources:
   - services
   verbs:
@@ -81,7 +81,7 @@
   - patch
   - delete
 - apiGroups:
-  - ''
+  - ""
   resources:
   - serviceaccounts
   verbs:
@@ -92,14 +92,14 @@
   - patch
   - delete
 - apiGroups:
-  - ''
+  - ""
   resources:
   - resourcequotas
   - limitranges
   verbs:
   - list
 - apiGroups:
-  - ''
+  - ""
   resources:
   - persistentvolumeclaims
   verbs:
@@ -109,7 +109,7 @@
   - patch
   - delete
 - apiGroups:
-  - ''
+  - ""
   resources:
   - pods
   verbs:
@@ -119,7 +119,7 @@
   - patch
   - delete
 - apiGroups:
-  - ''
+  - ""
   resources:
   - pods/eviction
   verbs:
@@ -245,14 +245,14 @@
   verbs:
   - get
 - apiGroups:
-  - ''
+  - ""
   resources:
   - nodes
   verbs:
   - get
   - list
 - apiGroups:
-  - ''
+  - ""
   resources:
   - persistentvolumes
   verbs:

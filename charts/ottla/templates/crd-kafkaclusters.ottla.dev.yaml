@@ -88,13 +88,13 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .superUsers
-                  message: 'ANONYMOUS and * cannot be super users, because every client would have every right: remove the entry, or set enforce: false'
+                  message: "ANONYMOUS and * cannot be super users, because every client would have every right: remove the entry, or set enforce: false"
                   reason: FieldValueForbidden
-                  rule: '!has(self.superUsers) || self.superUsers.all(user, !(user in [''ANONYMOUS'', ''User:ANONYMOUS'', ''*'', ''User:*'']))'
+                  rule: "!has(self.superUsers) || self.superUsers.all(user, !(user in ['ANONYMOUS', 'User:ANONYMOUS', '*', 'User:*']))"
                 - fieldPath: .superUsers
                   message: write one user in each entry, without ';', control characters, or white space at either end
                   reason: FieldValueForbidden
-                  rule: '!has(self.superUsers) || self.superUsers.all(user, user != ''User:'' && !user.matches(''[;\\p{Cc}]|^(User:)?\\pZ|\\pZ$''))'
+                  rule: "!has(self.superUsers) || self.superUsers.all(user, user != 'User:' && !user.matches('[;\\\\p{Cc}]|^(User:)?\\\\pZ|\\\\pZ$'))"
               certificateAuthorities:
                 description: Settings of the CAs that the operator creates for listeners and client certificates.
                 properties:
@@ -147,7 +147,7 @@ spec:
                       description: A recurring maintenance window.
                       properties:
                         cron:
-                          description: 'Start of the window, as a CronJob schedule: minute, hour, day of month, month, day of week.'
+                          description: "Start of the window, as a CronJob schedule: minute, hour, day of month, month, day of week."
                           maxLength: 100
                           minLength: 9
                           type: string
@@ -272,7 +272,7 @@ spec:
                       description: The addresses that the brokers give to clients, if not those that follow from the type.
                       properties:
                         basePort:
-                          description: 'Gives each broker its own port: this number plus its node ID.'
+                          description: "Gives each broker its own port: this number plus its node ID."
                           maximum: 65535
                           minimum: 1
                           type: integer
@@ -318,15 +318,15 @@ spec:
                       - fieldPath: .host
                         message: use a lower-case DNS name, which may contain {nodeId} and {nodePodName}, or an IP address, without a port
                         reason: FieldValueForbidden
-                        rule: '!has(self.host) || isIP(self.host) || self.host.matches(''^([a-z0-9.-]|[{]nodeId[}]|[{]nodePodName[}])+$'')'
+                        rule: "!has(self.host) || isIP(self.host) || self.host.matches('^([a-z0-9.-]|[{]nodeId[}]|[{]nodePodName[}])+$')"
                       - fieldPath: .basePort
                         message: set either port, for all brokers, or basePort, for a port each
                         reason: FieldValueForbidden
-                        rule: '!has(self.port) || !has(self.basePort)'
+                        rule: "!has(self.port) || !has(self.basePort)"
                       - fieldPath: .clusterDomain
                         message: use a lower-case DNS name, such as cluster.local
                         reason: FieldValueForbidden
-                        rule: '!has(self.clusterDomain) || self.clusterDomain.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                        rule: "!has(self.clusterDomain) || self.clusterDomain.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')"
                     authentication:
                       description: How clients authenticate. If not set, every client is the user `ANONYMOUS`.
                       properties:
@@ -343,7 +343,7 @@ spec:
                             includes the tokens that the issuer made for other services.
                           type: boolean
                         audience:
-                          description: 'For `oauth`: a value that a token''s `aud` claim must contain.'
+                          description: "For `oauth`: a value that a token's `aud` claim must contain."
                           maxLength: 1024
                           minLength: 1
                           type: string
@@ -368,20 +368,20 @@ spec:
                           type: object
                           x-kubernetes-validations:
                           - fieldPath: .secretName
-                            message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                            message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
                             reason: FieldValueForbidden
                             rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           - fieldPath: .key
-                            message: 'this is not a key of a Secret: use letters, digits, ''-'', ''_'' and ''.'', and do not start with ''.'''
+                            message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'"
                             reason: FieldValueForbidden
-                            rule: '!has(self.key) || self.key.matches(''^[A-Za-z0-9_-][A-Za-z0-9._-]*$'')'
+                            rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
                         issuer:
-                          description: 'For `oauth`: the value that a token''s `iss` claim must have.'
+                          description: "For `oauth`: the value that a token's `iss` claim must have."
                           maxLength: 1024
                           minLength: 1
                           type: string
                         jwksUrl:
-                          description: 'For `oauth`: URL of the identity provider''s JSON Web Key Set (JWKS).'
+                          description: "For `oauth`: URL of the identity provider's JSON Web Key Set (JWKS)."
                           maxLength: 1024
                           minLength: 1
                           type: string
@@ -405,13 +405,13 @@ spec:
                           type: object
                           x-kubernetes-validations:
                           - fieldPath: .secretName
-                            message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                            message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
                             reason: FieldValueForbidden
                             rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                           - fieldPath: .key
-                            message: 'this is not a key of a Secret: use letters, digits, ''-'', ''_'' and ''.'', and do not start with ''.'''
+                            message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'"
                             reason: FieldValueForbidden
-                            rule: '!has(self.key) || self.key.matches(''^[A-Za-z0-9_-][A-Za-z0-9._-]*$'')'
+                            rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
                         principalToLocalRules:
                           description: |-
                             For `kerberos`: Kafka's `sasl.kerberos.principal.to.local.rules`, one in each entry. Defaults to `DEFAULT`,
@@ -425,12 +425,12 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         realm:
-                          description: 'For `kerberos`: the realm of the brokers'' principals, and of the clients that the rule `DEFAULT` accepts.'
+                          description: "For `kerberos`: the realm of the brokers' principals, and of the clients that the rule `DEFAULT` accepts."
                           maxLength: 255
                           minLength: 1
                           type: string
                         serviceName:
-                          description: 'For `kerberos`: the first part of the brokers'' principals. Defaults to `kafka`.'
+                          description: "For `kerberos`: the first part of the brokers' principals. Defaults to `kafka`."
                           maxLength: 64
                           minLength: 1
                           type: string
@@ -452,7 +452,7 @@ spec:
                           - kerberos
                           type: string
                         userNameClaim:
-                          description: 'For `oauth`: the claim that holds the user name. Defaults to `sub`.'
+                          description: "For `oauth`: the claim that holds the user name. Defaults to `sub`."
                           maxLength: 256
                           minLength: 1
                           type: string
@@ -460,62 +460,62 @@ spec:
                       - type
                       type: object
                       x-kubernetes-validations:
-                      - message: 'type oauth needs jwksUrl, issuer and audience: without them any token of the provider would be accepted; for tokens without an aud claim, set allowUnverifiedAudience: true instead of audience'
+                      - message: "type oauth needs jwksUrl, issuer and audience: without them any token of the provider would be accepted; for tokens without an aud claim, set allowUnverifiedAudience: true instead of audience"
                         reason: FieldValueForbidden
                         rule: self.type != 'oauth' || (has(self.jwksUrl) && has(self.issuer) && (has(self.audience) || (has(self.allowUnverifiedAudience) && self.allowUnverifiedAudience)))
                       - fieldPath: .allowUnverifiedAudience
-                        message: 'this field applies only to type oauth: remove it'
+                        message: "this field applies only to type oauth: remove it"
                         reason: FieldValueForbidden
                         rule: self.type == 'oauth' || !has(self.allowUnverifiedAudience)
                       - fieldPath: .allowUnverifiedAudience
-                        message: 'a listener either verifies the audience or does not: remove audience or allowUnverifiedAudience'
+                        message: "a listener either verifies the audience or does not: remove audience or allowUnverifiedAudience"
                         reason: FieldValueForbidden
-                        rule: '!has(self.audience) || !has(self.allowUnverifiedAudience) || !self.allowUnverifiedAudience'
-                      - message: 'jwksUrl, issuer, audience and userNameClaim apply only to type oauth: remove them'
+                        rule: "!has(self.audience) || !has(self.allowUnverifiedAudience) || !self.allowUnverifiedAudience"
+                      - message: "jwksUrl, issuer, audience and userNameClaim apply only to type oauth: remove them"
                         reason: FieldValueForbidden
                         rule: self.type == 'oauth' || !(has(self.jwksUrl) || has(self.issuer) || has(self.audience) || has(self.userNameClaim))
                       - fieldPath: .jwksUrl
                         message: use an https:// or http:// URL without spaces or credentials
                         reason: FieldValueForbidden
-                        rule: '!has(self.jwksUrl) || (self.jwksUrl.matches(''^https?://[^/@]+(/.*)?$'') && self.jwksUrl.matches(''^[!-~]+$''))'
+                        rule: "!has(self.jwksUrl) || (self.jwksUrl.matches('^https?://[^/@]+(/.*)?$') && self.jwksUrl.matches('^[!-~]+$'))"
                       - fieldPath: .issuer
                         message: use printable ASCII characters without spaces
                         reason: FieldValueForbidden
-                        rule: '!has(self.issuer) || self.issuer.matches(''^[!-~]+$'')'
+                        rule: "!has(self.issuer) || self.issuer.matches('^[!-~]+$')"
                       - fieldPath: .audience
                         message: use one audience, of printable ASCII characters without spaces or commas
                         reason: FieldValueForbidden
-                        rule: '!has(self.audience) || (self.audience.matches(''^[!-~]+$'') && !self.audience.contains('',''))'
+                        rule: "!has(self.audience) || (self.audience.matches('^[!-~]+$') && !self.audience.contains(','))"
                       - fieldPath: .userNameClaim
                         message: use printable ASCII characters without spaces
                         reason: FieldValueForbidden
-                        rule: '!has(self.userNameClaim) || self.userNameClaim.matches(''^[!-~]+$'')'
+                        rule: "!has(self.userNameClaim) || self.userNameClaim.matches('^[!-~]+$')"
                       - fieldPath: .ca
-                        message: 'ca applies only to the types oauth and tls: remove it'
+                        message: "ca applies only to the types oauth and tls: remove it"
                         reason: FieldValueForbidden
-                        rule: '!has(self.ca) || self.type in [''oauth'', ''tls'']'
-                      - message: 'type kerberos needs realm and keytab, as in {type: kerberos, realm: EXAMPLE.COM, keytab: {secretName: kafka-keytab}}'
+                        rule: "!has(self.ca) || self.type in ['oauth', 'tls']"
+                      - message: "type kerberos needs realm and keytab, as in {type: kerberos, realm: EXAMPLE.COM, keytab: {secretName: kafka-keytab}}"
                         reason: FieldValueForbidden
                         rule: self.type != 'kerberos' || (has(self.realm) && has(self.keytab))
-                      - message: 'realm, keytab, serviceName and principalToLocalRules apply only to type kerberos: remove them'
+                      - message: "realm, keytab, serviceName and principalToLocalRules apply only to type kerberos: remove them"
                         reason: FieldValueForbidden
                         rule: self.type == 'kerberos' || !(has(self.realm) || has(self.keytab) || has(self.serviceName) || has(self.principalToLocalRules))
                       - fieldPath: .realm
-                        message: 'use the name of one realm, such as EXAMPLE.COM: letters, digits, ''.'', ''_'' and ''-'''
+                        message: "use the name of one realm, such as EXAMPLE.COM: letters, digits, '.', '_' and '-'"
                         reason: FieldValueForbidden
-                        rule: '!has(self.realm) || self.realm.matches(''^[A-Za-z0-9._-]*$'')'
+                        rule: "!has(self.realm) || self.realm.matches('^[A-Za-z0-9._-]*$')"
                       - fieldPath: .serviceName
-                        message: 'use only the first part of the brokers'' principals, such as kafka: letters, digits, ''.'', ''_'' and ''-'''
+                        message: "use only the first part of the brokers' principals, such as kafka: letters, digits, '.', '_' and '-'"
                         reason: FieldValueForbidden
-                        rule: '!has(self.serviceName) || self.serviceName.matches(''^[A-Za-z0-9._-]*$'')'
+                        rule: "!has(self.serviceName) || self.serviceName.matches('^[A-Za-z0-9._-]*$')"
                       - fieldPath: .account
                         message: set it only for type kerberos, to an account's name without its realm, such as svc-kafka
                         reason: FieldValueForbidden
-                        rule: '!has(self.account) || self.type == ''kerberos'' && self.account.matches(''^[A-Za-z0-9._-]*[$]?$'')'
+                        rule: "!has(self.account) || self.type == 'kerberos' && self.account.matches('^[A-Za-z0-9._-]*[$]?$')"
                       - fieldPath: .principalToLocalRules
                         message: write one rule in each entry, DEFAULT or RULE:[n:format](regex)s/from/to/, without a comma
                         reason: FieldValueForbidden
-                        rule: '!has(self.principalToLocalRules) || self.principalToLocalRules.all(rule, rule == ''DEFAULT'' || (rule.startsWith(''RULE:'') && !rule.contains('','')))'
+                        rule: "!has(self.principalToLocalRules) || self.principalToLocalRules.all(rule, rule == 'DEFAULT' || (rule.startsWith('RULE:') && !rule.contains(',')))"
                     bootstrap:
                       description: The bootstrap address and its Service.
                       properties:
@@ -537,12 +537,12 @@ spec:
                           maxProperties: 64
                           type: object
                         loadBalancerIP:
-                          description: 'For `loadbalancer`: the IP address to request for the load balancer.'
+                          description: "For `loadbalancer`: the IP address to request for the load balancer."
                           maxLength: 45
                           minLength: 2
                           type: string
                         nodePort:
-                          description: 'For `nodeport` and `loadbalancer`: a fixed node port. If not set, Kubernetes allocates one.'
+                          description: "For `nodeport` and `loadbalancer`: a fixed node port. If not set, Kubernetes allocates one."
                           maximum: 65535
                           minimum: 1
                           type: integer
@@ -556,11 +556,11 @@ spec:
                       - fieldPath: .host
                         message: use a lower-case DNS name or an IP address, without a port
                         reason: FieldValueForbidden
-                        rule: '!has(self.host) || isIP(self.host) || self.host.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                        rule: "!has(self.host) || isIP(self.host) || self.host.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')"
                       - fieldPath: .loadBalancerIP
                         message: use an IP address
                         reason: FieldValueForbidden
-                        rule: '!has(self.loadBalancerIP) || isIP(self.loadBalancerIP)'
+                        rule: "!has(self.loadBalancerIP) || isIP(self.loadBalancerIP)"
                     brokers:
                       description: Settings of single brokers, which override `advertised` and `service`.
                       items:
@@ -584,7 +584,7 @@ spec:
                             maxProperties: 64
                             type: object
                           loadBalancerIP:
-                            description: 'For `loadbalancer`: the IP address to request for the load balancer.'
+                            description: "For `loadbalancer`: the IP address to request for the load balancer."
                             maxLength: 45
                             minLength: 2
                             type: string
@@ -595,7 +595,7 @@ spec:
                             minimum: 0
                             type: integer
                           nodePort:
-                            description: 'For `nodeport` and `loadbalancer`: a fixed node port. If not set, Kubernetes allocates one.'
+                            description: "For `nodeport` and `loadbalancer`: a fixed node port. If not set, Kubernetes allocates one."
                             maximum: 65535
                             minimum: 1
                             type: integer
@@ -611,11 +611,11 @@ spec:
                         - fieldPath: .host
                           message: use a lower-case DNS name or an IP address, without a port
                           reason: FieldValueForbidden
-                          rule: '!has(self.host) || isIP(self.host) || self.host.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                          rule: "!has(self.host) || isIP(self.host) || self.host.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')"
                         - fieldPath: .loadBalancerIP
                           message: use an IP address
                           reason: FieldValueForbidden
-                          rule: '!has(self.loadBalancerIP) || isIP(self.loadBalancerIP)'
+                          rule: "!has(self.loadBalancerIP) || isIP(self.loadBalancerIP)"
                       maxItems: 128
                       type: array
                       x-kubernetes-list-map-keys:
@@ -670,7 +670,7 @@ spec:
                           minLength: 1
                           type: string
                         subject:
-                          description: 'With `issuerRef`: the other attributes of the subject to request.'
+                          description: "With `issuerRef`: the other attributes of the subject to request."
                           properties:
                             countries:
                               description: Two-letter country codes (C).
@@ -722,28 +722,28 @@ spec:
                       x-kubernetes-validations:
                       - message: set either secretName or issuerRef, or neither to use the cluster's listener CA
                         reason: FieldValueForbidden
-                        rule: '!has(self.secretName) || !has(self.issuerRef)'
+                        rule: "!has(self.secretName) || !has(self.issuerRef)"
                       - fieldPath: .alternativeNames
-                        message: 'names cannot be added to the certificate in secretName: remove them'
+                        message: "names cannot be added to the certificate in secretName: remove them"
                         reason: FieldValueForbidden
-                        rule: '!has(self.secretName) || !has(self.alternativeNames) || size(self.alternativeNames) == 0'
+                        rule: "!has(self.secretName) || !has(self.alternativeNames) || size(self.alternativeNames) == 0"
                       - fieldPath: .alternativeNames
                         message: use lower-case DNS names, which may start with '*.', or IP addresses, without a port
                         reason: FieldValueForbidden
-                        rule: '!has(self.alternativeNames) || self.alternativeNames.all(name, isIP(name) || name.matches(''^([*][.])?[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$''))'
+                        rule: "!has(self.alternativeNames) || self.alternativeNames.all(name, isIP(name) || name.matches('^([*][.])?[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'))"
                       - fieldPath: .secretName
-                        message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                        message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
                         reason: FieldValueForbidden
-                        rule: '!has(self.secretName) || self.secretName.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
-                      - message: 'commonName and subject are requested from cert-manager: set issuerRef, or remove them'
+                        rule: "!has(self.secretName) || self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')"
+                      - message: "commonName and subject are requested from cert-manager: set issuerRef, or remove them"
                         reason: FieldValueForbidden
                         rule: has(self.issuerRef) || !(has(self.commonName) || has(self.subject))
                       - fieldPath: .commonName
-                        message: 'a common name has at most 64 bytes in UTF-8: shorten it'
+                        message: "a common name has at most 64 bytes in UTF-8: shorten it"
                         reason: FieldValueForbidden
-                        rule: '!has(self.commonName) || size(bytes(self.commonName)) <= 64'
+                        rule: "!has(self.commonName) || size(bytes(self.commonName)) <= 64"
                     gateway:
-                      description: 'For `gateway`: the routes.'
+                      description: "For `gateway`: the routes."
                       properties:
                         annotations:
                           additionalProperties:
@@ -813,11 +813,11 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .parentRefs
-                        message: 'each TCPRoute attaches to the Gateway''s listener with its advertised port: remove sectionName and port'
+                        message: "each TCPRoute attaches to the Gateway's listener with its advertised port: remove sectionName and port"
                         reason: FieldValueForbidden
                         rule: self.routeKind != 'TCPRoute' || !self.parentRefs.exists(parent, has(parent.sectionName) || has(parent.port))
                     ingress:
-                      description: 'For `ingress`: the Ingresses.'
+                      description: "For `ingress`: the Ingresses."
                       properties:
                         annotations:
                           additionalProperties:
@@ -847,7 +847,7 @@ spec:
                       - TLSv1.3
                       type: string
                     name:
-                      description: 'Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter.'
+                      description: "Name of the listener, unique within the cluster: lowercase letters and digits, starting with a letter."
                       maxLength: 11
                       minLength: 1
                       type: string
@@ -980,7 +980,7 @@ spec:
                         - fieldPath: .ipBlock
                           message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
                           reason: FieldValueForbidden
-                          rule: '!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))'
+                          rule: "!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))"
                       maxItems: 32
                       minItems: 1
                       type: array
@@ -991,7 +991,7 @@ spec:
                       minimum: 1
                       type: integer
                     route:
-                      description: 'For `route`: the OpenShift Routes.'
+                      description: "For `route`: the OpenShift Routes."
                       properties:
                         annotations:
                           additionalProperties:
@@ -1010,7 +1010,7 @@ spec:
                       description: Settings of the listener's Services. Not for the type `internal`, whose listeners share theirs.
                       properties:
                         allocateLoadBalancerNodePorts:
-                          description: 'For `loadbalancer`: whether the Services get node ports. Defaults to true.'
+                          description: "For `loadbalancer`: whether the Services get node ports. Defaults to true."
                           type: boolean
                         annotations:
                           additionalProperties:
@@ -1019,7 +1019,7 @@ spec:
                           maxProperties: 64
                           type: object
                         baseNodePort:
-                          description: 'For `nodeport` and `loadbalancer`: fixes each broker''s node port at this number plus its node ID.'
+                          description: "For `nodeport` and `loadbalancer`: fixes each broker's node port at this number plus its node ID."
                           maximum: 65535
                           minimum: 1
                           type: integer
@@ -1071,7 +1071,7 @@ spec:
                           minLength: 1
                           type: string
                         loadBalancerSourceRanges:
-                          description: 'For `loadbalancer`: the CIDR ranges of the clients that may connect.'
+                          description: "For `loadbalancer`: the CIDR ranges of the clients that may connect."
                           items:
                             maxLength: 49
                             minLength: 1
@@ -1095,15 +1095,15 @@ spec:
                       - fieldPath: .loadBalancerSourceRanges
                         message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
                         reason: FieldValueForbidden
-                        rule: '!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, isCIDR(range))'
+                        rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, isCIDR(range))"
                       - fieldPath: .externalTrafficPolicy
-                        message: 'a shared load balancer sends every port to every node, so Local would lose connections: use Cluster'
+                        message: "a shared load balancer sends every port to every node, so Local would lose connections: use Cluster"
                         reason: FieldValueForbidden
-                        rule: '!has(self.shared) || !self.shared || !has(self.externalTrafficPolicy) || self.externalTrafficPolicy != ''Local'''
+                        rule: "!has(self.shared) || !self.shared || !has(self.externalTrafficPolicy) || self.externalTrafficPolicy != 'Local'"
                       - fieldPath: .perBrokerAnnotations
-                        message: 'brokers behind a shared load balancer have no Services of their own: use annotations'
+                        message: "brokers behind a shared load balancer have no Services of their own: use annotations"
                         reason: FieldValueForbidden
-                        rule: '!has(self.shared) || !self.shared || !has(self.perBrokerAnnotations)'
+                        rule: "!has(self.shared) || !self.shared || !has(self.perBrokerAnnotations)"
                     tls:
                       default: false
                       description: Enables TLS encryption.
@@ -1138,81 +1138,81 @@ spec:
                     reason: FieldValueForbidden
                     rule: self.name.matches('^[a-z][a-z0-9]*$')
                   - fieldPath: .name
-                    message: '''controller'' and ''replication'' are reserved for Ottla''s own listeners: use another name'
+                    message: "'controller' and 'replication' are reserved for Ottla's own listeners: use another name"
                     reason: FieldValueForbidden
-                    rule: '!(self.name in [''controller'', ''replication''])'
+                    rule: "!(self.name in ['controller', 'replication'])"
                   - fieldPath: .port
-                    message: 'ports 9090, 9091, 9404 and 9405 are reserved by Ottla: use another port'
+                    message: "ports 9090, 9091, 9404 and 9405 are reserved by Ottla: use another port"
                     reason: FieldValueForbidden
-                    rule: '!(self.port in [9090, 9091, 9404, 9405])'
+                    rule: "!(self.port in [9090, 9091, 9404, 9405])"
                   - fieldPath: .certificate
-                    message: 'a certificate is used only with TLS: set tls: true, or remove the field'
+                    message: "a certificate is used only with TLS: set tls: true, or remove the field"
                     reason: FieldValueForbidden
                     rule: self.tls || !has(self.certificate)
                   - fieldPath: .minTlsVersion
-                    message: 'a minimum version applies only with TLS: set tls: true, or remove the field'
+                    message: "a minimum version applies only with TLS: set tls: true, or remove the field"
                     reason: FieldValueForbidden
                     rule: self.tls || !has(self.minTlsVersion)
                   - fieldPath: .authentication
-                    message: 'client certificates need TLS: set tls: true'
+                    message: "client certificates need TLS: set tls: true"
                     reason: FieldValueForbidden
                     rule: self.tls || !has(self.authentication) || self.authentication.type != 'tls'
                   - fieldPath: .gateway
-                    message: 'type gateway needs gateway.parentRefs, and no other type uses them: change the type or the field'
+                    message: "type gateway needs gateway.parentRefs, and no other type uses them: change the type or the field"
                     reason: FieldValueForbidden
                     rule: (self.type == 'gateway') == has(self.gateway)
                   - fieldPath: .ingress
-                    message: 'this field applies only to type ingress: remove it'
+                    message: "this field applies only to type ingress: remove it"
                     reason: FieldValueForbidden
                     rule: self.type == 'ingress' || !has(self.ingress)
                   - fieldPath: .route
-                    message: 'this field applies only to type route: remove it'
+                    message: "this field applies only to type route: remove it"
                     reason: FieldValueForbidden
                     rule: self.type == 'route' || !has(self.route)
                   - fieldPath: .tls
-                    message: 'OpenShift''s router finds a broker by the TLS server name: set tls: true'
+                    message: "OpenShift's router finds a broker by the TLS server name: set tls: true"
                     reason: FieldValueForbidden
                     rule: self.tls || self.type != 'route'
                   - fieldPath: .tls
-                    message: 'Ingresses and TLSRoutes route by the TLS server name: set tls: true, or use a gateway with routeKind: TCPRoute'
+                    message: "Ingresses and TLSRoutes route by the TLS server name: set tls: true, or use a gateway with routeKind: TCPRoute"
                     reason: FieldValueForbidden
                     rule: self.tls || !(self.type == 'ingress' || (has(self.gateway) && self.gateway.routeKind == 'TLSRoute'))
                   - fieldPath: .bootstrap
-                    message: 'Ingresses and TLSRoutes need a host name for bootstrapping: set bootstrap.host'
+                    message: "Ingresses and TLSRoutes need a host name for bootstrapping: set bootstrap.host"
                     reason: FieldValueForbidden
                     rule: (has(self.bootstrap) && has(self.bootstrap.host)) || !(self.type == 'ingress' || (has(self.gateway) && self.gateway.routeKind == 'TLSRoute'))
                   - fieldPath: .advertised
-                    message: 'the types gateway and ingress need the hosts of the brokers: set advertised.host, as in kafka-{nodeId}.example.com'
+                    message: "the types gateway and ingress need the hosts of the brokers: set advertised.host, as in kafka-{nodeId}.example.com"
                     reason: FieldValueForbidden
-                    rule: '!(self.type in [''gateway'', ''ingress'']) || has(self.brokers) || (has(self.advertised) && has(self.advertised.host))'
+                    rule: "!(self.type in ['gateway', 'ingress']) || has(self.brokers) || (has(self.advertised) && has(self.advertised.host))"
                   - fieldPath: .advertised
-                    message: 'a shared load balancer and TCPRoutes need a port for each broker: set advertised.basePort'
+                    message: "a shared load balancer and TCPRoutes need a port for each broker: set advertised.basePort"
                     reason: FieldValueForbidden
                     rule: has(self.brokers) || (has(self.advertised) && has(self.advertised.basePort)) || !((has(self.service) && has(self.service.shared) && self.service.shared) || (has(self.gateway) && self.gateway.routeKind == 'TCPRoute'))
                   - fieldPath: .advertised
-                    message: 'nodeAddressType applies only to type nodeport: remove it'
+                    message: "nodeAddressType applies only to type nodeport: remove it"
                     reason: FieldValueForbidden
                     rule: self.type == 'nodeport' || !has(self.advertised) || !has(self.advertised.nodeAddressType)
                   - fieldPath: .advertised
-                    message: 'clusterDomain applies only to the types internal and cluster-ip: remove it'
+                    message: "clusterDomain applies only to the types internal and cluster-ip: remove it"
                     reason: FieldValueForbidden
                     rule: self.type in ['internal', 'cluster-ip'] || !has(self.advertised) || !has(self.advertised.clusterDomain)
                   - fieldPath: .type
-                    message: 'an internal listener has no Services of its own: use type cluster-ip, or put labels and annotations into spec.services'
+                    message: "an internal listener has no Services of its own: use type cluster-ip, or put labels and annotations into spec.services"
                     reason: FieldValueForbidden
                     rule: self.type != 'internal' || !(has(self.service) || (has(self.bootstrap) && (has(self.bootstrap.labels) || has(self.bootstrap.annotations))) || (has(self.brokers) && self.brokers.exists(it, has(it.labels) || has(it.annotations))))
                   - fieldPath: .type
-                    message: 'nodePort, baseNodePort and externalTrafficPolicy apply only to the types nodeport and loadbalancer: remove them'
+                    message: "nodePort, baseNodePort and externalTrafficPolicy apply only to the types nodeport and loadbalancer: remove them"
                     reason: FieldValueForbidden
                     rule: self.type in ['nodeport', 'loadbalancer'] || !( (has(self.service) && (has(self.service.baseNodePort) || has(self.service.externalTrafficPolicy))) || (has(self.bootstrap) && (has(self.bootstrap.nodePort))) || (has(self.brokers) && self.brokers.exists(it, has(it.nodePort))))
                   - fieldPath: .type
-                    message: 'shared and the settings of load balancers apply only to type loadbalancer: remove them'
+                    message: "shared and the settings of load balancers apply only to type loadbalancer: remove them"
                     reason: FieldValueForbidden
                     rule: self.type == 'loadbalancer' || !((has(self.service) && (has(self.service.shared) || has(self.service.loadBalancerClass) || has(self.service.loadBalancerSourceRanges) || has(self.service.allocateLoadBalancerNodePorts))) || (has(self.bootstrap) && (has(self.bootstrap.loadBalancerIP))) || (has(self.brokers) && self.brokers.exists(it, has(it.loadBalancerIP))))
                   - fieldPath: .brokers
-                    message: 'brokers behind a shared load balancer have no Services of their own: move loadBalancerIP, labels and annotations to bootstrap'
+                    message: "brokers behind a shared load balancer have no Services of their own: move loadBalancerIP, labels and annotations to bootstrap"
                     reason: FieldValueForbidden
-                    rule: '!has(self.service) || !has(self.service.shared) || !self.service.shared || !has(self.brokers) || !self.brokers.exists(it, has(it.loadBalancerIP) || has(it.labels) || has(it.annotations))'
+                    rule: "!has(self.service) || !has(self.service.shared) || !self.service.shared || !has(self.brokers) || !self.brokers.exists(it, has(it.loadBalancerIP) || has(it.labels) || has(it.annotations))"
                 maxItems: 16
                 minItems: 1
                 type: array
@@ -1284,11 +1284,11 @@ spec:
                   type: object
                   x-kubernetes-validations:
                   - fieldPath: .namespace
-                    message: 'use the name of one namespace: lower-case letters, digits and ''-'''
+                    message: "use the name of one namespace: lower-case letters, digits and '-'"
                     reason: FieldValueForbidden
                     rule: self.__namespace__.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')
                   - fieldPath: .prefixes
-                    message: 'a prefix is literal text, not a pattern: use letters, digits, ''.'', ''_'' and ''-'', or "" for all names'
+                    message: "a prefix is literal text, not a pattern: use letters, digits, '.', '_' and '-', or \"\" for all names"
                     reason: FieldValueForbidden
                     rule: self.prefixes.all(prefix, prefix.matches('^[A-Za-z0-9._-]*$'))
                 maxItems: 100
@@ -1435,7 +1435,7 @@ spec:
                       - fieldPath: .ipBlock
                         message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
                         reason: FieldValueForbidden
-                        rule: '!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))'
+                        rule: "!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))"
                     maxItems: 32
                     type: array
                     x-kubernetes-list-type: atomic
@@ -1463,13 +1463,13 @@ spec:
                   description: A group of nodes with the same roles, storage and resources.
                   properties:
                     affinity:
-                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.affinity.'
+                      description: "Always refused, because this field belongs in the pod template: move it to template.spec.affinity."
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                       x-kubernetes-validations:
-                      - message: 'this field belongs in the pod template: move it to template.spec.affinity'
+                      - message: "this field belongs in the pod template: move it to template.spec.affinity"
                         reason: FieldValueForbidden
-                        rule: 'false'
+                        rule: "false"
                     firstNodeId:
                       default: 0
                       description: Node ID of the pool's first node. The other nodes are numbered consecutively from it. Immutable.
@@ -1478,26 +1478,26 @@ spec:
                       minimum: 0
                       type: integer
                     name:
-                      description: 'Name of the pool, unique within the cluster: lowercase letters, digits and ''-''. Immutable.'
+                      description: "Name of the pool, unique within the cluster: lowercase letters, digits and '-'. Immutable."
                       maxLength: 40
                       minLength: 1
                       type: string
                     nodeSelector:
-                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
+                      description: "Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector."
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                       x-kubernetes-validations:
-                      - message: 'this field belongs in the pod template: move it to template.spec.nodeSelector'
+                      - message: "this field belongs in the pod template: move it to template.spec.nodeSelector"
                         reason: FieldValueForbidden
-                        rule: 'false'
+                        rule: "false"
                     priorityClassName:
-                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName.'
+                      description: "Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName."
                       maxLength: 253
                       type: string
                       x-kubernetes-validations:
-                      - message: 'this field belongs in the pod template: move it to template.spec.priorityClassName'
+                      - message: "this field belongs in the pod template: move it to template.spec.priorityClassName"
                         reason: FieldValueForbidden
-                        rule: 'false'
+                        rule: "false"
                     replicas:
                       description: Number of nodes in the pool.
                       maximum: 1000
@@ -1510,7 +1510,7 @@ spec:
                           additionalProperties:
                             anyOf:
                             - enum:
-                              - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                              - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
                             - maxItems: 0
                               maxProperties: 0
                               multipleOf: 1
@@ -1527,17 +1527,17 @@ spec:
                           - message: only cpu and memory can be set
                             reason: FieldValueForbidden
                             rule: self.all(name, name in ['cpu', 'memory'])
-                          - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                          - message: "use quantities, as in {cpu: 500m, memory: 2Gi}"
                             reason: FieldValueForbidden
                             rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
-                          - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                          - message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?"
                             reason: FieldValueForbidden
-                            rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
+                            rule: "!('memory' in self) || !isQuantity(string([self['memory']].map(q, q)[0])) || quantity(string([self['memory']].map(q, q)[0])).compareTo(quantity('32Mi')) >= 0"
                         requests:
                           additionalProperties:
                             anyOf:
                             - enum:
-                              - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                              - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
                             - maxItems: 0
                               maxProperties: 0
                               multipleOf: 1
@@ -1556,18 +1556,18 @@ spec:
                           - message: only cpu and memory can be set
                             reason: FieldValueForbidden
                             rule: self.all(name, name in ['cpu', 'memory'])
-                          - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                          - message: "use quantities, as in {cpu: 500m, memory: 2Gi}"
                             reason: FieldValueForbidden
                             rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
-                          - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                          - message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?"
                             reason: FieldValueForbidden
-                            rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
+                            rule: "!('memory' in self) || !isQuantity(string([self['memory']].map(q, q)[0])) || quantity(string([self['memory']].map(q, q)[0])).compareTo(quantity('32Mi')) >= 0"
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .requests
-                        message: 'a request is larger than its limit: raise the limit'
+                        message: "a request is larger than its limit: raise the limit"
                         reason: FieldValueForbidden
-                        rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)'
+                        rule: "!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)"
                     roles:
                       description: Roles of the pool's nodes (`process.roles`).
                       items:
@@ -1667,17 +1667,17 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - fieldPath: .size
-                        message: 'a volume must be at least 64Mi: is the unit missing, as in 10Gi?'
+                        message: "a volume must be at least 64Mi: is the unit missing, as in 10Gi?"
                         reason: FieldValueForbidden
-                        rule: '!isQuantity(string([self.size].map(q, q)[0])) || quantity(string([self.size].map(q, q)[0])).compareTo(quantity(''64Mi'')) >= 0'
+                        rule: "!isQuantity(string([self.size].map(q, q)[0])) || quantity(string([self.size].map(q, q)[0])).compareTo(quantity('64Mi')) >= 0"
                       - fieldPath: .autoExpand.maxSize
-                        message: 'the maximum is smaller than storage.size: raise it'
+                        message: "the maximum is smaller than storage.size: raise it"
                         reason: FieldValueForbidden
-                        rule: '!has(self.autoExpand) || !isQuantity(string([self.autoExpand.maxSize].map(q, q)[0])) || !isQuantity(string([self.size].map(q, q)[0])) || quantity(string([self.autoExpand.maxSize].map(q, q)[0])).compareTo(quantity(string([self.size].map(q, q)[0]))) >= 0'
+                        rule: "!has(self.autoExpand) || !isQuantity(string([self.autoExpand.maxSize].map(q, q)[0])) || !isQuantity(string([self.size].map(q, q)[0])) || quantity(string([self.autoExpand.maxSize].map(q, q)[0])).compareTo(quantity(string([self.size].map(q, q)[0]))) >= 0"
                       - fieldPath: .volumes
-                        message: 'the number of volumes is immutable: add a pool with the new number, then remove this pool'
+                        message: "the number of volumes is immutable: add a pool with the new number, then remove this pool"
                         reason: FieldValueForbidden
-                        rule: '(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)'
+                        rule: "(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)"
                     template:
                       description: |-
                         Additions to the pool's pods, such as tolerations, a node selector or the resources of the `agent`
@@ -1700,40 +1700,40 @@ spec:
                               type: object
                           type: object
                         pod:
-                          description: 'Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec.'
+                          description: "Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec."
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                           x-kubernetes-validations:
-                          - message: 'a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec'
+                          - message: "a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec"
                             reason: FieldValueForbidden
-                            rule: 'false'
+                            rule: "false"
                         spec:
                           description: Fields of a Kubernetes pod spec, which are merged into the operator's as a strategic merge patch.
                           type: object
                           x-kubernetes-preserve-unknown-fields: true
                       type: object
                     tolerations:
-                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.tolerations.'
+                      description: "Always refused, because this field belongs in the pod template: move it to template.spec.tolerations."
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       maxItems: 64
                       type: array
                       x-kubernetes-validations:
-                      - message: 'this field belongs in the pod template: move it to template.spec.tolerations'
+                      - message: "this field belongs in the pod template: move it to template.spec.tolerations"
                         reason: FieldValueForbidden
-                        rule: 'false'
+                        rule: "false"
                     topologySpreadConstraints:
-                      description: 'Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints.'
+                      description: "Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints."
                       items:
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                       maxItems: 64
                       type: array
                       x-kubernetes-validations:
-                      - message: 'this field belongs in the pod template: move it to template.spec.topologySpreadConstraints'
+                      - message: "this field belongs in the pod template: move it to template.spec.topologySpreadConstraints"
                         reason: FieldValueForbidden
-                        rule: 'false'
+                        rule: "false"
                   required:
                   - name
                   - roles
@@ -1746,11 +1746,11 @@ spec:
                     reason: FieldValueForbidden
                     rule: self.name.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')
                   - fieldPath: .firstNodeId
-                    message: 'firstNodeId is immutable, because volumes are tied to node IDs: restore the previous value'
+                    message: "firstNodeId is immutable, because volumes are tied to node IDs: restore the previous value"
                     reason: FieldValueForbidden
                     rule: self.firstNodeId == oldSelf.firstNodeId
                   - fieldPath: .roles
-                    message: 'changing the roles of an existing pool is not supported in this version of Ottla: restore the previous roles'
+                    message: "changing the roles of an existing pool is not supported in this version of Ottla: restore the previous roles"
                     reason: FieldValueForbidden
                     rule: size(self.roles) == size(oldSelf.roles) && self.roles.all(role, role in oldSelf.roles)
                 maxItems: 16
@@ -1776,7 +1776,7 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .topologyKey
-                  message: 'invalid label key: use a label of the Kubernetes nodes, such as topology.kubernetes.io/zone'
+                  message: "invalid label key: use a label of the Kubernetes nodes, such as topology.kubernetes.io/zone"
                   reason: FieldValueForbidden
                   rule: self.topologyKey.matches('^([a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/)?[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$') && self.topologyKey.indexOf('/') <= 253
               rebalance:
@@ -1836,16 +1836,16 @@ spec:
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .bytesPerSecond
-                  message: 'the replication throttle must be at least 1Mi per second: is the unit missing, as in 50Mi?'
+                  message: "the replication throttle must be at least 1Mi per second: is the unit missing, as in 50Mi?"
                   reason: FieldValueForbidden
-                  rule: '!isQuantity(string(self.bytesPerSecond)) || quantity(string(self.bytesPerSecond)).compareTo(quantity(''1Mi'')) >= 0'
+                  rule: "!isQuantity(string(self.bytesPerSecond)) || quantity(string(self.bytesPerSecond)).compareTo(quantity('1Mi')) >= 0"
               remoteStorage:
                 description: |-
                   Enables tiered storage: the bucket for the records of topics with `remote.storage.enable`. A change triggers a
                   rolling restart. An existing cluster also needs `ottla.remote.version: 2` in `features`.
                 properties:
                   account:
-                    description: 'For `azure://`: the storage account.'
+                    description: "For `azure://`: the storage account."
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -1870,13 +1870,13 @@ spec:
                     type: object
                     x-kubernetes-validations:
                     - fieldPath: .secretName
-                      message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                      message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
                       reason: FieldValueForbidden
                       rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
                     - fieldPath: .key
-                      message: 'this is not a key of a Secret: use letters, digits, ''-'', ''_'' and ''.'', and do not start with ''.'''
+                      message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'"
                       reason: FieldValueForbidden
-                      rule: '!has(self.key) || self.key.matches(''^[A-Za-z0-9_-][A-Za-z0-9._-]*$'')'
+                      rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
                   credentials:
                     description: How the brokers log in. Required, except for a directory.
                     properties:
@@ -1905,9 +1905,9 @@ spec:
                       reason: FieldValueForbidden
                       rule: has(self.secretName) == (self.type == 'secret')
                     - fieldPath: .secretName
-                      message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                      message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
                       reason: FieldValueForbidden
-                      rule: '!has(self.secretName) || self.secretName.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                      rule: "!has(self.secretName) || self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')"
                   endpoint:
                     description: Address of a compatible store, such as `https://minio.example.com:9000`. Defaults to the provider's.
                     maxLength: 512
@@ -1936,7 +1936,7 @@ spec:
                         minLength: 1
                         type: string
                       url:
-                        description: '`http://HOST:PORT`. TLS to the store runs inside the tunnel.'
+                        description: "`http://HOST:PORT`. TLS to the store runs inside the tunnel."
                         maxLength: 512
                         minLength: 1
                         type: string
@@ -1949,11 +1949,11 @@ spec:
                       reason: FieldValueForbidden
                       rule: self.url.matches('^http://([A-Za-z0-9][A-Za-z0-9._-]*|[[][0-9A-Fa-f:]+[]]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])/?$')
                     - fieldPath: .secretName
-                      message: 'this is not the name of a Secret: use lower-case letters, digits, ''-'' and ''.'''
+                      message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
                       reason: FieldValueForbidden
-                      rule: '!has(self.secretName) || self.secretName.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                      rule: "!has(self.secretName) || self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')"
                   region:
-                    description: 'For `s3://`: the bucket''s region. Defaults to `us-east-1`.'
+                    description: "For `s3://`: the bucket's region. Defaults to `us-east-1`."
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -1982,27 +1982,27 @@ spec:
                 - fieldPath: .endpoint
                   message: use https://HOST:PORT or http://HOST:PORT, without credentials or a query
                   reason: FieldValueForbidden
-                  rule: '!has(self.endpoint) || self.endpoint.matches(''^https?://[[A-Za-z0-9][][A-Za-z0-9._:/-]*$'')'
+                  rule: "!has(self.endpoint) || self.endpoint.matches('^https?://[[A-Za-z0-9][][A-Za-z0-9._:/-]*$')"
                 - fieldPath: .region
                   message: only an s3:// URL takes a region, such as eu-west-1
                   reason: FieldValueForbidden
-                  rule: '!has(self.region) || self.url.startsWith(''s3:'') && self.region.matches(''^[A-Za-z0-9][A-Za-z0-9_-]*$'')'
+                  rule: "!has(self.region) || self.url.startsWith('s3:') && self.region.matches('^[A-Za-z0-9][A-Za-z0-9_-]*$')"
                 - message: an azure:// URL needs account, the name of the storage account in letters and digits; other URLs take none
                   reason: FieldValueForbidden
                   rule: has(self.account) == self.url.startsWith('azure:') && (!has(self.account) || self.account.matches('^[A-Za-z0-9]+$'))
-                - message: 'a bucket needs credentials: {secretName: NAME}, {type: workload-identity} or {type: environment}'
+                - message: "a bucket needs credentials: {secretName: NAME}, {type: workload-identity} or {type: environment}"
                   reason: FieldValueForbidden
                   rule: self.url.startsWith('file:') || has(self.credentials)
-                - message: 'a directory takes no endpoint, ca or credentials: remove them'
+                - message: "a directory takes no endpoint, ca or credentials: remove them"
                   reason: FieldValueForbidden
-                  rule: '!self.url.startsWith(''file:'') || !(has(self.endpoint) || has(self.ca) || has(self.credentials))'
-                - message: 'a directory takes no proxy or kmsKey: remove them'
+                  rule: "!self.url.startsWith('file:') || !(has(self.endpoint) || has(self.ca) || has(self.credentials))"
+                - message: "a directory takes no proxy or kmsKey: remove them"
                   reason: FieldValueForbidden
-                  rule: '!self.url.startsWith(''file:'') || !(has(self.proxy) || has(self.kmsKey))'
+                  rule: "!self.url.startsWith('file:') || !(has(self.proxy) || has(self.kmsKey))"
                 - fieldPath: .kmsKey
                   message: use a key's id, ARN or alias for s3://, projects/PROJECT/locations/LOCATION/keyRings/RING/cryptoKeys/KEY for gs://, or the name of an encryption scope for azure://
                   reason: FieldValueForbidden
-                  rule: '!has(self.kmsKey) || self.kmsKey.matches(''^[A-Za-z0-9][A-Za-z0-9._:/-]*$'') && (!self.url.startsWith(''gs:'') || self.kmsKey.startsWith(''projects/'')) && (!self.url.startsWith(''azure:'') || self.kmsKey.matches(''^[A-Za-z0-9-]+$''))'
+                  rule: "!has(self.kmsKey) || self.kmsKey.matches('^[A-Za-z0-9][A-Za-z0-9._:/-]*$') && (!self.url.startsWith('gs:') || self.kmsKey.startsWith('projects/')) && (!self.url.startsWith('azure:') || self.kmsKey.matches('^[A-Za-z0-9-]+$'))"
               restore:
                 description: |-
                   Fills a new cluster from the backup in the bucket of `remoteStorage`. `{}` restores everything from the newest
@@ -2060,44 +2060,44 @@ spec:
                 - fieldPath: .point
                   message: use latest, a name or a pin from 'ottla backups list', or a time in UTC such as 2027-01-31T12:00:00Z
                   reason: FieldValueForbidden
-                  rule: '!has(self.point) || self.point.matches(''^((pin:)?[A-Za-z0-9._-]{1,63}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z)$'')'
+                  rule: "!has(self.point) || self.point.matches('^((pin:)?[A-Za-z0-9._-]{1,63}|[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z)$')"
                 - fieldPath: .until
                   message: use a time in UTC such as 2027-01-31T12:00:00Z
                   reason: FieldValueForbidden
-                  rule: '!has(self.until) || self.until.matches(''^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$'')'
+                  rule: "!has(self.until) || self.until.matches('^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$')"
                 - fieldPath: .until
-                  message: 'the time chooses the recovery point: remove either point or until'
+                  message: "the time chooses the recovery point: remove either point or until"
                   reason: FieldValueForbidden
-                  rule: '!has(self.until) || !has(self.point) || self.point == ''latest'''
+                  rule: "!has(self.until) || !has(self.point) || self.point == 'latest'"
                 - fieldPath: .exact
-                  message: 'a restore ends at a recovery point or at a time: remove either exact or until'
+                  message: "a restore ends at a recovery point or at a time: remove either exact or until"
                   reason: FieldValueForbidden
-                  rule: '!has(self.until) || !has(self.exact) || !self.exact'
+                  rule: "!has(self.until) || !has(self.exact) || !self.exact"
                 - fieldPath: .topics
-                  message: 'ifBackupExists takes the bucket over, which would end the backup of all other topics: remove either field'
+                  message: "ifBackupExists takes the bucket over, which would end the backup of all other topics: remove either field"
                   reason: FieldValueForbidden
-                  rule: '!has(self.ifBackupExists) || !self.ifBackupExists || !has(self.topics) || size(self.topics) == 0'
+                  rule: "!has(self.ifBackupExists) || !self.ifBackupExists || !has(self.topics) || size(self.topics) == 0"
                 - fieldPath: .topics
                   message: use exact topic names, with letters, digits, '.', '_' and '-'; patterns are not expanded
                   reason: FieldValueForbidden
-                  rule: '!has(self.topics) || self.topics.all(name, name.matches(''^[A-Za-z0-9._-]*$''))'
+                  rule: "!has(self.topics) || self.topics.all(name, name.matches('^[A-Za-z0-9._-]*$'))"
                 - fieldPath: .excludeTopics
                   message: use exact topic names, with letters, digits, '.', '_' and '-'; patterns are not expanded
                   reason: FieldValueForbidden
-                  rule: '!has(self.excludeTopics) || self.excludeTopics.all(name, name.matches(''^[A-Za-z0-9._-]*$''))'
+                  rule: "!has(self.excludeTopics) || self.excludeTopics.all(name, name.matches('^[A-Za-z0-9._-]*$'))"
               schemaRegistry:
                 description: |-
                   Runs a schema registry with Confluent's REST API. In a secured cluster it serves HTTPS, and with
                   authentication or authorization it requires the login of a Kafka user.
                 properties:
                   affinity:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.affinity.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.affinity."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.affinity'
+                    - message: "this field belongs in the pod template: move it to template.spec.affinity"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   alternativeNames:
                     description: |-
                       Further DNS names and IP addresses at which clients reach the registry. They are added to its
@@ -2153,7 +2153,7 @@ spec:
                     - fieldPath: .host
                       message: use a lower-case DNS name, without a scheme or a port
                       reason: FieldValueForbidden
-                      rule: '!isIP(self.host) && self.host.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'')'
+                      rule: "!isIP(self.host) && self.host.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')"
                   networkPolicyPeers:
                     description: |-
                       The clients that the registry's NetworkPolicy admits. If not set, those that some listener admits, or all
@@ -2285,27 +2285,27 @@ spec:
                       - fieldPath: .ipBlock
                         message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
                         reason: FieldValueForbidden
-                        rule: '!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))'
+                        rule: "!has(self.ipBlock) || (isCIDR(self.ipBlock.cidr) && (!has(self.ipBlock.except) || self.ipBlock.except.all(range, isCIDR(range))))"
                     maxItems: 32
                     minItems: 1
                     type: array
                     x-kubernetes-list-type: atomic
                   nodeSelector:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.nodeSelector'
+                    - message: "this field belongs in the pod template: move it to template.spec.nodeSelector"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   priorityClassName:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName."
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.priorityClassName'
+                    - message: "this field belongs in the pod template: move it to template.spec.priorityClassName"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   replicas:
                     default: 1
                     description: Number of pods. Each of them serves reads and writes.
@@ -2319,7 +2319,7 @@ spec:
                         additionalProperties:
                           anyOf:
                           - enum:
-                            - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                            - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
                           - maxItems: 0
                             maxProperties: 0
                             multipleOf: 1
@@ -2336,17 +2336,17 @@ spec:
                         - message: only cpu and memory can be set
                           reason: FieldValueForbidden
                           rule: self.all(name, name in ['cpu', 'memory'])
-                        - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                        - message: "use quantities, as in {cpu: 500m, memory: 2Gi}"
                           reason: FieldValueForbidden
                           rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
-                        - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                        - message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?"
                           reason: FieldValueForbidden
-                          rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
+                          rule: "!('memory' in self) || !isQuantity(string([self['memory']].map(q, q)[0])) || quantity(string([self['memory']].map(q, q)[0])).compareTo(quantity('32Mi')) >= 0"
                       requests:
                         additionalProperties:
                           anyOf:
                           - enum:
-                            - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                            - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
                           - maxItems: 0
                             maxProperties: 0
                             multipleOf: 1
@@ -2365,18 +2365,18 @@ spec:
                         - message: only cpu and memory can be set
                           reason: FieldValueForbidden
                           rule: self.all(name, name in ['cpu', 'memory'])
-                        - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                        - message: "use quantities, as in {cpu: 500m, memory: 2Gi}"
                           reason: FieldValueForbidden
                           rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
-                        - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                        - message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?"
                           reason: FieldValueForbidden
-                          rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
+                          rule: "!('memory' in self) || !isQuantity(string([self['memory']].map(q, q)[0])) || quantity(string([self['memory']].map(q, q)[0])).compareTo(quantity('32Mi')) >= 0"
                     type: object
                     x-kubernetes-validations:
                     - fieldPath: .requests
-                      message: 'a request is larger than its limit: raise the limit'
+                      message: "a request is larger than its limit: raise the limit"
                       reason: FieldValueForbidden
-                      rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)'
+                      rule: "!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)"
                   service:
                     description: Settings of the registry's Service.
                     properties:
@@ -2403,12 +2403,12 @@ spec:
                         maxProperties: 64
                         type: object
                       loadBalancerClass:
-                        description: 'For `LoadBalancer`: the implementation of the load balancer.'
+                        description: "For `LoadBalancer`: the implementation of the load balancer."
                         maxLength: 317
                         minLength: 1
                         type: string
                       loadBalancerSourceRanges:
-                        description: 'For `LoadBalancer`: the CIDR ranges of the clients that may connect.'
+                        description: "For `LoadBalancer`: the CIDR ranges of the clients that may connect."
                         items:
                           maxLength: 49
                           minLength: 1
@@ -2417,7 +2417,7 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       nodePort:
-                        description: 'For `NodePort` and `LoadBalancer`: a fixed node port. If not set, Kubernetes allocates one.'
+                        description: "For `NodePort` and `LoadBalancer`: a fixed node port. If not set, Kubernetes allocates one."
                         maximum: 65535
                         minimum: 1
                         type: integer
@@ -2446,7 +2446,7 @@ spec:
                     - fieldPath: .loadBalancerSourceRanges
                       message: use CIDR ranges, such as 192.0.2.0/24 or 2001:db8::/32
                       reason: FieldValueForbidden
-                      rule: '!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, isCIDR(range))'
+                      rule: "!has(self.loadBalancerSourceRanges) || self.loadBalancerSourceRanges.all(range, isCIDR(range))"
                   template:
                     description: Additions to the registry's pods, such as tolerations or a node selector.
                     properties:
@@ -2467,40 +2467,40 @@ spec:
                             type: object
                         type: object
                       pod:
-                        description: 'Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec.'
+                        description: "Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                         x-kubernetes-validations:
-                        - message: 'a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec'
+                        - message: "a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec"
                           reason: FieldValueForbidden
-                          rule: 'false'
+                          rule: "false"
                       spec:
                         description: Fields of a Kubernetes pod spec, which are merged into the operator's as a strategic merge patch.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                   tolerations:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.tolerations.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.tolerations."
                     items:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     maxItems: 64
                     type: array
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.tolerations'
+                    - message: "this field belongs in the pod template: move it to template.spec.tolerations"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   topologySpreadConstraints:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints."
                     items:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     maxItems: 64
                     type: array
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.topologySpreadConstraints'
+                    - message: "this field belongs in the pod template: move it to template.spec.topologySpreadConstraints"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                 required:
                 - enabled
                 type: object
@@ -2508,7 +2508,7 @@ spec:
                 - fieldPath: .alternativeNames
                   message: use lower-case DNS names, which may start with '*.', or IP addresses, without a port
                   reason: FieldValueForbidden
-                  rule: '!has(self.alternativeNames) || self.alternativeNames.all(name, isIP(name) || name.matches(''^([*][.])?[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$''))'
+                  rule: "!has(self.alternativeNames) || self.alternativeNames.all(name, isIP(name) || name.matches('^([*][.])?[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$'))"
               serviceAccount:
                 description: Labels and annotations of the pods' ServiceAccount.
                 properties:
@@ -2598,11 +2598,11 @@ spec:
                   type: object
                   x-kubernetes-validations:
                   - fieldPath: .namespace
-                    message: 'use the name of one namespace: lower-case letters, digits and ''-'''
+                    message: "use the name of one namespace: lower-case letters, digits and '-'"
                     reason: FieldValueForbidden
                     rule: self.__namespace__.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')
                   - fieldPath: .prefixes
-                    message: 'a prefix is literal text, not a pattern: use letters, digits, ''.'', ''_'' and ''-'''
+                    message: "a prefix is literal text, not a pattern: use letters, digits, '.', '_' and '-'"
                     reason: FieldValueForbidden
                     rule: self.prefixes.all(prefix, prefix.matches('^[A-Za-z0-9._-]+$'))
                 maxItems: 100
@@ -2616,57 +2616,57 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .pools
-              message: 'no pool has the broker role: add it to at least one pool'
+              message: "no pool has the broker role: add it to at least one pool"
               reason: FieldValueForbidden
               rule: self.pools.exists(pool, 'broker' in pool.roles)
             - fieldPath: .pools
-              message: 'the KRaft quorum needs 1, 3 or 5 nodes with the controller role: change the replicas or roles of a pool; for more brokers, add a pool to spec.pools, such as {name: brokers, roles: [broker], replicas: 1, firstNodeId: 100, storage: {size: 10Gi}}'
+              message: "the KRaft quorum needs 1, 3 or 5 nodes with the controller role: change the replicas or roles of a pool; for more brokers, add a pool to spec.pools, such as {name: brokers, roles: [broker], replicas: 1, firstNodeId: 100, storage: {size: 10Gi}}"
               reason: FieldValueForbidden
               rule: self.pools.filter(pool, 'controller' in pool.roles).map(pool, pool.replicas).sum() in [1, 3, 5]
             - fieldPath: .pools
-              message: 'the node IDs of two pools overlap: change the firstNodeId of one of them'
+              message: "the node IDs of two pools overlap: change the firstNodeId of one of them"
               reason: FieldValueForbidden
               rule: self.pools.all(one, self.pools.exists_one(other, other.firstNodeId < one.firstNodeId + one.replicas && one.firstNodeId < other.firstNodeId + other.replicas))
             - fieldPath: .listeners
-              message: 'two listeners have the same port: give each listener its own port'
+              message: "two listeners have the same port: give each listener its own port"
               reason: FieldValueForbidden
               rule: self.listeners.all(one, self.listeners.exists_one(other, other.port == one.port))
             - fieldPath: .listeners
-              message: 'no listener is of type internal: add one, for clients inside the Kubernetes cluster'
+              message: "no listener is of type internal: add one, for clients inside the Kubernetes cluster"
               reason: FieldValueForbidden
               rule: self.listeners.exists(listener, listener.type == 'internal')
             - fieldPath: .image
-              message: 'invalid image reference: use a form such as registry.example.com/ottla:0.1.0'
+              message: "invalid image reference: use a form such as registry.example.com/ottla:0.1.0"
               reason: FieldValueForbidden
-              rule: '!has(self.image) || self.image.matches(''^[A-Za-z0-9._/:@-]+$'')'
+              rule: "!has(self.image) || self.image.matches('^[A-Za-z0-9._/:@-]+$')"
             - fieldPath: .fencedBroker
-              message: 'no broker has this node ID: use the number at the end of the broker''s pod name'
+              message: "no broker has this node ID: use the number at the end of the broker's pod name"
               reason: FieldValueForbidden
-              rule: '!has(self.fencedBroker) || self.pools.exists(pool, ''broker'' in pool.roles && pool.firstNodeId <= self.fencedBroker && self.fencedBroker < pool.firstNodeId + pool.replicas)'
+              rule: "!has(self.fencedBroker) || self.pools.exists(pool, 'broker' in pool.roles && pool.firstNodeId <= self.fencedBroker && self.fencedBroker < pool.firstNodeId + pool.replicas)"
             - fieldPath: .fencedBroker
-              message: 'this broker is also the only controller and cannot be fenced: scale to three controllers first'
+              message: "this broker is also the only controller and cannot be fenced: scale to three controllers first"
               reason: FieldValueForbidden
-              rule: '!has(self.fencedBroker) || self.pools.exists(pool, ''controller'' in pool.roles && (pool.replicas > 1 || pool.firstNodeId != self.fencedBroker))'
+              rule: "!has(self.fencedBroker) || self.pools.exists(pool, 'controller' in pool.roles && (pool.replicas > 1 || pool.firstNodeId != self.fencedBroker))"
             - fieldPath: .pools
-              message: 'a pool reuses the node IDs of an existing pool, whose volumes hold data: give it another firstNodeId, or restore the old pool name'
+              message: "a pool reuses the node IDs of an existing pool, whose volumes hold data: give it another firstNodeId, or restore the old pool name"
               reason: FieldValueForbidden
               rule: self.pools.all(pool, oldSelf.pools.all(old, old.name == pool.name || pool.firstNodeId >= old.firstNodeId + old.replicas || old.firstNodeId >= pool.firstNodeId + pool.replicas))
             - fieldPath: .schemaRegistry
-              message: 'the cluster has authorization, so the schema registry requires logins, but no listener has authentication: add one to spec.listeners, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
+              message: "the cluster has authorization, so the schema registry requires logins, but no listener has authentication: add one to spec.listeners, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}"
               reason: FieldValueForbidden
-              rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || !has(self.authorization) || self.listeners.exists(listener, has(listener.authentication))'
+              rule: "!has(self.schemaRegistry) || !self.schemaRegistry.enabled || !has(self.authorization) || self.listeners.exists(listener, has(listener.authentication))"
             - fieldPath: .delegationTokens
-              message: 'tokens log in through SASL: add a listener whose authentication.type is kerberos, oauth, plain, scram-sha-512 or scram-sha-256'
+              message: "tokens log in through SASL: add a listener whose authentication.type is kerberos, oauth, plain, scram-sha-512 or scram-sha-256"
               reason: FieldValueForbidden
-              rule: '!has(self.delegationTokens) || (has(self.delegationTokens.enabled) && !self.delegationTokens.enabled) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != ''tls'')'
+              rule: "!has(self.delegationTokens) || (has(self.delegationTokens.enabled) && !self.delegationTokens.enabled) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != 'tls')"
             - fieldPath: .schemaRegistry
-              message: 'the schema registry takes no Kerberos tickets, so no client could log in: add a listener with another authentication, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}'
+              message: "the schema registry takes no Kerberos tickets, so no client could log in: add a listener with another authentication, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}"
               reason: FieldValueForbidden
-              rule: '!has(self.schemaRegistry) || !self.schemaRegistry.enabled || self.listeners.all(it, !has(it.authentication)) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != ''kerberos'')'
+              rule: "!has(self.schemaRegistry) || !self.schemaRegistry.enabled || self.listeners.all(it, !has(it.authentication)) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != 'kerberos')"
             - fieldPath: .restore
               message: a restore needs spec.remoteStorage with the bucket and prefix of the original cluster
               reason: FieldValueForbidden
-              rule: '!has(self.restore) || has(self.remoteStorage)'
+              rule: "!has(self.restore) || has(self.remoteStorage)"
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.
@@ -2698,7 +2698,7 @@ spec:
                 - pointTime
                 type: object
               backupBeforeStop:
-                description: 'The last recovery point before `state: Stopped`.'
+                description: "The last recovery point before `state: Stopped`."
                 properties:
                   after:
                     description: Set once the brokers have accepted the request. A point fulfils it if its name sorts after this text.
@@ -2784,7 +2784,7 @@ spec:
                       `Measured`; or `Unsupported` if a broker's image cannot report it.
                     type: string
                   warnings:
-                    description: 'With `rebalance.mode: Always`: imbalances that no reassignment can remove.'
+                    description: "With `rebalance.mode: Always`: imbalances that no reassignment can remove."
                     items:
                       type: string
                     type: array
@@ -2857,7 +2857,7 @@ spec:
                   description: The state of the listener CA or the clients CA.
                   properties:
                     name:
-                      description: '`listener` or `clients`.'
+                      description: "`listener` or `clients`."
                       type: string
                     nextStep:
                       description: Time at which the phase of a replacement ends, in RFC 3339 format.
@@ -2903,7 +2903,7 @@ spec:
                       description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
+                      description: "Status of the condition: `True`, `False` or `Unknown`."
                       type: string
                     type:
                       description: |-
@@ -2991,7 +2991,7 @@ spec:
                   description: What clients need to connect to a listener.
                   properties:
                     bootstrap:
-                      description: 'Value for the clients'' `bootstrap.servers`: a comma-separated list of `host:port`.'
+                      description: "Value for the clients' `bootstrap.servers`: a comma-separated list of `host:port`."
                       type: string
                     certificateNotAfter:
                       description: Time at which the listener's certificate expires, in RFC 3339 format.
@@ -3028,7 +3028,7 @@ spec:
                       description: Value for the clients' `security.protocol`.
                       type: string
                     servicePrincipals:
-                      description: 'For `kerberos`: the principals for which clients request tickets, one for each advertised host.'
+                      description: "For `kerberos`: the principals for which clients request tickets, one for each advertised host."
                       items:
                         type: string
                       type: array
@@ -3042,7 +3042,7 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               lostVolumes:
-                description: 'With `storage.autoReplace`: the local volumes whose Kubernetes Nodes were deleted.'
+                description: "With `storage.autoReplace`: the local volumes whose Kubernetes Nodes were deleted."
                 items:
                   description: A local volume whose Kubernetes Node was deleted.
                   properties:
@@ -3550,7 +3550,7 @@ spec:
                     minimum: 0
                     type: integer
                   phase:
-                    description: '`Pending` until a broker reports it, then `Verifying`, `Metadata`, `Records` and `Complete`.'
+                    description: "`Pending` until a broker reports it, then `Verifying`, `Metadata`, `Records` and `Complete`."
                     type: string
                   point:
                     description: Name of the recovery point, once it is chosen.
@@ -3611,19 +3611,19 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .metadata.name
-          message: 'use at most 40 lower-case letters, digits and ''-'', starting with a letter: Services are named after it'
+          message: "use at most 40 lower-case letters, digits and '-', starting with a letter: Services are named after it"
           reason: FieldValueForbidden
           rule: self.metadata.name.matches('^[a-z]([a-z0-9-]{0,38}[a-z0-9])?$')
         - fieldPath: .spec.pools
-          message: 'the cluster name and a pool name have more than 51 characters together: shorten one'
+          message: "the cluster name and a pool name have more than 51 characters together: shorten one"
           reason: FieldValueForbidden
           rule: self.spec.pools.all(pool, size(self.metadata.name) + size(pool.name) <= 51)
         - fieldPath: .spec.pools
-          message: 'volumes cannot shrink: use the previous storage.size, or at least the size that the pool''s PVCs have (status.pools[].boundSize)'
+          message: "volumes cannot shrink: use the previous storage.size, or at least the size that the pool's PVCs have (status.pools[].boundSize)"
           reason: FieldValueForbidden
           rule: self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || !isQuantity(string([pool.storage.size].map(q, q)[0])) || !isQuantity(string([old.storage.size].map(q, q)[0])) || quantity(string([pool.storage.size].map(q, q)[0])).compareTo(quantity(string([old.storage.size].map(q, q)[0]))) >= 0 || has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, live.name == pool.name && has(live.boundSize) && isQuantity(live.boundSize) && quantity(string([pool.storage.size].map(q, q)[0])).compareTo(quantity(live.boundSize)) >= 0)))
         - fieldPath: .spec.pools
-          message: 'the storage class is immutable once a PVC of the pool is bound: restore the previous storage.class, and add a pool with the new class to move the data'
+          message: "the storage class is immutable once a PVC of the pool is bound: restore the previous storage.class, and add a pool with the new class to move the data"
           reason: FieldValueForbidden
           rule: self.spec.pools.all(pool, oldSelf.spec.pools.all(old, old.name != pool.name || has(pool.storage.class) == has(old.storage.class) && (!has(pool.storage.class) || pool.storage.class == old.storage.class) || has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, live.name == pool.name && (has(live.boundSize) && live.boundSize == '0' || has(live.boundClass) && has(pool.storage.class) && live.boundClass == pool.storage.class))))
     served: true

@@ -138,7 +138,7 @@ spec:
                       description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
+                      description: "Status of the condition: `True`, `False` or `Unknown`."
                       type: string
                     type:
                       description: |-
@@ -235,7 +235,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               type:
-                description: '`source` or `sink`.'
+                description: "`source` or `sink`."
                 type: string
               warnings:
                 description: What deserves attention although it stops nothing, such as a password in the config.
@@ -249,7 +249,7 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .spec.connect
-          message: 'a connector cannot move to other workers: restore the previous value, or delete and create the KafkaConnector'
+          message: "a connector cannot move to other workers: restore the previous value, or delete and create the KafkaConnector"
           reason: FieldValueForbidden
           rule: self.spec.connect == oldSelf.spec.connect || !has(oldSelf.status) || !has(oldSelf.status.connectorName)
     selectableFields:

@@ -58,13 +58,13 @@ spec:
             description: Desired state of a Kafka Connect cluster.
             properties:
               affinity:
-                description: 'Always refused, because this field belongs in the pod template: move it to template.spec.affinity.'
+                description: "Always refused, because this field belongs in the pod template: move it to template.spec.affinity."
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
                 x-kubernetes-validations:
-                - message: 'this field belongs in the pod template: move it to template.spec.affinity'
+                - message: "this field belongs in the pod template: move it to template.spec.affinity"
                   reason: FieldValueForbidden
-                  rule: 'false'
+                  rule: "false"
               checkPlugins:
                 description: |-
                   Unless this is false, a small pod first tries to install the plugins and to pull the images, and
@@ -161,7 +161,7 @@ spec:
                       - DEBUG
                       - TRACE
                       type: string
-                    description: 'The levels of Java packages or classes, for example `io.debezium: DEBUG`.'
+                    description: "The levels of Java packages or classes, for example `io.debezium: DEBUG`."
                     maxProperties: 100
                     type: object
                 type: object
@@ -193,13 +193,13 @@ spec:
                     type: boolean
                 type: object
               nodeSelector:
-                description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
+                description: "Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector."
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
                 x-kubernetes-validations:
-                - message: 'this field belongs in the pod template: move it to template.spec.nodeSelector'
+                - message: "this field belongs in the pod template: move it to template.spec.nodeSelector"
                   reason: FieldValueForbidden
-                  rule: 'false'
+                  rule: "false"
               offsetStorageTopic:
                 description: The topic of the source connectors' offsets. Defaults to the group with the suffix `.offsets`.
                 maxLength: 249
@@ -266,33 +266,33 @@ spec:
                     message: a plugin's name has only letters, digits, '-', '_' and '.', and starts with a letter or digit
                     reason: FieldValueForbidden
                     rule: self.name.matches('^[a-zA-Z0-9][-_.a-zA-Z0-9]*$')
-                  - message: 'a plugin has one source: set url and sha256, or maven, or image and path'
+                  - message: "a plugin has one source: set url and sha256, or maven, or image and path"
                     reason: FieldValueForbidden
-                    rule: '(has(self.url) ? 1 : 0) + (has(self.maven) ? 1 : 0) + (has(self.image) ? 1 : 0) == 1 && has(self.image) == has(self.path) && (has(self.maven) || has(self.url) == (has(self.sha256) || has(self.sha512)))'
+                    rule: "(has(self.url) ? 1 : 0) + (has(self.maven) ? 1 : 0) + (has(self.image) ? 1 : 0) == 1 && has(self.image) == has(self.path) && (has(self.maven) || has(self.url) == (has(self.sha256) || has(self.sha512)))"
                   - fieldPath: .maven
                     message: write GROUP:ARTIFACT:VERSION[:TYPE[:CLASSIFIER]], such as org.apache.kafka:connect-file:4.3.1
                     reason: FieldValueForbidden
-                    rule: '!has(self.maven) || self.maven.matches(''^[-+_.a-zA-Z0-9]+(:[-+_.a-zA-Z0-9]+){2,4}$'')'
+                    rule: "!has(self.maven) || self.maven.matches('^[-+_.a-zA-Z0-9]+(:[-+_.a-zA-Z0-9]+){2,4}$')"
                   - fieldPath: .repositories
                     message: use URLs that start with https:// or http://, and only together with maven
                     reason: FieldValueForbidden
-                    rule: '!has(self.repositories) || has(self.maven) && self.repositories.all(url, url.startsWith(''https://'') || url.startsWith(''http://''))'
+                    rule: "!has(self.repositories) || has(self.maven) && self.repositories.all(url, url.startsWith('https://') || url.startsWith('http://'))"
                   - fieldPath: .url
                     message: use a URL that starts with https:// or http://
                     reason: FieldValueForbidden
-                    rule: '!has(self.url) || self.url.startsWith(''https://'') || self.url.startsWith(''http://'')'
+                    rule: "!has(self.url) || self.url.startsWith('https://') || self.url.startsWith('http://')"
                   - fieldPath: .sha256
                     message: write only the 64 hexadecimal digits that sha256sum prints
                     reason: FieldValueForbidden
-                    rule: '!has(self.sha256) || self.sha256.matches(''^[0-9a-fA-F]{64}$'')'
+                    rule: "!has(self.sha256) || self.sha256.matches('^[0-9a-fA-F]{64}$')"
                   - fieldPath: .sha512
                     message: write only the 128 hexadecimal digits that sha512sum prints
                     reason: FieldValueForbidden
-                    rule: '!has(self.sha512) || self.sha512.matches(''^[0-9a-fA-F]{128}$'')'
+                    rule: "!has(self.sha512) || self.sha512.matches('^[0-9a-fA-F]{128}$')"
                   - fieldPath: .path
                     message: use an absolute path in the plugin's image, such as /plugin
                     reason: FieldValueForbidden
-                    rule: '!has(self.path) || self.path.startsWith(''/'')'
+                    rule: "!has(self.path) || self.path.startsWith('/')"
                 maxItems: 64
                 type: array
                 x-kubernetes-list-type: atomic
@@ -306,13 +306,13 @@ spec:
                     type: boolean
                 type: object
               priorityClassName:
-                description: 'Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName.'
+                description: "Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName."
                 maxLength: 253
                 type: string
                 x-kubernetes-validations:
-                - message: 'this field belongs in the pod template: move it to template.spec.priorityClassName'
+                - message: "this field belongs in the pod template: move it to template.spec.priorityClassName"
                   reason: FieldValueForbidden
-                  rule: 'false'
+                  rule: "false"
               replicas:
                 default: 1
                 description: Number of workers.
@@ -328,7 +328,7 @@ spec:
                     additionalProperties:
                       anyOf:
                       - enum:
-                        - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                        - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
                       - maxItems: 0
                         maxProperties: 0
                         multipleOf: 1
@@ -345,17 +345,17 @@ spec:
                     - message: only cpu and memory can be set
                       reason: FieldValueForbidden
                       rule: self.all(name, name in ['cpu', 'memory'])
-                    - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                    - message: "use quantities, as in {cpu: 500m, memory: 2Gi}"
                       reason: FieldValueForbidden
                       rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
-                    - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                    - message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?"
                       reason: FieldValueForbidden
-                      rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
+                      rule: "!('memory' in self) || !isQuantity(string([self['memory']].map(q, q)[0])) || quantity(string([self['memory']].map(q, q)[0])).compareTo(quantity('32Mi')) >= 0"
                   requests:
                     additionalProperties:
                       anyOf:
                       - enum:
-                        - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                        - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
                       - maxItems: 0
                         maxProperties: 0
                         multipleOf: 1
@@ -374,18 +374,18 @@ spec:
                     - message: only cpu and memory can be set
                       reason: FieldValueForbidden
                       rule: self.all(name, name in ['cpu', 'memory'])
-                    - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                    - message: "use quantities, as in {cpu: 500m, memory: 2Gi}"
                       reason: FieldValueForbidden
                       rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
-                    - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                    - message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?"
                       reason: FieldValueForbidden
-                      rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
+                      rule: "!('memory' in self) || !isQuantity(string([self['memory']].map(q, q)[0])) || quantity(string([self['memory']].map(q, q)[0])).compareTo(quantity('32Mi')) >= 0"
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .requests
-                  message: 'a request is larger than its limit: raise the limit'
+                  message: "a request is larger than its limit: raise the limit"
                   reason: FieldValueForbidden
-                  rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)'
+                  rule: "!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)"
               secrets:
                 description: |-
                   The Secrets of this namespace that connectors may read, as `${secret:/secrets/NAME:KEY}`. A change of
@@ -427,40 +427,40 @@ spec:
                         type: object
                     type: object
                   pod:
-                    description: 'Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec.'
+                    description: "Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     x-kubernetes-validations:
-                    - message: 'a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec'
+                    - message: "a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   spec:
                     description: Fields of a Kubernetes pod spec, which are merged into the operator's as a strategic merge patch.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               tolerations:
-                description: 'Always refused, because this field belongs in the pod template: move it to template.spec.tolerations.'
+                description: "Always refused, because this field belongs in the pod template: move it to template.spec.tolerations."
                 items:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                 maxItems: 64
                 type: array
                 x-kubernetes-validations:
-                - message: 'this field belongs in the pod template: move it to template.spec.tolerations'
+                - message: "this field belongs in the pod template: move it to template.spec.tolerations"
                   reason: FieldValueForbidden
-                  rule: 'false'
+                  rule: "false"
               topologySpreadConstraints:
-                description: 'Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints.'
+                description: "Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints."
                 items:
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                 maxItems: 64
                 type: array
                 x-kubernetes-validations:
-                - message: 'this field belongs in the pod template: move it to template.spec.topologySpreadConstraints'
+                - message: "this field belongs in the pod template: move it to template.spec.topologySpreadConstraints"
                   reason: FieldValueForbidden
-                  rule: 'false'
+                  rule: "false"
               user:
                 description: |-
                   Name of the `KafkaUser` in this namespace as which the workers and their connectors log in. Without
@@ -496,7 +496,7 @@ spec:
                       description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
+                      description: "Status of the condition: `True`, `False` or `Unknown`."
                       type: string
                     type:
                       description: |-
@@ -554,33 +554,33 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .metadata.name
-          message: 'the name is part of the workers'' host names: use at most 44 lower-case letters, digits and ''-'', starting with a letter'
+          message: "the name is part of the workers' host names: use at most 44 lower-case letters, digits and '-', starting with a letter"
           reason: FieldValueForbidden
           rule: self.metadata.name.matches('^[a-z][-a-z0-9]{0,43}$')
         - fieldPath: .spec.cluster
-          message: 'the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect'
+          message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.cluster) ? self.spec.cluster : '''') == (has(oldSelf.spec.cluster) ? oldSelf.spec.cluster : '''') || !has(oldSelf.status) || !has(oldSelf.status.groupId)'
+          rule: "(has(self.spec.cluster) ? self.spec.cluster : '') == (has(oldSelf.spec.cluster) ? oldSelf.spec.cluster : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
         - fieldPath: .spec.clusterNamespace
-          message: 'the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect'
+          message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '''') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '''') || !has(oldSelf.status) || !has(oldSelf.status.groupId)'
+          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
         - fieldPath: .spec.groupId
-          message: 'the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect'
+          message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.groupId) ? self.spec.groupId : '''') == (has(oldSelf.spec.groupId) ? oldSelf.spec.groupId : '''') || !has(oldSelf.status) || !has(oldSelf.status.groupId)'
+          rule: "(has(self.spec.groupId) ? self.spec.groupId : '') == (has(oldSelf.spec.groupId) ? oldSelf.spec.groupId : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
         - fieldPath: .spec.configStorageTopic
-          message: 'the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect'
+          message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.configStorageTopic) ? self.spec.configStorageTopic : '''') == (has(oldSelf.spec.configStorageTopic) ? oldSelf.spec.configStorageTopic : '''') || !has(oldSelf.status) || !has(oldSelf.status.groupId)'
+          rule: "(has(self.spec.configStorageTopic) ? self.spec.configStorageTopic : '') == (has(oldSelf.spec.configStorageTopic) ? oldSelf.spec.configStorageTopic : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
         - fieldPath: .spec.offsetStorageTopic
-          message: 'the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect'
+          message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.offsetStorageTopic) ? self.spec.offsetStorageTopic : '''') == (has(oldSelf.spec.offsetStorageTopic) ? oldSelf.spec.offsetStorageTopic : '''') || !has(oldSelf.status) || !has(oldSelf.status.groupId)'
+          rule: "(has(self.spec.offsetStorageTopic) ? self.spec.offsetStorageTopic : '') == (has(oldSelf.spec.offsetStorageTopic) ? oldSelf.spec.offsetStorageTopic : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
         - fieldPath: .spec.statusStorageTopic
-          message: 'the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect'
+          message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.statusStorageTopic) ? self.spec.statusStorageTopic : '''') == (has(oldSelf.spec.statusStorageTopic) ? oldSelf.spec.statusStorageTopic : '''') || !has(oldSelf.status) || !has(oldSelf.status.groupId)'
+          rule: "(has(self.spec.statusStorageTopic) ? self.spec.statusStorageTopic : '') == (has(oldSelf.spec.statusStorageTopic) ? oldSelf.spec.statusStorageTopic : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
     served: true
     storage: true
     subresources:

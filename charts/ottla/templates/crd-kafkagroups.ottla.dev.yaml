@@ -82,9 +82,9 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .groupId
-              message: 'a group id has no control characters: remove the line break or tab'
+              message: "a group id has no control characters: remove the line break or tab"
               reason: FieldValueForbidden
-              rule: '!has(self.groupId) || !self.groupId.matches(''[[:cntrl:]]'')'
+              rule: "!has(self.groupId) || !self.groupId.matches('[[:cntrl:]]')"
           status:
             default: {}
             description: Observed state of a `KafkaGroup`.
@@ -110,7 +110,7 @@ spec:
                       description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
+                      description: "Status of the condition: `True`, `False` or `Unknown`."
                       type: string
                     type:
                       description: |-
@@ -142,17 +142,17 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .spec.cluster
-          message: 'a group cannot move to another cluster: restore the previous value, or create another KafkaGroup'
+          message: "a group cannot move to another cluster: restore the previous value, or create another KafkaGroup"
           reason: FieldValueForbidden
           rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.groupId)
         - fieldPath: .spec.clusterNamespace
-          message: 'a group cannot move to another cluster: restore the previous value, or create another KafkaGroup'
+          message: "a group cannot move to another cluster: restore the previous value, or create another KafkaGroup"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '''') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '''') || !has(oldSelf.status) || !has(oldSelf.status.groupId)'
+          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
         - fieldPath: .spec.groupId
-          message: 'a group cannot be renamed: restore the previous id, or create another KafkaGroup'
+          message: "a group cannot be renamed: restore the previous id, or create another KafkaGroup"
           reason: FieldValueForbidden
-          rule: '(has(self.spec.groupId) ? self.spec.groupId : self.metadata.name) == (has(oldSelf.spec.groupId) ? oldSelf.spec.groupId : self.metadata.name) || !has(oldSelf.status) || !has(oldSelf.status.groupId)'
+          rule: "(has(self.spec.groupId) ? self.spec.groupId : self.metadata.name) == (has(oldSelf.spec.groupId) ? oldSelf.spec.groupId : self.metadata.name) || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
     selectableFields:
     - jsonPath: .spec.cluster
     served: true

@@ -186,7 +186,7 @@ spec:
                     - Source
                     type: string
                   separator:
-                    default: .
+                    default: '.'
                     description: The separator between the alias and the topic name.
                     maxLength: 8
                     minLength: 1
@@ -217,17 +217,17 @@ spec:
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: 'the aliases and the separator become parts of topic names: use letters, digits, ''.'', ''_'' and ''-'''
+                - message: "the aliases and the separator become parts of topic names: use letters, digits, '.', '_' and '-'"
                   reason: FieldValueForbidden
                   rule: (!has(self.sourceAlias) || self.sourceAlias.matches('^[A-Za-z0-9._-]*$')) && (!has(self.targetAlias) || self.targetAlias.matches('^[A-Za-z0-9._-]*$')) && self.separator.matches('^[A-Za-z0-9._-]*$')
                 - fieldPath: .targetAlias
-                  message: 'the two clusters need different aliases: change one'
+                  message: "the two clusters need different aliases: change one"
                   reason: FieldValueForbidden
-                  rule: '!has(self.sourceAlias) || !has(self.targetAlias) || self.sourceAlias != self.targetAlias'
+                  rule: "!has(self.sourceAlias) || !has(self.targetAlias) || self.sourceAlias != self.targetAlias"
                 - fieldPath: .takeOver.offsetsTopic
-                  message: 'use a topic''s name: letters, digits, ''.'', ''_'' and ''-'''
+                  message: "use a topic's name: letters, digits, '.', '_' and '-'"
                   reason: FieldValueForbidden
-                  rule: '!has(self.takeOver) || !has(self.takeOver.offsetsTopic) || self.takeOver.offsetsTopic.matches(''^[A-Za-z0-9._-]*$'')'
+                  rule: "!has(self.takeOver) || !has(self.takeOver.offsetsTopic) || self.takeOver.offsetsTopic.matches('^[A-Za-z0-9._-]*$')"
               mode:
                 description: |-
                   How records are written to the target. Immutable.
@@ -261,10 +261,10 @@ spec:
                 description: The cluster to copy from.
                 properties:
                   authentication:
-                    description: 'With `bootstrapServers`: how the workers authenticate.'
+                    description: "With `bootstrapServers`: how the workers authenticate."
                     properties:
                       certificate:
-                        description: 'For `tls`: the client certificate with its chain, in PEM.'
+                        description: "For `tls`: the client certificate with its chain, in PEM."
                         properties:
                           key:
                             description: Key in the Secret.
@@ -282,7 +282,7 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       kdcs:
@@ -298,7 +298,7 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       key:
-                        description: 'For `tls`: the private key, in PEM.'
+                        description: "For `tls`: the private key, in PEM."
                         properties:
                           key:
                             description: Key in the Secret.
@@ -316,11 +316,11 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       keytab:
-                        description: 'For `kerberos`: the keytab with the principal''s keys.'
+                        description: "For `kerberos`: the keytab with the principal's keys."
                         properties:
                           key:
                             description: Key in the Secret.
@@ -338,11 +338,11 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       password:
-                        description: 'For SCRAM and PLAIN: the password.'
+                        description: "For SCRAM and PLAIN: the password."
                         properties:
                           key:
                             description: Key in the Secret.
@@ -360,16 +360,16 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       principal:
-                        description: 'For `kerberos`: the principal to log in as, with its realm, such as `mirror@EXAMPLE.COM`.'
+                        description: "For `kerberos`: the principal to log in as, with its realm, such as `mirror@EXAMPLE.COM`."
                         maxLength: 1024
                         minLength: 1
                         type: string
                       serviceKdcs:
-                        description: 'For `kerberos`: the KDCs of `serviceRealm`.'
+                        description: "For `kerberos`: the KDCs of `serviceRealm`."
                         items:
                           maxLength: 260
                           minLength: 1
@@ -379,7 +379,7 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       serviceName:
-                        description: 'For `kerberos`: the first part of the brokers'' principals. Defaults to `kafka`.'
+                        description: "For `kerberos`: the first part of the brokers' principals. Defaults to `kafka`."
                         maxLength: 64
                         minLength: 1
                         type: string
@@ -406,7 +406,7 @@ spec:
                         - kerberos
                         type: string
                       username:
-                        description: 'For SCRAM and PLAIN: the user name.'
+                        description: "For SCRAM and PLAIN: the user name."
                         maxLength: 1024
                         minLength: 1
                         type: string
@@ -423,32 +423,32 @@ spec:
                     - message: the type kerberos takes principal, keytab and kdcs, and no username, password, certificate or key
                       reason: FieldValueForbidden
                       rule: self.type != 'kerberos' || has(self.principal) && has(self.keytab) && has(self.kdcs) && !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)
-                    - message: 'principal, keytab, serviceName and kdcs apply only to the type kerberos: remove them'
+                    - message: "principal, keytab, serviceName and kdcs apply only to the type kerberos: remove them"
                       reason: FieldValueForbidden
                       rule: self.type == 'kerberos' || !(has(self.principal) || has(self.keytab) || has(self.serviceName) || has(self.kdcs))
                     - fieldPath: .principal
                       message: add the realm, as in mirror@EXAMPLE.COM
                       reason: FieldValueForbidden
-                      rule: '!has(self.principal) || self.principal.contains(''@'') && !self.principal.endsWith(''@'')'
+                      rule: "!has(self.principal) || self.principal.contains('@') && !self.principal.endsWith('@')"
                     - fieldPath: .serviceName
-                      message: 'use only the first part of the brokers'' principals, such as kafka: letters, digits, ''.'', ''_'' and ''-'''
+                      message: "use only the first part of the brokers' principals, such as kafka: letters, digits, '.', '_' and '-'"
                       reason: FieldValueForbidden
-                      rule: '!has(self.serviceName) || self.serviceName.matches(''^[A-Za-z0-9._-]*$'')'
+                      rule: "!has(self.serviceName) || self.serviceName.matches('^[A-Za-z0-9._-]*$')"
                     - fieldPath: .kdcs
                       message: write one host or host:port in each entry, as in kdc.example.com:88
                       reason: FieldValueForbidden
-                      rule: '!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
+                      rule: "!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\\\[[0-9A-Fa-f:.]+\\\\])(:[0-9]{1,5})?$'))"
                     - message: set serviceRealm and serviceKdcs together, and only for the type kerberos
                       reason: FieldValueForbidden
                       rule: has(self.serviceRealm) == has(self.serviceKdcs) && (self.type == 'kerberos' || !has(self.serviceRealm))
                     - fieldPath: .serviceRealm
-                      message: 'use the name of one realm, such as EXAMPLE.COM: letters, digits, ''.'', ''_'' and ''-'''
+                      message: "use the name of one realm, such as EXAMPLE.COM: letters, digits, '.', '_' and '-'"
                       reason: FieldValueForbidden
-                      rule: '!has(self.serviceRealm) || self.serviceRealm.matches(''^[A-Za-z0-9._-]*$'')'
+                      rule: "!has(self.serviceRealm) || self.serviceRealm.matches('^[A-Za-z0-9._-]*$')"
                     - fieldPath: .serviceKdcs
                       message: write one host or host:port in each entry, as in kdc.example.com:88
                       reason: FieldValueForbidden
-                      rule: '!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
+                      rule: "!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\\\[[0-9A-Fa-f:.]+\\\\])(:[0-9]{1,5})?$'))"
                   bootstrapServers:
                     description: Addresses of any Kafka cluster, as `host:port`, separated by commas.
                     maxLength: 4096
@@ -467,7 +467,7 @@ spec:
                     minLength: 1
                     type: string
                   tls:
-                    description: 'With `bootstrapServers`: connect with TLS. `{}` trusts the public certificate authorities.'
+                    description: "With `bootstrapServers`: connect with TLS. `{}` trusts the public certificate authorities."
                     properties:
                       ca:
                         description: The CA certificates to trust, in PEM.
@@ -488,7 +488,7 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                     type: object
@@ -497,25 +497,25 @@ spec:
                 - message: set exactly one of cluster and bootstrapServers
                   reason: FieldValueForbidden
                   rule: has(self.cluster) != has(self.bootstrapServers)
-                - message: 'the operator provides the credentials for a KafkaCluster: remove tls and authentication'
+                - message: "the operator provides the credentials for a KafkaCluster: remove tls and authentication"
                   reason: FieldValueForbidden
-                  rule: '!has(self.cluster) || !has(self.tls) && !has(self.authentication)'
+                  rule: "!has(self.cluster) || !has(self.tls) && !has(self.authentication)"
                 - fieldPath: .clusterNamespace
-                  message: 'it is the namespace of a KafkaCluster: set cluster, or remove it'
+                  message: "it is the namespace of a KafkaCluster: set cluster, or remove it"
                   reason: FieldValueForbidden
                   rule: has(self.cluster) || !has(self.clusterNamespace)
                 - fieldPath: .clusterNamespace
-                  message: 'use the name of one namespace: lower-case letters, digits and ''-'''
+                  message: "use the name of one namespace: lower-case letters, digits and '-'"
                   reason: FieldValueForbidden
-                  rule: '!has(self.clusterNamespace) || self.clusterNamespace.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?$'')'
+                  rule: "!has(self.clusterNamespace) || self.clusterNamespace.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
                 - fieldPath: .bootstrapServers
                   message: use host:port, separated by commas, as in kafka-0.example.com:9092,kafka-1.example.com:9092
                   reason: FieldValueForbidden
-                  rule: '!has(self.bootstrapServers) || (self.bootstrapServers + '','').matches(''^( *([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\]):[0-9]{1,5} *,)+$'')'
+                  rule: "!has(self.bootstrapServers) || (self.bootstrapServers + ',').matches('^( *([A-Za-z0-9._-]+|\\\\[[0-9A-Fa-f:.]+\\\\]):[0-9]{1,5} *,)+$')"
                 - fieldPath: .tls
-                  message: 'a client certificate needs TLS: set tls, if only to {}'
+                  message: "a client certificate needs TLS: set tls, if only to {}"
                   reason: FieldValueForbidden
-                  rule: '!has(self.authentication) || self.authentication.type != ''tls'' || has(self.tls)'
+                  rule: "!has(self.authentication) || self.authentication.type != 'tls' || has(self.tls)"
               state:
                 default: Mirroring
                 description: |-
@@ -534,10 +534,10 @@ spec:
                 description: The cluster to copy to. Mode `OffsetPreserving` needs a `KafkaCluster`. Its `cluster` is immutable.
                 properties:
                   authentication:
-                    description: 'With `bootstrapServers`: how the workers authenticate.'
+                    description: "With `bootstrapServers`: how the workers authenticate."
                     properties:
                       certificate:
-                        description: 'For `tls`: the client certificate with its chain, in PEM.'
+                        description: "For `tls`: the client certificate with its chain, in PEM."
                         properties:
                           key:
                             description: Key in the Secret.
@@ -555,7 +555,7 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       kdcs:
@@ -571,7 +571,7 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       key:
-                        description: 'For `tls`: the private key, in PEM.'
+                        description: "For `tls`: the private key, in PEM."
                         properties:
                           key:
                             description: Key in the Secret.
@@ -589,11 +589,11 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       keytab:
-                        description: 'For `kerberos`: the keytab with the principal''s keys.'
+                        description: "For `kerberos`: the keytab with the principal's keys."
                         properties:
                           key:
                             description: Key in the Secret.
@@ -611,11 +611,11 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       password:
-                        description: 'For SCRAM and PLAIN: the password.'
+                        description: "For SCRAM and PLAIN: the password."
                         properties:
                           key:
                             description: Key in the Secret.
@@ -633,16 +633,16 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                       principal:
-                        description: 'For `kerberos`: the principal to log in as, with its realm, such as `mirror@EXAMPLE.COM`.'
+                        description: "For `kerberos`: the principal to log in as, with its realm, such as `mirror@EXAMPLE.COM`."
                         maxLength: 1024
                         minLength: 1
                         type: string
                       serviceKdcs:
-                        description: 'For `kerberos`: the KDCs of `serviceRealm`.'
+                        description: "For `kerberos`: the KDCs of `serviceRealm`."
                         items:
                           maxLength: 260
                           minLength: 1
@@ -652,7 +652,7 @@ spec:
                         type: array
                         x-kubernetes-list-type: atomic
                       serviceName:
-                        description: 'For `kerberos`: the first part of the brokers'' principals. Defaults to `kafka`.'
+                        description: "For `kerberos`: the first part of the brokers' principals. Defaults to `kafka`."
                         maxLength: 64
                         minLength: 1
                         type: string
@@ -679,7 +679,7 @@ spec:
                         - kerberos
                         type: string
                       username:
-                        description: 'For SCRAM and PLAIN: the user name.'
+                        description: "For SCRAM and PLAIN: the user name."
                         maxLength: 1024
                         minLength: 1
                         type: string
@@ -696,32 +696,32 @@ spec:
                     - message: the type kerberos takes principal, keytab and kdcs, and no username, password, certificate or key
                       reason: FieldValueForbidden
                       rule: self.type != 'kerberos' || has(self.principal) && has(self.keytab) && has(self.kdcs) && !has(self.username) && !has(self.password) && !has(self.certificate) && !has(self.key)
-                    - message: 'principal, keytab, serviceName and kdcs apply only to the type kerberos: remove them'
+                    - message: "principal, keytab, serviceName and kdcs apply only to the type kerberos: remove them"
                       reason: FieldValueForbidden
                       rule: self.type == 'kerberos' || !(has(self.principal) || has(self.keytab) || has(self.serviceName) || has(self.kdcs))
                     - fieldPath: .principal
                       message: add the realm, as in mirror@EXAMPLE.COM
                       reason: FieldValueForbidden
-                      rule: '!has(self.principal) || self.principal.contains(''@'') && !self.principal.endsWith(''@'')'
+                      rule: "!has(self.principal) || self.principal.contains('@') && !self.principal.endsWith('@')"
                     - fieldPath: .serviceName
-                      message: 'use only the first part of the brokers'' principals, such as kafka: letters, digits, ''.'', ''_'' and ''-'''
+                      message: "use only the first part of the brokers' principals, such as kafka: letters, digits, '.', '_' and '-'"
                       reason: FieldValueForbidden
-                      rule: '!has(self.serviceName) || self.serviceName.matches(''^[A-Za-z0-9._-]*$'')'
+                      rule: "!has(self.serviceName) || self.serviceName.matches('^[A-Za-z0-9._-]*$')"
                     - fieldPath: .kdcs
                       message: write one host or host:port in each entry, as in kdc.example.com:88
                       reason: FieldValueForbidden
-                      rule: '!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
+                      rule: "!has(self.kdcs) || self.kdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\\\[[0-9A-Fa-f:.]+\\\\])(:[0-9]{1,5})?$'))"
                     - message: set serviceRealm and serviceKdcs together, and only for the type kerberos
                       reason: FieldValueForbidden
                       rule: has(self.serviceRealm) == has(self.serviceKdcs) && (self.type == 'kerberos' || !has(self.serviceRealm))
                     - fieldPath: .serviceRealm
-                      message: 'use the name of one realm, such as EXAMPLE.COM: letters, digits, ''.'', ''_'' and ''-'''
+                      message: "use the name of one realm, such as EXAMPLE.COM: letters, digits, '.', '_' and '-'"
                       reason: FieldValueForbidden
-                      rule: '!has(self.serviceRealm) || self.serviceRealm.matches(''^[A-Za-z0-9._-]*$'')'
+                      rule: "!has(self.serviceRealm) || self.serviceRealm.matches('^[A-Za-z0-9._-]*$')"
                     - fieldPath: .serviceKdcs
                       message: write one host or host:port in each entry, as in kdc.example.com:88
                       reason: FieldValueForbidden
-                      rule: '!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches(''^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?$''))'
+                      rule: "!has(self.serviceKdcs) || self.serviceKdcs.all(kdc, kdc.matches('^([A-Za-z0-9._-]+|\\\\[[0-9A-Fa-f:.]+\\\\])(:[0-9]{1,5})?$'))"
                   bootstrapServers:
                     description: Addresses of any Kafka cluster, as `host:port`, separated by commas.
                     maxLength: 4096
@@ -740,7 +740,7 @@ spec:
                     minLength: 1
                     type: string
                   tls:
-                    description: 'With `bootstrapServers`: connect with TLS. `{}` trusts the public certificate authorities.'
+                    description: "With `bootstrapServers`: connect with TLS. `{}` trusts the public certificate authorities."
                     properties:
                       ca:
                         description: The CA certificates to trust, in PEM.
@@ -761,7 +761,7 @@ spec:
                         type: object
                         x-kubernetes-validations:
                         - fieldPath: .name
-                          message: 'use the name of a Secret in this namespace: lower-case letters, digits, ''-'' and ''.'''
+                          message: "use the name of a Secret in this namespace: lower-case letters, digits, '-' and '.'"
                           reason: FieldValueForbidden
                           rule: self.name.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                     type: object
@@ -770,25 +770,25 @@ spec:
                 - message: set exactly one of cluster and bootstrapServers
                   reason: FieldValueForbidden
                   rule: has(self.cluster) != has(self.bootstrapServers)
-                - message: 'the operator provides the credentials for a KafkaCluster: remove tls and authentication'
+                - message: "the operator provides the credentials for a KafkaCluster: remove tls and authentication"
                   reason: FieldValueForbidden
-                  rule: '!has(self.cluster) || !has(self.tls) && !has(self.authentication)'
+                  rule: "!has(self.cluster) || !has(self.tls) && !has(self.authentication)"
                 - fieldPath: .clusterNamespace
-                  message: 'it is the namespace of a KafkaCluster: set cluster, or remove it'
+                  message: "it is the namespace of a KafkaCluster: set cluster, or remove it"
                   reason: FieldValueForbidden
                   rule: has(self.cluster) || !has(self.clusterNamespace)
                 - fieldPath: .clusterNamespace
-                  message: 'use the name of one namespace: lower-case letters, digits and ''-'''
+                  message: "use the name of one namespace: lower-case letters, digits and '-'"
                   reason: FieldValueForbidden
-                  rule: '!has(self.clusterNamespace) || self.clusterNamespace.matches(''^[a-z0-9]([a-z0-9-]*[a-z0-9])?$'')'
+                  rule: "!has(self.clusterNamespace) || self.clusterNamespace.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')"
                 - fieldPath: .bootstrapServers
                   message: use host:port, separated by commas, as in kafka-0.example.com:9092,kafka-1.example.com:9092
                   reason: FieldValueForbidden
-                  rule: '!has(self.bootstrapServers) || (self.bootstrapServers + '','').matches(''^( *([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\]):[0-9]{1,5} *,)+$'')'
+                  rule: "!has(self.bootstrapServers) || (self.bootstrapServers + ',').matches('^( *([A-Za-z0-9._-]+|\\\\[[0-9A-Fa-f:.]+\\\\]):[0-9]{1,5} *,)+$')"
                 - fieldPath: .tls
-                  message: 'a client certificate needs TLS: set tls, if only to {}'
+                  message: "a client certificate needs TLS: set tls, if only to {}"
                   reason: FieldValueForbidden
-                  rule: '!has(self.authentication) || self.authentication.type != ''tls'' || has(self.tls)'
+                  rule: "!has(self.authentication) || self.authentication.type != 'tls' || has(self.tls)"
               topics:
                 default:
                   include:
@@ -875,13 +875,13 @@ spec:
                 description: The worker pods, which copy the data.
                 properties:
                   affinity:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.affinity.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.affinity."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.affinity'
+                    - message: "this field belongs in the pod template: move it to template.spec.affinity"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   maxBytesPerSecond:
                     description: Limit on the bytes per second that all workers together read from the source. Unlimited by default.
                     maxLength: 32
@@ -891,21 +891,21 @@ spec:
                       reason: FieldValueForbidden
                       rule: matches(string(self), '^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$')
                   nodeSelector:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.nodeSelector."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.nodeSelector'
+                    - message: "this field belongs in the pod template: move it to template.spec.nodeSelector"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   priorityClassName:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.priorityClassName."
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.priorityClassName'
+                    - message: "this field belongs in the pod template: move it to template.spec.priorityClassName"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   replicas:
                     default: 1
                     description: Number of workers, which share the partitions.
@@ -919,7 +919,7 @@ spec:
                         additionalProperties:
                           anyOf:
                           - enum:
-                            - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                            - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
                           - maxItems: 0
                             maxProperties: 0
                             multipleOf: 1
@@ -936,17 +936,17 @@ spec:
                         - message: only cpu and memory can be set
                           reason: FieldValueForbidden
                           rule: self.all(name, name in ['cpu', 'memory'])
-                        - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                        - message: "use quantities, as in {cpu: 500m, memory: 2Gi}"
                           reason: FieldValueForbidden
                           rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
-                        - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                        - message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?"
                           reason: FieldValueForbidden
-                          rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
+                          rule: "!('memory' in self) || !isQuantity(string([self['memory']].map(q, q)[0])) || quantity(string([self['memory']].map(q, q)[0])).compareTo(quantity('32Mi')) >= 0"
                       requests:
                         additionalProperties:
                           anyOf:
                           - enum:
-                            - 'an integer or a string: put booleans, decimals and comma-separated lists in quotes'
+                            - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
                           - maxItems: 0
                             maxProperties: 0
                             multipleOf: 1
@@ -965,18 +965,18 @@ spec:
                         - message: only cpu and memory can be set
                           reason: FieldValueForbidden
                           rule: self.all(name, name in ['cpu', 'memory'])
-                        - message: 'use quantities, as in {cpu: 500m, memory: 2Gi}'
+                        - message: "use quantities, as in {cpu: 500m, memory: 2Gi}"
                           reason: FieldValueForbidden
                           rule: self.all(name, string([self[name]].map(q, q)[0]).matches('^[0-9]{1,15}([.][0-9]{1,9})?([mkMGTP]|[KMGTP]i)?$'))
-                        - message: 'less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?'
+                        - message: "less than 32Mi of memory is not enough for a broker: is the unit missing, as in 1Gi?"
                           reason: FieldValueForbidden
-                          rule: '!(''memory'' in self) || !isQuantity(string([self[''memory'']].map(q, q)[0])) || quantity(string([self[''memory'']].map(q, q)[0])).compareTo(quantity(''32Mi'')) >= 0'
+                          rule: "!('memory' in self) || !isQuantity(string([self['memory']].map(q, q)[0])) || quantity(string([self['memory']].map(q, q)[0])).compareTo(quantity('32Mi')) >= 0"
                     type: object
                     x-kubernetes-validations:
                     - fieldPath: .requests
-                      message: 'a request is larger than its limit: raise the limit'
+                      message: "a request is larger than its limit: raise the limit"
                       reason: FieldValueForbidden
-                      rule: '!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)'
+                      rule: "!has(self.requests) || !has(self.limits) || self.requests.all(name, !(name in self.limits) || !isQuantity(string([self.limits[name]].map(q, q)[0])) || !isQuantity(string([self.requests[name]].map(q, q)[0])) || quantity(string([self.limits[name]].map(q, q)[0])).compareTo(quantity(string([self.requests[name]].map(q, q)[0]))) >= 0)"
                   template:
                     description: Additions to the workers' pods, such as tolerations or a node selector.
                     properties:
@@ -997,46 +997,46 @@ spec:
                             type: object
                         type: object
                       pod:
-                        description: 'Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec.'
+                        description: "Always refused, because a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                         x-kubernetes-validations:
-                        - message: 'a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec'
+                        - message: "a template is a Kubernetes pod template: move labels and annotations to template.metadata, and the other fields to template.spec"
                           reason: FieldValueForbidden
-                          rule: 'false'
+                          rule: "false"
                       spec:
                         description: Fields of a Kubernetes pod spec, which are merged into the operator's as a strategic merge patch.
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                   tolerations:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.tolerations.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.tolerations."
                     items:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     maxItems: 64
                     type: array
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.tolerations'
+                    - message: "this field belongs in the pod template: move it to template.spec.tolerations"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                   topologySpreadConstraints:
-                    description: 'Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints.'
+                    description: "Always refused, because this field belongs in the pod template: move it to template.spec.topologySpreadConstraints."
                     items:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     maxItems: 64
                     type: array
                     x-kubernetes-validations:
-                    - message: 'this field belongs in the pod template: move it to template.spec.topologySpreadConstraints'
+                    - message: "this field belongs in the pod template: move it to template.spec.topologySpreadConstraints"
                       reason: FieldValueForbidden
-                      rule: 'false'
+                      rule: "false"
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .maxBytesPerSecond
                   message: use at least 1Ki, or remove the field for no limit
                   reason: FieldValueForbidden
-                  rule: '!has(self.maxBytesPerSecond) || !isQuantity(string(self.maxBytesPerSecond)) || quantity(string(self.maxBytesPerSecond)).compareTo(quantity(''1Ki'')) >= 0'
+                  rule: "!has(self.maxBytesPerSecond) || !isQuantity(string(self.maxBytesPerSecond)) || quantity(string(self.maxBytesPerSecond)).compareTo(quantity('1Ki')) >= 0"
               writersStopped:
                 default: false
                 description: |-
@@ -1050,13 +1050,13 @@ spec:
             type: object
             x-kubernetes-validations:
             - fieldPath: .target.bootstrapServers
-              message: 'mode OffsetPreserving writes only to a KafkaCluster: set target.cluster, or use mode MirrorMaker2'
+              message: "mode OffsetPreserving writes only to a KafkaCluster: set target.cluster, or use mode MirrorMaker2"
               reason: FieldValueForbidden
               rule: self.mode == 'MirrorMaker2' || !has(self.target.bootstrapServers)
             - fieldPath: .source
-              message: 'source and target are the same cluster: name two different ones'
+              message: "source and target are the same cluster: name two different ones"
               reason: FieldValueForbidden
-              rule: '!has(self.source.cluster) || !has(self.target.cluster) || self.source.cluster != self.target.cluster || (has(self.source.clusterNamespace) ? self.source.clusterNamespace : '''') != (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '''')'
+              rule: "!has(self.source.cluster) || !has(self.target.cluster) || self.source.cluster != self.target.cluster || (has(self.source.clusterNamespace) ? self.source.clusterNamespace : '') != (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '')"
             - fieldPath: .state
               message: Promoted and FailedOver need mode OffsetPreserving; the topics of mode MirrorMaker2 are always writable, so use Paused
               reason: FieldValueForbidden
@@ -1066,21 +1066,21 @@ spec:
               reason: FieldValueForbidden
               rule: self.mode == 'OffsetPreserving' || !has(self.topics.overrides) || self.topics.overrides.all(topic, !has(topic.state) || topic.state in ['Mirroring', 'Paused'])
             - fieldPath: .topics.overrides
-              message: 'an override names one topic, not a pattern: use letters, digits, ''.'', ''_'' and ''-'''
+              message: "an override names one topic, not a pattern: use letters, digits, '.', '_' and '-'"
               reason: FieldValueForbidden
-              rule: '!has(self.topics.overrides) || self.topics.overrides.all(topic, topic.name.matches(''^[A-Za-z0-9._-]*$''))'
+              rule: "!has(self.topics.overrides) || self.topics.overrides.all(topic, topic.name.matches('^[A-Za-z0-9._-]*$'))"
             - fieldPath: .mirrorMaker2
-              message: 'these settings have no effect in mode OffsetPreserving: remove them, or use mode MirrorMaker2'
+              message: "these settings have no effect in mode OffsetPreserving: remove them, or use mode MirrorMaker2"
               reason: FieldValueForbidden
               rule: self.mode == 'MirrorMaker2' || !has(self.mirrorMaker2)
             - fieldPath: .mode
-              message: 'a link cannot change its mode: restore the previous value, or create another KafkaMirrorLink'
+              message: "a link cannot change its mode: restore the previous value, or create another KafkaMirrorLink"
               reason: FieldValueForbidden
               rule: self.mode == oldSelf.mode
             - fieldPath: .target
-              message: 'a link cannot move to another target: restore the previous value, or create another KafkaMirrorLink'
+              message: "a link cannot move to another target: restore the previous value, or create another KafkaMirrorLink"
               reason: FieldValueForbidden
-              rule: '(has(self.target.cluster) ? self.target.cluster : '''') == (has(oldSelf.target.cluster) ? oldSelf.target.cluster : '''') && (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '''') == (has(oldSelf.target.clusterNamespace) ? oldSelf.target.clusterNamespace : '''')'
+              rule: "(has(self.target.cluster) ? self.target.cluster : '') == (has(oldSelf.target.cluster) ? oldSelf.target.cluster : '') && (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '') == (has(oldSelf.target.clusterNamespace) ? oldSelf.target.clusterNamespace : '')"
           status:
             default: {}
             description: Observed state of a `KafkaMirrorLink`.
@@ -1107,7 +1107,7 @@ spec:
                       description: Machine-readable reason for the status, in CamelCase.
                       type: string
                     status:
-                      description: 'Status of the condition: `True`, `False` or `Unknown`.'
+                      description: "Status of the condition: `True`, `False` or `Unknown`."
                       type: string
                     type:
                       description: |-
@@ -1289,7 +1289,7 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .metadata.name
-          message: 'the name is a label of the workers and part of topic names: use at most 63 characters'
+          message: "the name is a label of the workers and part of topic names: use at most 63 characters"
           reason: FieldValueForbidden
           rule: size(self.metadata.name) <= 63
     served: true

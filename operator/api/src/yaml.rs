@@ -61,19 +61,20 @@ pub(crate) fn documents(bytes: &[u8], limits: Limits) -> Result<Vec<Node>, YamlE
     Ok(documents)
 }
 
-/// Reads a file with one document that is not a manifest, such as a kustomization.
+/// Reads a file with one document that is not a manifest, such as a kustomization. An empty file is null.
 ///
 /// # Errors
-/// If the file is not YAML, has another number of documents, or does not fit `T`.
+/// If the file is not YAML, has several documents, or does not fit `T`.
 pub fn from_yaml<T: DeserializeOwned>(file: &(impl AsRef<[u8]> + ?Sized)) -> Result<T, serde_json::Error> {
     use serde::de::Error;
 
     let documents = documents(file.as_ref(), LIMITS)
         .map_err(|error| Error::custom(format_args!("line {}: {}", error.line, error.message)))?;
-    let [document] = &documents[..] else {
-        return Err(Error::invalid_length(documents.len(), &"one document"));
-    };
-    serde_json::from_value(document.to_json())
+    match &documents[..] {
+        [] => serde_json::from_value(Value::Null),
+        [document] => serde_json::from_value(document.to_exact_json()),
+        several => Err(Error::invalid_length(several.len(), &"one document")),
+    }
 }
 
 /// Writes one document. No line is folded, and a string that kubectl would read as another type is quoted.

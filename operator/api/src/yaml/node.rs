@@ -35,6 +35,13 @@ pub(crate) struct Entry {
     pub(crate) is_merged: bool,
 }
 
+/// What becomes of the keys whose value is null.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NullValues {
+    Kept,
+    Dropped,
+}
+
 impl Node {
     pub(crate) fn is_null(&self) -> bool {
         self.content == Content::Null
@@ -88,16 +95,27 @@ impl Node {
 
     /// Converts the value to JSON. A key whose value is null is left out, as the API server drops it.
     pub(crate) fn to_json(&self) -> Value {
+        self.convert(NullValues::Dropped)
+    }
+
+    /// Converts the value to JSON as it is written.
+    pub(super) fn to_exact_json(&self) -> Value {
+        self.convert(NullValues::Kept)
+    }
+
+    fn convert(&self, nulls: NullValues) -> Value {
         match &self.content {
             Content::Null => Value::Null,
             Content::Boolean(value) => Value::Bool(*value),
             Content::Number(number) => Value::Number(number.clone()),
             Content::String(text) => Value::String(text.to_string()),
-            Content::Sequence(items) => items.iter().map(Node::to_json).collect(),
+            Content::Sequence(items) => items.iter().map(|item| item.convert(nulls)).collect(),
             Content::Mapping(entries) => {
-                let fields = entries.iter().map(|entry| (entry.key.to_string(), entry.value.to_json()));
+                let fields = entries.iter().map(|entry| (entry.key.to_string(), entry.value.convert(nulls)));
                 let mut fields: Map<String, Value> = fields.collect();
-                fields.retain(|_, value| !value.is_null());
+                if nulls == NullValues::Dropped {
+                    fields.retain(|_, value| !value.is_null());
+                }
                 Value::Object(fields)
             }
         }

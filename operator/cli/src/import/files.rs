@@ -47,9 +47,9 @@ fn mentions_strimzi(file: &ManifestFile) -> bool {
 
 /// Whether a kustomization does more than list files.
 fn changes_resources(kustomization: &ManifestFile) -> bool {
-    let fields = api::from_yaml::<serde_json::Map<String, serde_json::Value>>(&kustomization.bytes);
+    let fields = api::from_yaml::<Option<serde_json::Map<String, serde_json::Value>>>(&kustomization.bytes);
     let is_plain = |key: &String| matches!(key.as_str(), "apiVersion" | "kind" | "resources");
-    !fields.is_ok_and(|fields| fields.keys().all(is_plain))
+    !fields.is_ok_and(|fields| fields.unwrap_or_default().keys().all(is_plain))
 }
 
 impl Input {

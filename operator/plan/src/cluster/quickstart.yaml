@@ -2,7 +2,7 @@
 apiVersion: v1
 data:
   clusterId: QUFBQUFBQUFBQUFBQUFBQUFBQUFBQQ==
-  formedNodes: ''
+  formedNodes: ""
   initialControllers: MA==
 kind: Secret
 metadata:
@@ -29,7 +29,7 @@ data:
 kind: Secret
 metadata:
   annotations:
-    ottla.dev/valid-until: 2026-12-31T00:00:00Z
+    ottla.dev/valid-until: "2026-12-31T00:00:00Z"
   labels:
     app.kubernetes.io/instance: quickstart
     app.kubernetes.io/managed-by: ottla-operator
@@ -226,16 +226,16 @@ spec:
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: run
         kubectl.kubernetes.io/default-container: broker
-        ottla.dev/broker: '{"image":"ottla:1","resources":{"requests":{"cpu":"100m","memory":"128Mi"}}}'
-        ottla.dev/node-spec: '{"version":1,"clusterName":"quickstart","roles":["broker","controller"],"listeners":["internal"],"interBrokerListener":"internal","brokerCount":1,"config":{}}'
-        ottla.dev/placement: '{"version":3,"clusterId":"AAAAAAAAAAAAAAAAAAAAAA","formedNodes":[],"domain":"quickstart-pods.ns.svc","controllerPort":9090,"replicationPort":9091,"httpPort":9404,"listeners":{"internal":{"port":9092}},"controllers":["quickstart-nodes-0.quickstart-pods.ns.svc:9090"],"initialControllers":["0@quickstart-nodes-0.quickstart-pods.ns.svc:9090:AAAAAQAAAAAAAAAAAAAAAA"]}'
+        ottla.dev/broker: "{\"image\":\"ottla:1\",\"resources\":{\"requests\":{\"cpu\":\"100m\",\"memory\":\"128Mi\"}}}"
+        ottla.dev/node-spec: "{\"version\":1,\"clusterName\":\"quickstart\",\"roles\":[\"broker\",\"controller\"],\"listeners\":[\"internal\"],\"interBrokerListener\":\"internal\",\"brokerCount\":1,\"config\":{}}"
+        ottla.dev/placement: "{\"version\":3,\"clusterId\":\"AAAAAAAAAAAAAAAAAAAAAA\",\"formedNodes\":[],\"domain\":\"quickstart-pods.ns.svc\",\"controllerPort\":9090,\"replicationPort\":9091,\"httpPort\":9404,\"listeners\":{\"internal\":{\"port\":9092}},\"controllers\":[\"quickstart-nodes-0.quickstart-pods.ns.svc:9090\"],\"initialControllers\":[\"0@quickstart-nodes-0.quickstart-pods.ns.svc:9090:AAAAAQAAAAAAAAAAAAAAAA\"]}"
       labels:
         app.kubernetes.io/instance: quickstart
         app.kubernetes.io/managed-by: ottla-operator
         app.kubernetes.io/name: ottla
         ottla.dev/cluster: quickstart
         ottla.dev/pool: nodes
-        ottla.dev/serves-clients: 'true'
+        ottla.dev/serves-clients: "true"
     spec:
       affinity:
         podAntiAffinity:
