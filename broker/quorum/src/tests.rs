@@ -1,6 +1,7 @@
 //! Tests of single steps. `simulation` tests them together.
 
 mod simulation;
+mod three_voters;
 mod voter_changes;
 
 use std::time::Duration;
@@ -59,6 +60,14 @@ fn persist(quorum: &mut Quorum, event: Event, now: Instant) -> (ElectionState, V
     match quorum.step(event, now).unwrap() {
         Step::Persist(persist) => (*persist.state(), quorum.persisted(persist)),
         Step::Act(actions) => panic!("nothing to persist: {actions:?}"),
+    }
+}
+
+/// Sends an event, and persists the election state immediately.
+fn step(quorum: &mut Quorum, event: Event, ms: u64) -> Vec<Action> {
+    match quorum.step(event, at(ms)).unwrap() {
+        Step::Act(actions) => actions,
+        Step::Persist(persist) => quorum.persisted(persist),
     }
 }
 

@@ -336,6 +336,21 @@ fn a_broker_is_fenced_when_its_session_expires() {
 }
 
 #[test]
+fn a_new_controller_fences_a_broker_that_never_contacts_it() {
+    let mut world = World::with_broker();
+    world.start_broker(2, 1);
+    let log_end = world.context().next_offset;
+    world.heartbeats = Heartbeats::at_leadership(&world.image, Duration::from_secs(9), log_end, world.now);
+
+    world.advance(8_999);
+    world.heartbeat(&world.heartbeat_request(1));
+    assert!(fence_as(&mut world, 1).is_empty(), "broker 2 gets a whole session");
+
+    world.advance(1);
+    assert_eq!(Vec::from_iter(fence_as(&mut world, 1)), [NodeId(2)]);
+}
+
+#[test]
 fn an_unclean_election_needs_permission_and_leaves_the_leader_recovering() {
     for allowed in [false, true] {
         let mut world = World::formatted(&[]);

@@ -17,10 +17,12 @@ mod grown_internal_topics;
 mod idle_partitions;
 mod liveness;
 mod log_lines;
+mod metadata_log;
 mod mirror;
 mod nearest_replica;
 mod network_faults;
 mod offsets;
+mod one_follower;
 mod own_settings;
 mod power_loss;
 mod producer_ids;
@@ -153,9 +155,14 @@ fn new_world(seed: u64, limit_seconds: u64) -> (World, [Host; 3]) {
 
 /// Formats and starts all nodes, and waits until all brokers are registered.
 async fn start_all(world: &World, hosts: &[Host; 3]) -> Client<SimEnv> {
+    start_all_with(world, hosts, config).await
+}
+
+/// Like [`start_all`], with a function that returns the configuration of each node.
+async fn start_all_with(world: &World, hosts: &[Host; 3], config: fn(i32) -> NodeConfig) -> Client<SimEnv> {
     for (host, node) in hosts.iter().zip(NODES) {
         format(host, node).await;
-        start(host, node);
+        start_with(host, config(node));
     }
     client_of_all(world, &NODES).await
 }
@@ -212,6 +219,15 @@ async fn write(client: &Client<SimEnv>, topic: &str, numbers: Range<u32>) {
     }
 }
 
+/// Blocks the traffic between `node` and the other nodes, and returns those. Clients still reach all nodes.
+fn isolate(world: &World, node: i32) -> Vec<i32> {
+    let others: Vec<i32> = NODES.into_iter().filter(|other| *other != node).collect();
+    for other in &others {
+        world.partition(&world.host(&name(node)), &world.host(&name(*other)));
+    }
+    others
+}
+
 /// Isolates a leader from the other nodes, and writes records that only it has. Returns its host.
 async fn write_to_isolated_leader<'a>(
     world: &World,
@@ -220,9 +236,7 @@ async fn write_to_isolated_leader<'a>(
     partition: &TopicPartition,
 ) -> &'a Host {
     let host = &hosts[leader as usize - 1];
-    for other in hosts.iter().filter(|other| other.name() != host.name()) {
-        world.partition(host, other);
-    }
+    isolate(world, leader);
 
     let alone = client_of(world, &[leader]);
     let producer =

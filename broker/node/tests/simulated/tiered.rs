@@ -8,6 +8,7 @@ mod lost_segments;
 mod mishaps;
 mod ownership;
 mod points;
+mod races;
 mod reads;
 mod rebuilds;
 mod restore;

@@ -4,14 +4,6 @@ use super::*;
 
 const OTHER: ReplicaKey = ReplicaKey { id: NodeId(2), directory_id: Uuid([2; 16]) };
 
-/// Sends an event, and persists the election state immediately.
-fn step(quorum: &mut Quorum, event: Event, ms: u64) -> Vec<Action> {
-    match quorum.step(event, at(ms)).unwrap() {
-        Step::Act(actions) => actions,
-        Step::Persist(persist) => quorum.persisted(persist),
-    }
-}
-
 fn request_change(quorum: &mut Quorum, change: VoterChange, stage: ChangeStage, ms: u64) -> Vec<Action> {
     let request = Request::ChangeVoters { epoch: None, change, stage };
     step(quorum, Event::RequestReceived { id: RequestId(ms), request }, ms)

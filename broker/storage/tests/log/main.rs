@@ -782,3 +782,18 @@ fn a_flush_syncs_only_what_has_changed() {
         }
     });
 }
+
+#[test]
+fn a_record_that_is_appended_during_a_flush_stays_unflushed() {
+    simulate(|env| async move {
+        let log = open(&env, &config(), START, After::Crash).await;
+        log.append(&[1]).await;
+
+        let mut flush = std::pin::pin!(ottla_storage::flush(&log.log, Offset(1)));
+        assert!(flush.as_mut().now_or_never().is_none(), "the flush waits for the disk");
+        log.append(&[2]).await;
+        flush.await.unwrap();
+
+        assert_eq!(log.log.lock().recovery_point(), Offset(1));
+    });
+}

@@ -3,7 +3,7 @@
 use client::Lane;
 use wire::create_topics_request::CreatableTopic;
 use wire::delete_topics_request::DeleteTopicState;
-use wire::{CreateTopicsRequest, DeleteTopicsRequest};
+use wire::{CreateTopicsRequest, DeleteTopicsRequest, OffsetFetchRequest};
 
 use super::*;
 
@@ -124,5 +124,53 @@ fn a_coordinator_knows_the_ends_of_the_partitions_that_others_lead() {
             lags.extend(positions.groups.first().map(|_| ends.sum::<i64>()));
         }
         assert_eq!(lags, [60]);
+    });
+}
+
+/// Isolates the coordinator of `group`, and returns the offsets that its successor has loaded.
+async fn offsets_after_failover(world: &World, coordinator: i32) -> Vec<Offset> {
+    let others = isolate(world, coordinator);
+    world.sleep(Duration::from_secs(20)).await;
+
+    let fetched = client_of(world, &others).fetch_offsets("group", None).await.unwrap();
+    fetched.into_values().map(|commit| commit.offset).collect()
+}
+
+#[test]
+fn the_next_coordinator_loads_a_commit_above_its_high_watermark() {
+    let (world, hosts) = new_world(0, 120);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        create(&client, TOPIC, 3).await;
+        commit(&client, 1).await;
+        let coordinator = NODES[coordinator_of(&client, "group").await];
+
+        // The client gets its acknowledgement long before the followers would get the new high watermark.
+        for (index, host) in hosts.iter().enumerate() {
+            host.set_distance(&hosts[(index + 1) % hosts.len()], Duration::from_millis(50));
+        }
+        commit(&client, 2).await;
+
+        assert_eq!(offsets_after_failover(&world, coordinator).await, [Offset(2)]);
+    });
+}
+
+#[test]
+fn a_former_coordinator_returns_no_offsets() {
+    let (world, hosts) = new_world(0, 120);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        create(&client, TOPIC, 3).await;
+        commit(&client, 1).await;
+
+        let former = NODES[coordinator_of(&client, "group").await];
+        assert_eq!(offsets_after_failover(&world, former).await, [Offset(1)]);
+        world.heal();
+        world.sleep(Duration::from_secs(10)).await;
+
+        let request = OffsetFetchRequest { group_id: "group".to_owned(), topics: None, ..Default::default() };
+        let connection = client.broker(NodeId(former), Lane::Shared).await.unwrap();
+        let response = connection.request_at(&request, 7, LIMIT).await.unwrap();
+        assert_eq!(ErrorCode::from_code(response.error_code), ErrorCode::NotCoordinator);
     });
 }

@@ -63,6 +63,28 @@ fn a_stalled_partition_holds_up_neither_the_controller_nor_a_controlled_shutdown
 }
 
 #[test]
+fn the_controller_responds_while_its_own_broker_cannot_remove_a_log() {
+    let (world, hosts) = new_world(1, 120);
+    world.block_on(async {
+        let client = start_all(&world, &hosts).await;
+        create(&client, TOPIC, 3).await;
+        write(&client, TOPIC, 0..60).await;
+        let controller = client.describe_quorum().await.unwrap().leader;
+        hosts[controller.0 as usize - 1].stall_log(&format!("{TOPIC}-0"));
+
+        let delete = async { client.delete_topics(&[TOPIC.to_owned()]).await.remove(0).1.unwrap() };
+        let create_another = async {
+            world.sleep(SECOND / 10).await;
+            let began = world.now();
+            create(&client_of(&world, &NODES), "other", 3).await;
+            world.now().saturating_since(began)
+        };
+        let ((), took) = futures::join!(delete, create_another);
+        assert!(took < SECOND / 2, "the creation took {took:?}");
+    });
+}
+
+#[test]
 fn a_slow_deletion_fences_nobody_and_the_next_topic_of_its_name_is_empty() {
     let (world, hosts) = new_world(1, 900);
     world.block_on(async {
