@@ -19,6 +19,7 @@
 mod builder;
 mod codec;
 mod continuation;
+mod corrupt_reads;
 mod entry;
 mod error;
 mod footer;
@@ -41,6 +42,7 @@ mod tests;
 pub use builder::{BuiltObject, EndState, ObjectBuilder, shows_compaction};
 pub use codec::FormatError;
 pub use continuation::continued;
+pub use corrupt_reads::CorruptReads;
 pub use entry::{Entry, NeededRetention, Page, Retention, Writer, containing};
 pub use error::{RemoteError, RemoteErrorKind};
 pub use footer::{Block, Footer};

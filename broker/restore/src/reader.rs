@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 use std::ops::Range;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -9,8 +10,8 @@ use env::Listing;
 use futures::future::BoxFuture;
 use model::Offset;
 use remote::{
-    Block, Entry, FolderListing, Footer, Head, Owner, Page, PointPartition, RemoteError, RemoteErrorKind,
-    containing, keys,
+    Block, CorruptReads, Entry, FolderListing, Footer, Head, Owner, Page, PointPartition, RemoteError,
+    RemoteErrorKind, containing, keys,
 };
 use storage::ProducerState;
 
@@ -192,6 +193,8 @@ impl<'a> Reader<'a> {
         range: Option<Range<u64>>,
         decode: impl Fn(&Bytes) -> Result<T, X>,
     ) -> Result<Option<T>, RemoteError> {
+        let corrupt_reads = Mutex::new(CorruptReads::default());
+        let corrupt_reads = || corrupt_reads.lock().unwrap_or_else(PoisonError::into_inner);
         let read = || async {
             let bytes = match self.store.get(key, range.clone()).await {
                 Err(error) if error.kind == RemoteErrorKind::Missing => return Ok(None),
@@ -199,15 +202,17 @@ impl<'a> Reader<'a> {
             };
             decode(&bytes).map(Some).map_err(|reason| {
                 self.store.count_corrupt_read();
-                RemoteError::corrupt(key, reason)
+                corrupt_reads().add(key, &bytes, &reason)
             })
         };
 
         // A corrupt response is read again even without retries, because the network may have caused it.
-        match self.retrying(read).await {
-            Err(error) if error.kind == RemoteErrorKind::Missing => read().await,
-            result => result,
+        let result = self.retrying(read).await;
+        let was_corrupt = !corrupt_reads().is_empty();
+        if result.is_err() && was_corrupt {
+            return read().await;
         }
+        result
     }
 
     /// Repeats a read that fails.

@@ -86,6 +86,8 @@ struct State {
     /// The objects that were changed within the write interval, and when each may change again.
     throttled_until: BTreeMap<String, Instant>,
     uploads_to_corrupt: u32,
+    /// For each key, whether each of its next downloads is corrupted.
+    downloads_to_corrupt: BTreeMap<String, std::vec::IntoIter<bool>>,
     refusal_count: u64,
 }
 
@@ -151,6 +153,12 @@ impl SimBucket {
     /// Corrupts the next `count` uploads on their way, so that the store refuses their checksums.
     pub fn corrupt_uploads(&self, count: u32) {
         self.state.lock().uploads_to_corrupt = count;
+    }
+
+    /// Corrupts these of the next downloads of a whole object, counted from 0, each in another way.
+    pub fn corrupt_downloads(&self, key: &str, numbers: Range<usize>) {
+        let fates: Vec<bool> = (0..numbers.end).map(|number| numbers.contains(&number)).collect();
+        self.state.lock().downloads_to_corrupt.insert(key.to_owned(), fates.into_iter());
     }
 
     /// How many requests were refused for the write interval or for their checksum.
@@ -290,6 +298,16 @@ impl SimBucket {
         self.travel().await.and(found.ok_or_else(|| failure(BucketErrorKind::NotFound)))
     }
 
+    /// Applies [`Self::corrupt_downloads`].
+    fn as_scripted(&self, key: &str, mut body: Bytes) -> Bytes {
+        if let Some(fates) = self.state.lock().downloads_to_corrupt.get_mut(key)
+            && fates.next() == Some(true)
+        {
+            body.truncate(body.len().saturating_sub(1 + fates.len()));
+        }
+        body
+    }
+
     fn as_received(&self, body: Bytes) -> Bytes {
         if body.is_empty() || !self.strikes() {
             return body;
@@ -321,7 +339,7 @@ impl Bucket for SimBucket {
         BucketFuture::new(|progress| async move {
             let content = self.read(key).await?;
             self.carry(content.len(), &progress).await;
-            Ok((self.as_received(content.clone()), version_of(&content)))
+            Ok((self.as_received(self.as_scripted(key, content.clone())), version_of(&content)))
         })
     }
 

@@ -72,13 +72,6 @@ enum Action {
     Delete,
 }
 
-/// A corrupt response is read a second time, because the network may have caused it.
-#[derive(Clone, Copy)]
-enum ReadAttempt {
-    First,
-    Second,
-}
-
 impl<E: Env> Store<E> {
     pub(super) fn new(node: &NodeContext<E>, config: &RemoteConfig) -> Self {
         let read_count = (config.memory_bytes / BYTES_PER_CONNECTION).clamp(8, 32);
@@ -116,7 +109,7 @@ impl<E: Env> Store<E> {
         key: &str,
         decode: impl Fn(&[u8]) -> Result<T, X>,
     ) -> Result<Option<(T, ObjectVersion, usize)>, RemoteError> {
-        let mut attempt = ReadAttempt::First;
+        let mut corrupt_reads = remote::CorruptReads::default();
         loop {
             let (bytes, version) = match self.request(Action::Read, key, || self.bucket.get(key)).await {
                 Err(error) if error.kind == RemoteErrorKind::Missing => return Ok(None),
@@ -126,7 +119,7 @@ impl<E: Env> Store<E> {
 
             match decode(&bytes) {
                 Ok(value) => return Ok(Some((value, version, bytes.len()))),
-                Err(reason) => attempt = self.after_corrupt_read(attempt, key, &reason)?,
+                Err(reason) => self.after_corrupt_read(&mut corrupt_reads, key, &bytes, &reason)?,
             }
         }
     }
@@ -138,12 +131,12 @@ impl<E: Env> Store<E> {
         range: Range<u64>,
         decode: impl Fn(&Bytes) -> Result<T, X>,
     ) -> Result<T, RemoteError> {
-        let mut attempt = ReadAttempt::First;
+        let mut corrupt_reads = remote::CorruptReads::default();
         loop {
             let bytes = self.get_bytes(key, Some(range.clone())).await?;
             match decode(&bytes) {
                 Ok(value) => return Ok(value),
-                Err(reason) => attempt = self.after_corrupt_read(attempt, key, &reason)?,
+                Err(reason) => self.after_corrupt_read(&mut corrupt_reads, key, &bytes, &reason)?,
             }
         }
     }
@@ -183,18 +176,19 @@ impl<E: Env> Store<E> {
         self.request(Action::Delete, key, || self.bucket.delete(key)).await
     }
 
-    /// Counts a corrupt response, and returns the next attempt if there is one.
+    /// Counts a corrupt response. The first is read again, because the network may have caused it; the second is an error.
     fn after_corrupt_read(
         &self,
-        attempt: ReadAttempt,
+        earlier: &mut remote::CorruptReads,
         key: &str,
+        response: &[u8],
         reason: &dyn Display,
-    ) -> Result<ReadAttempt, RemoteError> {
+    ) -> Result<(), RemoteError> {
         self.metrics.remote.fetch.errors.add(1);
-        match attempt {
-            ReadAttempt::First => Ok(ReadAttempt::Second),
-            ReadAttempt::Second => Err(RemoteError::corrupt(key, reason)),
-        }
+
+        let is_first = earlier.is_empty();
+        let error = earlier.add(key, response, reason);
+        if is_first { Ok(()) } else { Err(error) }
     }
 
     async fn request<'a, T>(

@@ -199,6 +199,30 @@ fn a_missing_or_corrupt_later_object_only_ends_a_restore_before_it() {
     }
 }
 
+/// The first downloads are those of the restore's plan, and the later ones those of the partition's leader.
+#[test]
+fn a_head_that_the_network_corrupts_repeatedly_costs_a_restore_no_records() {
+    for first_corrupt in 0..5 {
+        with_backup(async |first| {
+            first.write(0..30).await;
+            let point = first.point().await;
+            first.write(30..60).await;
+            first.point().await;
+            first.destroy().await;
+
+            let (head, _) = first.objects("/head").pop().unwrap();
+            first.bucket.corrupt_downloads(&head, first_corrupt..first_corrupt + 8);
+            let take_over = |config: &mut RestoreConfig| {
+                config.point = point.parse().unwrap();
+                config.takes_over = true;
+            };
+
+            let second = first.restored("b", take_over).await;
+            assert_eq!(second.read().await, Vec::from_iter(0..60), "from download {first_corrupt} on");
+        });
+    }
+}
+
 #[test]
 fn an_empty_volume_does_not_own_the_bucket() {
     for (level, has_owner) in [(2, true), (2, false), (1, true)] {
