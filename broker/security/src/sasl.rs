@@ -64,7 +64,11 @@ impl FromStr for Mechanism {
     fn from_str(name: &str) -> Result<Self, String> {
         let name = name.trim();
         Self::ALL.into_iter().find(|mechanism| mechanism.name().eq_ignore_ascii_case(name)).ok_or_else(|| {
-format!("the SASL mechanism '{}' is not supported; use SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, OAUTHBEARER or GSSAPI", name.escape_debug())
+            format!(
+                "the SASL mechanism '{}' is not supported; use SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, \
+                 OAUTHBEARER or GSSAPI",
+                name.escape_debug()
+            )
         })
     }
 }

@@ -263,10 +263,10 @@ pub fn run_in(
             read_everything(&context, &shared, &expected).await;
         }
         let original = if disaster.is_some() && checks_reads {
-Some(Original::read(&context, &shared, &expected.tables, transactions.as_ref()).await)
-} else {
-None
-};
+            Some(Original::read(&context, &shared, &expected.tables, transactions.as_ref()).await)
+        } else {
+            None
+        };
         cluster.stop().await;
         replicas::compare(&cluster, &plan, &history).await;
         if let Some(disaster) = disaster {

@@ -160,10 +160,10 @@ fn read_node_pools<'a>(kafka: &'a Source, sources: &[&'a Source]) -> Vec<Pool<'a
         let inherited = inventory::inherited_labels(source);
         for (key, label) in source.root().get("metadata").get("labels").entries() {
             if inherited.contains_key(key) {
-label.mark()
-} else if !label.is_read() {
-label.omit()
-}
+                label.mark()
+            } else if !label.is_read() {
+                label.omit()
+            }
         }
 
         for name in ["perPodService", "perPodIngress", "perPodRoute"] {

@@ -84,7 +84,7 @@ impl<E: Env, P: LogOwner<E>> LogManager<E, P> {
         let partition = Arc::clone(partition);
         spawn_detached(&self.node.env, "move-log", async move {
             let source = &logs.dirs.all[from].log_dir;
-let destination = &logs.dirs.all[to].log_dir;
+            let destination = &logs.dirs.all[to].log_dir;
             let may_finish = || logs.is_requested_in(&partition, to) && !logs.node.is_stopping();
             let finished = match caught_up {
                 Ok(true) => relocation.finish(&*partition, source, destination, may_finish).await,

@@ -51,7 +51,8 @@ fn uses_above(layers: &[&str], path: &Path, text: &str) -> Result<Vec<String>> {
 
     // A re-export of the root may come from any layer.
     let mut names = names_after(&code, "crate::");
-    names.retain(|name| !allowed.contains(name));
+    // The helpers in `tests` are compiled only for tests.
+    names.retain(|name| !allowed.contains(name) && *name != "tests");
     let to_root = "super::".repeat(path.iter().count());
     names.extend(names_after(&code, &to_root).into_iter().filter(|name| above.contains(name)));
     Ok(names.into_iter().map(str::to_owned).collect())

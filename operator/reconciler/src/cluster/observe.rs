@@ -245,9 +245,10 @@ async fn broker_configs<E: Env>(
 ) -> Option<BrokerConfigs> {
     let node_id = plan::cluster::ready_brokers(facts).first()?.node_id;
     let configs = brokers::configs(client?, node_id).await;
-    configs.inspect_err(|error| {
-tracing::info!(cluster = key.name, node_id, %error, "failed to describe a broker's configuration; retrying");
-}).ok()
+    if let Err(error) = &configs {
+        tracing::info!(cluster = key.name, node_id, %error, "failed to describe a broker's configuration; retrying");
+    }
+    configs.ok()
 }
 
 /// Those of `ids` that exist, the Services, PVCs, StatefulSets and PDBs with the cluster's label, and the PDBs of other
