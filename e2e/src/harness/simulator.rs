@@ -1,6 +1,7 @@
 //! Builds and runs the simulator `ottla-sim`, and parses its output.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
@@ -27,6 +28,14 @@ impl Simulator {
         let mut command = Command::new(&self.0);
         command.args(["--seeds", &seeds_count.to_string()]).args(arguments);
         process::run(PROGRAM, &mut command, LIMIT)
+    }
+
+    /// Runs `seeds` in order, and starts no more once one has failed. `arguments` are separated by spaces.
+    pub fn run_until_failure(&self, seeds: Range<u64>, arguments: &str) -> Result<Output> {
+        let first_seed = seeds.start.to_string();
+        let mut all = vec!["--until-failure", "--first-seed", &first_seed];
+        all.extend(arguments.split(' '));
+        self.run(seeds.end - seeds.start, &all)
     }
 }
 
