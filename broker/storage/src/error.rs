@@ -202,6 +202,15 @@ pub enum AppendError {
         /// The coordinator epoch of the producer's last marker.
         current_epoch: CoordinatorEpoch,
     },
+    /// The log ends so close to the largest offset that a batch may not fit. No log gets there by appends.
+    #[error(
+        "the log ends at offset {end}, which leaves no offsets for further records; a checkpoint or the name of a segment \
+         file was corrupt, so rebuild this replica or recreate the topic"
+    )]
+    OutOfOffsets {
+        /// The log end offset.
+        end: Offset,
+    },
     /// The topic belongs to a mirror link, and producers may not write to it.
     #[error("{}", crate::ReadOnly::from_mark(.link))]
     ReadOnlyMirror {
@@ -279,6 +288,7 @@ impl AppendError {
             AppendError::TransactionEnding { .. } => ErrorCode::ConcurrentTransactions,
             AppendError::LateMarker { .. } => ErrorCode::InvalidProducerEpoch,
             AppendError::CoordinatorFenced { .. } => ErrorCode::TransactionCoordinatorFenced,
+            AppendError::OutOfOffsets { .. } => ErrorCode::UnknownServerError,
             AppendError::ReadOnlyMirror { .. } => ErrorCode::PolicyViolation,
             AppendError::NotMirrorOf { .. } => ErrorCode::ProducerFenced,
             AppendError::UnexpectedEnd { .. } => ErrorCode::OutOfOrderSequenceNumber,

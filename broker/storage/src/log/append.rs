@@ -29,6 +29,9 @@ use crate::producer_state::ProducedRange;
 use crate::segment::{AppendedBatch, Segment};
 use crate::transaction_marker::TransactionMarker;
 
+/// The highest base offset after which the offsets of any batch still fit.
+const BASE_OFFSET_MAX: Offset = Offset(i64::MAX - u32::MAX as i64);
+
 /// What an append did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AppendInfo {
@@ -134,6 +137,10 @@ impl<E: Env> Log<E> {
         epoch: LeaderEpoch,
         pages: &Pages,
     ) -> Result<AppendInfo, AppendError> {
+        if self.log_end_offset > BASE_OFFSET_MAX {
+            return Err(AppendError::OutOfOffsets { end: self.log_end_offset });
+        }
+
         let mut header = batch.header;
         header.base_offset = self.log_end_offset;
         header.leader_epoch = epoch;

@@ -265,3 +265,20 @@ fn recovery_keeps_a_batch_after_a_gap_when_the_next_base_offset_is_corrupt() {
         assert_eq!(log.log.lock().log_end_offset(), Offset(11));
     });
 }
+
+#[test]
+fn a_checkpoint_at_the_largest_offset_fails_appends_and_no_assertion() {
+    simulate(|env| async move {
+        let log = open(&env, &config(), START, After::Crash).await;
+        log.append(&[1]).await;
+        let checkpoint = LogCheckpoint { log_start_offset: Offset(i64::MAX), ..log.close().await };
+        let log = open(&env, &config(), checkpoint, After::Crash).await;
+
+        let mut builder = BatchBuilder::new();
+        builder.push(TimestampMs(5), None, Some(b"one too many"), &[]);
+        let batch = ProducedBatch::validate(&builder.build(), 9, &config(), TimestampMs(5)).unwrap();
+        let append = ottla_storage::append_as_leader(&log.log, &batch, || Some(LeaderEpoch(4))).await;
+
+        assert!(matches!(append, Err(ottla_storage::AppendError::OutOfOffsets { .. })), "{append:?}");
+    });
+}
