@@ -105,9 +105,9 @@ fn nodes(fenced: &BTreeMap<NodeId, bool>, loads: &BTreeMap<NodeId, Load>, cluste
         let pod = pods.get(id);
         let restart = restarts.get(id);
         let load = loads.get(id).copied().unwrap_or_default();
-        let state = if fenced.get(id) == Some(&true) || pod.is_some_and(|pod| pod["ready"] != true) {
-            "down"
-        } else if pod.is_none() && !fenced.contains_key(id) {
+        let is_pod_unready = pod.is_some_and(|pod| pod["ready"] != true);
+        let is_absent = pod.is_none() && !fenced.contains_key(id);
+        let state = if fenced.get(id) == Some(&true) || is_pod_unready || is_absent {
             "down"
         } else if load.out_of_sync > 0 {
             "catchingUp"

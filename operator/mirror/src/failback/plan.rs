@@ -1,5 +1,7 @@
 //! Chooses where each partition of a diverged topic is truncated. It only reads the two clusters.
 //!
+//! This is the link back after a failover, the *switch*: its source is the standby, and its target has the diverged topic.
+//!
 //! Up to the standby's log end at the switch, both clusters should have the same records. A partition keeps those, less any
 //! transaction that spans the switch ([`boundary`]). Where that cannot be shown to leave a true copy, the partition is
 //! emptied and copied afresh, and its truncation says why.

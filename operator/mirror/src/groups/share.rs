@@ -22,8 +22,9 @@ const QUEUE_TOPIC: &str = "errors.deadletterqueue.topic.name";
 
 type Configs = BTreeMap<String, String>;
 
-/// Refusals that only an administrator can end. They are warnings, so that they hold up nothing else. For what is not
-/// copied and the remedy, it has the first error and the groups.
+/// Refusals that only an administrator can end. They are warnings, so that they hold up nothing else.
+///
+/// The key is what is not copied, with the remedy. The value is the first error, with the affected groups.
 #[derive(Default)]
 pub(super) struct LeftOut(BTreeMap<(&'static str, &'static str), (String, BTreeSet<String>)>);
 
@@ -61,7 +62,8 @@ impl LeftOut {
     }
 }
 
-/// The start offsets of the selected share groups that read a copied topic. One that is unknown holds up no other.
+/// The start offsets of the selected share groups that read a copied topic. A partition whose start offset is
+/// unknown is skipped, and the group's other partitions are still returned.
 pub(super) async fn fetch<'a, E: Env>(
     session: &Session<'_, E>,
     routes: &BTreeMap<String, Arc<Route>>,

@@ -108,6 +108,7 @@ pub(super) async fn move_partitions<E: Env>(
             }
             if let Reassignment::Advancing { mut starts } = step {
                 if starts && !backlog.is_refused {
+                    // A plan that has just been charged to the daily budget waits until the status stores the charge.
                     starts = worker.balancers.lock().entry(key.clone()).or_default().begin(observed.now);
                 }
                 advance(facts, &layout, moves, starts, bytes_per_second, client)
