@@ -23,7 +23,8 @@ fuzz_target!(init: seeds::group_log(), |input: &[u8]| {
     let mut offset = Offset(0);
     while input.len() >= 5 {
         let flags = input.get_u8();
-        let (key_length, value_length) = (usize::from(input.get_u16()), usize::from(input.get_u16()));
+        let key_length = usize::from(input.get_u16());
+        let value_length = usize::from(input.get_u16());
         let key = input.split_to(key_length.min(input.len()));
         let value = input.split_to(value_length.min(input.len()));
         if flags & TRANSACTION_ENDS != 0 {

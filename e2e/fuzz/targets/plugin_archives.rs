@@ -19,7 +19,8 @@ fn count_entries(dir: &Path) -> u64 {
 }
 
 fuzz_target!(init: seeds::plugin_archives(), |archive: &[u8]| {
-    let (dir, mut file) = (tempfile::tempdir().unwrap(), tempfile::tempfile().unwrap());
+    let dir = tempfile::tempdir().unwrap();
+    let mut file = tempfile::tempfile().unwrap();
     file.write_all(archive).unwrap();
     let root = dir.path().join("plugin");
     let _ = plugins::unpack(file, "download", Destination::new(&root, LIMITS).unwrap());

@@ -22,7 +22,8 @@ fuzz_target!(init: seeds::transaction_log(), |input: &[u8]| {
     let mut coordinator = TransactionCoordinator::new(Arc::default());
     coordinator.apply(record);
     // Whatever was loaded, the timers come to rest and no transaction stays prepared.
-    let (now, wall_clock) = (Instant::from_origin(Duration::from_secs(3600)), TimestampMs(1_700_000_000_000));
+    let now = Instant::from_origin(Duration::from_secs(3600));
+    let wall_clock = TimestampMs(1_700_000_000_000);
 coordinator.on_loaded(Instant::default(), wall_clock);
     while let Some(decision) = coordinator.on_timer(now, wall_clock, TransactionVersion::V2) {
         coordinator.accept(decision, now);

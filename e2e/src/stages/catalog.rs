@@ -17,7 +17,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("test", 474, "cargo test: unit and property tests, and the real programs once", &[], super::test::run),
     Stage::gate("build", 55, "the programs that the following stages test; no library is compiled twice", &[], super::build::run),
     Stage::gate("sim", 126, "simulated clusters under faults", &[], super::sim::run),
-    Stage::extra("sim-mutations", 120, "tests and the simulator detect every injected bug", &[], super::sim_mutations::run),
+    Stage::extra("sim-mutations", 55, "tests and the simulator detect every injected bug", &[], super::sim_mutations::run),
     Stage::extra("sim-links", 300, "simulated mirror links under faults: copying, promotion, failover", &[], super::sim_links::run),
     Stage::extra("fuzz", 650, "every decoder under libFuzzer", &[Cxx], super::fuzz::run),
     Stage::gate("node", 1, "one broker: start, bad configuration, stop, kill, HTTP endpoint", &[], super::node::run),

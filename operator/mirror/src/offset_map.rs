@@ -236,10 +236,13 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(16))]
         #[test]
         fn a_thinned_and_stored_map_skips_nothing(steps in prop::collection::vec((0..3i64, 0..3i64, 1..4i64), 0..1500)) {
-            let (mut map, mut copied, mut end) = (OffsetMap::default(), Vec::new(), (0, 0));
+            let mut map = OffsetMap::default();
+            let mut copied = Vec::new();
+            let mut end = (0, 0);
             map.add(0, 0, 0);
             for (source_gap, target_gap, length) in steps {
-                let (source, target) = (end.0 + source_gap, end.1 + target_gap);
+                let source = end.0 + source_gap;
+                let target = end.1 + target_gap;
                 map.add(source, target, length);
                 copied.extend((0..length).map(|index| (source + index, target + index)));
                 end = (source + length, target + length);

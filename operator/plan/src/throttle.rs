@@ -156,7 +156,9 @@ mod tests {
         /// limit.
         #[test]
         fn every_reassignment_finishes(written in 0..10 * LIMIT, mut bytes in 1..100 * LIMIT, lag_pattern: u64) {
-            let (mut throttle, mut copied, mut second) = (Throttle::default(), 0, 0);
+            let mut throttle = Throttle::default();
+            let mut copied = 0;
+            let mut second = 0;
             while copied < bytes {
                 let others_lag = lag_pattern >> (second / 10 % 64) & 1 == 1;
                 throttle.adapt(at(second), &one(&[1], bytes, Some(bytes - copied)), others_lag);

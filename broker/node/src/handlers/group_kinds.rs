@@ -51,7 +51,8 @@ macro_rules! describe_handler {
             call: Call<E>,
             request: wire::$request,
         ) -> wire::$response {
-            let (image, disabled) = (call.image(), super::group_kinds::why_disabled(&call, $kind));
+            let image = call.image();
+            let disabled = super::group_kinds::why_disabled(&call, $kind);
             let mut response = wire::$response::default();
             for group_id in super::groups::at_most_twice(request.group_ids, |id| Some(id)) {
                 let read = |it: &coordinator::GroupCoordinator| it.$read(&group_id, &image.topics);
@@ -68,7 +69,8 @@ macro_rules! describe_handler {
                     None => found,
                 };
                 let mut described = described.unwrap_or_else(|error| {
-                    let (error_code, error_message) = (error.code(), disabled.clone());
+                    let error_code = error.code();
+                    let error_message = disabled.clone();
                     wire::$module::DescribedGroup {
                         group_id,
                         error_code,

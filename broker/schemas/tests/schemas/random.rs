@@ -22,7 +22,8 @@ proptest! {
         for (to, from, kind) in changes {
             // Most changes replace a word with a word, which keeps the syntax valid.
             let pick = |index: Index| if kind < 200 { *index.get(&words) } else { index.index(tokens.len()) };
-            let (to, from) = (pick(to), pick(from));
+            let to = pick(to);
+            let from = pick(from);
             tokens[to] = tokens[from];
         }
         exercise(&[tokens.concat(), vec![0], record].concat());

@@ -152,7 +152,7 @@ impl Reader {
         result.and(fetched.errors.into_iter().next().map_or(Ok(()), |(_, error)| Err(error.into())))
     }
 
-    /// Prints as many records as are wanted, and advances `next` past them.
+    /// Prints as many records as were requested, and advances `next` past them.
     fn print(&mut self, fetched: &FetchedPartition, next: &mut Offset) -> Result<(), Error> {
         let mut text = Vec::new();
         let mut end = fetched.next_offset;

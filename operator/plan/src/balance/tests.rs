@@ -225,8 +225,10 @@ let existing = if rebalance { ExistingReplicas::MayMove } else { ExistingReplica
         for (id, dirs) in &mut log_dirs {
             dirs.values_mut().for_each(|held| held.retain(|at| partitions[at].replicas.contains(id)));
             let size = |held: &BTreeSet<TopicPartition>| held.iter().map(|at| partitions[at].bytes).sum::<u64>();
-            let (total, tenths) = (loads(&partitions)[id], 10 * dir_count as u64);
-            let (least, most) = ((total * 9).div_ceil(tenths), total * 11 / tenths);
+            let total = loads(&partitions)[id];
+            let tenths = 10 * dir_count as u64;
+            let least = (total * 9).div_ceil(tenths);
+            let most = total * 11 / tenths;
             let arriving = loads(&partitions)[id] - dirs.values().map(size).sum::<u64>();
             let excess: u64 = dirs.values().map(|held| size(held).saturating_sub(most)).sum();
             let deficit: u64 = dirs.values().map(|held| least.saturating_sub(size(held))).sum();

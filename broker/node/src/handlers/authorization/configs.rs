@@ -84,7 +84,8 @@ macro_rules! alters_configs {
         impl RequiredRights for wire::$request {
             fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
                 let denied = remove_denied(&mut self.resources, |resource| {
-                    let (resource_type, name) = (resource.resource_type, &resource.resource_name);
+                    let resource_type = resource.resource_type;
+                    let name = &resource.resource_name;
                     let queue_denial = || {
                         resource.configs.iter().filter($sets_value).find_map(|config| {
                             dead_letter_denial(access, resource_type, &config.name, config.value.as_deref()?)
