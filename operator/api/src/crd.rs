@@ -114,7 +114,7 @@ fn kafka_schema() -> Value {
     let mut schema = resource::<KafkaSchemaSpec, KafkaSchemaStatus>(
         "A subject in the schema registry of a Kafka cluster.",
     );
-    schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_schema::CHANGES).into();
+    schema["x-kubernetes-validations"] = validations(&[], kafka_schema::CHANGES).into();
 
     let mut crd = crd("KafkaSchema", "oks", schema, columns);
     crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
@@ -132,7 +132,7 @@ fn kafka_group() -> Value {
 
     let mut schema =
         resource::<KafkaGroupSpec, KafkaGroupStatus>("The configs of a group of a Kafka cluster.");
-    schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_group::CHANGES).into();
+    schema["x-kubernetes-validations"] = validations(&[], kafka_group::CHANGES).into();
 
     let mut crd = crd("KafkaGroup", "okg", schema, columns);
     crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.cluster"}]);
@@ -168,7 +168,7 @@ fn kafka_connector() -> Value {
     ]);
 
     let mut schema = resource::<KafkaConnectorSpec, KafkaConnectorStatus>("A connector of a KafkaConnect.");
-    schema["x-kubernetes-validations"] = validations::<()>(&[], kafka_connector::CHANGES).into();
+    schema["x-kubernetes-validations"] = validations(&[], kafka_connector::CHANGES).into();
     let mut crd = crd("KafkaConnector", "okctr", schema, columns);
     crd["spec"]["versions"][0]["selectableFields"] = json!([{"jsonPath": ".spec.connect"}]);
     with_scale(crd, ".spec.tasksMax", ".status.taskCount")

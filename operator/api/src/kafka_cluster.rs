@@ -22,6 +22,7 @@ mod schema_registry;
 mod security;
 mod security_rules;
 mod storage;
+mod topic_policy;
 
 pub use durability::Durability;
 pub(crate) use kerberos::NOT_A_SERVICE_NAME;
@@ -32,8 +33,9 @@ pub use remote_storage::{BucketCredentials, BucketCredentialsType, BucketProxy, 
 pub use restore::Restore;
 pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
 pub use storage::*;
+pub use topic_policy::{ConfigLimit, CountRange, PolicyAction, TopicPolicy, TopicTotals};
 
-pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, violations};
+pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, transition_violations, violations};
 pub use security::{
     CaSource, CertificateAuthorities, CertificateSubject, ClusterAuthorization, ClusterAuthorizationType,
     IssuerRef, ListenerAuthentication, ListenerAuthenticationType, ListenerCertificate, MirrorAccess,
@@ -143,6 +145,12 @@ pub struct KafkaClusterSpec {
     #[schemars(length(max = 100))]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["namespace"]))]
     pub mirror_namespaces: Vec<MirrorNamespace>,
+    /// Rules for the names, partitions, replicas, configs and deletion of topics. They hold for every client, and every
+    /// matching policy applies. A change restarts no pod and changes no topic.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 100))]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
+    pub topic_policies: Vec<TopicPolicy>,
     /// Controls when changes to the running cluster are applied: approval, maintenance windows, and whether a
     /// restart may make partitions unavailable.
     #[serde(default)]

@@ -11,7 +11,7 @@ use crate::config_value::{LongConfigValue, without_nulls};
 use crate::rule::Transition;
 use crate::schema::{schema_of, schema_violations};
 use crate::status::not_observed;
-use crate::{Condition, ConfigValue, Violation};
+use crate::{Condition, ConfigValue, KafkaConnector, Violation};
 
 /// Desired state of a connector. Its name in Kafka Connect is `metadata.name`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -146,10 +146,11 @@ pub struct ConnectorTask {
     pub error_id: Option<i32>,
 }
 
-pub(crate) const CHANGES: &[Transition] = &[Transition {
+pub(crate) const CHANGES: &[Transition<KafkaConnector>] = &[Transition {
     field: "spec.connect",
     message: "a connector cannot move to other workers: restore the previous value, or delete and create the KafkaConnector",
     cel: "self.spec.connect == oldSelf.spec.connect || !has(oldSelf.status) || !has(oldSelf.status.connectorName)",
+    holds: |change| change.new.spec.connect == change.old.spec.connect || !change.status_has("connectorName"),
 }];
 
 /// The OpenAPI schema of the spec.

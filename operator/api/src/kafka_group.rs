@@ -11,7 +11,7 @@ use crate::config_value::{AnyConfigValue, without_nulls};
 use crate::rule::{Rule, Transition, check, validations};
 use crate::schema::{schema_of, schema_violations};
 use crate::status::not_observed;
-use crate::{Condition, ConfigValue, Violation};
+use crate::{Condition, ConfigValue, KafkaGroup, Violation};
 
 /// Desired configs of a group. The resource never creates or deletes the group, and never changes its offsets.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -58,11 +58,12 @@ const MOVED: &str =
     "a group cannot move to another cluster: restore the previous value, or create another KafkaGroup";
 
 /// These fields can be corrected as long as no config has been applied.
-pub(crate) const CHANGES: &[Transition] = &[
+pub(crate) const CHANGES: &[Transition<KafkaGroup>] = &[
     Transition {
         field: "spec.cluster",
         message: MOVED,
         cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.groupId)",
+        holds: |change| change.new.spec.cluster == change.old.spec.cluster || !change.status_has("groupId"),
     },
     Transition {
         field: "spec.clusterNamespace",
@@ -70,6 +71,10 @@ pub(crate) const CHANGES: &[Transition] = &[
         cel: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || \
               !has(oldSelf.status) || !has(oldSelf.status.groupId)",
+        holds: |change| {
+            change.new.spec.cluster_namespace == change.old.spec.cluster_namespace
+                || !change.status_has("groupId")
+        },
     },
     Transition {
         field: "spec.groupId",
@@ -77,6 +82,10 @@ pub(crate) const CHANGES: &[Transition] = &[
         cel: "(has(self.spec.groupId) ? self.spec.groupId : self.metadata.name) == \
               (has(oldSelf.spec.groupId) ? oldSelf.spec.groupId : self.metadata.name) || \
               !has(oldSelf.status) || !has(oldSelf.status.groupId)",
+        holds: |change| {
+            change.keeps(|group| group.spec.group_id.as_ref().unwrap_or(&group.metadata.name))
+                || !change.status_has("groupId")
+        },
     },
 ];
 

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::rule::validations;
 use crate::{Quantity, Resources, SecretKeyRef};
-pub(crate) use rules::{LINK, SCHEMA, violations};
+pub(crate) use rules::{LINK, SCHEMA, SPEC_CHANGES, violations};
 pub use settings::{
     AclSync, ConfigSync, GroupSelection, LinkSettings, LinkState, MirrorMaker2, MirrorMode, Naming,
     OffsetSyncs, OnGap, StartFrom, TakeOver, TopicOverride, TopicSelection,
@@ -21,7 +21,7 @@ pub use status::{KafkaMirrorLinkStatus, LinkProblem, ObservedLinkState, RecopySt
 /// Desired state of a mirror link.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = validations(rules::SPEC, rules::SPEC_CHANGES)))]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::SPEC, SPEC_CHANGES)))]
 pub struct KafkaMirrorLinkSpec {
     /// The cluster to copy from.
     pub source: LinkSide,

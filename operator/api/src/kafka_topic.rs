@@ -131,11 +131,12 @@ pub(crate) const TOPIC: &[Rule<KafkaTopic>] = &[Rule {
 }];
 
 /// These fields can be corrected as long as the topic has not been created.
-pub(crate) const TOPIC_CHANGES: &[Transition] = &[
+pub(crate) const TOPIC_CHANGES: &[Transition<KafkaTopic>] = &[
     Transition {
         field: "spec.cluster",
         message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic",
         cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.topicId)",
+        holds: |change| change.new.spec.cluster == change.old.spec.cluster || !change.status_has("topicId"),
     },
     Transition {
         field: "spec.clusterNamespace",
@@ -143,6 +144,10 @@ pub(crate) const TOPIC_CHANGES: &[Transition] = &[
         cel: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || \
               !has(oldSelf.status) || !has(oldSelf.status.topicId)",
+        holds: |change| {
+            change.new.spec.cluster_namespace == change.old.spec.cluster_namespace
+                || !change.status_has("topicId")
+        },
     },
     Transition {
         field: "spec.topicName",
@@ -150,6 +155,7 @@ pub(crate) const TOPIC_CHANGES: &[Transition] = &[
         cel: "(has(self.spec.topicName) ? self.spec.topicName : self.metadata.name) == \
               (has(oldSelf.spec.topicName) ? oldSelf.spec.topicName : self.metadata.name) || \
               !has(oldSelf.status) || !has(oldSelf.status.topicId)",
+        holds: |change| change.new.topic_name() == change.old.topic_name() || !change.status_has("topicId"),
     },
 ];
 

@@ -17,7 +17,7 @@ pub use acl::{
     AclOperation, AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType, UserAuthorization,
     UserAuthorizationType,
 };
-pub(crate) use rules::{SECRET_KEY_REF, USER, USER_CHANGES, violations};
+pub(crate) use rules::{QUOTAS, SECRET_KEY_REF, USER, USER_CHANGES, violations};
 pub use status::{IssuedCertificate, KafkaUserStatus, UserPart};
 
 /// Desired state of a Kafka user.
@@ -141,7 +141,7 @@ pub struct SecretKeyRef {
 /// The quotas of a user. Each applies on every broker separately, to all of the user's clients together.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(extend("x-kubernetes-validations" = validations(rules::QUOTAS, &[])))]
+#[schemars(extend("x-kubernetes-validations" = validations(QUOTAS, &[])))]
 pub struct UserQuotas {
     /// Produced bytes per second.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -25,6 +25,7 @@ mod rule;
 mod schema;
 mod status;
 mod template;
+mod transition;
 mod unbuilt;
 mod violation;
 mod yaml;
@@ -32,7 +33,7 @@ mod yaml;
 pub use balancing::*;
 pub use config_value::ConfigValue;
 pub use crd::crds;
-pub use file::{Document, FileError, Manifest, ManifestFile, Place, Skipped, read_documents};
+pub use file::*;
 pub use kafka_cluster::*;
 pub use kafka_connect::{
     CONNECT_CLIENT_PREFIXES, ConnectLogging, ConnectMetrics, ConnectPlugin, KafkaConnectSpec,

@@ -1,5 +1,5 @@
 //! Validation rules. Each is written twice, side by side: in CEL for the API server, and in Rust for local validation.
-//! The manifests in `e2e/invalid` test both forms.
+//! The manifests in `e2e/invalid` test both forms of a [`Rule`], and the stage `crds` those of a [`Transition`].
 
 use serde_json::{Value, json};
 
@@ -17,14 +17,52 @@ pub(crate) struct Rule<T> {
     pub(crate) holds: fn(&T) -> bool,
 }
 
-/// A CEL transition rule. Only the API server can check it, because local validation has no old value.
-pub(crate) struct Transition {
+/// A rule for every update of a `T`.
+pub(crate) struct Transition<T> {
     /// The field that a violation is reported at, as in [`Rule`].
     pub(crate) field: &'static str,
     /// What is wrong, and what to do instead.
     pub(crate) message: &'static str,
     /// The condition in CEL, where `oldSelf` is the previous value.
     pub(crate) cel: &'static str,
+    /// The same condition in Rust.
+    pub(crate) holds: fn(&Change<'_, T>) -> bool,
+}
+
+/// An update of a resource, or of a part that both sides have.
+pub(crate) struct Change<'a, T> {
+    pub(crate) old: &'a T,
+    pub(crate) new: &'a T,
+    /// The stored status. Without it, the old spec is assumed to have taken effect.
+    pub(crate) status: Option<&'a Value>,
+}
+
+impl<'a, T> Change<'a, T> {
+    /// A violation for each rule that the update of the value at `path` breaks.
+    pub(crate) fn violations(&self, rules: &[Transition<T>], path: &str) -> Vec<Violation> {
+        let broken = rules.iter().filter(|rule| !(rule.holds)(self));
+        broken.map(|rule| violation(path, rule.field, rule.message)).collect()
+    }
+
+    /// The update of one field.
+    pub(crate) fn part<P>(&self, field: fn(&T) -> &P) -> Change<'a, P> {
+        Change { old: field(self.old), new: field(self.new), status: self.status }
+    }
+
+    /// Whether a value is the same on both sides.
+    pub(crate) fn keeps<P: PartialEq>(&self, value: fn(&T) -> &P) -> bool {
+        value(self.old) == value(self.new)
+    }
+
+    /// Whether the operator has set this field of the status, or is assumed to have.
+    pub(crate) fn status_has(&self, field: &str) -> bool {
+        self.status.is_none_or(|status| !status[field].is_null())
+    }
+
+    /// A string of the stored status.
+    pub(crate) fn status_text(&self, field: &str) -> Option<&'a str> {
+        self.status?[field].as_str()
+    }
 }
 
 /// The message of a rule that rejects a feature that is not implemented yet.
@@ -38,17 +76,21 @@ pub(crate) use unsupported;
 /// Adds a violation for each rule that `value`, located at `path`, breaks.
 pub(crate) fn check<T>(rules: &[Rule<T>], path: &str, value: &T, violations: &mut Vec<Violation>) {
     for rule in rules.iter().filter(|rule| !(rule.holds)(value)) {
-        let path = match (path, rule.field) {
-            ("", field) => field.to_owned(),
-            (path, "") => path.to_owned(),
-            (path, field) => format!("{path}.{field}"),
-        };
-        violations.push(Violation::new(path, rule.message));
+        violations.push(violation(path, rule.field, rule.message));
     }
 }
 
+fn violation(path: &str, field: &str, message: &str) -> Violation {
+    let path = match (path, field) {
+        ("", field) => field.to_owned(),
+        (path, "") => path.to_owned(),
+        (path, field) => format!("{path}.{field}"),
+    };
+    Violation::new(path, message)
+}
+
 /// The rules as `x-kubernetes-validations`.
-pub(crate) fn validations<T>(rules: &[Rule<T>], transitions: &[Transition]) -> Vec<Value> {
+pub(crate) fn validations<T>(rules: &[Rule<T>], transitions: &[Transition<T>]) -> Vec<Value> {
     let rules = rules.iter().map(|rule| validation(rule.field, rule.message, rule.cel));
     let transitions = transitions.iter().map(|rule| validation(rule.field, rule.message, rule.cel));
     rules.chain(transitions).collect()

@@ -124,6 +124,19 @@ pub struct KafkaClusterStatus {
     /// The `spec.inheritedMetadata` that users and workers have. It stays while that is invalid or the cluster is paused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inherited_metadata: Option<crate::ExtraMetadata>,
+    /// Present while the operator manages the brokers' topic policies. The condition `TopicPoliciesReady` says whether
+    /// those of the spec are enforced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topic_policies: Option<TopicPoliciesStatus>,
+}
+
+/// The topic policies that the brokers have.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct TopicPoliciesStatus {
+    /// Hash of the policies that a broker has last reported, if it had any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub enforced_hash: Option<String>,
 }
 
 /// What clients need to connect to the schema registry, and the number of its pods.

@@ -40,6 +40,7 @@ const OWNED_KEYS: &[(&str, &str)] = &[
     ("ottla.http.listener", "remove it"),
     ("ottla.durability", "use spec.durability"),
     ("ottla.log.level", "use spec.logLevel"),
+    ("ottla.topic.policies", "use spec.topicPolicies"),
     ("ottla.peer.domain", "remove it"),
     ("ottla.advertised.listeners.reload", "remove it"),
     ("ottla.authorizer.enforce", "use spec.authorization.enforce"),

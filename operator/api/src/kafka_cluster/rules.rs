@@ -11,7 +11,7 @@ use super::{
     listener_rules, schema_registry, security_rules, storage,
 };
 use crate::quantity::{cel_at_least, cel_text, thousandths};
-use crate::rule::{Rule, Transition, check, unsupported, validations};
+use crate::rule::{Change, Rule, Transition, check, unsupported, validations};
 use crate::schema::{schema_of, schema_violations};
 use crate::{ConfigValue, KafkaCluster, Violation};
 
@@ -118,12 +118,19 @@ fn node_ids(pool: &Pool) -> Range<i64> {
     i64::from(pool.first_node_id)..i64::from(pool.first_node_id) + i64::from(pool.replicas)
 }
 
-const SPEC_CHANGES: &[Transition] = &[Transition {
+const SPEC_CHANGES: &[Transition<KafkaClusterSpec>] = &[Transition {
     field: "pools",
     message: "a pool reuses the node IDs of an existing pool, whose volumes hold data: give it another \
                   firstNodeId, or restore the old pool name",
     cel: "self.pools.all(pool, oldSelf.pools.all(old, old.name == pool.name || \
               pool.firstNodeId >= old.firstNodeId + old.replicas || old.firstNodeId >= pool.firstNodeId + pool.replicas))",
+    holds: |change| {
+        change.new.pools.iter().all(|pool| {
+            let ids = node_ids(pool);
+            let others = change.old.pools.iter().filter(|old| old.name != pool.name);
+            others.map(node_ids).all(|taken| ids.start >= taken.end || taken.start >= ids.end)
+        })
+    },
 }];
 
 pub(super) const POOL: &[Rule<Pool>] = &[Rule {
@@ -133,16 +140,21 @@ pub(super) const POOL: &[Rule<Pool>] = &[Rule {
     holds: |pool| is_label(&pool.name),
 }];
 
-pub(super) const POOL_CHANGES: &[Transition] = &[
+pub(super) const POOL_CHANGES: &[Transition<Pool>] = &[
     Transition {
         field: "firstNodeId",
         message: "firstNodeId is immutable, because volumes are tied to node IDs: restore the previous value",
         cel: "self.firstNodeId == oldSelf.firstNodeId",
+        holds: |change| change.new.first_node_id == change.old.first_node_id,
     },
     Transition {
         field: "roles",
         message: unsupported!("changing the roles of an existing pool is", "restore the previous roles"),
         cel: "size(self.roles) == size(oldSelf.roles) && self.roles.all(role, role in oldSelf.roles)",
+        holds: |change| {
+            change.new.roles.len() == change.old.roles.len()
+                && change.new.roles.iter().all(|role| change.old.roles.contains(role))
+        },
     },
 ];
 
@@ -287,7 +299,36 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     super::remote_storage::check_spec(spec, violations);
     super::restore::check_spec(spec, violations);
     schema_registry::check_spec(spec, violations);
+    super::topic_policy::check_spec(spec, violations);
     found
+}
+
+/// Validates an update of a cluster.
+pub(crate) fn transition_violations(cluster: &Change<'_, KafkaCluster>) -> Vec<Violation> {
+    let mut violations = cluster.violations(storage::BOUND_STORAGE_CHANGES, "");
+    violations.extend(cluster.part(|cluster| &cluster.spec).violations(SPEC_CHANGES, "spec"));
+
+    for (index, pool) in kept_pools(cluster) {
+        let path = format!("spec.pools[{index}]");
+        violations.extend(pool.violations(POOL_CHANGES, &path));
+
+        let storage = pool.part(|pool| &pool.storage);
+        violations.extend(storage.violations(storage::STORAGE_CHANGES, &format!("{path}.storage")));
+    }
+    violations
+}
+
+/// The pools that both sides have, each with its new index and its entry of `status.pools`.
+pub(super) fn kept_pools<'a>(
+    cluster: &Change<'a, KafkaCluster>,
+) -> impl Iterator<Item = (usize, Change<'a, Pool>)> {
+    let statuses = cluster.status.and_then(|status| status["pools"].as_array());
+
+    cluster.new.spec.pools.iter().enumerate().filter_map(move |(index, new)| {
+        let old = cluster.old.spec.pools.iter().find(|old| old.name == new.name)?;
+        let status = statuses.into_iter().flatten().find(|status| status["name"] == new.name);
+        Some((index, Change { old, new, status }))
+    })
 }
 
 /// Whether `name` is an RFC 1123 label, apart from its length.

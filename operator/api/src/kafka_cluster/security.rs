@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::security_rules as rules;
 use super::{KafkaClusterSpec, KeytabSource, Listener, kerberos};
+use crate::UserQuotas;
 use crate::rule::validations;
 
 /// The source of a TLS listener's certificate. Without `secretName` and `issuerRef`, it is the cluster's
@@ -250,7 +251,7 @@ pub enum ClusterAuthorizationType {
 }
 
 /// Allows another namespace to have `KafkaUser` and `KafkaTopic` resources of this cluster.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::USER_NAMESPACE, &[])))]
 pub struct UserNamespace {
@@ -266,6 +267,13 @@ pub struct UserNamespace {
     /// backup also has deleted records, and the topics of whoever used the prefixes before.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub allow_restores: bool,
+    /// The most users that the namespace may have in this cluster. Lowering it revokes no user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0, max = 1_000_000))]
+    pub max_users: Option<u32>,
+    /// The highest quotas of each of the namespace's users. A user that sets no quota, or a higher one, gets the maximum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_quotas: Option<UserQuotas>,
 }
 
 /// Allows the `KafkaMirrorLink` resources of another namespace to use this cluster.

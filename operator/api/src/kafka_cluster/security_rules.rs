@@ -239,6 +239,14 @@ pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation
     }
     for (index, grant) in spec.user_namespaces.iter().enumerate() {
         check(USER_NAMESPACE, &format!("spec.userNamespaces[{index}]"), grant, violations);
+        if let Some(quotas) = &grant.max_quotas {
+            check(
+                crate::kafka_user::QUOTAS,
+                &format!("spec.userNamespaces[{index}].maxQuotas"),
+                quotas,
+                violations,
+            );
+        }
     }
     for (index, grant) in spec.mirror_namespaces.iter().enumerate() {
         check(MIRROR_NAMESPACE, &format!("spec.mirrorNamespaces[{index}]"), grant, violations);

@@ -3,9 +3,10 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::quantity::{cel_at_least, cel_text};
-use crate::rule::{Rule, Transition, check, validations};
-use crate::{ExtraMetadata, Quantity, Violation};
+use super::rules::kept_pools;
+use crate::quantity::{cel_at_least, cel_text, thousandths};
+use crate::rule::{Change, Rule, Transition, check, validations};
+use crate::{ExtraMetadata, KafkaCluster, Pool, Quantity, Violation};
 
 /// Persistent storage of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -93,7 +94,7 @@ const STORAGE: &[Rule<Storage>] = &[
 ];
 
 /// Rules of the whole resource, because only the status says whether a size or a class has taken effect.
-pub(crate) const BOUND_STORAGE_CHANGES: &[Transition] = &[
+pub(crate) const BOUND_STORAGE_CHANGES: &[Transition<KafkaCluster>] = &[
     Transition {
         field: "spec.pools",
         message: "volumes cannot shrink: use the previous storage.size, or at least the size that the pool's PVCs have \
@@ -106,6 +107,7 @@ pub(crate) const BOUND_STORAGE_CHANGES: &[Transition] = &[
             cel_text!("pool.storage.size"),
             ").compareTo(quantity(live.boundSize)) >= 0)))"
         ),
+        holds: |change| kept_pools(change).all(|(_, pool)| allows_size(&pool)),
     },
     Transition {
         field: "spec.pools",
@@ -117,13 +119,30 @@ pub(crate) const BOUND_STORAGE_CHANGES: &[Transition] = &[
               has(oldSelf.status) && has(oldSelf.status.pools) && oldSelf.status.pools.exists(live, \
               live.name == pool.name && (has(live.boundSize) && live.boundSize == '0' || \
               has(live.boundClass) && has(pool.storage.class) && live.boundClass == pool.storage.class))))",
+        holds: |change| kept_pools(change).all(|(_, pool)| allows_class(&pool)),
     },
 ];
 
-const STORAGE_CHANGES: &[Transition] = &[Transition {
+fn allows_size(pool: &Change<'_, Pool>) -> bool {
+    let size = pool.new.storage.size.bytes();
+    let bound_size = pool.status_text("boundSize").and_then(thousandths);
+
+    size >= pool.old.storage.size.bytes() || bound_size.is_some_and(|bound| u128::from(size) * 1000 >= bound)
+}
+
+fn allows_class(pool: &Change<'_, Pool>) -> bool {
+    let class = pool.new.storage.class.as_deref();
+    let is_unbound = pool.status_text("boundSize") == Some("0");
+    let is_bound_class = class.is_some() && class == pool.status_text("boundClass");
+
+    class == pool.old.storage.class.as_deref() || is_unbound || is_bound_class
+}
+
+pub(super) const STORAGE_CHANGES: &[Transition<Storage>] = &[Transition {
     field: "volumes",
     message: "the number of volumes is immutable: add a pool with the new number, then remove this pool",
     cel: "(has(self.volumes) ? self.volumes : 1) == (has(oldSelf.volumes) ? oldSelf.volumes : 1)",
+    holds: |change| change.new.volumes == change.old.volumes,
 }];
 
 /// Adds the violations of the storage at `path`.

@@ -12,7 +12,7 @@ use crate::schema::{schema_of, schema_violations};
 use crate::{KafkaConnect, Violation};
 
 macro_rules! fixed {
-    ($($field:literal),+) => {
+    ($($field:literal => $member:ident),+) => {
         &[$(Transition {
             field: concat!("spec.", $field),
             message: "the workers would lose their connectors and offsets: restore the previous value, or delete and \
@@ -21,18 +21,19 @@ macro_rules! fixed {
                 "(has(self.spec.", $field, ") ? self.spec.", $field, " : '') == (has(oldSelf.spec.", $field,
                 ") ? oldSelf.spec.", $field, " : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
             ),
+            holds: |change| change.new.spec.$member == change.old.spec.$member || !change.status_has("groupId"),
         }),+]
     };
 }
 
 /// These fields can be corrected until the workers are created.
-pub(crate) const CHANGES: &[Transition] = fixed!(
-    "cluster",
-    "clusterNamespace",
-    "groupId",
-    "configStorageTopic",
-    "offsetStorageTopic",
-    "statusStorageTopic"
+pub(crate) const CHANGES: &[Transition<KafkaConnect>] = fixed!(
+    "cluster" => cluster,
+    "clusterNamespace" => cluster_namespace,
+    "groupId" => group_id,
+    "configStorageTopic" => config_storage_topic,
+    "offsetStorageTopic" => offset_storage_topic,
+    "statusStorageTopic" => status_storage_topic
 );
 
 // A StatefulSet's name has at most 52 characters.

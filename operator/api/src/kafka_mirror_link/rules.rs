@@ -76,11 +76,12 @@ pub(super) const SPEC: &[Rule<KafkaMirrorLinkSpec>] = &[
 ];
 
 /// The link's progress and the state of its topics are stored on the target, in a form that depends on the mode.
-pub(super) const SPEC_CHANGES: &[Transition] = &[
+pub(crate) const SPEC_CHANGES: &[Transition<KafkaMirrorLinkSpec>] = &[
     Transition {
         field: "mode",
         message: "a link cannot change its mode: restore the previous value, or create another KafkaMirrorLink",
         cel: "self.mode == oldSelf.mode",
+        holds: |change| change.new.settings.mode == change.old.settings.mode,
     },
     Transition {
         field: "target",
@@ -89,6 +90,10 @@ pub(super) const SPEC_CHANGES: &[Transition] = &[
               (has(oldSelf.target.cluster) ? oldSelf.target.cluster : '') && \
               (has(self.target.clusterNamespace) ? self.target.clusterNamespace : '') == \
               (has(oldSelf.target.clusterNamespace) ? oldSelf.target.clusterNamespace : '')",
+        holds: |change| {
+            change.new.target.cluster == change.old.target.cluster
+                && change.new.target.cluster_namespace == change.old.target.cluster_namespace
+        },
     },
 ];
 

@@ -12,11 +12,12 @@ const MOVED: &str =
     "a subject cannot move to another cluster: restore the previous value, or create another KafkaSchema";
 
 /// These fields can be corrected as long as the schema has not been registered.
-pub(crate) const CHANGES: &[Transition] = &[
+pub(crate) const CHANGES: &[Transition<KafkaSchema>] = &[
     Transition {
         field: "spec.cluster",
         message: MOVED,
         cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.id)",
+        holds: |change| change.new.spec.cluster == change.old.spec.cluster || !change.status_has("id"),
     },
     Transition {
         field: "spec.clusterNamespace",
@@ -24,6 +25,9 @@ pub(crate) const CHANGES: &[Transition] = &[
         cel: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || \
               !has(oldSelf.status) || !has(oldSelf.status.id)",
+        holds: |change| {
+            change.new.spec.cluster_namespace == change.old.spec.cluster_namespace || !change.status_has("id")
+        },
     },
     Transition {
         field: "spec.subject",
@@ -31,6 +35,10 @@ pub(crate) const CHANGES: &[Transition] = &[
         cel: "(has(self.spec.subject) ? self.spec.subject : self.metadata.name) == \
               (has(oldSelf.spec.subject) ? oldSelf.spec.subject : self.metadata.name) || \
               !has(oldSelf.status) || !has(oldSelf.status.id)",
+        holds: |change| {
+            change.keeps(|schema| schema.spec.subject.as_ref().unwrap_or(&schema.metadata.name))
+                || !change.status_has("id")
+        },
     },
 ];
 

@@ -32,11 +32,12 @@ pub(crate) const USER: &[Rule<KafkaUser>] = &[
 ];
 
 /// These fields can be corrected as long as the resource owns no principal.
-pub(crate) const USER_CHANGES: &[Transition] = &[
+pub(crate) const USER_CHANGES: &[Transition<KafkaUser>] = &[
     Transition {
         field: "spec.cluster",
         message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser",
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster",
+        holds: |change| change.new.spec.cluster == change.old.spec.cluster || !change.status_has("username"),
     },
     Transition {
         field: "spec.clusterNamespace",
@@ -44,6 +45,10 @@ pub(crate) const USER_CHANGES: &[Transition] = &[
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
               (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '')",
+        holds: |change| {
+            change.new.spec.cluster_namespace == change.old.spec.cluster_namespace
+                || !change.status_has("username")
+        },
     },
     Transition {
         field: "spec.userName",
@@ -51,6 +56,10 @@ pub(crate) const USER_CHANGES: &[Transition] = &[
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
               (has(self.spec.userName) ? self.spec.userName : self.metadata.name) == \
               (has(oldSelf.spec.userName) ? oldSelf.spec.userName : self.metadata.name)",
+        holds: |change| {
+            change.keeps(|user| user.spec.user_name.as_ref().unwrap_or(&user.metadata.name))
+                || !change.status_has("username")
+        },
     },
     Transition {
         field: "spec.authentication",
@@ -58,8 +67,18 @@ pub(crate) const USER_CHANGES: &[Transition] = &[
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
               (has(self.spec.authentication) && self.spec.authentication.type in ['tls', 'tls-external']) == \
               (has(oldSelf.spec.authentication) && oldSelf.spec.authentication.type in ['tls', 'tls-external'])",
+        holds: |change| {
+            has_certificate(change.new) == has_certificate(change.old) || !change.status_has("username")
+        },
     },
 ];
+
+fn has_certificate(user: &KafkaUser) -> bool {
+    matches!(
+        user.spec.authentication_type(),
+        Some(UserAuthenticationType::Tls | UserAuthenticationType::TlsExternal)
+    )
+}
 
 pub(super) const SPEC: &[Rule<KafkaUserSpec>] = &[
     Rule {
@@ -139,7 +158,7 @@ pub(crate) const SECRET_KEY_REF: &[Rule<SecretKeyRef>] = &[Rule {
     holds: |source| crate::resource::is_object_name(&source.name),
 }];
 
-pub(super) const QUOTAS: &[Rule<UserQuotas>] = &[Rule {
+pub(crate) const QUOTAS: &[Rule<UserQuotas>] = &[Rule {
     field: "controllerMutationRate",
     message: "use a rate above 0, or remove the field for no limit",
     cel: "!has(self.controllerMutationRate) || self.controllerMutationRate > 0.0",

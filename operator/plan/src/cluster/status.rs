@@ -106,6 +106,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         failed_volumes: failed_volumes::statuses(facts),
         lost_volumes: lost_volumes::statuses(facts),
         inherited_metadata: facts.inherited_metadata().cloned(),
+        topic_policies: facts.status.topic_policies.clone(),
         nodes: Some(format!("{ready}/{all}")),
         pools,
         image: image::last_ready_image(facts),

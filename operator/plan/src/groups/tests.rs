@@ -41,7 +41,7 @@ fn only_real_differences_are_changed() {
 #[test]
 fn a_grant_must_cover_the_group_and_its_dead_letter_topic() {
     let prefixes = vec!["shop-".to_owned(), "dlq.shop-".to_owned()];
-    let shop = UserNamespace { namespace: "shop".to_owned(), prefixes, allow_restores: false };
+    let shop = UserNamespace { namespace: "shop".to_owned(), prefixes, ..UserNamespace::default() };
     let grants =
         Grants { user_namespaces: vec![shop], topic_namespaces: vec!["*".to_owned()], ..Grants::default() };
 

@@ -258,9 +258,9 @@ fn a_topic_of_another_namespace_needs_a_grant() {
 #[test]
 fn the_prefixes_of_a_grant_limit_the_topics_of_its_namespace() {
     let grant = api::UserNamespace {
-        allow_restores: false,
         namespace: "ns".to_owned(),
         prefixes: vec!["shop.".to_owned()],
+        ..api::UserNamespace::default()
     };
     for topic_namespaces in [vec![], vec!["ns".to_owned()], vec!["*".to_owned()]] {
         let grants = Grants { topic_namespaces, user_namespaces: vec![grant.clone()], ..Grants::default() };
