@@ -11,7 +11,10 @@ use crate::yaml::{self, LIMITS, Node};
 
 mod objects;
 mod resource;
+mod scan;
 mod worker;
+
+pub use scan::{Reading, Scan};
 
 /// The `apiVersion` and `kind` of a Secret.
 const SECRET: (&str, &str) = ("v1", "Secret");

@@ -61,6 +61,38 @@ pub(crate) fn documents(bytes: &[u8], limits: Limits) -> Result<Vec<Node>, YamlE
     Ok(documents)
 }
 
+/// Like [`documents`], but continues after a faulty document at the next `---`.
+pub(crate) fn readable_documents(bytes: &[u8], limits: Limits) -> (Vec<Node>, Vec<YamlError>) {
+    const ERRORS_MAX: usize = 100;
+
+    let first_error = match documents(bytes, limits) {
+        Ok(documents) => return (documents, Vec::new()),
+        Err(error) => error,
+    };
+    let text = match text::decode(bytes) {
+        Ok(text) if bytes.len() <= limits.bytes => text,
+        _ => return (Vec::new(), vec![first_error]),
+    };
+
+    let mut composer = compose::Composer::new(limits);
+    let mut documents = Vec::new();
+    let mut errors = Vec::new();
+    let mut lines_before = 0;
+    for part in text::streams(&text).flat_map(text::split_at_separators) {
+        errors.extend(composer.compose(part, lines_before, &mut documents).err());
+        if composer.is_over_limit() || errors.len() == ERRORS_MAX {
+            break;
+        }
+        lines_before += part.matches('\n').count() as u64;
+    }
+
+    if errors.is_empty() {
+        errors.push(first_error);
+    }
+    documents.retain(|document| !document.is_null());
+    (documents, errors)
+}
+
 /// Reads a file with one document that is not a manifest, such as a kustomization. An empty file is null.
 ///
 /// # Errors

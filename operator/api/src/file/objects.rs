@@ -29,7 +29,7 @@ impl Type<'_> {
     }
 
     /// Whether the object is addressed to Ottla. A mistyped group counts, so that its object is refused and not skipped.
-    fn is_ours(&self) -> bool {
+    pub(super) fn is_ours(&self) -> bool {
         let group = self.api_version.split_once('/').map_or("", |(group, _)| group).to_ascii_lowercase();
         let own_group = API_VERSION.split_once('/').map_or("", |(group, _)| group);
         let is_similar = || {

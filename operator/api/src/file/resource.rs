@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -83,6 +84,33 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
     };
     let violations = resource.violations();
     if violations.is_empty() { Ok(resource) } else { Err(place.errors(violations)) }
+}
+
+/// Reads an object that [`read`] refuses, provided that its known fields have the right types and bounds.
+pub(super) fn read_known_fields(place: &Place, object_type: Type<'_>) -> Option<AnyResource> {
+    fn known<S: DeserializeOwned + Serialize>(object: Value, schema: &Value) -> Option<Resource<S>> {
+        let resource: Resource<S> = serde_json::from_value(object).ok()?;
+        schema_violations(schema, "spec", &resource.spec).is_empty().then_some(resource)
+    }
+
+    let mut object = place.to_json();
+    object
+        .as_object_mut()?
+        .retain(|key, _| ["apiVersion", "kind", "metadata", "spec"].contains(&key.as_str()));
+
+    Some(match object_type.kind {
+        "KafkaCluster" => AnyResource::KafkaCluster(known(object, &kafka_cluster::SCHEMA)?),
+        "KafkaTopic" => AnyResource::KafkaTopic(known(object, &kafka_topic::SCHEMA)?),
+        "KafkaUser" => AnyResource::KafkaUser(known(object, &kafka_user::SCHEMA)?),
+        "KafkaGroup" => AnyResource::KafkaGroup(known(object, &kafka_group::SCHEMA)?),
+        "KafkaSchema" => AnyResource::KafkaSchema(known(object, &kafka_schema::SCHEMA)?),
+        "KafkaConnect" => AnyResource::KafkaConnect(Box::new(known(object, &kafka_connect::SCHEMA)?)),
+        "KafkaConnector" => AnyResource::KafkaConnector(known(object, &kafka_connector::SCHEMA)?),
+        "KafkaMirrorLink" => {
+            AnyResource::KafkaMirrorLink(Box::new(known(object, &kafka_mirror_link::SCHEMA)?))
+        }
+        _ => return None,
+    })
 }
 
 /// Reads an object whose spec has this schema.

@@ -62,6 +62,10 @@ impl Composer {
         Self { limits, total: Size::default(), open: Vec::new(), anchors: BTreeMap::new() }
     }
 
+    pub(super) fn is_over_limit(&self) -> bool {
+        self.total.values > self.limits.values || self.total.bytes > self.limits.bytes
+    }
+
     /// Appends the documents of a stream, which starts after so many line breaks of its file.
     pub(super) fn compose(
         &mut self,
@@ -69,6 +73,10 @@ impl Composer {
         lines_before: u64,
         documents: &mut Vec<Node>,
     ) -> Result<(), YamlError> {
+        // The previous stream may have ended with an error.
+        self.open.clear();
+        self.anchors.clear();
+
         // The parser places the end of the stream, and an empty value there, after the last line.
         let last_line = stream.lines().count();
         for event in Parser::new_from_str(stream) {

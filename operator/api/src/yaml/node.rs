@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value};
 
+use crate::schema::field_path;
+
 /// A value of a document. Clones share their content, so an alias takes no memory of its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Node {
@@ -77,6 +79,30 @@ impl Node {
             path = rest.strip_prefix('.').unwrap_or(rest);
         }
         line
+    }
+
+    /// The value without the keys whose entries `is_removed` selects by their paths. `path` is the value's own.
+    pub(crate) fn without(&self, path: &str, is_removed: &dyn Fn(&str) -> bool) -> Node {
+        let content = match &self.content {
+            Content::Sequence(items) => {
+                let items = items.iter().enumerate();
+                Content::Sequence(
+                    items
+                        .map(|(index, item)| item.without(&format!("{path}[{index}]"), is_removed))
+                        .collect(),
+                )
+            }
+            Content::Mapping(entries) => {
+                let kept = entries.iter().filter_map(|entry| {
+                    let path = field_path(path, &entry.key);
+                    (!is_removed(&path))
+                        .then(|| Entry { value: entry.value.without(&path, is_removed), ..entry.clone() })
+                });
+                Content::Mapping(kept.collect())
+            }
+            scalar => scalar.clone(),
+        };
+        Node { line: self.line, content }
     }
 
     /// The child that `path` starts with, its line, and the rest of the path.

@@ -50,6 +50,18 @@ pub(super) fn streams(mut text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
+/// Splits a stream before each line that is a document separator.
+pub(super) fn split_at_separators(mut text: &str) -> impl Iterator<Item = &str> {
+    std::iter::from_fn(move || {
+        let mut starts = text.match_indices("\n---").map(|(position, _)| position + 1);
+        let end = starts.find(|start| text[start + "---".len()..].starts_with([' ', '\n']));
+
+        let (part, rest) = text.split_at(end.unwrap_or(text.len()));
+        text = rest;
+        (!part.is_empty()).then_some(part)
+    })
+}
+
 fn json_object_end(text: &str) -> Option<usize> {
     if !text.trim_start().starts_with('{') {
         return None;
