@@ -9,6 +9,7 @@ mod change;
 mod compare;
 mod decide;
 mod facts;
+pub mod forecast;
 mod live;
 mod names;
 mod own_pods;

@@ -155,17 +155,22 @@ impl KafkaConnect {
         objects.extend(workload.budget(UnreadyEviction::Always).map(Object::from));
         objects.extend(workload.network_policy(vec![self.open_ports()]).map(Object::from));
 
-        let mut labelled = self.clone();
-        labelled.spec.template = live.settings.pod_template(self.spec.template.as_ref());
+        let labelled = self.with_inherited_metadata(&live.settings);
         let template = labelled.current_template(live, labelled.revision(inputs, &rest), runtime);
         objects.push(self.stateful_set(live, template));
         Ok(objects)
     }
 
-    /// The key keeps a revision from revealing a password, and changes with the certificates.
-    pub(super) fn revision(&self, inputs: &Inputs, rest: &RestFiles) -> String {
-        let secrets: Vec<_> = inputs.secrets.values().map(|secret| secret_data(&secret.data)).collect();
-        let spec = api::KafkaConnectSpec {
+    /// The resource with the labels and annotations of `settings` in its pod template.
+    pub fn with_inherited_metadata(&self, settings: &workload::Settings) -> Self {
+        let mut labelled = self.clone();
+        labelled.spec.template = settings.pod_template(self.spec.template.as_ref());
+        labelled
+    }
+
+    /// The part of the spec that is in the workers' revision, so that its change restarts them.
+    pub fn revised_spec(&self) -> api::KafkaConnectSpec {
+        api::KafkaConnectSpec {
             replicas: 0,
             check_plugins: None,
             logging: None,
@@ -173,8 +178,14 @@ impl KafkaConnect {
             pod_disruption_budget: None,
             network_policy: None,
             ..self.spec.clone()
-        };
-        let message = json!([spec, self.derived_settings(&inputs.connection), secrets]).to_string();
+        }
+    }
+
+    /// The key keeps a revision from revealing a password, and changes with the certificates.
+    pub(super) fn revision(&self, inputs: &Inputs, rest: &RestFiles) -> String {
+        let secrets: Vec<_> = inputs.secrets.values().map(|secret| secret_data(&secret.data)).collect();
+        let message =
+            json!([self.revised_spec(), self.derived_settings(&inputs.connection), secrets]).to_string();
         let tag =
             hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, rest.password().as_bytes()), message.as_bytes());
         tag.as_ref()[..8].iter().map(|byte| format!("{byte:02x}")).collect()

@@ -100,6 +100,11 @@ impl UserListener {
         }
     }
 
+    /// Whether the listener accepts the credentials that the operator makes for a user.
+    pub fn accepts(&self, user: &KafkaUser) -> bool {
+        accepts(self.spec.authentication_type(), user)
+    }
+
     /// What its clients wait for while it has no `bootstrap`.
     pub(crate) fn awaited(&self) -> String {
         if self.is_pending {
@@ -156,7 +161,10 @@ impl ClusterFacts {
     }
 
     /// The listener for a user's Secret; `None` if none accepts the user.
-    pub(super) fn listener_of(&self, user: &KafkaUser) -> Result<Option<&UserListener>, Verdict> {
+    ///
+    /// # Errors
+    /// The listener that the user names does not accept it, or the listener has no address yet.
+    pub fn listener_of(&self, user: &KafkaUser) -> Result<Option<&UserListener>, Verdict> {
         use ListenerAuthenticationType as Listener;
         let mut accepting = self.listeners.iter().filter(|it| accepts(it.spec.authentication_type(), user));
         let cluster = &user.spec.cluster;

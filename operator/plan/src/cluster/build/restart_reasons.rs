@@ -4,10 +4,10 @@
 //! changes by admission webhooks cause no restart. Other template changes wait for the next restart, so an operator
 //! upgrade restarts no pod.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use k8s_openapi::api::core::v1::{LocalObjectReference, Pod, PodSpec, PodTemplateSpec};
+use k8s_openapi::api::core::v1::{LocalObjectReference, Pod, PodSpec, PodTemplateSpec, ResourceRequirements};
 use render::{NodeRole, NodeSpec, Placement};
 
 use super::exposure::placement;
@@ -148,7 +148,7 @@ fn container_changes(pod: &Pod, template: &PodTemplateSpec) -> Vec<RestartReason
     if running.image != desired.image {
         reasons.push(RestartReason::Image { to: desired.image.unwrap_or_default() });
     }
-    if running.resources != desired.resources {
+    if running.resources.as_ref().map(amounts) != desired.resources.as_ref().map(amounts) {
         reasons.push(RestartReason::Resources);
     }
 
@@ -171,6 +171,16 @@ fn container_changes(pod: &Pod, template: &PodTemplateSpec) -> Vec<RestartReason
         reasons.push(RestartReason::Requested);
     }
     reasons
+}
+
+/// The requests and the limits by value, so that `1Gi` equals `1024Mi`.
+fn amounts(resources: &ResourceRequirements) -> [BTreeMap<&String, String>; 2] {
+    let by_value =
+        |text: &str| api::thousandths(text).map_or_else(|| text.to_owned(), |value| format!("{value}m"));
+
+    [&resources.requests, &resources.limits].map(|quantities| {
+        quantities.iter().flatten().map(|(name, quantity)| (name, by_value(&quantity.0))).collect()
+    })
 }
 
 fn placement_changes(

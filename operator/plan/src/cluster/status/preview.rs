@@ -39,19 +39,23 @@ pub fn preview_request(facts: &Facts) -> Option<(String, Result<Facts, String>)>
         proposed.cluster.spec.paused = true;
         proposed.retain_running_nodes();
 
-        // StatefulSets are planned only once their Services have node ports, so use placeholders.
-        for mut service in services::all(&proposed) {
-            if service.spec.as_ref().and_then(|spec| spec.type_.as_deref()) != Some("NodePort") {
-                continue;
-            }
-            let ports = service.spec.iter_mut().flat_map(|spec| &mut spec.ports).flatten();
-            ports.for_each(|port| port.node_port = Some(30_000));
-            let service = owned(&proposed, service);
-            proposed.objects.entry(service.id()).or_insert(service);
-        }
+        assume_node_ports(&mut proposed);
         proposed
     });
     Some((checksum(question), proposed))
+}
+
+/// Adds the missing NodePort Services with placeholders, because StatefulSets are planned only once those have ports.
+pub(in crate::cluster) fn assume_node_ports(facts: &mut Facts) {
+    for mut service in services::all(facts) {
+        if service.spec.as_ref().and_then(|spec| spec.type_.as_deref()) != Some("NodePort") {
+            continue;
+        }
+        let ports = service.spec.iter_mut().flat_map(|spec| &mut spec.ports).flatten();
+        ports.for_each(|port| port.node_port = Some(30_000));
+        let service = owned(facts, service);
+        facts.objects.entry(service.id()).or_insert(service);
+    }
 }
 
 /// The preview for the status. `plan` is the plan for the `proposed` facts from [`preview_request`], and `balancer` is a copy
