@@ -1,4 +1,4 @@
-//! Who a client is and what it may do: principals, SASL, certificates, ACLs and quotas.
+//! Who a client is and what it may do: principals, SASL, certificates, ACLs, quotas and topic policies.
 //!
 //! This crate opens no socket and reads no file or clock. Time, randomness, credentials and keys are arguments.
 
@@ -15,6 +15,7 @@ pub mod quota;
 pub mod sasl;
 pub mod scram;
 mod secret;
+pub mod topic_policy;
 
 pub use principal::{Principal, Requester, trim_like_java};
 pub use secret::Secret;
