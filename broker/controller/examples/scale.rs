@@ -22,6 +22,7 @@ const SESSION: Duration = Duration::from_secs(9);
 struct Controller {
     image: MetadataImage,
     heartbeats: Heartbeats,
+    policies: controller::PolicyState,
     file: BTreeMap<String, String>,
     next_offset: Offset,
     now: model::Instant,
@@ -34,6 +35,7 @@ impl Controller {
             node: NodeId(1),
             image: &self.image,
             file: &self.file,
+            policies: &self.policies,
             next_offset: self.next_offset,
             now: self.now,
         };
@@ -108,7 +110,14 @@ fn main() {
     let image = MetadataImage::default();
     let now = model::Instant::default();
     let heartbeats = Heartbeats::at_leadership(&image, SESSION, Offset(0), now);
-    let mut controller = Controller { image, heartbeats, file: BTreeMap::new(), next_offset: Offset(0), now };
+    let mut controller = Controller {
+        image,
+        heartbeats,
+        policies: Default::default(),
+        file: BTreeMap::new(),
+        next_offset: Offset(0),
+        now,
+    };
     let levels = BTreeMap::from([("eligible.leader.replicas.version".to_owned(), 1)]);
     let bootstrap = bootstrap_records(MetadataVersion::MAX, &levels);
     controller.decide(|context, _| decide_activation(context, &bootstrap));

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use image::{ConfigResource, ConfigResourceType};
 use model::{ErrorCode, NodeId, validate_topic_name};
+use security::topic_policy;
 use wire::{
     AlterConfigsRequest, AlterConfigsResponse, ConfigRecord, IncrementalAlterConfigsRequest,
     IncrementalAlterConfigsResponse, MetadataRecord, alter_configs_response,
@@ -22,6 +23,7 @@ use crate::config::{
 use crate::decision::outcome_fields;
 use crate::eligible_leaders::{ISR_MIN, isr_min_changed};
 use crate::receiving_node::CORDONED_LOG_DIRS;
+use crate::topic_policies::{self, PolicyCheck};
 use crate::{ApiError, Context, Decision, VersionedRecord, tiering};
 
 /// Shortest and longest push interval of a client metrics subscription, in milliseconds.
@@ -72,6 +74,7 @@ pub fn decide_incremental_alter_configs(
     let duplicates = find_duplicates(request.resources.iter().map(key));
     let mut records = Vec::new();
     let mut responses = Vec::new();
+    let mut policies = PolicyCheck::new(context);
     for resource in &request.resources {
         let target = key(resource);
         let changes = || {
@@ -92,7 +95,7 @@ pub fn decide_incremental_alter_configs(
         };
 
         let outcome = check_not_duplicate(&duplicates, &target)
-            .and_then(|()| alter(context, &target, &changes()?, /* replaces */ false));
+            .and_then(|()| alter(context, &mut policies, &target, &changes()?, /* replaces */ false));
         let (error_code, error_message) = outcome_fields(outcome.map(|changed| records.extend(changed)));
         responses.push(incremental_alter_configs_response::AlterConfigsResourceResponse {
             error_code,
@@ -104,6 +107,8 @@ pub fn decide_incremental_alter_configs(
 
     if request.validate_only {
         records.clear();
+    } else {
+        policies.write_journal();
     }
 
     Decision { records, response: IncrementalAlterConfigsResponse { responses, ..Default::default() } }
@@ -124,6 +129,7 @@ pub fn decide_alter_configs(
     let duplicates = find_duplicates(request.resources.iter().map(key));
     let mut records = Vec::new();
     let mut responses = Vec::new();
+    let mut policies = PolicyCheck::new(context);
     for resource in &request.resources {
         let target = key(resource);
         let changes = || {
@@ -143,7 +149,7 @@ pub fn decide_alter_configs(
             ConfigResourceType::BrokerLogger => {
                 Err(invalid_request("logger levels can be changed only with IncrementalAlterConfigs"))
             }
-            _ => alter(context, &target, &changes()?, /* replaces */ true),
+            _ => alter(context, &mut policies, &target, &changes()?, /* replaces */ true),
         });
 
         let (error_code, error_message) = outcome_fields(outcome.map(|changed| records.extend(changed)));
@@ -157,6 +163,8 @@ pub fn decide_alter_configs(
 
     if request.validate_only {
         records.clear();
+    } else {
+        policies.write_journal();
     }
 
     Decision { records, response: AlterConfigsResponse { responses, ..Default::default() } }
@@ -188,6 +196,7 @@ fn check_not_duplicate(
 /// The records of one resource's change. `replaces` also deletes every key that is not among the changes.
 fn alter(
     context: &Context<'_>,
+    policies: &mut PolicyCheck<'_>,
     resource: &ConfigResource,
     changes: &BTreeMap<String, (Operation, String)>,
     replaces: bool,
@@ -236,7 +245,12 @@ fn alter(
     }
 
     if replaces {
-        current.keys().filter(|name| !changes.contains_key(*name)).for_each(|name| push(name, None));
+        // A tool that replaces the cluster's defaults may not know of the policies, and must not switch them off.
+        let is_kept =
+            |name: &str| name == topic_policy::CONFIG_KEY && *resource == ConfigResource::cluster_default();
+        for name in current.keys().filter(|name| !changes.contains_key(*name) && !is_kept(name)) {
+            push(name, None);
+        }
     }
 
     validate(context, resource, &new)?;
@@ -249,6 +263,12 @@ fn alter(
         if records.iter().any(is_isr_min) {
             records.extend(isr_min_changed(context, resource, &new)?);
         }
+    }
+
+    if resource.kind == ConfigResourceType::Topic
+        && let Some(topic) = context.image.topic(&resource.name)
+    {
+        policies.config_change(topic, &records)?;
     }
     Ok(records)
 }
@@ -362,6 +382,9 @@ fn validate_broker(
         // Unchanged values are not validated again: another node may have accepted them.
         if before.get(config) != Some(value) {
             validate_broker_change(config, value).map_err(invalid_request)?;
+            if config == topic_policy::CONFIG_KEY {
+                topic_policies::check_new_value(context.image, name, value)?;
+            }
             if config == CORDONED_LOG_DIRS && !context.metadata_version().has_cordoned_log_dirs() {
                 return Err(invalid_config(format!(
                     "{config} needs metadata.version 30 (4.3-IV0); raise that level first"

@@ -22,7 +22,7 @@ mod topic_rules;
 pub use broker_rules::{connection_overrides, is_security_key};
 pub(crate) use broker_rules::{list_items, validate_broker_change, validate_change_for_node};
 pub use durability::{DURABILITY_KEY, FlushedTopics, is_fsync_durability};
-pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Synonym};
+pub use effective::{ConfigEntry, ConfigSource, EffectiveConfig, NodeConfigs, Synonym, resolve_topic_config};
 pub(crate) use group_limits::DEAD_LETTER_TOPIC;
 pub use group_limits::validate_group_configs;
 pub use key::{ConfigDefault, ConfigKey, InvalidValue, UpdateMode, Valid, reset_duration_ms};

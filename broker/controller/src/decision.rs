@@ -6,6 +6,7 @@ use image::{MetadataImage, MetadataVersion, RecordVersions};
 use model::{ErrorCode, Instant, NodeId, Offset};
 use wire::MetadataRecord;
 
+use crate::PolicyState;
 use crate::config::{BrokerSetting, NodeConfigs, SettingValue};
 use crate::eligible_leaders::ELR_FEATURE;
 
@@ -31,6 +32,8 @@ pub struct Context<'a> {
     pub next_offset: Offset,
     /// The current time.
     pub now: Instant,
+    /// The compiled form of the image's topic policies, and the journal of their violations.
+    pub policies: &'a PolicyState,
 }
 
 impl<'a> Context<'a> {

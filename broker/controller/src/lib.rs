@@ -4,7 +4,7 @@
 //! batch, and the response to send once they are committed. Nothing here does I/O or reads a clock. Heartbeat times are
 //! not stored in the log; they live in [`Heartbeats`].
 //!
-//! It covers topics, partitions, leaders, ISRs, log directories, reassignments, configs, mirror marks, broker
+//! It covers topics and their policies, partitions, leaders, ISRs, log directories, reassignments, configs, mirror marks, broker
 //! registration, fencing and controlled shutdown, producer id blocks, feature levels, ACLs, quotas, SCRAM credentials
 //! and delegation tokens. The caller authorizes each request first.
 
@@ -37,6 +37,7 @@ mod resource_owners;
 mod restore;
 mod scram;
 mod tiering;
+mod topic_policies;
 mod topic_restore;
 mod topics;
 
@@ -81,6 +82,10 @@ pub use scram::{
     failed_scram_description,
 };
 pub use tiering::{ENABLE_REMOTE_COMMAND, IMMUTABLE_POINTS_LEVEL, REMOTE_FEATURE, REMOTE_URL_KEY};
+pub use topic_policies::{
+    DeclaredTopic, POLICY_FEATURE, PolicyJournal, PolicyState, check_policy_support, check_record_deletion,
+    count_policy_violations, has_topic_policies, resolve_policy_topic, validate_topic_policies,
+};
 pub use topic_restore::{RESTORE_RATE_KEY, check_restored_topic};
 pub use topics::{METADATA_TOPIC, PARTITIONS_PER_REQUEST_MAX, decide_create_topics, decide_delete_topics};
 

@@ -17,6 +17,7 @@ use wire::{
 
 use crate::decision::{RECORDS_PER_REQUEST_MAX, outcome_fields};
 use crate::partitions::add_partitions;
+use crate::topic_policies::PolicyCheck;
 use crate::{ApiError, Context, Decision, VersionedRecord};
 
 /// Brokers that enforce mirror marks list this feature in their registration. It is never finalized.
@@ -51,6 +52,7 @@ pub fn decide_alter_mirror_topics(
 ) -> Decision<AlterMirrorTopicsResponse> {
     let mut counts = BTreeMap::new();
     request.topics.iter().for_each(|topic| *counts.entry(topic.name.as_str()).or_insert(0) += 1);
+    let mut policies = PolicyCheck::new(context);
     let mut records = Vec::new();
     let mut mark_bytes = 0;
     let mut topics = Vec::new();
@@ -62,7 +64,7 @@ pub fn decide_alter_mirror_topics(
         } else if is_full {
             Err(deferred())
         } else {
-            alter(context, topic, random).and_then(|changed| {
+            alter(context, &mut policies, topic, random).and_then(|changed| {
                 mark_bytes += if changed.is_empty() { 0 } else { topic.link.len() + topic.info.len() };
                 mark_bytes += topic
                     .cuts
@@ -83,6 +85,7 @@ pub fn decide_alter_mirror_topics(
         topics.push(AlterMirrorTopicResult { name: topic.name.clone(), error_code, error_message });
     }
 
+    policies.write_journal();
     Decision { records, response: AlterMirrorTopicsResponse { topics, ..Default::default() } }
 }
 
@@ -94,6 +97,7 @@ fn deferred() -> ApiError {
 
 fn alter(
     context: &Context<'_>,
+    policies: &mut PolicyCheck<'_>,
     request: &AlterMirrorTopic,
     random: &mut dyn FnMut() -> u64,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
@@ -149,7 +153,13 @@ fn alter(
     if usize::try_from(request.partition_count).is_ok_and(|count| count > topic.partitions.len()) {
         let requested =
             CreatePartitionsTopic { name: name.clone(), count: request.partition_count, assignments: None };
-        records.extend(add_partitions(context, &requested, random, RECORDS_PER_REQUEST_MAX - records.len())?);
+        records.extend(add_partitions(
+            context,
+            policies,
+            &requested,
+            random,
+            RECORDS_PER_REQUEST_MAX - records.len(),
+        )?);
     }
     Ok(records)
 }

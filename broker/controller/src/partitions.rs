@@ -12,6 +12,7 @@ use crate::decision::outcome_fields;
 use crate::elections::is_active;
 use crate::mirror::check_not_mirrored;
 use crate::placement::{new_replica_directory, place};
+use crate::topic_policies::PolicyCheck;
 use crate::{ApiError, Context, Decision, PARTITIONS_PER_REQUEST_MAX, VersionedRecord};
 
 /// Adds partitions to topics; each topic succeeds or fails independently. `random` seeds replica placement.
@@ -22,6 +23,7 @@ pub fn decide_create_partitions(
 ) -> Decision<CreatePartitionsResponse> {
     let mut count = BTreeMap::new();
     request.topics.iter().for_each(|topic| *count.entry(topic.name.as_str()).or_insert(0) += 1);
+    let mut policies = PolicyCheck::new(context);
     let mut records = Vec::new();
     let mut results: Vec<CreatePartitionsTopicResult> = Vec::new();
     for topic in &request.topics {
@@ -32,7 +34,13 @@ pub fn decide_create_partitions(
             Err(ApiError::new(ErrorCode::InvalidRequest, "the topic is named more than once in the request"))
         } else {
             let added = check_not_mirrored(context, &topic.name).and_then(|()| {
-                add_partitions(context, topic, random, PARTITIONS_PER_REQUEST_MAX - records.len())
+                add_partitions(
+                    context,
+                    &mut policies,
+                    topic,
+                    random,
+                    PARTITIONS_PER_REQUEST_MAX - records.len(),
+                )
             });
             added.map(|added| records.extend(added))
         };
@@ -42,6 +50,8 @@ pub fn decide_create_partitions(
 
     if request.validate_only {
         records.clear();
+    } else {
+        policies.write_journal();
     }
 
     Decision { records, response: CreatePartitionsResponse { results, ..Default::default() } }
@@ -49,6 +59,7 @@ pub fn decide_create_partitions(
 
 pub(crate) fn add_partitions(
     context: &Context<'_>,
+    policies: &mut PolicyCheck<'_>,
     request: &CreatePartitionsTopic,
     random: &mut dyn FnMut() -> u64,
     added_max: usize,
@@ -114,7 +125,10 @@ pub(crate) fn add_partitions(
     let record = |(index, replicas): (usize, &Vec<NodeId>)| {
         partition_record(context, topic.id, (existing + index) as i32, replicas)
     };
-    partitions.iter().enumerate().map(record).collect()
+    let records = partitions.iter().enumerate().map(record).collect::<Result<_, _>>()?;
+
+    policies.new_partitions(topic, added, factor)?;
+    Ok(records)
 }
 
 /// Validates a new partition's manual assignment. `factor` is the replica count of the topic's other partitions.

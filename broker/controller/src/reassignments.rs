@@ -20,6 +20,7 @@ use wire::{
 use crate::decision::{PARTITIONS_NAMED_MAX, RECORDS_PER_REQUEST_MAX, outcome_fields};
 use crate::partition_change::{Election, PartitionTarget, TopicRules, can_lead, change_partition};
 use crate::partitions::check_replicas;
+use crate::topic_policies::PolicyCheck;
 use crate::{ApiError, Context, Decision, VersionedRecord};
 
 /// Starts or cancels reassignments; each partition succeeds or fails independently.
@@ -47,6 +48,7 @@ pub fn decide_alter_partition_reassignments(
         });
     }
 
+    let mut policies = PolicyCheck::new(context);
     // Keyed by partition, so that a duplicate entry changes it only once.
     let mut records: BTreeMap<(&str, i32), VersionedRecord> = BTreeMap::new();
     let mut responses = Vec::new();
@@ -57,7 +59,13 @@ pub fn decide_alter_partition_reassignments(
             let outcome = if records.contains_key(&key) {
                 Err(ApiError::new(ErrorCode::InvalidRequest, "the partition is listed twice in the request"))
             } else {
-                reassign(context, &topic.name, requested, request.allow_replication_factor_change)
+                reassign(
+                    context,
+                    &mut policies,
+                    &topic.name,
+                    requested,
+                    request.allow_replication_factor_change,
+                )
             };
             let outcome = outcome.map(|record| records.extend(record.map(|record| (key, record))));
             let (error_code, error_message) = outcome_fields(outcome);
@@ -75,12 +83,14 @@ pub fn decide_alter_partition_reassignments(
         });
     }
 
+    policies.write_journal();
     let response = AlterPartitionReassignmentsResponse { responses, ..response };
     Decision { records: records.into_values().collect(), response }
 }
 
 fn reassign(
     context: &Context<'_>,
+    policies: &mut PolicyCheck<'_>,
     topic: &str,
     requested: &ReassignablePartition,
     may_change_factor: bool,
@@ -112,6 +122,7 @@ fn reassign(
                 return reject(ErrorCode::InvalidReplicationFactor, message);
             }
 
+            policies.reassignment(topic, partition, desired.len())?;
             (reassigned(partition, desired), Election::Clean)
         }
     };

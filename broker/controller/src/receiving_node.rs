@@ -35,6 +35,15 @@ pub struct ConfigChange<'a> {
     value: &'a str,
 }
 
+impl ConfigChange<'_> {
+    /// Whether this change stores topic policies.
+    pub fn sets_topic_policies(&self) -> bool {
+        self.name == security::topic_policy::CONFIG_KEY
+            && self.operation == Some(Operation::Set)
+            && !self.value.trim().is_empty()
+    }
+}
+
 impl<'a> From<&'a wire::alter_configs_request::AlterableConfig> for ConfigChange<'a> {
     fn from(config: &'a wire::alter_configs_request::AlterableConfig) -> Self {
         let value = config.value.as_deref().unwrap_or_default();

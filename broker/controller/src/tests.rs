@@ -37,6 +37,7 @@ struct World {
     image: MetadataImage,
     file: BTreeMap<String, String>,
     heartbeats: Heartbeats,
+    policies: PolicyState,
     next_offset: Offset,
     now: Instant,
     random: u64,
@@ -55,6 +56,7 @@ impl World {
         let mut world = World {
             image: MetadataImage::default(),
             file: BTreeMap::new(),
+            policies: PolicyState::default(),
             heartbeats: Heartbeats::at_leadership(
                 &MetadataImage::default(),
                 SESSION,
@@ -89,6 +91,7 @@ impl World {
             node: NodeId(1),
             image: &self.image,
             file: &self.file,
+            policies: &self.policies,
             next_offset: self.next_offset,
             now: self.now,
         }
@@ -141,6 +144,7 @@ impl World {
             node: NodeId(1),
             image: &self.image,
             file: &self.file,
+            policies: &self.policies,
             next_offset: self.next_offset,
             now: self.now,
         };
@@ -153,6 +157,7 @@ impl World {
             node: NodeId(1),
             image: &self.image,
             file: &self.file,
+            policies: &self.policies,
             next_offset: self.next_offset,
             now: self.now,
         };
@@ -189,10 +194,9 @@ fn registration(id: i32, incarnation: u8) -> BrokerRegistrationRequest {
     let mut directory = [9; 16];
     directory[0] = id as u8;
     let mirror = (MIRROR_FEATURE, image::FeatureRange { min: 0, max: MIRROR_FEATURE_LEVEL });
-    let features = supported_features(true).into_iter().chain([mirror]).map(|(name, range)| Feature {
-        name: name.to_owned(),
-        min_supported_version: range.min,
-        max_supported_version: range.max,
+    let policy = (POLICY_FEATURE, image::FeatureRange { min: 0, max: 1 });
+    let features = supported_features(true).into_iter().chain([mirror, policy]).map(|(name, range)| {
+        Feature { name: name.to_owned(), min_supported_version: range.min, max_supported_version: range.max }
     });
 
     BrokerRegistrationRequest {

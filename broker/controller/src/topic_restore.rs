@@ -12,6 +12,7 @@ use wire::create_topics_request::{CreatableTopic, CreatableTopicConfig};
 use wire::{MetadataRecord, RemoveTopicRecord};
 
 use crate::restore::{VALUE_BYTES_MAX, config_record, require};
+use crate::topic_policies::PolicyCheck;
 use crate::topics::{check_name, create_topic};
 use crate::{ApiError, Context, PARTITIONS_PER_REQUEST_MAX, VersionedRecord};
 
@@ -24,7 +25,7 @@ pub fn check_restored_topic(
     creation: &RestoredTopicCreation,
     random: &mut dyn FnMut() -> u64,
 ) -> Result<(), ApiError> {
-    creation_records(context, Uuid::ZERO, creation, random).map(drop)
+    creation_records(context, &mut PolicyCheck::new(context), Uuid::ZERO, creation, random).map(drop)
 }
 
 /// The change has the restore's whole new state. Repeating it changes nothing.
@@ -65,7 +66,11 @@ pub(crate) fn change_records(
             is_new && new.is_some_and(|new| new.phase == RestorePhase::Verifying),
             "the new restore is invalid",
         )?;
-        records.extend(creation_records(context, id, creation, random)?);
+
+        let mut policies = PolicyCheck::new(context);
+        let created = creation_records(context, &mut policies, id, creation, random);
+        policies.write_journal();
+        records.extend(created?);
     } else {
         let is_expected = current.is_some_and(|current| current.phase.name() == change.phase);
         require(is_expected && image.is_hidden(id), "the restore is in another phase, or was cancelled")?;
@@ -105,11 +110,12 @@ fn state_records(image: &MetadataImage, id: Uuid, new: &BTreeMap<String, String>
 /// Those of CreateTopics, with all its checks. Only the leader is in the ISR, because the others get the records from it.
 fn creation_records(
     context: &Context<'_>,
+    policies: &mut PolicyCheck<'_>,
     id: Uuid,
     creation: &RestoredTopicCreation,
     random: &mut dyn FnMut() -> u64,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
-    check_name(context, &creation.name, &[])?;
+    check_name(context, &creation.name, &BTreeMap::new())?;
     require(!is_internal_topic(&creation.name), "an internal topic cannot be restored; choose another name")?;
     require(creation.leader_epoch > 0, "the leader epoch is invalid")?;
     require(
@@ -132,6 +138,8 @@ fn creation_records(
     };
 
     let (_, mut records) = create_topic(context, &topic, random)?;
+    policies.creation(&topic)?;
+
     for (record, _) in &mut records {
         match record {
             MetadataRecord::Topic(topic) => topic.topic_id = id,

@@ -16,6 +16,7 @@ use crate::config::{broker_settings, validate_topic_configs};
 use crate::mirror::check_mark;
 use crate::partitions::{check_manual_assignment, partition_record};
 use crate::placement::place;
+use crate::topic_policies::PolicyCheck;
 use crate::{ApiError, Context, Decision, VersionedRecord};
 
 /// The most partitions that one CreateTopics request may create, as in Kafka.
@@ -35,10 +36,11 @@ pub fn decide_create_topics(
     request.topics.iter().for_each(|topic| *count.entry(topic.name.as_str()).or_insert(0) += 1);
     let too_many = requested_partition_count(context, request) > PARTITIONS_PER_REQUEST_MAX;
 
+    let mut policies = PolicyCheck::new(context);
     let mut records = Vec::new();
     let mut topics = Vec::new();
     let mut reported_duplicates = BTreeSet::new();
-    let mut accepted: Vec<&str> = Vec::new();
+    let mut accepted = BTreeMap::new();
     for topic in &request.topics {
         let outcome = if too_many {
             let message = format!("more than {PARTITIONS_PER_REQUEST_MAX} partitions in one request");
@@ -54,26 +56,35 @@ pub fn decide_create_topics(
             check_name(context, &topic.name, &accepted).and_then(|()| create_topic(context, topic, random))
         };
         topics.push(match outcome {
-            Ok((result, topic_records)) => {
-                accepted.push(&topic.name);
-                records.extend(topic_records);
-                result
-            }
-            Err(error) => {
-                let (error_code, error_message) = error.fields();
-                CreatableTopicResult {
-                    name: topic.name.clone(),
-                    error_code,
-                    error_message,
-                    ..Default::default()
+            Ok((result, topic_records)) => match policies.creation(topic) {
+                Ok(()) => {
+                    accepted.insert(collision_key(&topic.name), topic.name.as_str());
+                    records.extend(topic_records);
+                    result
                 }
-            }
+                // Tools validate a topic to learn the cluster's defaults, which a policy must not hide.
+                Err(error) if request.validate_only => CreatableTopicResult {
+                    num_partitions: result.num_partitions,
+                    replication_factor: result.replication_factor,
+                    configs: result.configs,
+                    ..failed_creation(topic, error)
+                },
+                Err(error) => failed_creation(topic, error),
+            },
+            Err(error) => failed_creation(topic, error),
         });
     }
     if request.validate_only {
         records.clear();
+    } else {
+        policies.write_journal();
     }
     Decision { records, response: CreateTopicsResponse { topics, ..Default::default() } }
+}
+
+fn failed_creation(topic: &CreatableTopic, error: ApiError) -> CreatableTopicResult {
+    let (error_code, error_message) = error.fields();
+    CreatableTopicResult { name: topic.name.clone(), error_code, error_message, ..Default::default() }
 }
 
 fn requested_partition_count(context: &Context<'_>, request: &CreateTopicsRequest) -> usize {
@@ -85,7 +96,12 @@ fn requested_partition_count(context: &Context<'_>, request: &CreateTopicsReques
     request.topics.iter().map(partitions).fold(0, usize::saturating_add)
 }
 
-pub(crate) fn check_name(context: &Context<'_>, name: &str, accepted: &[&str]) -> Result<(), ApiError> {
+/// `accepted` has the earlier topics of the request, by their [`collision_key`].
+pub(crate) fn check_name(
+    context: &Context<'_>,
+    name: &str,
+    accepted: &BTreeMap<String, &str>,
+) -> Result<(), ApiError> {
     if name == METADATA_TOPIC {
         let message = format!("{METADATA_TOPIC} is reserved for the metadata log and cannot be created");
         return Err(ApiError::new(ErrorCode::InvalidRequest, message));
@@ -108,12 +124,17 @@ pub(crate) fn check_name(context: &Context<'_>, name: &str, accepted: &[&str]) -
     }
 
     if name.contains(['.', '_']) {
-        let other = accepted.iter().find(|other| topic_names_collide(other, name)).map(|name| &**name);
+        let other = accepted.get(&collision_key(name)).copied();
         if let Some(other) = other.or_else(|| colliding_topic(context, name)) {
             return invalid(format!("topic '{name}' collides with '{other}': '.' and '_' count as the same"));
         }
     }
     Ok(())
+}
+
+/// What the names that collide have in common.
+fn collision_key(name: &str) -> String {
+    name.replace('.', "_")
 }
 
 /// An existing topic whose name differs only in `.` and `_`. All such names are tried, unless there are fewer topics.
@@ -324,6 +345,8 @@ pub fn decide_delete_topics(
             },
         }
     }
+
+    let mut policies = PolicyCheck::new(context);
     let mut records = Vec::new();
     let mut times_found = BTreeMap::new();
     found.iter().for_each(|(_, _, topic)| *times_found.entry(topic.id).or_insert(0) += 1);
@@ -335,8 +358,14 @@ pub fn decide_delete_topics(
             }
             continue;
         }
-        records.extend(crate::topic_restore::removal_records(context.image, topic.id));
-        respond(Some(&topic.name), topic.id, Ok(()));
+
+        let verdict = policies.deletion(&topic.name);
+        if verdict.is_ok() {
+            records.extend(crate::topic_restore::removal_records(context.image, topic.id));
+        }
+        respond(Some(&topic.name), topic.id, verdict);
     }
+
+    policies.write_journal();
     Decision { records, response: DeleteTopicsResponse { responses, ..Default::default() } }
 }

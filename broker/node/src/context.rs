@@ -3,6 +3,7 @@
 mod expiry_clock;
 mod failure;
 mod peer_failures;
+mod policy_reporter;
 mod stall_lock;
 mod turn;
 
@@ -10,6 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::Duration;
 
+use controller::PolicyState;
 use controller::config::{BrokerSetting, NodeConfigs, SettingValue};
 use env::Env;
 use image::MetadataImage;
@@ -19,6 +21,7 @@ use tokio::sync::{Notify, oneshot, watch};
 use crate::config::{DynamicConfig, NodeConfig};
 use crate::metrics::Metrics;
 use expiry_clock::ExpiryClock;
+use policy_reporter::PolicyReporter;
 
 pub use failure::NodeFailure;
 pub(crate) use peer_failures::PeerFailures;
@@ -32,6 +35,9 @@ pub(crate) struct NodeContext<E: Env> {
     /// The keys that can change at run time.
     pub(crate) dynamic: watch::Sender<DynamicConfig>,
     pub(crate) metrics: Arc<Metrics>,
+    /// The topic policies of the published image. The active controller has its own, and never waits for these.
+    pub(crate) policies: PolicyState,
+    pub(crate) policy_reporter: PolicyReporter,
     /// Distinguishes this process from earlier ones with the same node id.
     pub(crate) incarnation_id: Uuid,
     cluster_id: String,
@@ -53,6 +59,8 @@ impl<E: Env> NodeContext<E> {
             env,
             config,
             metrics: Arc::default(),
+            policies: PolicyState::default(),
+            policy_reporter: PolicyReporter::default(),
             cluster_id,
             epoch: AtomicI64::new(-1),
             registered: Notify::new(),

@@ -34,6 +34,7 @@ mod mutation_quota;
 mod offset_commit;
 mod offset_fetch;
 mod offset_for_leader_epoch;
+mod policy_support;
 mod privileged_users;
 mod produce;
 mod quorum;

@@ -25,6 +25,7 @@ mod request_times;
 mod share_groups;
 #[cfg(test)]
 mod tests;
+mod topic_policies;
 mod workers;
 
 pub use request_times::RecentTimes;
@@ -91,6 +92,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     remote::write(&mut text, view, &metrics.remote);
     backup::write(&mut text, view);
     controller(&mut text, view, metrics);
+    topic_policies::write(&mut text, view);
     requests(&mut text, metrics, recent);
     network(&mut text, view, metrics, workers);
     groups(&mut text, view);

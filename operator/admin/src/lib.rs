@@ -8,6 +8,7 @@ pub mod lag;
 pub mod link;
 pub mod log_range;
 pub mod objects;
+pub mod policies;
 pub mod positions;
 pub mod record_line;
 pub mod reset;

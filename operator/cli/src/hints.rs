@@ -113,6 +113,7 @@ fn after_code(error: &BrokerError) -> Option<String> {
         ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId => "ottla topics list".to_owned(),
         ErrorCode::TopicAlreadyExists if says("being restored") => "ottla backups status".to_owned(),
         ErrorCode::TopicAlreadyExists => format!("ottla topics describe {}", topic?),
+        ErrorCode::PolicyViolation if says(" policy '") => "ottla configs get broker default".to_owned(),
         ErrorCode::PolicyViolation if says("mirror link") => "ottla mirror status".to_owned(),
         ErrorCode::PolicyViolation if says("restore") => "ottla backups status".to_owned(),
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {

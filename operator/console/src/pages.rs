@@ -27,6 +27,7 @@ use crate::records;
 pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Response> {
     let value = match (is_post, name) {
         (false, "overview") => overview::get(call).await,
+(false, "topic-policies") => Ok(admin::policies::summary(&call.client).await),
         (false, "topics") => topics::list(call).await,
         (false, "topic") => topics::get(call).await,
         (false, "topic-configs") => configs::for_topic(call).await,

@@ -13,7 +13,5 @@ pub async fn default_partition_count<E: Env>(client: &Client<E>) -> i32 {
         assignments: Vec::new(),
         configs: Default::default(),
     };
-    // Only validated, never created.
-    let outcomes = client.create_topics(&[probe], /* validate_only */ true).await;
-    outcomes.into_iter().find_map(|(_, outcome)| outcome.ok()).map_or(1, |topic| topic.partition_count.max(1))
+    client.preview_topic(probe).await.map_or(1, |topic| topic.partition_count.max(1))
 }

@@ -21,7 +21,7 @@ use crate::link::{Link, Session};
 use crate::partition::Progress;
 use crate::problem::{Side, for_link, for_topic, some_of};
 use crate::route::Route;
-use rules::{Applied, COMPARED, deletes_more, essential, plan, value};
+use rules::{Applied, COMPARED, deletes_more, desired, essential, plan, value};
 
 const INTERVAL: Duration = Duration::from_secs(3);
 const TOPICS_PER_REQUEST: usize = 100;
@@ -64,6 +64,15 @@ pub(crate) async fn initial<E: Env>(
         initial.insert(topic.clone(), entries.map(needed).map_err(failed));
     }
     initial
+}
+
+/// All configs that the copies of these topics are to have as their own. Topics that cannot be described are left out.
+pub(crate) async fn complete<E: Env>(
+    link: &Link<E>,
+    topics: &[String],
+) -> BTreeMap<String, BTreeMap<String, String>> {
+    let described = topics.iter().zip(describe(&link.source, topics).await);
+    described.filter_map(|(topic, entries)| Some((topic.clone(), desired(link, &entries.ok()?)))).collect()
 }
 
 /// Gives an empty topic of the target the configs that a new copy of `source` gets. If it has another value of its own for

@@ -45,11 +45,7 @@ impl Defaults {
     /// `name` is a topic that does not exist yet.
     pub(crate) async fn describe<E: Env>(client: &Client<E>, name: &str) -> Self {
         let probe = CreateTopic { name: name.to_owned(), ..Default::default() };
-        let probed = client
-            .create_topics(&[probe], /* validate_only */ true)
-            .await
-            .pop()
-            .and_then(|(_, created)| created.ok());
+        let probed = client.preview_topic(probe).await;
         let (replication_factor, configs) = probed.map(|it| (it.replication_factor, it.configs)).unzip();
         Self {
             replication_factor,

@@ -46,6 +46,14 @@ pub struct CreatedTopic {
     pub configs: BTreeMap<String, Option<String>>,
 }
 
+/// What a CreateTopics request is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum CreationMode {
+    Create,
+    Validate,
+    Preview,
+}
+
 /// More partitions for a topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewPartitions {
@@ -105,6 +113,23 @@ impl<E: Env> Client<E> {
         topics: &[CreateTopic],
         validate_only: bool,
     ) -> Outcomes<String, CreatedTopic> {
+        let mode = if validate_only { CreationMode::Validate } else { CreationMode::Create };
+        self.request_creation(topics, mode).await
+    }
+
+    /// The partitions, replicas and configs that a topic would get, even if one of Ottla's topic policies would refuse it.
+    /// Nothing is created. `None` if the cluster does not report them.
+    pub async fn preview_topic(&self, topic: CreateTopic) -> Option<CreatedTopic> {
+        let (_, outcome) = self.request_creation(&[topic], CreationMode::Preview).await.pop()?;
+        outcome.ok()
+    }
+
+    async fn request_creation(
+        &self,
+        topics: &[CreateTopic],
+        mode: CreationMode,
+    ) -> Outcomes<String, CreatedTopic> {
+        let validate_only = mode != CreationMode::Create;
         let by_name: BTreeMap<&str, &CreateTopic> = topics.iter().map(|t| (t.name.as_str(), t)).collect();
         let by_name = &by_name;
         let names = topics.iter().map(|topic| topic.name.clone()).collect();
@@ -123,7 +148,12 @@ impl<E: Env> Client<E> {
             let response = self.call_once(Route::Controller, i16::MAX, build, limit).await?;
             let outcomes = response.topics.into_iter().map(|topic| {
                 let subject = || format!("topic {}", topic.name);
-                let checked = ClientError::check(subject, topic.error_code, topic.error_message.as_deref());
+                let is_previewed = mode == CreationMode::Preview && topic.num_partitions > 0;
+                let checked = if is_previewed {
+                    Ok(())
+                } else {
+                    ClientError::check(subject, topic.error_code, topic.error_message.as_deref())
+                };
                 let created = checked.map(|()| CreatedTopic {
                     id: topic.topic_id,
                     partition_count: topic.num_partitions,

@@ -215,6 +215,15 @@ impl<'a> NodeConfigs<'a> {
         self.effective_topic(|name| own?.get(name).map(String::as_str))
     }
 
+    /// The effective text of a topic key, given the topic's own value.
+    pub(crate) fn resolve(&self, key: &str, own: Option<&String>) -> Option<(String, ConfigSource)> {
+        let key = super::topic_key(key)?;
+        match own {
+            Some(text) if key.parse(text).is_ok() => Some((canonical(key, text), ConfigSource::Topic)),
+            _ => self.inherited(key).map(|(text, source)| (canonical(key, &text), source)),
+        }
+    }
+
     /// The value that a topic or group inherits for a key: the broker synonym of highest precedence, or else the key's
     /// default. A value that the key rejects (written by another version) is skipped.
     pub(crate) fn inherited(&self, key: &ConfigKey) -> Option<(String, ConfigSource)> {
@@ -399,6 +408,17 @@ impl<'a> NodeConfigs<'a> {
         let first = synonyms.iter().position(|synonym| synonym.name == name).unwrap_or(synonyms.len());
         synonyms.split_off(first)
     }
+}
+
+/// The effective value of a topic key without a cluster. `broker_configs` count as the brokers' `server.properties`.
+/// `None` if the key is unknown or has no value.
+pub fn resolve_topic_config(
+    key: &str,
+    topic_configs: &BTreeMap<String, String>,
+    broker_configs: &BTreeMap<String, String>,
+) -> Option<(String, ConfigSource)> {
+    let configs = NodeConfigs { node: NodeId::NONE, file: broker_configs, image: &MetadataImage::default() };
+    configs.resolve(key, topic_configs.get(key))
 }
 
 /// Throttles exist only as dynamic configuration; a broker lists them when they are set.

@@ -50,6 +50,7 @@ const APPLIED_LIVE: &[&str] = &[
     "num.recovery.threads.per.data.dir",
     "num.replica.fetchers",
     crate::LOG_LEVEL_KEY,
+    security::topic_policy::CONFIG_KEY,
     "producer.id.expiration.ms",
     "remote.fetch.max.wait.ms",
     "remote.list.offsets.request.timeout.ms",

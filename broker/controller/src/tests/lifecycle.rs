@@ -188,6 +188,7 @@ fn registrations_are_rejected_as_in_kafka() {
             node: NodeId(1),
             image: &world.image,
             file: &world.file,
+            policies: &world.policies,
             next_offset: world.next_offset,
             now: world.now,
         };
@@ -239,6 +240,7 @@ fn the_same_incarnation_amends_its_registration_and_keeps_its_epoch() {
         node: NodeId(1),
         image: &world.image,
         file: &world.file,
+        policies: &world.policies,
         next_offset: world.next_offset,
         now: world.now,
     };
@@ -254,6 +256,7 @@ fn fence_as(world: &mut World, node: i32) -> Vec<NodeId> {
         node: NodeId(node),
         image: &world.image,
         file: &world.file,
+        policies: &world.policies,
         next_offset: world.next_offset,
         now: world.now,
     };

@@ -501,6 +501,7 @@ impl World {
             node: NodeId(1),
             image: &self.image,
             file: &self.file,
+            policies: &self.policies,
             next_offset: self.next_offset,
             now: self.now,
         };

@@ -19,6 +19,7 @@ use wire::{
 };
 use wire::{alter_configs_response, incremental_alter_configs_response};
 
+use super::policy_support::with_controllers;
 use super::response_size::{COPY_COUNT, REPEAT_COUNT_MAX, RESULT_BYTES, at_most};
 use super::{Call, loggers, privileged_users};
 use crate::config::ListenerRole;
@@ -245,7 +246,11 @@ pub(crate) async fn alter<E: Env>(call: Call<E>, request: AlterConfigsRequest) -
 
     let responses = collect_results(request.resources, local_result, async |resources| {
         let request = AlterConfigsRequest { resources, validate_only };
-        let decided = call.decide(&request, |context| controller::decide_alter_configs(context, &request));
+        let changes = request.resources.iter().flat_map(|resource| &resource.configs);
+        let quorum = call.quorum_for_policies(changes.map(ConfigChange::from));
+        let decided = call.decide(&request, |context| {
+            with_controllers(context, quorum, |context| controller::decide_alter_configs(context, &request))
+        });
         match decided.await {
             Ok(decided) => decided.responses,
             Err(error) => {
@@ -294,8 +299,13 @@ pub(crate) async fn alter_incrementally<E: Env>(
 
     let responses = collect_results(request.resources, local_result, async |resources| {
         let request = IncrementalAlterConfigsRequest { resources, validate_only };
-        let decided =
-            call.decide(&request, |context| controller::decide_incremental_alter_configs(context, &request));
+        let changes = request.resources.iter().flat_map(|resource| &resource.configs);
+        let quorum = call.quorum_for_policies(changes.map(ConfigChange::from));
+        let decided = call.decide(&request, |context| {
+            with_controllers(context, quorum, |context| {
+                controller::decide_incremental_alter_configs(context, &request)
+            })
+        });
         match decided.await {
             Ok(decided) => decided.responses,
             Err(error) => {
@@ -331,6 +341,10 @@ impl<E: Env> Call<E> {
         // The broker that forwarded it has checked it.
         if self.is_forwarded {
             return None;
+        }
+
+        if let Err(error) = self.check_policies_are_known(changes.iter().map(ConfigChange::from)) {
+            return Some(error.fields());
         }
 
         let image = self.image();

@@ -63,6 +63,8 @@ fn begin<E: Env>(
 
     let partition = replicas.partition(topic, requested.partition_index)?;
     partition.check_leader(LeaderEpoch::NONE)?;
+    check_policies(replicas, topic)?;
+
     let start = partition.with(|log| {
         let policy = log.config().cleanup_policy;
         let read_only = log.config().mirror_link.as_deref().map(storage::ReadOnly::from_mark);
@@ -75,6 +77,16 @@ fn begin<E: Env>(
         log.delete_records(offset).map_err(|error: ReadError| error.code())
     });
     Ok((partition, start?))
+}
+
+/// The response has no field for a message, so only the log names the policy.
+fn check_policies<E: Env>(replicas: &ReplicaManager<E>, topic: &str) -> Result<(), ErrorCode> {
+    let node = &replicas.node;
+    let image = replicas.metadata.image();
+    let verdict = controller::check_record_deletion(&node.policies, node.configs(&image), topic);
+
+    node.policy_reporter.report(node.policies.take_journal(), node.env.now());
+    verdict.map_err(|error| error.code)
 }
 
 /// Makes the deletion durable if the topic has a flush policy, and waits for the followers until the request's deadline.

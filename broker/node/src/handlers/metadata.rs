@@ -130,6 +130,10 @@ async fn one_topic<E: Env>(
             missing(name, ErrorCode::UnknownTopicOrPartition)
         }
         (error @ ErrorCode::InvalidTopicException, _) => missing(name, error),
+        // Java's producer treats POLICY_VIOLATION in this response as temporary, and would only time out.
+        (ErrorCode::PolicyViolation, _) if controller::has_topic_policies(&image) => {
+            missing(name, ErrorCode::InvalidTopicException)
+        }
         // Any other error would make librdkafka drop its queued messages for the topic.
         (error, _) => {
             tracing::debug!(topic = name, %error, "failed to auto-create a topic");

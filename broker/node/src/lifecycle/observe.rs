@@ -1,5 +1,6 @@
 //! Read-only views of a running node: ports, readiness and the data for metrics.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,6 +9,7 @@ use controller::config::topic_settings;
 use env::{Disk, Env};
 use image::{MetadataImage, MetadataVersion};
 use model::{BrokerEpoch, LeaderEpoch, NodeId, Offset, PartitionIndex, TimestampMs, TopicPartition, Uuid};
+use security::topic_policy::{Action, InvalidPolicies};
 use tokio::sync::oneshot;
 use wire::describe_remote_storage_response::{DescribedBackup, DescribedRestore};
 
@@ -139,6 +141,10 @@ pub struct NodeView {
     pub quorum: Option<quorum::QuorumDescription>,
     /// Metadata records that could not be applied. A healthy log has none.
     pub unapplied_record_count: u64,
+    /// The existing violations of each topic policy; `None` unless this node is the active controller.
+    pub policy_violations: Option<Result<BTreeMap<String, usize>, InvalidPolicies>>,
+    /// The changes that this node has refused or warned of, by the policy's name and action.
+    pub policy_verdicts: BTreeMap<(String, Action), u64>,
 }
 
 /// A node's view of its cluster. The views of a cluster's nodes must not contradict each other.
@@ -353,6 +359,11 @@ impl<E: Env> Node<E> {
             quorum_state: self.raft.quorum_state(self.context.config.node_id),
             quorum: self.raft.describe(),
             unapplied_record_count: image.unapplied.count,
+            policy_violations: self
+                .raft
+                .is_active()
+                .then(|| controller::count_policy_violations(&self.context.policies, configs)),
+            policy_verdicts: self.context.policy_reporter.counts(),
         }
     }
 

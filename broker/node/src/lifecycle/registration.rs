@@ -425,6 +425,7 @@ fn features<T>(has_bucket: bool, make: impl Fn(String, i16, i16) -> T) -> Vec<T>
         .chain([
             make(controller::MIRROR_FEATURE.to_owned(), 0, controller::MIRROR_FEATURE_LEVEL),
             make(controller::GROUP_KINDS_FEATURE.to_owned(), 0, 1),
+            make(controller::POLICY_FEATURE.to_owned(), 0, 1),
         ])
         .collect()
 }

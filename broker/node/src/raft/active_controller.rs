@@ -5,7 +5,7 @@ mod liveness;
 
 use std::sync::Arc;
 
-use controller::{Context, Decision, Heartbeats};
+use controller::{Context, Decision, Heartbeats, PolicyState};
 use env::Env;
 use image::MetadataImage;
 use model::{Offset, PartitionIndex, TopicPartition};
@@ -28,6 +28,7 @@ pub(crate) struct ActiveController<E: Env> {
     metadata: Arc<MetadataCache>,
     /// The brokers' sessions.
     pub(crate) heartbeats: Mutex<Heartbeats>,
+    policies: PolicyState,
     reachable_brokers: ReachableBrokers,
     on_storage_error: OnStorageError,
 }
@@ -44,7 +45,15 @@ impl<E: Env> ActiveController<E> {
             Heartbeats::at_leadership(&MetadataImage::default(), session_timeout, Offset(0), node.env.now());
         let heartbeats = Mutex::new(heartbeats);
         let reachable_brokers = ReachableBrokers::default();
-        Self { node, raft, metadata, heartbeats, reachable_brokers, on_storage_error }
+        Self {
+            node,
+            raft,
+            metadata,
+            heartbeats,
+            policies: PolicyState::default(),
+            reachable_brokers,
+            on_storage_error,
+        }
     }
 
     /// Starts the tasks of a node with the controller role. `bootstrap` is what an empty metadata log begins with.
@@ -86,7 +95,10 @@ impl<E: Env> ActiveController<E> {
     ) -> (Records, R) {
         let node = self.node.config.node_id;
         let file = &self.node.config.static_config;
-        let decision = decide(&Context { node, image, file, next_offset, now: self.node.env.now() });
+        let now = self.node.env.now();
+        let decision = decide(&Context { node, image, file, next_offset, now, policies: &self.policies });
+
+        self.node.policy_reporter.report(self.policies.take_journal(), now);
         self.node.metrics.count_elections(image, &decision.records);
         (decision.records, decision.response)
     }

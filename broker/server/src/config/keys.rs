@@ -350,12 +350,14 @@ pub(super) fn own_key(name: &str) -> Option<&'static OwnKey> {
 /// The prefixes of keys for tiered storage plug-ins.
 const PLUGIN_PREFIXES: &[&str] = &["rlmm.config.", "rsm.config."];
 
+const POLICY_CLASSES: &str = "Ottla has topic policies (ottla.topic.policies), and Java classes are";
+
 /// Keys that must keep their default because ignoring them would be unsafe, each with the subject of its error message.
 pub const UNSUPPORTED: &[(&str, &str)] = &[
-    ("alter.config.policy.class.name", "policies are"),
+    ("alter.config.policy.class.name", POLICY_CLASSES),
     ("client.quota.callback.class", "quota callbacks are"),
     ("config.providers", "config providers are"),
-    ("create.topic.policy.class.name", "policies are"),
+    ("create.topic.policy.class.name", POLICY_CLASSES),
     ("group.streams.topology.description.plugin.class", "plugins for topology descriptions are"),
 ];
 
@@ -402,6 +404,12 @@ fn check_continuations(entries: &[(&String, &Property)]) -> Result<(), ConfigErr
 
 fn check_value(name: &str, value: &str) -> Result<(), String> {
     let Some(key) = broker_key_of_name(name) else { return Ok(()) };
+    if key.name == security::topic_policy::CONFIG_KEY {
+        return Err(format!(
+            "{name} is a dynamic config; remove it here, and run: ottla configs set broker default {name}=JSON"
+        ));
+    }
+
     match key.parse(value) {
         Ok(_) => validate_topic_default(name, value),
         Err(invalid) => Err(format!(

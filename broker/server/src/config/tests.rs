@@ -212,7 +212,7 @@ fn unsupported_settings_are_rejected() {
     );
     assert_rejected(
         "create.topic.policy.class.name=A",
-        "line 5: create.topic.policy.class.name: policies are not supported; remove this key",
+        "line 5: create.topic.policy.class.name: Ottla has topic policies (ottla.topic.policies), and Java classes are not supported; remove this key",
     );
     assert_rejected(
         "config.providers=file",

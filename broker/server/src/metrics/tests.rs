@@ -200,6 +200,8 @@ fn view() -> NodeView {
             observers: Vec::new(),
         }),
         unapplied_record_count: 0,
+        policy_violations: Some(Ok([("store".to_owned(), 2)].into())),
+        policy_verdicts: BTreeMap::new(),
     }
 }
 
@@ -341,6 +343,16 @@ fn a_node_that_is_not_the_active_controller() {
     page.check("kafka_controller_kafkacontroller_activecontrollercount", 0.0);
     assert_eq!(page.count("kafka_controller_kafkacontroller_globaltopiccount"), 0);
     assert_eq!(page.count("kafka_brokers"), 0);
+}
+
+#[test]
+fn unreadable_policies_have_no_count_of_violations() {
+    page(&view(), &Metrics::default()).check(r#"ottla_policy_violations{policy="store"}"#, 2.0);
+
+    let error = security::topic_policy::Policies::parse("{").unwrap_err();
+    let page = page(&NodeView { policy_violations: Some(Err(error)), ..view() }, &Metrics::default());
+    page.check("ottla_policies_unreadable", 1.0);
+    assert_eq!(page.count("ottla_policy_violations"), 0);
 }
 
 #[test]

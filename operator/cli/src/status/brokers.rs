@@ -13,12 +13,13 @@ use crate::output::counted;
 pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
     let cluster = client.describe_cluster().await?;
     let metadata = client.all_topics().await?;
-    let (quorum, reassignments, unresponsive, lags, tiering) = tokio::join!(
+    let (quorum, reassignments, unresponsive, lags, tiering, policies) = tokio::join!(
         client.describe_quorum(),
         client.list_partition_reassignments(),
         crate::nodes::unresponsive(client),
         admin::follower_lag::read(client, &metadata),
-        admin::tiering::Tiering::read(client, client::RemoteSelection::None)
+        admin::tiering::Tiering::read(client, client::RemoteSelection::None),
+        admin::policies::summary(client)
     );
 
     let mut count = 0;
@@ -110,6 +111,7 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
         "brokers": brokers.collect::<Vec<_>>(),
         "quorum": quorum,
         "backup": tiering.recovery.as_ref().map(backup::to_json),
+        "topicPolicies": policies,
         "partitions": {
             "count": count,
             "offline": offline,

@@ -86,6 +86,21 @@ pub fn list(clusters: &[Value]) -> String {
     )
 }
 
+fn topic_policies(screen: &mut Screen, policies: &Value) {
+    if let Some(error) = policies["error"].as_str() {
+        screen.entry("Policies", error, 3);
+    }
+    let Some(violations) = policies["violations"].as_array() else { return };
+
+    let names: Vec<&str> = items(&policies["names"]).iter().map(text).collect();
+    screen.entry(
+        "Policies",
+        &format!("{} of {}", counted(violations.len(), "violation"), names.join(", ")),
+        1,
+    );
+    screen.list("", violations.iter().map(|violation| text(&violation["message"]).to_owned()), 2);
+}
+
 /// `2/3` for the resources of a kind; `None` if they could not be listed.
 fn ready_of(kind: &Value) -> Option<String> {
     let count = kind["count"].as_u64()?;
@@ -169,6 +184,8 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
     };
     screen.list("Attention", items(&cluster["conditions"]).iter().map(condition), 3);
     screen.list("Uneven", items(&cluster["balancing"]["warnings"]).iter().map(|it| text(it).to_owned()), 3);
+
+    topic_policies(&mut screen, &cluster["topicPolicies"]);
 
     let optional =
         [("Groups", "groups"), ("Schemas", "schemas"), ("Connect", "connects"), ("Connectors", "connectors")];

@@ -49,6 +49,9 @@ pub async fn preview(call: &Call<'_>) -> Result<Value> {
     let name = &topic.name;
     require_unowned(call, name).await?;
     require_delete_policy(call, name).await?;
+    if let Some(refusal) = admin::policies::deletion_refusal(&call.client, name).await {
+        return Err(Kind::Invalid.error(format!("The {refusal}.")));
+    }
 
     let mut partitions: Vec<_> =
         topic.partitions.iter().map(|it| TopicPartition::new(name, it.index)).collect();

@@ -56,7 +56,7 @@ fn is_copied<E: Env>(link: &Link<E>, entry: &ConfigEntry) -> bool {
 }
 
 /// The values that a copy is to have as its own.
-fn desired<E: Env>(link: &Link<E>, source: &[ConfigEntry]) -> BTreeMap<String, String> {
+pub(super) fn desired<E: Env>(link: &Link<E>, source: &[ConfigEntry]) -> BTreeMap<String, String> {
     let own = source.iter().filter(|entry| entry.source.is_own() && is_copied(link, entry));
     let mut desired: BTreeMap<String, String> =
         own.filter_map(|entry| Some((entry.name.clone(), entry.value.clone()?))).collect();

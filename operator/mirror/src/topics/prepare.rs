@@ -333,7 +333,7 @@ async fn create<E: Env>(
             });
         }
 
-        for (name, created) in link.target.create_topics(&topics, /* validate_only */ false).await {
+        for (name, created) in create_within_policies(link, topics, &sources, &defaults).boxed().await {
             let source = sources.get(&name).copied().unwrap_or(&name);
             if let Some(created) = prepared.note(source, "create the topic", created) {
                 tracing::info!(topic = name, source, "created a copy");
@@ -342,6 +342,41 @@ async fn create<E: Env>(
         }
     }
     ids
+}
+
+/// Creates topics with their initial configs. A policy of the target may require one that would only follow later, so a
+/// topic that it refuses is tried again with all its configs. `sources` has the name of each topic on the source.
+async fn create_within_policies<E: Env>(
+    link: &Link<E>,
+    mut topics: Vec<CreateTopic>,
+    sources: &BTreeMap<String, &str>,
+    defaults: &Defaults,
+) -> BTreeMap<String, Result<client::CreatedTopic, ClientError>> {
+    let mut outcomes =
+        BTreeMap::from_iter(link.target.create_topics(&topics, /* validate_only */ false).await);
+
+    let error_code = |topic: &CreateTopic| outcomes.get(&topic.name)?.as_ref().err()?.code();
+    topics.retain(|topic| error_code(topic) == Some(ErrorCode::PolicyViolation));
+    if topics.is_empty() {
+        return outcomes;
+    }
+
+    let names: Vec<String> = topics.iter().map(|topic| sources[&topic.name].to_owned()).collect();
+    let mut complete = configs::complete(link, &names).await;
+    let mut retries = Vec::new();
+    for (mut topic, source) in topics.into_iter().zip(&names) {
+        let mut missing = complete.remove(source).unwrap_or_default();
+        missing.retain(|key, _| defaults.configs.contains_key(key) && !topic.configs.contains_key(key));
+        if !missing.is_empty() {
+            topic.configs.extend(missing);
+            retries.push(topic);
+        }
+    }
+
+    if !retries.is_empty() {
+        outcomes.extend(link.target.create_topics(&retries, /* validate_only */ false).await);
+    }
+    outcomes
 }
 
 /// A topic's replication factor; a reassignment adds replicas for a while.

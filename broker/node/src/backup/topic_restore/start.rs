@@ -323,6 +323,7 @@ impl<E: Env> Backup<E> {
             file: &config.static_config,
             next_offset: Offset(0),
             now: env.now(),
+            policies: &self.node.policies,
         };
         controller::check_restored_topic(&context, creation, &mut || env.random_u64())
             .map_err(|error| refused(format!("cannot create topic {}: {}", creation.name, error.message)))

@@ -85,11 +85,14 @@ impl RequiredRights for wire::CreateTopicsRequest {
         }
         Verdict::amend(move |response: &mut Self::Response, access| {
             for topic in &mut response.topics {
-                if topic.error_code == 0 && !access.reveals(DescribeConfigs, Topic, &topic.name) {
+                // A validation that a topic policy refuses has the configuration too.
+                let is_described = topic.error_code == 0 || topic.num_partitions > 0;
+                if is_described && !access.reveals(DescribeConfigs, Topic, &topic.name) {
                     *topic = CreatableTopicResult {
                         name: std::mem::take(&mut topic.name),
                         topic_id: topic.topic_id,
-                        error_message: None,
+                        error_code: topic.error_code,
+                        error_message: topic.error_message.take(),
                         topic_config_error_code: ErrorCode::TopicAuthorizationFailed.code(),
                         ..Default::default()
                     };
