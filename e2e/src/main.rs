@@ -22,7 +22,7 @@ use crate::harness::broker::Kind;
 use crate::harness::context::{Context, Depth};
 use crate::harness::programs::Build;
 use crate::harness::{compat, kubernetes, process, timing};
-use crate::packaging::{dist, image, index};
+use crate::packaging::{dist, image, index, schemas};
 
 #[derive(Debug, Parser)]
 #[command(name = "ottla-e2e", about = "End-to-end checks of Ottla", version)]
@@ -129,10 +129,16 @@ enum Command {
         #[arg(long, conflicts_with = "merge")]
         dev: bool,
     },
-    /// Write a release: a tarball of the static programs, the image, the packaged chart, and their checksums
+    /// Write a release: a tarball of the static programs, the image, the packaged chart, JSON Schemas, and their checksums
     Dist {
         /// The directory to write to
         #[arg(long, value_name = "DIR", default_value = "dist")]
+        output: PathBuf,
+    },
+    /// Write the JSON Schemas of the resources, for editors and kubeconform
+    Schemas {
+        /// The directory to write to
+        #[arg(long, value_name = "DIR", default_value = "dist/schemas")]
         output: PathBuf,
     },
     /// Manage a Kubernetes cluster on this machine
@@ -235,6 +241,10 @@ fn run(Arguments { command, programs }: Arguments) -> Result<bool> {
         }
         Command::Dist { output } => {
             dist::command(&Context::new(Build::Release, programs)?, &output)?;
+            Ok(true)
+        }
+        Command::Schemas { output } => {
+            schemas::command(Context::new(Build::Dev, programs)?.root(), &output)?;
             Ok(true)
         }
         Command::Compat { suites, broker, write_scores, soak, selection } => {

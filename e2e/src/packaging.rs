@@ -1,7 +1,8 @@
-//! What a release contains: the image, the tarball and the chart.
+//! What a release contains: the image, the tarball, the chart and the JSON Schemas.
 
 pub mod dist;
 pub mod image;
 pub mod index;
 pub mod previous;
+pub mod schemas;
 pub mod tag;

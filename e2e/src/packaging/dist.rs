@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use flate2::Compression;
 
-use super::{image, tag};
+use super::{image, schemas, tag};
 use crate::harness::archive::Archive;
 use crate::harness::context::Context;
 use crate::harness::oci::{gzip, sha256};
@@ -26,14 +26,16 @@ pub struct Release {
     pub tarball: PathBuf,
     pub image: PathBuf,
     pub chart: PathBuf,
+    /// The JSON Schemas of the resources.
+    pub schemas: PathBuf,
     /// The tag of the image, which is the chart's `appVersion`.
     pub tag: String,
 }
 
 /// Runs the subcommand `dist`.
 pub fn command(context: &Context, dir: &Path) -> Result<()> {
-    let Release { tarball, image, chart, tag } = write(context, dir)?;
-    for file in [tarball, image, chart, dir.join(CHECKSUMS)] {
+    let Release { tarball, image, chart, schemas, tag } = write(context, dir)?;
+    for file in [tarball, image, chart, schemas, dir.join(CHECKSUMS)] {
         println!("{:>6.1} MB  {}", fs::metadata(&file)?.len() as f64 / 1e6, file.display());
     }
     println!("Push the image with the tag {tag}, which the chart installs.");
@@ -48,13 +50,14 @@ pub fn write(context: &Context, dir: &Path) -> Result<Release> {
         tarball: dir.join(format!("{}.tar.gz", tarball_directory())),
         image: dir.join(format!("ottla-{VERSION}-{ARCH}-image.tar")),
         chart: package_chart(context, &tag, dir)?,
+        schemas: package_schemas(context, dir)?,
         tag,
     };
     image::write(context, &image::with_tag(&release.tag), &release.image)?;
     write_tarball(context, &release.tarball)?;
 
     let mut checksums = String::new();
-    for file in [&release.tarball, &release.image, &release.chart] {
+    for file in [&release.tarball, &release.image, &release.chart, &release.schemas] {
         checksums += &format!("{}  {}\n", sha256(&read(file)?), file_name(file)?);
     }
 
@@ -78,6 +81,17 @@ fn write_tarball(context: &Context, to: &Path) -> Result<()> {
         .try_for_each(|link| archive.link(&format!("{dir}/{link}"), "ottla"))?;
     let level = if context.build() == Build::Dev { Compression::fast() } else { Compression::default() };
     write_file(to, &gzip(&archive.finish(), level)?)
+}
+
+fn package_schemas(context: &Context, dir: &Path) -> Result<PathBuf> {
+    let mut archive = Archive::default();
+    for (name, text) in schemas::files(context.root())? {
+        archive.add(&name, 0o644, text.as_bytes())?;
+    }
+
+    let to = dir.join(format!("ottla-{VERSION}-schemas.tar.gz"));
+    write_file(&to, &gzip(&archive.finish(), Compression::default())?)?;
+    Ok(to)
 }
 
 /// Writes the chart into `dir` in the format of `helm package`, so that a release needs no Helm. It installs the image
