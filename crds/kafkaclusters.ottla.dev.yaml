@@ -2633,8 +2633,10 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     exceptPattern:
-                      description: A regular expression. Topics whose whole name matches it are exempt from `namePattern` and `config`.
-                      maxLength: 1024
+                      description: |-
+                        A regular expression. Topics whose whole name matches it are exempt from `namePattern`, `config` and
+                        `allowDeletion`.
+                      maxLength: 512
                       minLength: 1
                       type: string
                     name:
@@ -2644,7 +2646,7 @@ spec:
                       type: string
                     namePattern:
                       description: A regular expression that the whole name of a new topic must match.
-                      maxLength: 1024
+                      maxLength: 512
                       minLength: 1
                       type: string
                     partitions:
@@ -2720,7 +2722,7 @@ spec:
                     message: "a prefix is literal text, not a pattern: use letters, digits, '.', '_' and '-'"
                     reason: FieldValueForbidden
                     rule: "!has(self.prefixes) || self.prefixes.all(prefix, prefix.matches('^[A-Za-z0-9._-]+$'))"
-                maxItems: 100
+                maxItems: 64
                 type: array
                 x-kubernetes-list-map-keys:
                 - name
@@ -2738,7 +2740,7 @@ spec:
                         backup also has deleted records, and the topics of whoever used the prefixes before.
                       type: boolean
                     maxQuotas:
-                      description: The highest quotas of each of the namespace's users. A user that sets no quota, or a higher one, gets the maximum.
+                      description: The highest quotas of each of the namespace's users. A user that sets no quota gets the maximum.
                       properties:
                         consumerByteRate:
                           description: Fetched bytes per second.

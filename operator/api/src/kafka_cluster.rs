@@ -148,7 +148,7 @@ pub struct KafkaClusterSpec {
     /// Rules for the names, partitions, replicas, configs and deletion of topics. They hold for every client, and every
     /// matching policy applies. A change restarts no pod and changes no topic.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schemars(length(max = 100))]
+    #[schemars(length(max = 64))]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub topic_policies: Vec<TopicPolicy>,
     /// Controls when changes to the running cluster are applied: approval, maintenance windows, and whether a

@@ -28,6 +28,8 @@ pub enum Manifest {
     SeparateControllers,
     /// TLS, ACLs, a SCRAM user and a certificate user
     Secure,
+    /// Rules for topics, and limits for a team
+    TopicPolicies,
     /// A Kerberos listener and delegation tokens; needs a keytab
     Kerberos,
     /// Tiered storage, with a directory as the bucket
@@ -64,6 +66,7 @@ impl Manifest {
             Manifest::ThreeBrokers => include_str!("../../../examples/three-brokers.yaml"),
             Manifest::SeparateControllers => include_str!("../../../examples/separate-controllers.yaml"),
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
+            Manifest::TopicPolicies => include_str!("../../../examples/topic-policies.yaml"),
             Manifest::Kerberos => include_str!("../../../examples/kerberos.yaml"),
             Manifest::Tiered => include_str!("../../../examples/tiered.yaml"),
             Manifest::Backup => include_str!("../../../examples/backup.yaml"),

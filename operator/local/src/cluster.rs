@@ -327,6 +327,7 @@ impl LocalCluster {
             topics::reconcile(&client, &self.resources, &data_dir.state, (&links, &grants), note).await?;
         data_dir.record_topics(topics)?;
         data_dir.record_connect_topics(topics::connect_topics(&self.resources))?;
+        crate::topic_policies::warn(&client, &self.resources, note).await?;
         if disables_tiering {
             features::reconcile(&client, &self.resources, note).await?;
             remote::check(&client, &self.resources, data_dir, note).await?;

@@ -60,6 +60,9 @@ pub(crate) struct State {
     /// The configs of restored topics that the manifest has not named yet.
     #[serde(default, skip_serializing_if = "InheritedConfigs::is_empty")]
     pub(crate) inherited_configs: InheritedConfigs,
+    /// Whether the brokers' topic policies may be those of a manifest.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) manages_topic_policies: bool,
 }
 
 impl State {
@@ -154,6 +157,7 @@ impl DataDir {
                 remote_location: None,
                 restore: None,
                 inherited_configs: InheritedConfigs::new(),
+                manages_topic_policies: false,
             },
             Err(error) => return Err(failed("read", &path.join(STATE_FILE), &error)),
         };
@@ -256,6 +260,12 @@ impl DataDir {
             return Ok(());
         }
         self.state.topics = topics;
+        self.save()
+    }
+
+    /// Records [`State::manages_topic_policies`].
+    pub(crate) fn record_topic_policies(&mut self, are_managed: bool) -> Result<(), UpError> {
+        self.state.manages_topic_policies = are_managed;
         self.save()
     }
 

@@ -30,6 +30,7 @@ mod schemas;
 mod security;
 pub mod shell;
 mod signals;
+mod topic_policies;
 mod topics;
 mod up;
 mod users;

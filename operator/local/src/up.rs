@@ -24,7 +24,7 @@ use crate::schemas::ReadySchema;
 use crate::signals::Signals;
 use crate::users::ReadyUser;
 use crate::worker::Worker;
-use crate::{UpError, last_point, layout, restore};
+use crate::{UpError, last_point, layout, restore, topic_policies};
 
 /// The delay before a process that exited by itself is restarted.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
@@ -332,6 +332,9 @@ async fn prepare(
     restore::resolve_all(&mut declared, &paths, options.restore.as_ref())?;
     restore::hold_workers(&mut declared, &mut links, |text| emit(Event::Note(text)));
     options.connect.check(&declared)?;
+    for resources in &declared {
+        topic_policies::declared(resources)?;
+    }
 
     let find = |name| Program::find(name, &options.built_in, &|text| emit(Event::Note(text)));
     let has_registry = declared.iter().any(|resources| resources.cluster.spec.enabled_registry().is_some());
@@ -377,6 +380,8 @@ async fn reconcile(
     for (cluster, data_dir) in clusters.iter().zip(&mut *data_dirs) {
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         restore::wait(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
+        topic_policies::reconcile(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text)))
+            .await?;
         restore::topics::run(env, cluster, data_dir, times.limit, |text| emit(Event::Note(text))).await?;
     }
 

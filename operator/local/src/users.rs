@@ -17,7 +17,7 @@ use jiff::Timestamp;
 use plan::Health;
 use plan::managed::{Grants, Verdict};
 use plan::secret_access::SecretRules;
-use plan::users::{ClusterFacts, Facts, KafkaUser, Plan, Secret, refused};
+use plan::users::{ClusterFacts, Facts, KafkaUser, Plan, Secret, UserCounts, refused};
 use serde::Serialize;
 
 use crate::UpError;
@@ -65,6 +65,12 @@ pub(crate) async fn reconcile(
     };
     let mut obsolete = store.records.clone();
     obsolete.retain(|id, record| !is_kept(id, record));
+
+    if !context.is_restored {
+        check_max_users(desired, &context.grants, |id| {
+            store.records.get(id).is_some_and(|record| is_kept(id, record))
+        })?;
+    }
 
     // Nothing changes unless every user has a plan.
     let catalog = Catalog::read(client).await?;
@@ -153,6 +159,24 @@ pub(crate) async fn reconcile(
         });
     }
     Ok(ready)
+}
+
+/// Refuses the new users beyond their namespace's `maxUsers`.
+fn check_max_users(
+    desired: &BTreeMap<String, User>,
+    grants: &Grants,
+    exists: impl Fn(&String) -> bool,
+) -> Result<(), UpError> {
+    let (existing, new): (Vec<_>, Vec<_>) = desired.iter().partition(|(id, _)| exists(id));
+    let mut counts = UserCounts::default();
+    for (_, user) in existing {
+        counts.add(&user.resource);
+    }
+
+    for (_, user) in new {
+        counts.admit(&user.resource, grants).map_err(|verdict| user.error(&verdict))?;
+    }
+    Ok(())
 }
 
 /// The files of the user with this directory name, as its Secret; `None` if it has none.

@@ -94,6 +94,8 @@ pub struct Grants {
     pub tiering: crate::topics::Tiering,
     /// What its backup and restore mean for the resources.
     pub recovery: crate::recovery::Recovery,
+    /// The topic policies.
+    pub policies: crate::topics::policies::ClusterPolicies,
     /// The namespaces that may have topics; `*` stands for all.
     pub topic_namespaces: Vec<String>,
     /// The namespaces that may have users and topics with certain prefixes.
@@ -118,6 +120,7 @@ impl From<&KafkaClusterSpec> for Grants {
             has_registry: spec.enabled_registry().is_some(),
             tiering: crate::topics::Tiering::from_spec(spec, None),
             recovery: crate::recovery::Recovery::default(),
+            policies: spec.into(),
             topic_namespaces: spec.topic_namespaces.clone(),
             user_namespaces: spec.user_namespaces.clone(),
             mirror_namespaces: spec.mirror_namespaces.clone(),

@@ -92,6 +92,12 @@ reasons! {
         /// The Kubernetes node of a pod [is not ready, or does not confirm its termination](../concepts/workloads.md#lost-nodes).
         /// The message has the command to use if that node never returns.
         NodeLost,
+        /// The brokers do not enforce the cluster's `topicPolicies` yet. Until they do, the operator creates,
+        /// changes and deletes no topic.
+        PoliciesPending,
+        /// A [topic policy](../concepts/topic-policies.md) refuses a topic or its change. The operator retries. On a
+        /// cluster it is only a warning that existing topics violate a policy.
+        PolicyViolation,
         /// A named Secret lacks [the label](../reference/security.md#which-secrets-a-resource-may-read) that admits it.
         SecretNotLabelled,
     }
@@ -423,6 +429,8 @@ reasons! {
         PasswordInvalid,
         /// The Secret or key of the given password does not exist.
         PasswordNotFound,
+        /// The named quota is above the namespace's `maxQuotas`. An existing user gets the maximum.
+        QuotaNotGranted,
         /// The principal is reserved, a [super user](../operations/turn-on-authorization.md#super-users), or that of a
         /// [link](mirror-links.md#credentials).
         ReservedName,
@@ -441,6 +449,8 @@ reasons! {
         /// The namespace has used [its share](../operations/revoke-a-certificate.md#limits) of the cluster's list of
         /// refused certificates.
         TooManyRevocations,
+        /// The namespace has reached its `maxUsers`, so this user is not created.
+        TooManyUsers,
         /// Kafka has credentials, ACLs or quotas that this resource did not create. See [Adopt existing
         /// users](../operations/adopt-users.md).
         UserExists,
@@ -677,6 +687,8 @@ reasons! {
         TopicLost,
         /// The topic was deleted and recreated directly in Kafka.
         TopicReplaced,
+        /// A deleted `KafkaTopic` has left its topic in Kafka, because a policy has `allowDeletion: false`.
+        TopicRetained,
         /// `storage.autoExpand` expands a PVC that is nearly full, or replaces a larger one.
         VolumeExpanded,
         /// `storage.autoReplace` has deleted the PVC of a lost local volume.

@@ -6,6 +6,7 @@
 
 mod copy;
 pub mod last_point;
+pub mod policies;
 mod resource;
 pub mod restore;
 mod risks;

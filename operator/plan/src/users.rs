@@ -8,6 +8,7 @@ mod account;
 mod cluster;
 mod credentials;
 mod grants;
+mod limits;
 mod plan;
 pub mod refused;
 mod resource;
@@ -17,6 +18,7 @@ pub(crate) mod secret;
 
 pub use account::{Account, Changes, ITERATIONS};
 pub use cluster::{ClusterFacts, UserListener, UserRegistry};
+pub use limits::UserCounts;
 pub use plan::{Facts, Plan};
 pub use resource::{FINALIZER, KafkaUser, RENEW_CREDENTIALS};
 pub use seal::SealKey;

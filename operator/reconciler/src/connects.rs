@@ -3,6 +3,7 @@
 //! It needs no finalizer: Kubernetes deletes the workers with their owner, and their topics are kept.
 
 mod inputs;
+mod policies;
 mod workers;
 
 use std::time::Duration;

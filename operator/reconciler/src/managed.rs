@@ -86,6 +86,8 @@ pub(crate) struct Listed {
     is_cluster_unlisted: bool,
     /// The namespaces whose resources of this kind could not be listed.
     unlisted: BTreeSet<String>,
+    /// See [`Kind::user_counts`].
+    user_counts: plan::users::UserCounts,
 }
 
 /// The result of a batch.
@@ -155,6 +157,7 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
             knows_cluster: self.known.knows(&cluster.namespace),
             is_cluster_unlisted: self.known.is_unlisted(&cluster.namespace),
             unlisted: self.first_lists.unlisted(),
+            user_counts: K::user_counts(self.queue.for_cluster(cluster).map(|resource| &resource.object)),
         }
     }
 

@@ -4,6 +4,7 @@ mod batch;
 mod copies;
 mod kafka;
 mod last_point;
+mod policies;
 mod protection;
 mod restore;
 
@@ -59,9 +60,14 @@ impl Kind for Topics {
         context: &Context<E>,
         cluster: Option<&ClusterEntry<E>>,
         listed: &Listed,
-        items: Vec<Item<Self>>,
+        mut items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
-        managed::act_in_kafka(context, cluster, listed, items).await
+        let mut outcomes = Vec::new();
+        if let Some(cluster) = cluster {
+            outcomes = policies::release_retained(context, &cluster.grants.policies, &mut items).await;
+        }
+        outcomes.extend(managed::act_in_kafka(context, cluster, listed, items).await);
+        outcomes
     }
 
     async fn record_owners<E: Env>(
@@ -110,6 +116,13 @@ impl InKafka for Topics {
         let resources = protection::deletable(batch, resources, &mut reports).await;
         let (resources, delayed) = batch.due_for_deletion(resources, KafkaTopic::deletion_delayed);
         reports.extend(delayed);
+
+        if let Some(first) = resources.first()
+            && let Some(verdict) = policies::wait(batch, &first.cluster()).await
+        {
+            reports.extend(resources.into_iter().map(|resource| policies::waiting(resource, &verdict)));
+            return reports;
+        }
 
         let resources = last_point::backed_up(batch, resources, &mut reports).await;
         batch::delete(batch.context, batch.client, resources, &mut reports).await;

@@ -15,7 +15,7 @@ use client::{ClientError, RetryClass};
 use env::Env;
 use plan::Reason;
 use plan::managed::{Approach, ClusterAvailability, Grants, Verdict};
-use plan::users::KafkaUser;
+use plan::users::{KafkaUser, UserCounts};
 
 use crate::catalog::{self, Key};
 use crate::context::Context;
@@ -65,6 +65,12 @@ impl Kind for Users {
 
     fn is_affected<E: Env>(before: &catalog::ClusterEntry<E>, after: &catalog::ClusterEntry<E>) -> bool {
         before.users != after.users
+    }
+
+    fn user_counts<'a>(users: impl Iterator<Item = &'a KafkaUser>) -> UserCounts {
+        let mut counts = UserCounts::default();
+        users.filter(|user| user.is_owner()).for_each(|user| counts.add(user));
+        counts
     }
 
     async fn act<E: Env>(

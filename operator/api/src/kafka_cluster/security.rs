@@ -271,7 +271,7 @@ pub struct UserNamespace {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0, max = 1_000_000))]
     pub max_users: Option<u32>,
-    /// The highest quotas of each of the namespace's users. A user that sets no quota, or a higher one, gets the maximum.
+    /// The highest quotas of each of the namespace's users. A user that sets no quota gets the maximum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_quotas: Option<UserQuotas>,
 }

@@ -23,16 +23,17 @@ pub struct TopicPolicy {
     #[schemars(length(max = 16), inner(length(min = 1, max = 200)))]
     #[schemars(extend("x-kubernetes-list-type" = "set"))]
     pub prefixes: Vec<String>,
-    /// A regular expression. Topics whose whole name matches it are exempt from `namePattern` and `config`.
+    /// A regular expression. Topics whose whole name matches it are exempt from `namePattern`, `config` and
+    /// `allowDeletion`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 1024))]
+    #[schemars(length(min = 1, max = 512))]
     pub except_pattern: Option<String>,
     /// What happens to a request that violates the policy. If not set, `Deny`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub action: Option<PolicyAction>,
     /// A regular expression that the whole name of a new topic must match.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1, max = 1024))]
+    #[schemars(length(min = 1, max = 512))]
     pub name_pattern: Option<String>,
     /// Number of partitions of each topic.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -221,3 +221,11 @@ fn a_route_listener_stays_one_and_needs_no_hosts() {
         assert_eq!(listener["advertised"]["host"].as_str(), host);
     }
 }
+
+#[test]
+fn a_policy_class_points_to_topic_policies() {
+    for key in ["create.topic.policy.class.name", "alter.config.policy.class.name"] {
+        let input = kafka("", &format!("config: {{{key}: com.example.Policy}}"), "") + &nodes();
+        assert!(note_on(&input, key).1.contains("spec.topicPolicies"), "{key}");
+    }
+}

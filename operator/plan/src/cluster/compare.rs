@@ -17,11 +17,13 @@ use super::change::ObjectChange;
 use super::decide::features::{self, FeatureChange};
 use super::decide::{Allowed, restarts};
 use super::live::corrections::for_pool;
+use super::live::topic_policies::{self, Enforcement};
 use super::live::{self, adoption, approval, fence, ownership, pools, stale};
 use super::names::Names;
 use super::validate::Valid;
 use super::{Facts, Problem, Restart, expansions, owned};
 use crate::object::{Object, TypedObject};
+use crate::topics::policies;
 use crate::{Kind, ObjectId};
 
 /// The actions to take, in this order.
@@ -58,11 +60,29 @@ pub(super) fn compare(
     upkeep: Upkeep,
     allowed: &Allowed,
 ) -> Plan {
-    let plan = match valid {
+    let mut plan = match valid {
         Ok(valid) => from_spec(facts, valid, desired, allowed),
         Err(problem) => Plan { problems: vec![problem], ..Plan::default() },
     };
+    add_topic_policies(facts, &mut plan);
     with_upkeep(facts, plan, upkeep)
+}
+
+/// Only a pause holds the policies, and their problems block nothing else.
+fn add_topic_policies(facts: &Facts, plan: &mut Plan) {
+    let change = match topic_policies::enforcement(facts) {
+        Enforcement::Settled | Enforcement::WaitingForBrokers => return,
+        Enforcement::Blocked(problem) => return plan.problems.push(problem),
+        Enforcement::Outdated(value) => ConfigChange { key: policies::CONFIG_KEY.to_owned(), value },
+    };
+    if !facts.cluster.spec.paused {
+        return plan.configs.push(change);
+    }
+
+    if plan.held.is_none() {
+        plan.problems.extend(approval::hold(facts));
+    }
+    plan.held.get_or_insert_default().configs.push(change);
 }
 
 /// Problems are added in the order of their importance.

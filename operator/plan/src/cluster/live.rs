@@ -29,5 +29,6 @@ pub(super) mod restart_request;
 pub(super) mod restore;
 pub(super) mod rollout;
 pub(super) mod stale;
+pub(super) mod topic_policies;
 pub(super) mod volume_attributes;
 pub(super) mod windows;

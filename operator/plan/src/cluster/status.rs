@@ -13,7 +13,7 @@ use super::compare::Plan;
 use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
 use super::live::{
     bucket_wait, corrections, diagnosis, failed_volumes, health, image, inherited_config, lost_volumes,
-    point_requests, remote, restore, rollout,
+    point_requests, remote, restore, rollout, topic_policies,
 };
 use super::names::{Names, node_ids};
 use super::validate::configuration;
@@ -33,6 +33,8 @@ pub struct Progress {
     pub expansions: Vec<ObjectChange>,
     /// The brokers' response, if a recovery point was requested.
     pub point_response: Option<PointResponse>,
+    /// How existing topics violate the topic policies; `None` if that was not checked.
+    pub policy_violations: Option<Vec<String>>,
 }
 
 /// The status after a plan has been applied as far as possible.
@@ -96,6 +98,11 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
     conditions.extend(health::bucket_condition(facts));
     conditions.extend(health::recovery_conditions(facts));
     conditions.extend(registry::condition(facts));
+    conditions.extend(topic_policies::condition(facts));
+    if let Some(violations) = &progress.policy_violations {
+        conditions.push(topic_policies::compliance(facts, violations));
+    }
+
     KafkaClusterStatus {
         observed_generation: facts.generation,
         conditions,
@@ -106,7 +113,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
         failed_volumes: failed_volumes::statuses(facts),
         lost_volumes: lost_volumes::statuses(facts),
         inherited_metadata: facts.inherited_metadata().cloned(),
-        topic_policies: facts.status.topic_policies.clone(),
+        topic_policies: topic_policies::status(facts),
         nodes: Some(format!("{ready}/{all}")),
         pools,
         image: image::last_ready_image(facts),

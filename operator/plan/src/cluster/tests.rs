@@ -28,6 +28,7 @@ mod scaling;
 mod security;
 mod served;
 mod texts;
+mod topic_policies;
 mod upgrades;
 mod volume_attributes;
 mod workloads;

@@ -61,6 +61,14 @@ impl KafkaMirrorLink {
         let grant = self.grant(side, grants)?;
         let (namespace, name) = self.cluster_of(side).unwrap_or_default();
         grants.recovery.check_workers(namespace, name)?;
+
+        // A link that has topics keeps running, and can always fail over.
+        let is_new = self.status.topics_by_state.is_empty()
+            && self.spec.settings.state == api::kafka_mirror_link::LinkState::Mirroring;
+        if side == Side::Target && is_new && grants.policies.is_pending {
+            return Err(crate::topics::policies::pending(name));
+        }
+
         if let Some(grant) = grant {
             self.check_extras(side, grant)?;
         }

@@ -26,6 +26,9 @@ responds, enough in-sync replicas and disk space. An outage is reported after 10
 recent, complete and not known to be damaged, and the verification is not overdue. It does not affect `Ready`. |
 | `Restored` | clusters | Present with a restore, unless `ifBackupExists` has restored nothing; `True` once it is complete. Its message says what the restore lacks, and \
 whose retention is held. |
+| `TopicPoliciesReady` | clusters | Present with `topicPolicies`; `True` when the brokers enforce them. |
+| `TopicsCompliant` | clusters | Present with `topicPolicies`, except while nodes start or partitions are reassigned; \
+`False` if existing topics violate them. Only a warning. |
 | `KeytabsComplete` | clusters | Present with a Kerberos listener; `True` when its keytab has a key for \
 every advertised host. |
 | `SchemaRegistryReady` | clusters | Present while the schema registry is enabled; `True` when all its pods \

@@ -230,7 +230,7 @@ impl KafkaTopic {
     }
 
     /// Why the cluster does not allow the restore. [`Self::denial`] has checked the name of the new topic.
-    fn restore_denial(&self, restore: &TopicRestore, grants: &Grants) -> Option<Verdict> {
+    pub fn restore_denial(&self, restore: &TopicRestore, grants: &Grants) -> Option<Verdict> {
         if !self.is_foreign() {
             return None;
         }

@@ -27,6 +27,11 @@ pub struct Account {
 }
 
 impl Account {
+    /// Whether Kafka stores nothing for the principal.
+    pub fn is_empty(&self) -> bool {
+        self.parts().is_empty()
+    }
+
     /// The parts that are not empty.
     pub(super) fn parts(&self) -> BTreeSet<UserPart> {
         let parts = [

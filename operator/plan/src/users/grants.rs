@@ -60,7 +60,7 @@ impl KafkaUser {
     }
 
     /// The rules that the grant allows, and the verdict on the first that it does not.
-    pub(super) fn granted_rules(&self, grants: &Grants) -> (Vec<&AclRule>, Option<Verdict>) {
+    pub fn granted_rules(&self, grants: &Grants) -> (Vec<&AclRule>, Option<Verdict>) {
         let rules = self.spec.authorization.as_ref().map_or(&[][..], |authorization| &authorization.acls);
         if !self.is_foreign() {
             return (rules.iter().collect(), None);

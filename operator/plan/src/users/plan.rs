@@ -105,7 +105,10 @@ impl KafkaUser {
         let inherited = inheritance.ownership(self).filter(|_| !self.is_owner());
         let owned: BTreeSet<UserPart> =
             inherited.map_or(&self.status.managed, |it| &it.parts).iter().copied().collect();
-        let declared = account::declared_parts(&self.spec);
+        let quotas = self.effective_quotas(facts.grants);
+        let mut declared = account::declared_parts(&self.spec);
+        declared.extend(quotas.is_some().then_some(UserPart::Quotas));
+
         // A new resource must not inherit permissions either, so even the parts that it does not declare count.
         let mut foreign = &account.parts() - &owned;
         foreign.retain(|part| !(self.is_owner() || inherited.is_some()) || declared.contains(part));
@@ -115,6 +118,7 @@ impl KafkaUser {
         let mut taken = if conflict.is_some() { &declared - &foreign } else { declared };
 
         let (rules, ungranted) = self.granted_rules(facts.grants);
+        let ungranted = ungranted.or_else(|| self.quota_refusal(facts.grants));
         let mut certificates = self.unexpired_certificates(facts.now);
         certificates.extend(self.restored_certificate(facts));
         let credentials = match conflict.as_ref().filter(|_| foreign.contains(&UserPart::Credentials)) {
@@ -151,7 +155,7 @@ impl KafkaUser {
             changes.change_acls(live, &account::acls(&rules, &name));
         }
         if managed.contains(&UserPart::Quotas) {
-            changes.change_quotas(&account.quotas, self.spec.quotas.as_ref());
+            changes.change_quotas(&account.quotas, quotas.as_ref());
         }
         let problem = problem.or_else(|| {
             (account.acls.is_none() && !rules.is_empty()).then(|| self.without_authorizer(facts.cluster))
@@ -159,13 +163,14 @@ impl KafkaUser {
         let has_new_password = facts.secret.is_none()
             && self.spec.password_ref().is_none()
             && secret.as_ref().and_then(Secret::password).is_some();
+        let was_applied = self.is_ready() && !self.has_new_max_quotas(facts.grants);
         let event = if (is_restored || inherited.is_some()) && has_new_password {
             let note = format!("User:{name} was restored without its Secret, and has a new password");
             Some(ResourceEvent { is_warning: true, reason: Reason::PasswordChanged, note })
         } else if !foreign.is_empty() && adopts {
             let note = format!("User:{name} already existed in Kafka and is managed by this resource");
             Some(ResourceEvent { is_warning: false, reason: Reason::Adopted, note })
-        } else if self.is_ready() && problem.is_none() && changes != Changes::default() {
+        } else if was_applied && problem.is_none() && changes != Changes::default() {
             let note =
                 format!("User:{name} was changed directly in Kafka; {}", changes.describe().join(", "));
             Some(ResourceEvent { is_warning: true, reason: Reason::Drift, note })
@@ -184,13 +189,14 @@ impl KafkaUser {
 
         let has_secret =
             secret.is_some() || blocked.contains(&UserPart::Credentials) && self.status.secret.is_some();
+        let quota_note = self.quota_note(facts.grants);
         let verdict = problem.unwrap_or_else(|| match account::mechanism(&self.spec) {
             Some(mechanism) if !has_listener => Verdict::ready(format!(
                 "the user matches its spec, but no listener of KafkaCluster '{}' accepts {mechanism}, so the Secret \
-                 has no address",
+                 has no address{quota_note}",
                 self.spec.cluster
             )),
-            _ => Verdict::ready("the user matches its spec"),
+            _ => Verdict::ready(format!("the user matches its spec{quota_note}")),
         });
         Ok(Plan {
             claim: KafkaUserStatus {

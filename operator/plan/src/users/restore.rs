@@ -67,7 +67,7 @@ impl KafkaUser {
     fn differing_parts(&self, facts: &Facts<'_>) -> BTreeSet<UserPart> {
         let live = facts.account;
         let mut changes = Changes::default();
-        changes.change_quotas(&live.quotas, self.spec.quotas.as_ref());
+        changes.change_quotas(&live.quotas, self.effective_quotas(facts.grants).as_ref());
         let acls = account::acls(&self.granted_rules(facts.grants).0, &self.principal_name());
         let credentials = account::mechanism(&self.spec).map(|mechanism| (mechanism, ITERATIONS));
         let parts = [

@@ -1,6 +1,7 @@
 //! Executes plans on a model of Kafka and of a namespace's Secrets.
 
 mod certificates;
+mod limits;
 mod ownership;
 mod passwords;
 mod registry;

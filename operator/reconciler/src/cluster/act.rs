@@ -105,6 +105,15 @@ pub(super) async fn act<E: Env>(
         revisions::record(worker, key, &facts).await;
     }
 
+    // This reads the configs of all topics, which is too much for each step of a restart or a reassignment.
+    let is_idle = plan.restarts.is_empty() && scaled.moves.is_none() || plan.held.is_some();
+    let policy_violations = match brokers {
+        Some(client) if is_idle && plan::cluster::are_all_ready(&facts) => {
+            brokers::policy_violations(client, &facts).await
+        }
+        _ => None,
+    };
+
     ActOutcome {
         facts,
         plan,
@@ -114,6 +123,7 @@ pub(super) async fn act<E: Env>(
             moves: scaled.moves,
             expansions: scaled.expansions,
             point_response,
+            policy_violations,
         },
         client,
         has_upgrade_turn: rolled.upgrades,
@@ -136,11 +146,9 @@ async fn apply<E: Env>(
     // Live config changes are complete before the next status, so an event reports them. Retries of rejected ones have
     // none.
     let was_refused = resource.status.observed_generation == resource.generation()
-        && resource
-            .status
-            .conditions
-            .iter()
-            .any(|one| Reason::parse(&one.reason) == Some(Reason::InvalidConfiguration));
+        && resource.status.conditions.iter().any(|one| {
+            matches!(Reason::parse(&one.reason), Some(Reason::InvalidConfiguration | Reason::PoliciesPending))
+        });
 
     let live = plan.configs.iter().filter(|_| client.is_some() && !was_refused);
     let live: Vec<String> = live.map(ToString::to_string).collect();

@@ -7,7 +7,8 @@ use client::{AlterConfig, AlterConfigOp, Client, ClientConfig, ClientError, Conf
 use env::Env;
 use model::NodeId;
 use parking_lot::Mutex;
-use plan::cluster::{Broker, BrokerConfigs, ConfigChange};
+use plan::cluster::{Broker, BrokerConfigs, ConfigChange, Facts};
+use plan::topics::policies;
 
 use crate::catalog::Key;
 
@@ -102,4 +103,18 @@ pub(super) async fn alter<E: Env>(client: &Client<E>, change: &ConfigChange) -> 
         .await
         .into_iter()
         .try_for_each(|(_, outcome)| outcome)
+}
+
+/// How existing topics violate `spec.topicPolicies`; `None` without valid policies, or if a request fails.
+pub(super) async fn policy_violations<E: Env>(client: &Client<E>, facts: &Facts) -> Option<Vec<String>> {
+    let policies = policies::from_spec(&facts.cluster.spec).ok().filter(|policies| !policies.is_empty())?;
+
+    match admin::policies::violations(client, &policies).await {
+        Ok(violations) => Some(violations.iter().map(ToString::to_string).collect()),
+        Err(error) => {
+            let cluster = &facts.cluster.metadata.name;
+            tracing::info!(cluster, %error, "failed to check the topics against their policies; retrying");
+            None
+        }
+    }
 }

@@ -62,6 +62,8 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
             )
         })?;
     }
+
+    super::policies::check(client, connect, &cluster.grants).await?;
     Ok(inputs)
 }
 

@@ -13,6 +13,7 @@ use plan::Reason;
 use plan::cluster::Outage;
 use plan::managed::{Approach, ClusterAvailability, ManagedSpec, ManagedStatus, Verdict};
 use plan::recovery::{Inheritance, Owning};
+use plan::users::UserCounts;
 
 use super::kind::Object;
 use super::queue::{Item, Requeue};
@@ -30,6 +31,8 @@ pub(crate) struct Batch<'a, E: Env> {
     pub(crate) cluster: &'a ClusterEntry<E>,
     pub(crate) client: &'a Client<E>,
     pub(crate) inheritance: &'a Inheritance,
+    /// The users that the cluster's tenants had when the batch was taken.
+    pub(crate) user_counts: &'a UserCounts,
     /// A time from before the state of the cluster and the rivals of the resources were read.
     pub(crate) observed_at: jiff::Timestamp,
 }
@@ -215,7 +218,8 @@ where
         };
         match checked {
             Ok(()) => {
-                let batch = Batch { context, cluster, client, inheritance, observed_at };
+                let user_counts = &listed.user_counts;
+                let batch = Batch { context, cluster, client, inheritance, user_counts, observed_at };
                 reports.extend(K::delete(&batch, deletions).await);
                 reports.extend(K::reconcile(&batch, updates).await);
             }

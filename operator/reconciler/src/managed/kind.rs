@@ -9,6 +9,7 @@ use env::Env;
 use kube::api::ApiResource;
 use plan::cluster::Outage;
 use plan::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, Verdict};
+use plan::users::UserCounts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -74,6 +75,11 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
     /// Whether a change of a cluster, other than of its grants, concerns resources that are ready.
     fn is_affected<E: Env>(_before: &catalog::ClusterEntry<E>, _after: &catalog::ClusterEntry<E>) -> bool {
         false
+    }
+
+    /// The users among all resources of a cluster that count towards `maxUsers`.
+    fn user_counts<'a>(_objects: impl Iterator<Item = &'a Object<Self>>) -> UserCounts {
+        UserCounts::default()
     }
 
     /// Reconciles one batch. `cluster` is `None` if it is not known. Returns the newest version of each resource, and

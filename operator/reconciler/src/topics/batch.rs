@@ -6,11 +6,12 @@ use std::sync::Arc;
 use client::Client;
 use env::Env;
 use plan::managed::{ResourceEvent, Verdict};
+use plan::topics::policies::Policies;
 use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 use plan::{Health, Reason};
 
 use super::kafka::{self, Found, TopicError};
-use super::{Topics, copies, protection, restore};
+use super::{Topics, copies, policies, protection, restore};
 use crate::context::Context;
 use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
 
@@ -27,12 +28,13 @@ pub(super) struct Task {
     event: Option<ResourceEvent>,
 }
 
-/// How many brokers are ready, how many the cluster's spec has, and whether they can tier topics.
+/// How many brokers are ready, how many the cluster's spec has, and which topics they accept.
 #[derive(Clone, Copy, Default)]
-struct Brokers {
+struct Brokers<'a> {
     ready: usize,
     desired: usize,
     tiering: topics::Tiering,
+    policies: Option<&'a Policies>,
 }
 
 /// Deletes topics, and releases the resources of those that no longer exist.
@@ -58,6 +60,9 @@ pub(super) async fn delete<E: Env>(
     for resource in resources {
         match failures.remove(resource.object.topic_name()) {
             None => reports.push(Report::released(resource)),
+            Some(TopicError::Policy(violation)) => {
+                reports.push(policies::retained(resource, &violation.message))
+            }
             Some(failure) => reports.push(failed(resource, failure, Brokers::default())),
         }
     }
@@ -146,12 +151,20 @@ pub(super) async fn reconcile<E: Env>(
             }
         }
     }
+
+    if !tasks.is_empty()
+        && let Some(verdict) = policies::wait(batch, &cluster).await
+    {
+        reports.extend(tasks.drain(..).map(|task| policies::waiting(task.resource, &verdict)));
+    }
+
     // From the metadata that the batch started with: a broker that registers after a rejection must not make it look
     // permanent.
     let brokers = Brokers {
         ready: client.metadata().brokers.len(),
         desired: batch.cluster.grants.broker_count,
         tiering: batch.cluster.grants.tiering,
+        policies: Some(&batch.cluster.grants.policies.rules),
     };
     let tasks = validate(client, tasks, brokers, reports).await;
     let tasks = add_finalizers(context, tasks, reports).await;
@@ -205,11 +218,11 @@ pub(super) fn resize<E: Env>(context: &Context<E>, resources: &[Arc<Resource>], 
     context.clusters.set_replication_factors(&first.cluster(), &sizes);
 }
 
-/// Validates new topics with Kafka, so that a rejected one gets no finalizer. Also rejects more replicas than brokers.
+/// Validates new topics with Kafka, so that a rejected one gets no finalizer. Also checks new replication factors.
 async fn validate<E: Env>(
     client: &Client<E>,
     tasks: Vec<Task>,
-    brokers: Brokers,
+    brokers: Brokers<'_>,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
     let is_new = |task: &&Task| task.changes.is_none() && !task.resource.object.has_finalizer;
@@ -224,6 +237,15 @@ async fn validate<E: Env>(
             Some((task.resource.object.topic_name().to_owned(), TopicError::Refused(refusal)))
         });
         failures.extend(too_many);
+
+        let forbidden = tasks.iter().filter_map(|task| {
+            let topic = &task.resource.object;
+            let (_, changes) = task.changes.as_ref()?;
+            let refusal =
+                changes.iter().find_map(|change| topic.resize_refusal(change, brokers.policies?))?;
+            Some((topic.topic_name().to_owned(), TopicError::Policy(refusal)))
+        });
+        failures.extend(forbidden);
     }
 
     without_failed(tasks, failures, brokers, reports)
@@ -253,7 +275,7 @@ async fn add_finalizers<E: Env>(
 async fn execute<E: Env>(
     client: &Client<E>,
     tasks: Vec<Task>,
-    brokers: Brokers,
+    brokers: Brokers<'_>,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
     let missing = tasks.iter().filter(|task| task.changes.is_none());
@@ -267,7 +289,7 @@ async fn execute<E: Env>(
 fn without_failed(
     tasks: Vec<Task>,
     mut failures: BTreeMap<String, TopicError>,
-    brokers: Brokers,
+    brokers: Brokers<'_>,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
     let mut rest = Vec::with_capacity(tasks.len());
@@ -335,9 +357,17 @@ fn leaderless(resource: Arc<Resource>, observed: Option<LiveTopic>) -> Report {
     Report { observed, ..Report::with_verdict(resource, verdict, Requeue::Failed) }
 }
 
-fn failed(resource: Arc<Resource>, failure: TopicError, brokers: Brokers) -> Report {
+fn failed(resource: Arc<Resource>, failure: TopicError, brokers: Brokers<'_>) -> Report {
+    let has_policy =
+        brokers.policies.is_some_and(|policies| policies.applies_to(resource.object.topic_name()));
     match failure {
-        TopicError::Refused(violation) => {
+        // No watch reports that the totals have fallen.
+        TopicError::Policy(violation) if has_policy => Report::with_verdict(
+            resource,
+            Verdict::stalled(Reason::PolicyViolation, violation.message),
+            Requeue::Blocked,
+        ),
+        TopicError::Refused(violation) | TopicError::Policy(violation) => {
             let spec = &resource.object.spec;
             let verdict = brokers
                 .tiering

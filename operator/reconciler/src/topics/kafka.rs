@@ -36,6 +36,8 @@ pub(super) struct Found {
 pub(super) enum TopicError {
     /// Kafka rejects it until a user changes something.
     Refused(Violation),
+    /// Kafka rejects it with `POLICY_VIOLATION`, which is also the code of some built-in limits.
+    Policy(Violation),
     /// A retry may succeed.
     Transient(String),
 }
@@ -288,7 +290,12 @@ fn record_failures<T>(
                 TopicError::Transient(error.to_string())
             }
             (ClientError::Broker(response), Some(topic)) if error.retry_class() == RetryClass::Never => {
-                TopicError::Refused(refused_by_kafka(topic, response.code, response.message.as_deref()))
+                let violation = refused_by_kafka(topic, response.code, response.message.as_deref());
+                if response.code == ErrorCode::PolicyViolation {
+                    TopicError::Policy(violation)
+                } else {
+                    TopicError::Refused(violation)
+                }
             }
             _ => TopicError::Transient(error.to_string()),
         });

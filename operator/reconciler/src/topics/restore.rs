@@ -13,8 +13,8 @@ use plan::topics::restore::{RestoreAction, RestoreFacts, RestorePlan, fault_verd
 use plan::topics::{LiveTopic, Topic};
 use plan::{Health, Reason};
 
-use super::Topics;
 use super::kafka::{self, Found};
+use super::{Topics, policies};
 use crate::managed::{self, Batch, Requeue, add_finalizer, publish_event, set_status};
 
 type Resource = managed::Resource<Topics>;
@@ -119,9 +119,10 @@ async fn act<E: Env>(
         RestoreAction::Request(_) if context.env.now() >= deadline => {
             in_progress(resource, "the restore will be requested after those of other topics")
         }
-        RestoreAction::Request(restore) => {
-            request(batch, add_finalizer(context, resource).await?, &restore).await
-        }
+        RestoreAction::Request(restore) => match policies::wait(batch, &resource.cluster()).await {
+            Some(verdict) => policies::waiting(resource, &verdict),
+            None => request(batch, add_finalizer(context, resource).await?, &restore).await,
+        },
         RestoreAction::Cancel => cancel(batch, resource).await,
         RestoreAction::Wait(verdict) => {
             let requeue = if verdict.reason == Reason::Restoring { POLL } else { Requeue::InProgress };
@@ -189,7 +190,8 @@ fn in_progress(resource: Arc<Resource>, message: &str) -> Report {
 fn refused(resource: Arc<Resource>, verdict: Verdict) -> Report {
     let requeue = if verdict.health != Health::Stalled {
         Requeue::Failed
-    } else if matches!(verdict.reason, Reason::GroupNotEmpty | Reason::TopicExists) {
+    } else if matches!(verdict.reason, Reason::GroupNotEmpty | Reason::TopicExists | Reason::PolicyViolation)
+    {
         // The user resolves these in Kafka, which causes no watch event.
         Requeue::Blocked
     } else {

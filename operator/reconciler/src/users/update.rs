@@ -6,11 +6,12 @@ use std::sync::Arc;
 use accounts::Catalog;
 use api::{KafkaUserStatus, UserAuthenticationType};
 use env::Env;
+use parking_lot::Mutex;
 use plan::Health;
 use plan::Reason;
 use plan::managed::Verdict;
 use plan::users::refused::RefusedList;
-use plan::users::{Facts, Plan, Secret};
+use plan::users::{Account, Facts, KafkaUser, Plan, Secret, UserCounts};
 
 use super::seal::Sealer;
 use super::{Report, Resource, catalog_failed, kafka_failed, refused, secrets};
@@ -24,6 +25,7 @@ struct Shared<'a, E: Env> {
     refused: RefusedList,
     sealer: Sealer,
     secret_rules: BatchRules,
+    user_counts: Mutex<UserCounts>,
 }
 
 /// Makes Kafka and the Secrets match the resources.
@@ -52,14 +54,25 @@ pub(super) async fn reconcile<E: Env>(
         }
     }
     let (sealer, mut reports) = Sealer::new(batch.context, &mut resources).await;
-    let shared = Shared { batch, catalog, refused, sealer, secret_rules: BatchRules::default() };
+    let user_counts = Mutex::new(batch.user_counts.clone());
+    let shared = Shared { batch, user_counts, catalog, refused, sealer, secret_rules: BatchRules::default() };
 
     resources.sort_by(|one, other| one.object.precedence().cmp(&other.object.precedence()));
     let mut by_principal: BTreeMap<String, Vec<Arc<Resource>>> = BTreeMap::new();
     for resource in resources {
         by_principal.entry(resource.object.principal_name()).or_default().push(resource);
     }
-    let groups = by_principal.into_values().map(|rivals| shared.reconcile_rivals(rivals));
+
+    // New users of a namespace with `maxUsers` take turns, so that the oldest are admitted.
+    let (mut limited, others): (Vec<_>, Vec<_>) = by_principal
+        .into_values()
+        .partition(|rivals| rivals[0].object.needs_admission(&batch.cluster.grants));
+    limited.sort_by_key(|rivals| rivals[0].object.created_at);
+    for rivals in limited {
+        reports.extend(shared.reconcile_rivals(rivals).await);
+    }
+
+    let groups = others.into_iter().map(|rivals| shared.reconcile_rivals(rivals));
     reports.extend(concurrently(groups.collect()).await.into_iter().flatten());
     refused::revoke(batch.context, &mut reports).await;
     shared.sealer.seal_reports(&mut reports);
@@ -121,10 +134,25 @@ impl<E: Env> Shared<'_, E> {
             refused: &self.refused,
             now: context.timestamp(),
         };
-        match user.plan_with(&facts, self.batch.inheritance) {
+        let plan = user.plan_with(&facts, self.batch.inheritance);
+        match plan.and_then(|plan| self.admit(user, &account).map(|()| plan)) {
             Ok(plan) => self.execute(resource, plan, live.as_ref()).await,
             Err(verdict) => Ok(report(resource, verdict)),
         }
+    }
+
+    /// Counts a new user towards `maxUsers`. One that a restore has brought back is never refused.
+    fn admit(&self, user: &KafkaUser, account: &Account) -> Result<(), Verdict> {
+        if user.is_owner() {
+            return Ok(());
+        }
+
+        let mut counts = self.user_counts.lock();
+        if account.is_empty() {
+            return counts.admit(user, &self.batch.cluster.grants);
+        }
+        counts.add(user);
+        Ok(())
     }
 
     async fn execute(

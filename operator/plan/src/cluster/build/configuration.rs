@@ -3,7 +3,7 @@
 //! A running broker has the configuration that its pod was created with. If a desired value differs and the key is
 //! dynamic, it is set as a cluster-wide default, which overrides the file. Once every file has the value, the default is
 //! removed. The operator owns these defaults, and removes any that the spec does not have, unless a restore
-//! has brought them back.
+//! has brought them back. The topic policies are planned separately.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -15,6 +15,7 @@ use crate::cluster::live::configuration::{MIN_ISR, ignores_log_level, is_live, r
 use crate::cluster::live::inherited_config;
 use crate::cluster::names::{Names, node_ids};
 use crate::cluster::{BrokerConfigs, Facts};
+use crate::topics::policies;
 
 /// Suffixes of the throttle keys, which reassignments manage.
 pub(in crate::cluster) const THROTTLES: [&str; 2] =
@@ -31,6 +32,11 @@ pub struct ConfigChange {
 
 impl fmt::Display for ConfigChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.key == policies::CONFIG_KEY {
+            let verb = if self.value.is_some() { "set from spec.topicPolicies" } else { "removed" };
+            return write!(f, "the topic policies are {verb}");
+        }
+
         let value = self.value.as_deref().unwrap_or("the value that the brokers started with");
         write!(f, "config {} becomes {value}", self.key)
     }
@@ -61,6 +67,7 @@ pub(in crate::cluster) fn changes(facts: &Facts) -> Vec<ConfigChange> {
     defaults.extend(log_level(facts, configs));
     let keys: BTreeSet<&String> = defaults.keys().chain(configs.defaults.keys()).collect();
     keys.into_iter()
+        .filter(|key| *key != policies::CONFIG_KEY)
         .filter(|key| defaults.get(*key) != configs.defaults.get(*key))
         // Keep the throttles of a reassignment in progress.
         .filter(|key| defaults.contains_key(*key) || !THROTTLES.iter().any(|end| key.ends_with(end)))

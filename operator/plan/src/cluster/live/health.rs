@@ -399,7 +399,12 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
             _ => {
                 matches!(
                     Reason::parse(&now.reason),
-                    Some(Reason::ConfigIgnored | Reason::RestoreIgnored | Reason::MissingPrincipals)
+                    Some(
+                        Reason::ConfigIgnored
+                            | Reason::RestoreIgnored
+                            | Reason::MissingPrincipals
+                            | Reason::PolicyViolation
+                    )
                 ) && was.is_none_or(|was| was.message != now.message)
             }
         }

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::registry;
 use crate::cluster::build::listeners;
-use crate::cluster::live::{bucket_wait, pods, remote, restore};
+use crate::cluster::live::{bucket_wait, pods, remote, restore, topic_policies};
 use crate::cluster::names::{NODE_SPEC, Names, PLACEMENT, broker_pools, node_ids};
 use crate::cluster::{Facts, clients_ca};
 use crate::managed::Grants;
@@ -127,6 +127,7 @@ pub fn facts_for_users(facts: &Facts, statuses: &[ListenerStatus]) -> ClusterFac
 pub fn grants(facts: &Facts) -> Grants {
     let mut grants = Grants::from(&facts.cluster.spec);
     grants.workloads = facts.workload_settings();
+    grants.policies = topic_policies::for_resources(facts);
     grants.tiering = crate::topics::Tiering::from_spec(&facts.cluster.spec, remote::feature_level(facts));
 
     let restore = restore::status(facts);

@@ -30,6 +30,9 @@ pub(in crate::cluster) fn image_too_old(facts: &Facts) -> Option<Problem> {
 /// because the key is unknown or the value has the wrong type.
 pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
     let mut refused = facts.refused_configs.clone();
+    // No pod starts with the policies, so their refusal must not hold up a restart.
+    refused.remove(crate::topics::policies::CONFIG_KEY);
+
     let Some(configs) = &facts.configs else {
         refused.extend(known_keys::refused(facts));
         return refused;

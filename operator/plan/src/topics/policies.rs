@@ -1,0 +1,183 @@
+//! A cluster's `spec.topicPolicies` as the brokers store them, and what they mean for its resources.
+//!
+//! The brokers decide. Only two verdicts are anticipated here: a deletion, so that it needs no broker, and a new
+//! replication factor, because a refused reassignment would hold up those of the whole cluster.
+
+use api::{ConfigLimit, CountRange, DeletionPolicy, KafkaClusterSpec, PolicyAction, TopicPolicy, Violation};
+use security::topic_policy::{
+    Action, Bounds, ConfigRule, InvalidPolicies, Policy, Rule, Topic, TotalLimits, refusal,
+};
+pub use security::topic_policy::{CONFIG_KEY, Policies};
+
+use super::{Change, KafkaTopic};
+use crate::Reason;
+use crate::managed::{ResourceEvent, Verdict};
+
+/// What the resources of a cluster know of its policies.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ClusterPolicies {
+    /// The `spec.topicPolicies` from which the other fields follow.
+    pub declared: Vec<TopicPolicy>,
+    /// Those policies, or the brokers' if the spec has no valid ones.
+    pub rules: Policies,
+    /// Whether the brokers' policies are not yet what the spec says.
+    pub is_pending: bool,
+}
+
+impl From<&KafkaClusterSpec> for ClusterPolicies {
+    fn from(spec: &KafkaClusterSpec) -> Self {
+        Self {
+            declared: spec.topic_policies.clone(),
+            rules: from_spec(spec).unwrap_or_default(),
+            is_pending: false,
+        }
+    }
+}
+
+/// The policies of a cluster. Their config names are not checked, because only the brokers know those.
+///
+/// # Errors
+/// The first field that is invalid.
+pub fn from_spec(spec: &KafkaClusterSpec) -> Result<Policies, Violation> {
+    let policies = spec.topic_policies.iter().map(policy).collect();
+    Policies::new(policies, /* exempt_topics */ Vec::new()).map_err(at_field)
+}
+
+/// Attributes an error to its field of the `KafkaCluster`.
+pub fn at_field(InvalidPolicies { index, field, message }: InvalidPolicies) -> Violation {
+    let path = match index {
+        Some(index) => format!("spec.topicPolicies[{index}].{field}"),
+        None => "spec.topicPolicies".to_owned(),
+    };
+    Violation { path, message }
+}
+
+/// The verdict on a resource that must not create, change or delete a topic under outdated policies.
+pub fn pending(cluster: &str) -> Verdict {
+    let message = format!(
+        "waiting until the brokers have the current spec.topicPolicies of KafkaCluster '{cluster}': see its condition \
+         TopicPoliciesReady"
+    );
+    Verdict::reconciling(Reason::PoliciesPending, message)
+}
+
+/// The event of a deleted resource whose topic stays because of this refusal.
+pub fn retained(refusal: &str) -> ResourceEvent {
+    let note = format!("the resource is deleted, but its topic and the records are kept: {refusal}");
+    ResourceEvent { is_warning: true, reason: Reason::TopicRetained, note }
+}
+
+impl KafkaTopic {
+    /// Why the topic of this deleted resource stays although its `deletionPolicy` would delete it.
+    pub fn deletion_refusal(&self, policies: &Policies) -> Option<String> {
+        let deletes =
+            self.is_deleting && self.has_finalizer && self.spec.deletion_policy != DeletionPolicy::Retain;
+
+        // An unfinished restore is cancelled instead.
+        if !deletes || self.is_restoring() {
+            return None;
+        }
+        refusal(&policies.check_deletion(self.topic_name()))
+    }
+
+    /// Why the brokers would refuse a change, if it is one of the replication factor.
+    pub fn resize_refusal(&self, change: &Change, policies: &Policies) -> Option<Violation> {
+        let Change::Resize { from, to } = *change else { return None };
+        let with_replicas = |count: i16| Topic::new(self.topic_name(), /* partitions */ 1, count.into());
+
+        // During a change the partitions differ, and the status has the factor that it began with.
+        let began_with = self.status.replicas.filter(|count| *count != to);
+        let before = from.or(began_with).map(with_replicas);
+
+        let mut violations = policies.check(before.as_ref(), &with_replicas(to), &policies.totals([]));
+        violations.retain(|violation| violation.rule == Rule::Replicas);
+        Some(Violation { path: "spec.replicas".to_owned(), message: refusal(&violations)? })
+    }
+}
+
+fn policy(declared: &TopicPolicy) -> Policy {
+    let totals = declared.totals.as_ref().map(|totals| TotalLimits {
+        topics: totals.topics.map(i64::from),
+        partitions: totals.partitions.map(i64::from),
+    });
+
+    Policy {
+        name: declared.name.clone(),
+        prefixes: declared.prefixes.clone(),
+        except_pattern: declared.except_pattern.clone(),
+        action: match declared.action {
+            None | Some(PolicyAction::Deny) => Action::Deny,
+            Some(PolicyAction::Warn) => Action::Warn,
+        },
+        name_pattern: declared.name_pattern.clone(),
+        partitions: declared.partitions.as_ref().map(bounds).unwrap_or_default(),
+        replicas: declared.replicas.as_ref().map(bounds).unwrap_or_default(),
+        config: declared.config.iter().map(config_rule).collect(),
+        totals: totals.unwrap_or_default(),
+        allow_deletion: declared.allow_deletion,
+    }
+}
+
+fn bounds(range: &CountRange) -> Bounds {
+    Bounds { min: range.min.map(i64::from), max: range.max.map(i64::from) }
+}
+
+fn config_rule(limit: &ConfigLimit) -> ConfigRule {
+    let one_of = limit.one_of.iter().map(ToString::to_string).collect();
+    ConfigRule { name: limit.name.clone(), min: limit.min, max: limit.max, one_of }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    fn policies(policy: &Value) -> Result<Policies, Violation> {
+        let spec = json!({"pools": [], "listeners": [], "topicPolicies": [policy]});
+        from_spec(&serde_json::from_value(spec).unwrap())
+    }
+
+    fn topic() -> KafkaTopic {
+        let manifest = "{apiVersion: v, kind: k, metadata: {name: orders}, spec: {cluster: demo}}";
+        KafkaTopic::declared(&api::from_yaml(manifest).unwrap())
+    }
+
+    #[test]
+    fn every_field_reaches_the_brokers() {
+        let policy = json!({
+            "name": "store", "prefixes": ["store."], "exceptPattern": "a", "action": "Warn", "namePattern": "b",
+            "partitions": {"min": 1, "max": 2}, "replicas": {"min": 3, "max": 4},
+            "config": [{"name": "retention.ms", "min": 5, "max": 6}, {"name": "cleanup.policy", "oneOf": ["delete"]}],
+            "totals": {"topics": 7, "partitions": 8}, "allowDeletion": false,
+        });
+
+        let stored: Value = serde_json::from_str(&policies(&policy).unwrap().to_json()).unwrap();
+        assert_eq!(stored["policies"], json!([policy]));
+    }
+
+    #[test]
+    fn a_replication_factor_may_only_approach_the_allowed_range() {
+        let policies =
+            policies(&json!({"name": "a", "replicas": {"min": 3}, "namePattern": "other"})).unwrap();
+        let mut topic = topic();
+        topic.status.replicas = Some(1);
+        let is_refused = |from, to| topic.resize_refusal(&Change::Resize { from, to }, &policies).is_some();
+
+        assert!(is_refused(Some(3), 2));
+        assert!(!is_refused(Some(1), 2));
+        assert!(!is_refused(None, 2), "a change that has begun continues");
+        assert!(is_refused(None, 1), "and cannot be reverted");
+    }
+
+    #[test]
+    fn only_a_denying_policy_keeps_the_topic_of_a_deleted_resource() {
+        let [deny, warn] = ["Deny", "Warn"]
+            .map(|action| policies(&json!({"name": "a", "action": action, "allowDeletion": false})).unwrap());
+        let deleted = KafkaTopic { is_deleting: true, ..topic() };
+
+        assert!(deleted.deletion_refusal(&deny).unwrap().contains("policy 'a'"));
+        assert_eq!(deleted.deletion_refusal(&warn), None);
+        assert_eq!(topic().deletion_refusal(&deny), None);
+    }
+}
