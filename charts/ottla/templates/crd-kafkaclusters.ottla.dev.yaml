@@ -2563,6 +2563,174 @@ spec:
                 maxItems: 100
                 type: array
                 x-kubernetes-list-type: set
+              topicPolicies:
+                description: |-
+                  Rules for the names, partitions, replicas, configs and deletion of topics. They hold for every client, and every
+                  matching policy applies. A change restarts no pod and changes no topic.
+                items:
+                  description: Rules for the topics with some prefixes. An existing violation may stay or shrink, but not grow.
+                  properties:
+                    action:
+                      description: |-
+                        What happens to a request that violates the policy. If not set, `Deny`.
+                        Deny: The request is refused.
+                        Warn: The request succeeds, and the violation is reported.
+                      enum:
+                      - Deny
+                      - Warn
+                      type: string
+                    allowDeletion:
+                      description: |-
+                        If false, requests to delete topics or records are refused, and a deleted `KafkaTopic` keeps its topic. Retention
+                        still deletes records. Defaults to true.
+                      type: boolean
+                    config:
+                      description: Limits for the effective values of topic configs, including those from broker defaults.
+                      items:
+                        description: The allowed values of a topic config.
+                        properties:
+                          max:
+                            description: The highest allowed value. A retention of -1 is unlimited, and exceeds every maximum.
+                            format: int64
+                            type: integer
+                          min:
+                            description: The lowest allowed value.
+                            format: int64
+                            type: integer
+                          name:
+                            description: Name of the topic config, for example `retention.ms`.
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          oneOf:
+                            description: The only allowed values. Put booleans, decimals and comma-separated lists in quotes.
+                            items:
+                              anyOf:
+                              - enum:
+                                - "an integer or a string: put booleans, decimals and comma-separated lists in quotes"
+                              - maxItems: 0
+                                maxProperties: 0
+                                multipleOf: 1
+                                not:
+                                  enum:
+                                  - true
+                                  - false
+                              maxLength: 4096
+                              x-kubernetes-int-or-string: true
+                            maxItems: 32
+                            type: array
+                            x-kubernetes-list-type: atomic
+                        required:
+                        - name
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .min
+                          message: "min is above max, so no value is allowed: lower min or raise max"
+                          reason: FieldValueForbidden
+                          rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
+                        - message: "this entry limits nothing: set min, max or oneOf"
+                          reason: FieldValueForbidden
+                          rule: has(self.min) || has(self.max) || has(self.oneOf) && size(self.oneOf) > 0
+                      maxItems: 64
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - name
+                      x-kubernetes-list-type: map
+                    exceptPattern:
+                      description: |-
+                        A regular expression. Topics whose whole name matches it are exempt from `namePattern`, `config` and
+                        `allowDeletion`.
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    name:
+                      description: Name of the policy, which refusals and metrics show.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                    namePattern:
+                      description: A regular expression that the whole name of a new topic must match.
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    partitions:
+                      description: Number of partitions of each topic.
+                      properties:
+                        max:
+                          description: The highest allowed count.
+                          maximum: 1000000
+                          minimum: 1
+                          type: integer
+                        min:
+                          description: The lowest allowed count.
+                          maximum: 1000000
+                          minimum: 1
+                          type: integer
+                      type: object
+                      x-kubernetes-validations:
+                      - fieldPath: .min
+                        message: "min is above max, so no value is allowed: lower min or raise max"
+                        reason: FieldValueForbidden
+                        rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
+                    prefixes:
+                      description: The policy applies to topics whose names start with one of these. If not set, to all topics.
+                      items:
+                        maxLength: 200
+                        minLength: 1
+                        type: string
+                      maxItems: 16
+                      type: array
+                      x-kubernetes-list-type: set
+                    replicas:
+                      description: Replication factor of each topic.
+                      properties:
+                        max:
+                          description: The highest allowed count.
+                          maximum: 1000000
+                          minimum: 1
+                          type: integer
+                        min:
+                          description: The lowest allowed count.
+                          maximum: 1000000
+                          minimum: 1
+                          type: integer
+                      type: object
+                      x-kubernetes-validations:
+                      - fieldPath: .min
+                        message: "min is above max, so no value is allowed: lower min or raise max"
+                        reason: FieldValueForbidden
+                        rule: "!has(self.min) || !has(self.max) || self.min <= self.max"
+                    totals:
+                      description: Limits for all topics of the policy together.
+                      properties:
+                        partitions:
+                          description: The most partitions, not counting replicas.
+                          maximum: 1000000000
+                          minimum: 0
+                          type: integer
+                        topics:
+                          description: The most topics.
+                          maximum: 1000000000
+                          minimum: 0
+                          type: integer
+                      type: object
+                  required:
+                  - name
+                  type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .name
+                    message: use lower-case letters, digits and '-', starting and ending with a letter or digit
+                    reason: FieldValueForbidden
+                    rule: self.name.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')
+                  - fieldPath: .prefixes
+                    message: "a prefix is literal text, not a pattern: use letters, digits, '.', '_' and '-'"
+                    reason: FieldValueForbidden
+                    rule: "!has(self.prefixes) || self.prefixes.all(prefix, prefix.matches('^[A-Za-z0-9._-]+$'))"
+                maxItems: 64
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               userNamespaces:
                 description: |-
                   Other namespaces whose `KafkaUser`, `KafkaTopic`, `KafkaGroup` and `KafkaSchema` resources are allowed
@@ -2575,6 +2743,41 @@ spec:
                         If true, the namespace's `KafkaTopic` resources may restore topics and group offsets with these prefixes. The
                         backup also has deleted records, and the topics of whoever used the prefixes before.
                       type: boolean
+                    maxQuotas:
+                      description: The highest quotas of each of the namespace's users. A user that sets no quota gets the maximum.
+                      properties:
+                        consumerByteRate:
+                          description: Fetched bytes per second.
+                          format: int64
+                          maximum: 1000000000000
+                          minimum: 1
+                          type: integer
+                        controllerMutationRate:
+                          description: Partitions created or deleted per second.
+                          type: number
+                        producerByteRate:
+                          description: Produced bytes per second.
+                          format: int64
+                          maximum: 1000000000000
+                          minimum: 1
+                          type: integer
+                        requestPercentage:
+                          description: Time spent on the user's requests, in percent of one thread.
+                          format: int32
+                          maximum: 100000
+                          minimum: 1
+                          type: integer
+                      type: object
+                      x-kubernetes-validations:
+                      - fieldPath: .controllerMutationRate
+                        message: use a rate above 0, or remove the field for no limit
+                        reason: FieldValueForbidden
+                        rule: "!has(self.controllerMutationRate) || self.controllerMutationRate > 0.0"
+                    maxUsers:
+                      description: The most users that the namespace may have in this cluster. Lowering it revokes no user.
+                      maximum: 1000000
+                      minimum: 0
+                      type: integer
                     namespace:
                       description: Name of the namespace.
                       maxLength: 63
@@ -3599,6 +3802,15 @@ spec:
                 - url
                 - replicas
                 - readyReplicas
+                type: object
+              topicPolicies:
+                description: |-
+                  Present while the operator manages the brokers' topic policies. The condition `TopicPoliciesReady` says whether
+                  those of the spec are enforced.
+                properties:
+                  enforcedHash:
+                    description: Hash of the policies that a broker has last reported, if it had any.
+                    type: string
                 type: object
               upgradingTo:
                 description: |-
