@@ -8,6 +8,7 @@ mod defaults;
 mod lag;
 mod leaders;
 mod log_dirs;
+mod probe;
 mod readiness;
 mod reassignment;
 mod stop;
@@ -19,6 +20,7 @@ pub use defaults::default_partition_count;
 pub use lag::lagging_partition;
 pub use leaders::elect_preferred_leaders;
 pub use log_dirs::{RELOCATION_RATE, assign_log_dirs, throttle_relocations};
+pub use probe::knows_json_default;
 pub use readiness::Readiness;
 pub use reassignment::{
     Layout, Partition, THROTTLE_RATES, cordon, finish_reassignments, layout, remove_throttles,

@@ -48,7 +48,7 @@ pub(crate) async fn reconcile(
     }
 
     let place = &cluster.resources.place;
-    if !knows_policies(&client).await? {
+    if !gate::knows_json_default(&client, CONFIG_KEY).await? {
         let message = "ottla-broker is too old to enforce topic policies: upgrade it, or remove this field";
         return Err(place.error_at(FIELD, message).into());
     }
@@ -89,16 +89,6 @@ pub(crate) async fn warn(
         ));
     }
     Ok(())
-}
-
-/// An older broker stores any key, but reports no type for one that it does not know.
-async fn knows_policies(client: &Client<Machine>) -> Result<bool, ClientError> {
-    let broker = ConfigResource::broker(client.metadata().brokers.keys().next().copied());
-    let keys = [CONFIG_KEY.to_owned()];
-
-    let mut described = client.describe_configs(&[broker], Some(&keys), /* with_documentation */ false).await;
-    let Some((_, entries)) = described.pop() else { return Ok(false) };
-    Ok(entries?.iter().any(|entry| entry.kind.is_some()))
 }
 
 /// Sets or removes the config. The active controller refuses it until the other controllers have registered.

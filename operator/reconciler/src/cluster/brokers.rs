@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::{AlterConfig, AlterConfigOp, Client, ClientConfig, ClientError, ConfigResource, ConfigSource};
 use env::Env;
-use model::NodeId;
+use model::{ConfigType, NodeId};
 use parking_lot::Mutex;
 use plan::cluster::{Broker, BrokerConfigs, ConfigChange, Facts};
 use plan::topics::policies;
@@ -91,6 +91,25 @@ pub(super) async fn configs<E: Env>(client: &Client<E>, node_id: i32) -> Result<
         }
     }
     Ok(configs)
+}
+
+/// Adds the key of the topic policies, which a broker describes only once it is set. As then, it has no type if the
+/// cluster does not know it.
+pub(super) async fn probe_policies<E: Env>(client: &Client<E>, cluster: &Key, configs: &mut BrokerConfigs) {
+    if configs.known_keys.contains_key(policies::CONFIG_KEY) {
+        return;
+    }
+
+    match gate::knows_json_default(client, policies::CONFIG_KEY).await {
+        Ok(is_known) => {
+            configs
+                .known_keys
+                .insert(policies::CONFIG_KEY.to_owned(), is_known.then_some(ConfigType::String));
+        }
+        Err(error) => {
+            tracing::info!(cluster = cluster.name, %error, "failed to find out whether the brokers support topic policies; retrying");
+        }
+    }
 }
 
 /// Changes a cluster-wide dynamic default.

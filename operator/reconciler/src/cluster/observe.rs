@@ -248,7 +248,12 @@ async fn broker_configs<E: Env>(
     if let Err(error) = &configs {
         tracing::info!(cluster = key.name, node_id, %error, "failed to describe a broker's configuration; retrying");
     }
-    configs.ok()
+
+    let mut configs = configs.ok()?;
+    if !facts.cluster.spec.topic_policies.is_empty() {
+        brokers::probe_policies(client?, key, &mut configs).await;
+    }
+    Some(configs)
 }
 
 /// Those of `ids` that exist, the Services, PVCs, StatefulSets and PDBs with the cluster's label, and the PDBs of other

@@ -4,6 +4,8 @@
 //! `status.topicPolicies` records. At other times it leaves the default alone. Like the grants, policies wait for no
 //! approval or window. Invalid ones leave the previous policies in force.
 
+use std::collections::BTreeSet;
+
 use api::{ClusterState, Condition, TopicPoliciesStatus};
 
 use super::{image, pods, restore};
@@ -43,14 +45,14 @@ pub(in crate::cluster) fn enforcement(facts: &Facts) -> Enforcement {
         return Enforcement::WaitingForBrokers;
     }
 
-    let Some(configs) = &facts.configs else {
-        let message = "cannot apply spec.topicPolicies: no broker is reachable; retrying";
+    let Some(key_type) = facts.configs.as_ref().and_then(|configs| configs.known_keys.get(CONFIG_KEY)) else {
+        let message = "cannot apply spec.topicPolicies: the brokers do not respond; retrying";
         return blocked(Problem::transient(Reason::BrokerUnreachable, message));
     };
 
-    // An older broker would store the value, and ignore it.
-    let knows_key = configs.known_keys.get(CONFIG_KEY).is_some_and(Option::is_some);
-    if desired.is_some() && !knows_key {
+    // An older node would store the value, and ignore it. During an upgrade, the active controller may be one.
+    let may_be_ignored = key_type.is_none() || live_value(facts).is_none() && has_mixed_images(facts);
+    if desired.is_some() && may_be_ignored {
         return blocked(too_old(facts));
     }
 
@@ -165,6 +167,11 @@ fn blocked(problem: Problem) -> Enforcement {
 
 fn is_upgraded(facts: &Facts) -> bool {
     pods::all(facts).all(|(_, pod)| image::requested(pod) == Some(facts.image()))
+}
+
+fn has_mixed_images(facts: &Facts) -> bool {
+    let images: BTreeSet<_> = pods::all(facts).map(|(_, pod)| image::requested(pod)).collect();
+    images.len() > 1
 }
 
 fn live_value(facts: &Facts) -> Option<&str> {

@@ -64,7 +64,7 @@ fn topics_wait_in_a_new_a_paused_and_an_old_cluster() {
     let mut paused = running();
     paused.facts.cluster.spec.paused = true;
     let mut old = running();
-    configs(&mut old).known_keys.remove(CONFIG_KEY);
+    configs(&mut old).known_keys.insert(CONFIG_KEY.to_owned(), None);
 
     for (mut world, reason) in [(new, "PoliciesPending"), (paused, "Paused"), (old, "ImageTooOld")] {
         assert_eq!(declare(&mut world, LEDGER), None);
