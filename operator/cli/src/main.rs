@@ -5,6 +5,8 @@
 
 mod acls;
 mod base64;
+#[cfg(feature = "review")]
+mod check;
 #[cfg(test)]
 mod commands_page;
 mod configs;
@@ -32,6 +34,8 @@ mod import;
 mod invocation;
 mod kubectl;
 mod log_range;
+#[cfg(feature = "review")]
+mod manifest_files;
 mod mirror;
 mod nodes;
 mod omitted;
@@ -152,6 +156,8 @@ enum Command {
     Console(console::Console),
     Example(example::Example),
     Status(status::Status),
+    #[cfg(feature = "review")]
+    Check(check::Check),
     Plan(plan::Plan),
     Restart(restart::Restart),
     #[command(subcommand)]
@@ -245,6 +251,8 @@ async fn run(env: Machine, command: Command) -> CommandResult {
         Command::Console(command) => console::run(env, command).await,
         Command::Example(command) => example::run(&command),
         Command::Status(command) => status::run(env, command).await,
+        #[cfg(feature = "review")]
+        Command::Check(command) => check::run(&command),
         Command::Plan(command) => plan::run(command).await,
         Command::Restart(command) => restart::run(command).await,
         #[cfg(feature = "import")]

@@ -8,12 +8,13 @@ use crate::failure::CommandError;
 pub const INSTALL: &str = "cargo install --locked --profile local --path operator/cli";
 
 /// Whether this build has each feature, and the words of the command line that need it.
-const FEATURES: [(bool, &[&str]); 6] = [
+const FEATURES: [(bool, &[&str]); 7] = [
     (cfg!(feature = "connectors"), &["connectors"]),
     (cfg!(feature = "console"), &["console"]),
     (cfg!(feature = "dump-log"), &["dump-log"]),
     (cfg!(feature = "import"), &["import"]),
     (cfg!(feature = "remote"), &["remote", "backups"]),
+    (cfg!(feature = "review"), &["check", "--fail-on"]),
     (
         cfg!(feature = "schemas"),
         &[
@@ -31,12 +32,18 @@ const FEATURES: [(bool, &[&str]); 6] = [
 /// Explains a usage error that is caused by a missing feature.
 pub fn explain(error: &clap::Error) -> Option<CommandError> {
     let word = error.get(ContextKind::InvalidSubcommand).or(error.get(ContextKind::InvalidArg))?.to_string();
-    FEATURES.iter().any(|(is_built, words)| !is_built && words.contains(&word.as_str())).then(|| {
-        CommandError::usage(
-            format!("'{word}' is not part of this build, which omits it to compile sooner"),
-            INSTALL,
-        )
-    })
+    FEATURES
+        .iter()
+        .any(|(is_built, words)| !is_built && words.contains(&word.as_str()))
+        .then(|| not_built(&word))
+}
+
+/// The error for a command or an option that this build lacks.
+pub fn not_built(word: &str) -> CommandError {
+    CommandError::usage(
+        format!("'{word}' is not part of this build, which omits it to compile sooner"),
+        INSTALL,
+    )
 }
 
 #[cfg(test)]

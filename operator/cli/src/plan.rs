@@ -1,43 +1,75 @@
 //! `ottla plan`: previews what applying a manifest would change on Kubernetes. The operator computes the preview, because
-//! it has the state of the cluster.
+//! it has the state of the cluster. With `--from`, two sets of manifests are compared instead.
 
 mod connect;
+#[cfg(feature = "review")]
+mod offline;
 
 use std::io::Write;
 use std::path::PathBuf;
 
 use api::{AnyResource, KafkaCluster, Manifest, ManifestFile, PreviewStatus};
-use clap::Args;
+use clap::{Args, ValueEnum};
+use plan::cluster::forecast::restore_effect;
 use serde_json::Value;
 
 use crate::failure::{self, CommandError, CommandResult, note};
 use crate::kubectl::Kubectl;
 use crate::output::{self, counted};
-use crate::up::{SummaryFormat, manifest_failure};
+use crate::up::manifest_failure;
 
-/// Preview what applying a manifest would change in clusters on Kubernetes: which pods restart and why, which partitions
-/// are reassigned, and how clients are affected.
+/// Preview the consequences of a change: what it deletes, who loses access, and which pods restart.
 ///
-/// Needs kubectl and permission to modify the clusters.
+/// With --from, it compares two sets of manifests, and needs no cluster. Without it, the operator previews each
+/// KafkaCluster, including reassignments; that needs kubectl and permission to modify the clusters.
 #[derive(Debug, Args)]
-#[command(after_help = "Exit code 3: a problem would block the change.
+#[command(after_help = "Exit code 3: the change would be refused or blocked, or has what --fail-on names.
 
 Examples:
+  ottla plan --from base.yaml -f head.yaml -o markdown --fail-on data-loss
+  kubectl get ottla -A -o yaml | ottla plan --from - -f rendered/ --prune
   ottla plan -f cluster.yaml
   ottla plan -f cluster.yaml --namespace kafka -o json")]
 pub struct Plan {
-    /// The manifest, as for kubectl apply; - for standard input
-    #[arg(short, long, value_name = "FILE")]
-    file: PathBuf,
+    /// The manifest, as for kubectl apply; - for standard input. With --from also a directory, and can be repeated
+    #[arg(short, long, value_name = "FILE", required = true, num_args = 1..)]
+    file: Vec<PathBuf>,
+    /// The manifests before the change, or the output of kubectl get. Can be repeated
+    #[arg(long, value_name = "FILE", num_args = 1..)]
+    from: Vec<PathBuf>,
+    #[cfg(feature = "review")]
+    #[command(flatten)]
+    offline: offline::Options,
     #[command(flatten)]
     kubectl: Kubectl,
     /// Output format
-    #[arg(short, long, value_enum, default_value_t)]
-    output: SummaryFormat,
+    #[arg(short, long, value_enum, default_value_t, requires_if("markdown", "from"))]
+    output: Format,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// Human-readable text
+    #[default]
+    Text,
+    /// One JSON object on one line
+    Json,
+    /// A table for a pull request; needs --from
+    Markdown,
 }
 
 pub async fn run(args: Plan) -> CommandResult {
-    let file = ManifestFile::read(&args.file).map_err(|error| CommandError::new(error.to_string(), ""))?;
+    if !args.from.is_empty() {
+        #[cfg(feature = "review")]
+        return offline::run(&args);
+        #[cfg(not(feature = "review"))]
+        return Err(crate::omitted::not_built("--from"));
+    }
+
+    let [path] = &args.file[..] else {
+        return Err(CommandError::usage("without --from, -f takes only one file", "ottla plan --help"));
+    };
+    let file = ManifestFile::read(path).map_err(|error| CommandError::new(error.to_string(), ""))?;
     let Manifest { documents, skipped, .. } = file.parse().map_err(|errors| manifest_failure(&errors))?;
     skipped.iter().for_each(|skipped| note(&skipped.to_string()));
     dry_run(&args.kubectl, file).await?;
@@ -66,15 +98,17 @@ pub async fn run(args: Plan) -> CommandResult {
         }
 
         output::write(&match args.output {
-            SummaryFormat::Json => {
+            Format::Json => {
                 format!("{}\n", serde_json::json!({"cluster": cluster.metadata.name, "preview": preview}))
             }
-            SummaryFormat::Text => preview_text(&cluster, preview.as_ref()),
+            Format::Text | Format::Markdown => preview_text(&cluster, preview.as_ref()),
         })?;
     }
 
     if !found {
-        note("the file has no KafkaCluster: topics, users, groups and schemas change without a restart");
+        note(
+            "the file has no KafkaCluster: topics, users, groups and schemas change without a restart; --from shows their consequences",
+        );
     }
     Ok(exit)
 }
@@ -144,14 +178,4 @@ fn preview_text(cluster: &KafkaCluster, preview: Option<&PreviewStatus>) -> Stri
         Some(plan) => plan.lines().iter().for_each(|(label, detail)| line(label, detail)),
     }
     text
-}
-
-fn restore_effect(restore: &api::Restore) -> &'static str {
-    if restore.if_backup_exists {
-        "if the bucket has a backup, the cluster restores it and takes the bucket over"
-    } else if restore.take_over {
-        "the cluster restores the backup and takes the bucket over"
-    } else {
-        "the cluster restores the backup as a drill, which only reads the bucket"
-    }
 }

@@ -79,6 +79,7 @@ pub use scale::{
 pub use status::preview::{preview, preview_annotation, preview_request};
 pub use status::served::{facts_for_users, grants};
 pub use status::{Progress, status, unreadable};
+pub use validate::known_keys::unknown_key_error;
 
 /// Plans the next actions for a cluster.
 pub fn plan(facts: &Facts) -> Plan {

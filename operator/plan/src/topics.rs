@@ -52,7 +52,7 @@ impl Topic {
 
     /// This topic, with the values of `live` for each key that `follows` selects: a config key, `partitions` or
     /// `replicas`.
-    fn with_live_values(&self, live: &Topic, follows: impl Fn(&str) -> bool) -> Topic {
+    pub fn with_live_values(&self, live: &Topic, follows: impl Fn(&str) -> bool) -> Topic {
         let configs_in = |topic: &Topic, follows_here: bool| -> BTreeMap<String, String> {
             let configs = topic.configs.iter().filter(|(key, _)| follows(key) == follows_here);
             configs.map(|(key, value)| (key.clone(), value.clone())).collect()

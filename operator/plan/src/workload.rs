@@ -4,7 +4,7 @@
 //! [`Settings`], and what a [`lost_node`] means.
 
 pub(crate) mod lost_node;
-pub(crate) mod peers;
+pub mod peers;
 mod settings;
 
 use k8s_openapi::api::apps::v1::{

@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use api::kafka_mirror_link::Side;
-use api::{AnyResource, KafkaCluster, ListenerStatus, Violation};
+use api::{AnyResource, KafkaCluster, Violation};
 use import::{Checks, Scope, Support};
-use plan::cluster::{Facts, Inputs};
+use plan::cluster::forecast::spec_problem;
 use plan::connect::KafkaConnect;
-use plan::links::CREDENTIALS_LABEL;
 use plan::managed::{Grants, Managed, Verdict};
 use plan::secret_access::SecretRules;
 use plan::state_topics::StateTopics;
 use plan::topics::{Change, KafkaTopic};
-use plan::users::{Account, ClusterFacts, KafkaUser, Secret};
+use plan::users::{ClusterFacts, KafkaUser};
 use plan::{Health, Reason};
-use serde_json::json;
+use review::brokers::startup_violations;
+use review::check::{at_field, facts_for_users, link_stalls, user_stalls};
 
 use super::broker_configs;
 
@@ -83,16 +82,7 @@ impl Checks for Ottla {
 
 impl<'a> Cluster<'a> {
     fn new(resource: &'a KafkaCluster) -> Self {
-        // Users wait for an address and a CA, whose values do not matter here.
-        let status = |listener: &api::Listener| ListenerStatus {
-            name: listener.name.clone(),
-            bootstrap: format!("{}:{}", listener.name, listener.port),
-            certificates: vec![listener.name.clone()],
-            ..Default::default()
-        };
-        let statuses: Vec<_> = resource.spec.listeners.iter().map(status).collect();
-        let facts = ClusterFacts::new(&resource.metadata.name, &resource.spec, &statuses, None);
-        Self { resource, grants: Grants::from(&resource.spec), facts }
+        Self { resource, grants: Grants::from(&resource.spec), facts: facts_for_users(resource) }
     }
 
     fn namespace(&self) -> &str {
@@ -105,38 +95,13 @@ impl<'a> Cluster<'a> {
     }
 }
 
-/// A status message, at the field that it starts with.
-fn at_field(message: &str) -> Violation {
-    let split = message.split_once(": ").filter(|(path, _)| path.starts_with("spec.") && !path.contains(' '));
-    let (path, message) = split.unwrap_or(("", message));
-    Violation { path: path.to_owned(), message: message.to_owned() }
-}
-
 fn stalls(verdicts: impl IntoIterator<Item = Verdict>) -> impl Iterator<Item = Violation> {
     verdicts.into_iter().filter(|it| it.health == Health::Stalled).map(|it| at_field(&it.message))
 }
 
 fn for_cluster(cluster: &KafkaCluster) -> Vec<Violation> {
-    let mut stored = cluster.clone();
-    stored.metadata.namespace.get_or_insert_with(|| "default".to_owned());
-    let inputs = Inputs {
-        cluster: stored,
-        uid: String::new(),
-        generation: 1,
-        status: Default::default(),
-        operator_image: "ottla".to_owned(),
-        upgrades_clusters: false,
-        image_pull_secrets: Vec::new(),
-        operator_namespace: String::new(),
-        new_cluster_id: "A".repeat(22),
-        replication_factors: BTreeMap::new(),
-        now: jiff::Timestamp::now().to_string(),
-    };
-
-    // The other problems are about the objects of a namespace, or repeat those of the broker.
-    let problems = plan::cluster::plan(&Facts::new(inputs, plan::Objects::new())).problems;
-    let invalid = problems.iter().filter(|problem| problem.reason == Reason::InvalidSpec);
-    invalid.map(|problem| at_field(&problem.message)).chain(broker_configs::for_cluster(cluster)).collect()
+    let invalid = spec_problem(cluster).filter(|problem| problem.reason == Reason::InvalidSpec);
+    invalid.iter().map(|problem| at_field(&problem.message)).chain(startup_violations(cluster)).collect()
 }
 
 fn for_topic(topic: &KafkaTopic, cluster: Option<&Cluster<'_>>, owners: &mut Owners) -> Vec<Violation> {
@@ -164,55 +129,17 @@ fn for_topic(topic: &KafkaTopic, cluster: Option<&Cluster<'_>>, owners: &mut Own
 
 fn for_user(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> Vec<Violation> {
     let Some(Cluster { grants, facts, .. }) = cluster else { return Vec::new() };
-    if let Some(denial) = user.denial(grants) {
-        return stalls([denial]).collect();
-    }
-
-    let account = Account { acls: facts.has_authorization.then(Default::default), ..Account::default() };
-    let facts = plan::users::Facts {
-        uid: "",
-        cluster: facts,
-        grants,
-        account: &account,
-        secret: None,
-        password_secret: None,
-        secret_rules: &SecretRules::new(facts.secret_names.clone()),
-        refused: &Default::default(),
-        now: jiff::Timestamp::now(),
-    };
-
-    // A plan that waits for a password or a CA does not get to the ACLs.
-    let mut without_credentials = user.clone();
-    without_credentials.spec.authentication = None;
-    let verdict = |user: &KafkaUser| user.plan(&facts).map_or_else(|verdict| verdict, |plan| plan.verdict);
-    stalls([user, &without_credentials].map(verdict)).collect()
+    stalls(user_stalls(user, grants, facts)).collect()
 }
 
 fn for_link(link: &plan::links::KafkaMirrorLink, clusters: &[Cluster<'_>]) -> Vec<Violation> {
     let beside = clusters.iter().filter(|cluster| cluster.may_be_in(&link.namespace));
     let rules = SecretRules::new(beside.flat_map(|cluster| cluster.facts.secret_names.clone()).collect());
-    // The Secrets are taken to exist, with their label and keys.
-    let mut secrets: BTreeMap<String, Secret> = BTreeMap::new();
-    let labelled = Secret::from_json(&json!({"metadata": {"labels": {CREDENTIALS_LABEL: "true"}}}));
-    for (_, reference) in Side::BOTH.iter().flat_map(|side| link.spec.side(*side).secret_refs()) {
-        let secret = secrets.entry(reference.name.clone()).or_insert_with(|| labelled.clone());
-        secret.data.insert(reference.key.clone(), b"value".to_vec());
-    }
 
-    let [source, target] = Side::BOTH.map(|side| link.external_connection(side, &secrets, &rules));
-    let mut verdicts = Vec::from_iter(link.template_problem());
-    match (source, target) {
-        (Ok(source), Ok(target)) => {
-            // The namespace is part of the link's id.
-            let namespace = if link.namespace.is_empty() { "default" } else { &link.namespace };
-            let link = Managed { namespace: namespace.to_owned(), ..link.clone() };
-            verdicts.extend(link.worker_config(source.endpoint, target.endpoint).err());
-        }
-        (source, target) => verdicts.extend(source.err().into_iter().chain(target.err())),
-    }
-
-    let filters = mirror::check_filters(&link.spec.settings).into_iter();
-    stalls(verdicts).chain(filters.map(|it| Violation { path: format!("spec.{}", it.path), ..it })).collect()
+    // The namespace is part of the link's id.
+    let namespace = if link.namespace.is_empty() { "default" } else { &link.namespace };
+    let link = Managed { namespace: namespace.to_owned(), ..link.clone() };
+    stalls(link_stalls(&link, &rules)).collect()
 }
 
 fn for_connect(connect: &KafkaConnect, earlier: &[AnyResource]) -> Vec<Violation> {

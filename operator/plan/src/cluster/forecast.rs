@@ -106,6 +106,17 @@ pub fn forecast(running: Running<'_>, desired: &KafkaCluster) -> Forecast {
     forecast
 }
 
+/// What `spec.restore` does in a new cluster.
+pub fn restore_effect(restore: &api::Restore) -> &'static str {
+    if restore.if_backup_exists {
+        "if the bucket has a backup, the cluster restores it and takes the bucket over"
+    } else if restore.take_over {
+        "the cluster restores the backup and takes the bucket over"
+    } else {
+        "the cluster restores the backup as a drill, which only reads the bucket"
+    }
+}
+
 fn facts(cluster: &KafkaCluster, status: KafkaClusterStatus, objects: Objects) -> Facts {
     let mut cluster = cluster.clone();
     cluster.metadata.namespace.get_or_insert_with(|| "default".to_owned());

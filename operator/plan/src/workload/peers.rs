@@ -59,7 +59,7 @@ impl Guard {
 }
 
 /// The listener of Connect workers that have no user.
-pub(crate) fn anonymous_listener(all: &[Listener]) -> Option<&Listener> {
+pub fn anonymous_listener(all: &[Listener]) -> Option<&Listener> {
     let open = all.iter().filter(|listener| listener.authentication.is_none());
     open.min_by_key(|listener| anonymous_rank(listener))
 }

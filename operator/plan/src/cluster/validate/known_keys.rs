@@ -24,6 +24,14 @@ pub(in crate::cluster) fn refused(facts: &Facts) -> BTreeMap<String, String> {
     .collect()
 }
 
+/// The error message for a key that this version's broker does not know.
+pub fn unknown_key_error(key: &str) -> Option<String> {
+    if kind(key).is_some() || configuration::has_prefix(key, &PLUGIN_PREFIXES) {
+        return None;
+    }
+    validate::configuration::error(None, &api::ConfigValue::Text(String::new()))
+}
+
 /// The type of one of Ottla's own keys, which a broker reports only once it is set, if the image is known to have it.
 pub(in crate::cluster) fn unreported(facts: &Facts, key: &str) -> Option<ConfigType> {
     let is_own = key.starts_with("ottla.") && facts.image() == facts.operator_image;

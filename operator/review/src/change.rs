@@ -1,0 +1,225 @@
+//! A plan and its lines. The names of classes and reasons are stable, because scripts and `--fail-on` use them.
+
+use crate::input::{Entry, Kind};
+
+/// The consequences of a change.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Plan {
+    /// The lines, the worst class first.
+    pub changes: Vec<Change>,
+    /// What the plan has left out or assumed, apart from what every plan does.
+    pub notes: Vec<String>,
+}
+
+/// One consequence of a change of manifests.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Change {
+    /// How serious it is.
+    pub class: Class,
+    /// The name of a [`Reason`], or for a refusal by the operator the reason of its condition.
+    pub reason: &'static str,
+    /// The resource's kind.
+    pub kind: &'static str,
+    /// The resource's namespace.
+    pub namespace: String,
+    /// The resource's name.
+    pub name: String,
+    /// What a reader knows it as, such as `topic orders (shop/main)`.
+    pub subject: String,
+    /// The field, such as `spec.pools[nodes].replicas`; empty for the whole resource.
+    pub field: String,
+    /// The file that has or had the resource.
+    pub file: String,
+    /// The line in that file.
+    pub line: u64,
+    /// What happens.
+    pub message: String,
+    /// For a loss: whether a backup would cover it.
+    pub backup: Option<Backup>,
+    /// The nodes' pods that restart or are removed.
+    pub pods: Vec<String>,
+}
+
+/// How serious a change is, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Class {
+    /// It would not be applied.
+    Refused,
+    /// It deletes records, or lets acknowledged ones be lost.
+    DataLoss,
+    /// It locks clients out, or lets many more in.
+    Access,
+    /// Reverting the commit does not undo it.
+    Irreversible,
+    /// Clients may notice it.
+    Disruptive,
+    /// The manifests alone do not tell.
+    Unknown,
+    /// Any other change.
+    Safe,
+}
+
+/// Whether a backup would cover a loss.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Backup {
+    /// The backup has the records, if it is working.
+    Covered {
+        /// For how long every recovery point is kept; `None` once no cluster deletes any.
+        kept_ms: Option<i64>,
+    },
+    /// There is no backup, or it cannot have these records.
+    NotCovered,
+    /// The cluster is not known.
+    Unknown,
+}
+
+macro_rules! reasons {
+    ($($class:ident { $($name:ident: $meaning:literal,)* })*) => {
+        /// Why a plan has a line.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Reason { $($(#[doc = $meaning] $name,)*)* }
+
+        impl Reason {
+            /// All reasons, by class.
+            pub const ALL: &[Self] = &[$($(Self::$name,)*)*];
+
+            /// The stable name.
+            pub fn name(self) -> &'static str {
+                match self { $($(Self::$name => stringify!($name),)*)* }
+            }
+
+            /// The class of its lines.
+            pub fn class(self) -> Class {
+                match self { $($(Self::$name => Class::$class,)*)* }
+            }
+
+            /// The description in the manual.
+            pub fn meaning(self) -> &'static str {
+                match self { $($(Self::$name => $meaning,)*)* }
+            }
+        }
+    };
+}
+
+reasons! {
+    Refused {
+        TransitionRefused: "The API server refuses the update, as for an immutable field or a smaller volume.",
+    }
+    DataLoss {
+        TopicDeleted: "A topic is deleted with its records.",
+        VolumesDeleted: "A cluster is removed with `deletionPolicy: Delete`, or with its namespace.",
+        SubjectDeleted: "A subject is deleted from the schema registry.",
+        NamespaceDeleted: "A namespace with Ottla's resources is pruned.",
+        CrdDeleted: "One of Ottla's CRDs is pruned.",
+        RetentionShortened: "Records, tombstones or group offsets are deleted sooner.",
+        CleanupPolicyChanged: "Retention or compaction starts to delete records.",
+        TieringDisabled: "The records that are only in the bucket are deleted.",
+        DurabilityLowered: "Unclean elections are turned on, or `durability: Fsync` is turned off.",
+        BackupReduced: "A backup is turned off, keeps fewer points, or leaves out more topics.",
+        FailedOver: "A link fails over without the records that it has not copied.",
+        RecopyApproved: "A link may delete records on its target.",
+        RecordsSkipped: "A link skips gaps, or a share group loses its dead-letter queue.",
+    }
+    Access {
+        UserRevoked: "A user is removed, or loses its grant.",
+        PermissionLost: "A user loses an ACL, or gets a DENY.",
+        PermissionWidened: "A user gets a wildcard, a permission on the cluster or on other users, or loses a DENY.",
+        CredentialsChanged: "A password or certificate stops being valid.",
+        ListenerRemoved: "A listener or the schema registry is removed.",
+        AuthenticationChanged: "TLS or the way to log in changes.",
+        AuthorizationChanged: "Authorization is turned on or off, or the super users change.",
+        GrantChanged: "A namespace's grant is removed, narrowed, or opened to all names.",
+        NetworkAccessChanged: "A NetworkPolicy, an exposure or a source range changes.",
+    }
+    Irreversible {
+        PartitionsAdded: "A topic gets more partitions, which remaps keys.",
+        FeatureRaised: "A feature level is raised.",
+        Promoted: "A link is promoted.",
+        BucketTakenOver: "A cluster takes a bucket from its owner.",
+    }
+    Disruptive {
+        PodsRestart: "Nodes, registry pods, workers or tasks restart.",
+        ClusterRemoved: "A cluster is removed, and its PVCs are kept.",
+        PoolRemoved: "A pool is removed.",
+        NodesRemoved: "A pool gets fewer nodes.",
+        PartitionsReassigned: "A replication factor changes, or replicas may be rebalanced.",
+        AddressesChanged: "Clients need another address or route.",
+        FeatureLowered: "A feature level is lowered.",
+        RiskIntroduced: "An existing topic gets a setting that the operator warns of.",
+        ProtectionRemoved: "A guard is removed, such as `deletionPolicy: Retain`, a policy or a PodDisruptionBudget.",
+        Stopped: "A cluster, link, connector or group of workers stops, or copies less.",
+    }
+    Unknown {
+        ResourceMissing: "A cluster or another resource is not in the input.",
+        UnresolvedValue: "A value has a `${VARIABLE}`, is encrypted, or was invalid before.",
+        DependsOnLiveState: "The effect depends on what is in Kafka, as for an adopted topic.",
+        NoRule: "This version cannot classify the field.",
+    }
+    Safe {
+        Created: "A resource is added.",
+        Changed: "A setting changes.",
+        Kept: "A resource is removed or renamed, and what it managed stays.",
+        Warning: "The change is accepted with a warning, such as that of a policy.",
+    }
+}
+
+impl Change {
+    /// A line about `entry`, at the line of `field`.
+    pub(crate) fn new(
+        entry: &Entry,
+        class: Class,
+        reason: &'static str,
+        field: &str,
+        message: String,
+    ) -> Self {
+        let id = &entry.id;
+        let subject = match entry.parent() {
+            Some(parent) if id.kind != Kind::Connect => {
+                format!("{} {} ({parent})", id.kind.noun(), entry.kafka_name())
+            }
+            _ => format!("{} {id}", id.kind.noun()),
+        };
+
+        let api::FileError { file, line, .. } = entry.place.error_at(field, "");
+        Self {
+            class,
+            reason,
+            kind: id.kind.name(),
+            namespace: id.namespace.clone(),
+            name: id.name.clone(),
+            subject,
+            field: field.to_owned(),
+            file,
+            line,
+            message,
+            backup: (class == Class::DataLoss).then_some(Backup::NotCovered),
+            pods: Vec::new(),
+        }
+    }
+}
+
+impl Class {
+    /// All classes, the worst first.
+    pub const ALL: [Self; 7] = [
+        Self::Refused,
+        Self::DataLoss,
+        Self::Access,
+        Self::Irreversible,
+        Self::Disruptive,
+        Self::Unknown,
+        Self::Safe,
+    ];
+
+    /// The stable name.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Refused => "refused",
+            Self::DataLoss => "data-loss",
+            Self::Access => "access",
+            Self::Irreversible => "irreversible",
+            Self::Disruptive => "disruptive",
+            Self::Unknown => "unknown",
+            Self::Safe => "safe",
+        }
+    }
+}

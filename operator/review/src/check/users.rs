@@ -1,0 +1,99 @@
+//! What the operator's plan makes of a `KafkaUser` whose principal does not exist yet.
+
+use std::collections::BTreeSet;
+
+use plan::Reason;
+use plan::managed::{Grants, Verdict};
+use plan::secret_access::SecretRules;
+use plan::users::{Account, ClusterFacts, Facts, KafkaUser, Plan};
+use security::acl::Acl;
+
+use super::Findings;
+use crate::fleet::{Cluster, Fleet};
+
+pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
+    let Some(user) = findings.entry.user() else { return };
+    let Some(cluster) = fleet.cluster_for(findings.entry) else { return };
+
+    findings.stalls(user_stalls(&user, &cluster.grants, &cluster.for_users));
+
+    let is_reported = findings.list.iter().any(|finding| finding.reason == Reason::NoListener.as_str());
+    if user.spec.authentication.is_some() && cluster.listeners_for(&user).is_empty() && !is_reported {
+        let message = format!(
+            "no listener of KafkaCluster '{}' accepts this type of authentication: use that of a listener, or add one",
+            user.spec.cluster
+        );
+        findings.error(Reason::NoListener, "spec.authentication.type", message);
+    }
+}
+
+/// The operator's verdicts on a new user. Those that are stalled are mistakes.
+pub fn user_stalls(user: &KafkaUser, grants: &Grants, cluster: &ClusterFacts) -> Vec<Verdict> {
+    if let Some(denial) = user.denial(grants) {
+        return vec![denial];
+    }
+
+    // A plan that waits for a password or a CA does not get to the ACLs.
+    let mut without_credentials = user.clone();
+    without_credentials.spec.authentication = None;
+
+    let verdict = |user: &KafkaUser| {
+        first_plan(user, grants, cluster).map_or_else(|verdict| verdict, |plan| plan.verdict)
+    };
+    let mut verdicts = Vec::from([user, &without_credentials].map(verdict));
+    verdicts.extend(user.quota_refusal(grants));
+    verdicts.dedup();
+    verdicts
+}
+
+/// The ACLs that the operator keeps for an existing user. Without its cluster, all rules count as granted.
+pub(crate) fn granted_acls(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> BTreeSet<Acl> {
+    let mut owner = user.clone();
+    owner.spec.user_name = Some(user.principal_name());
+    owner.status.username = Some(user.principal_name());
+    owner.spec.authentication = None;
+
+    let no_grants = Grants::default();
+    let grants = match cluster {
+        Some(cluster) if user.denial(&cluster.grants).is_some() => return BTreeSet::new(),
+        Some(cluster) => &cluster.grants,
+        None => {
+            owner.spec.cluster_namespace = None;
+            &no_grants
+        }
+    };
+
+    let with_authorizer = ClusterFacts { has_authorization: true, ..ClusterFacts::default() };
+    let plan =
+        first_plan(&owner, grants, &with_authorizer).expect("the owner of a principal always gets a plan");
+    plan.changes.create_acls.into_iter().collect()
+}
+
+fn first_plan(user: &KafkaUser, grants: &Grants, cluster: &ClusterFacts) -> Result<Plan, Verdict> {
+    let own_secrets = if user.is_foreign() { Vec::new() } else { cluster.secret_names.clone() };
+    user.plan(&Facts {
+        uid: "",
+        cluster,
+        grants,
+        account: &Account { acls: cluster.has_authorization.then(Default::default), ..Account::default() },
+        secret: None,
+        password_secret: None,
+        secret_rules: &SecretRules::new(own_secrets),
+        refused: &Default::default(),
+        now: jiff::Timestamp::UNIX_EPOCH,
+    })
+}
+
+impl Cluster<'_> {
+    /// The names of the listeners at which a user can log in with the credentials of its spec.
+    pub(crate) fn listeners_for(&self, user: &KafkaUser) -> Vec<&str> {
+        let has_own_certificate =
+            user.spec.authentication_type() == Some(api::UserAuthenticationType::TlsExternal);
+        let accepting = self.for_users.listeners.iter().filter(|listener| {
+            let takes_certificates =
+                listener.spec.authentication_type() == Some(api::ListenerAuthenticationType::Tls);
+            listener.accepts(user) || (has_own_certificate && takes_certificates)
+        });
+        accepting.map(|listener| listener.spec.name.as_str()).collect()
+    }
+}

@@ -1,0 +1,396 @@
+//! What a new spec does to a cluster's nodes, features, defaults and backup. Restarts come from the operator's forecast.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{
+    AnyResource, ChangesMode, FeatureStatus, KafkaClusterSpec, KafkaClusterStatus, Pool, RebalanceMode,
+    RemoteStorage, Role,
+};
+use controller::config::topic_key;
+use plan::cluster::forecast::{Forecast, Running, forecast, restore_effect, spec_problem};
+use plan::cluster::{FeatureChange, RESTART, RestartReason};
+use plan::managed::Verdict;
+
+use super::retention::{self, Effective};
+use super::{Fleets, Lines, Pair, access};
+use crate::brokers::Configs;
+use crate::check::admission;
+use crate::fleet::Cluster;
+use crate::input::Kind;
+use crate::report::{config_value, listed};
+use crate::{Backup, Reason};
+
+type Clusters<'a> = Pair<&'a Cluster<'a>>;
+
+pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
+    let cluster = fleets.new.clusters[&lines.entry.id].resource;
+    let spec = &cluster.spec;
+    let restore =
+        spec.restore.as_ref().map(|restore| format!("; {}", restore_effect(restore))).unwrap_or_default();
+    lines.add(Reason::Created, "", format!("is created with {} node(s){restore}", cluster.node_count()));
+
+    let Some(storage) = &spec.remote_storage else { return };
+    if storage.takeover_generation.is_some() || spec.restore.as_ref().is_some_and(|restore| restore.take_over)
+    {
+        lines.add(
+            Reason::BucketTakenOver,
+            "spec.remoteStorage",
+            "takes its bucket over: the previous owner can only read it",
+        );
+        return;
+    }
+
+    let had_bucket = |old: &&Cluster<'_>| {
+        old.resource.spec.remote_storage.as_ref().is_some_and(|old| old.location() == storage.location())
+    };
+    let mut removed = fleets.old.clusters.values().filter(|old| fleets.is_removed(&old.entry.id));
+    if spec.restore.is_none()
+        && let Some(owner) = removed.find(had_bucket)
+    {
+        let message = format!(
+            "spec.remoteStorage.url: the bucket belongs to the removed KafkaCluster '{}': set spec.restore, or use another prefix",
+            owner.entry.id
+        );
+        lines.refuse(&Verdict::stalled(plan::Reason::BucketOwnedByOtherCluster, message));
+    }
+}
+
+pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
+    let clusters = fleets.map(|fleet| &fleet.clusters[&lines.entry.id]);
+    if !clusters.map(|cluster| cluster.resource).differs() {
+        return;
+    }
+
+    access::update(fleets, clusters, lines);
+    add_pools(clusters, lines);
+    add_missing_brokers(fleets, clusters, lines);
+    add_features(clusters, lines);
+    add_defaults(fleets, clusters, lines);
+    add_backup(clusters, lines);
+    add_existing_violations(fleets, clusters, lines);
+
+    let is_valid = clusters.map(|cluster| {
+        AnyResource::KafkaCluster(cluster.resource.clone()).violations().is_empty()
+            && spec_problem(cluster.resource).is_none()
+    });
+    if is_valid.old && is_valid.new {
+        add_forecast(clusters, &forecast(running(clusters), clusters.new.resource), lines);
+    } else if !lines.is_refused() {
+        lines.add(
+            Reason::UnresolvedValue,
+            "",
+            "one side is not a valid spec, so it is not known which pods restart",
+        );
+    }
+}
+
+fn running<'a>(clusters: Clusters<'a>) -> Running<'a> {
+    let stored: KafkaClusterStatus = clusters.old.entry.status();
+
+    // Only the level of this feature holds a change back.
+    let remote =
+        FeatureStatus { level: clusters.old.remote_level, supported: RemoteStorage::IMMUTABLE_LEVEL };
+    let status = KafkaClusterStatus {
+        image: stored.image,
+        restore: stored.restore,
+        remote_location: stored.remote_location,
+        features: [(RemoteStorage::FEATURE.to_owned(), remote)].into(),
+        ..KafkaClusterStatus::default()
+    };
+    Running { cluster: clusters.old.resource, status, configs: clusters.old.brokers.described() }
+}
+
+fn add_forecast(clusters: Clusters<'_>, forecast: &Forecast, lines: &mut Lines<'_>) {
+    for problem in &forecast.problems {
+        lines.refuse(&Verdict::stalled(problem.reason, &problem.message));
+    }
+
+    let spec = &clusters.new.resource.spec;
+    for pool in &spec.pools {
+        let mut pods_by_reasons: BTreeMap<&BTreeSet<RestartReason>, Vec<String>> = BTreeMap::new();
+        for restart in node_ids(pool).filter_map(|id| forecast.restarts.get(&id)) {
+            pods_by_reasons.entry(&restart.reasons).or_default().push(restart.pod.clone());
+        }
+
+        for (reasons, pods) in pods_by_reasons {
+            let subject = match &pods[..] {
+                [pod] => format!("pod {pod} of the pool {} restarts", pool.name),
+                _ => format!("{} pods of the pool {} restart", pods.len(), pool.name),
+            };
+            let causes: Vec<String> = reasons.iter().map(restart_cause).collect();
+            lines
+                .add(Reason::PodsRestart, "", format!("{subject}{}: {}", delay(spec), causes.join(", ")))
+                .pods = pods;
+
+            for field in reasons.iter().filter_map(|reason| named_field(reason, pool)) {
+                lines.explain_by_restart(&field);
+            }
+        }
+    }
+
+    if forecast.restarts.values().any(|restart| restart.reasons.contains(&RestartReason::Restore)) {
+        lines.add(
+            Reason::BucketTakenOver,
+            "spec.restore",
+            "the drill takes its bucket over: the original can only read it",
+        );
+    }
+    if forecast.restarts_registry {
+        lines.add(Reason::PodsRestart, "", format!("the pods of the schema registry restart{}", delay(spec)));
+    }
+    for address in &forecast.addresses {
+        lines.add(
+            Reason::AddressesChanged,
+            "",
+            format!("{address}: clients reconnect, and may need another bootstrap address"),
+        );
+    }
+}
+
+fn restart_cause(reason: &RestartReason) -> String {
+    match reason {
+        RestartReason::Fence
+        | RestartReason::Unfence
+        | RestartReason::Requested
+        | RestartReason::Image { .. } => reason.to_string(),
+        RestartReason::Pools => "the default replication factor follows the number of brokers".to_owned(),
+        _ => format!("{reason} changed"),
+    }
+}
+
+/// The field that a reason's text names, and that therefore needs no line of its own.
+fn named_field(reason: &RestartReason, pool: &Pool) -> Option<String> {
+    Some(match reason {
+        RestartReason::Resources => format!("spec.pools[{}].resources", pool.name),
+        RestartReason::Template { .. } => format!("spec.pools[{}].template", pool.name),
+        RestartReason::Configuration { key } => format!("spec.config.{key}"),
+        RestartReason::Requested => format!("metadata.annotations.{RESTART}"),
+        RestartReason::Image { .. } => "spec.image".to_owned(),
+        RestartReason::Fence | RestartReason::Unfence => "spec.fencedBroker".to_owned(),
+        RestartReason::Rack => "spec.rack".to_owned(),
+        _ => return None,
+    })
+}
+
+fn delay(spec: &KafkaClusterSpec) -> &'static str {
+    if spec.paused {
+        " after the pause"
+    } else if spec.changes.mode == ChangesMode::Approve {
+        " after approval"
+    } else if !spec.changes.windows.is_empty() {
+        " in a maintenance window"
+    } else {
+        ""
+    }
+}
+
+fn node_ids(pool: &Pool) -> impl Iterator<Item = i32> {
+    (pool.first_node_id..=i32::MAX).take(pool.replicas as usize)
+}
+
+fn add_pools(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
+    let spec = &clusters.new.resource.spec;
+    for old in &clusters.old.resource.spec.pools {
+        let name = &old.name;
+        let kept = spec.pools.iter().find(|new| new.name == *name).map_or(0, |new| new.replicas);
+        if kept >= old.replicas {
+            continue;
+        }
+
+        let effect = if old.roles.contains(&Role::Broker) {
+            "their replicas are reassigned, and then they are deleted"
+        } else {
+            "they leave the quorum, and are deleted"
+        };
+        let change = if kept == 0 {
+            let message = format!(
+                "pool {name} is removed with its {} node(s): {effect}; a strategic merge patch replaces all of spec.pools",
+                old.replicas
+            );
+            lines.add(Reason::PoolRemoved, &format!("spec.pools[{name}]"), message)
+        } else {
+            let message =
+                format!("pool {name} loses {} of {} nodes: {effect}", old.replicas - kept, old.replicas);
+            lines.add(Reason::NodesRemoved, &format!("spec.pools[{name}].replicas"), message)
+        };
+
+        let cluster = &clusters.old.entry.id.name;
+        change.pods = node_ids(old).skip(kept as usize).map(|id| format!("{cluster}-{name}-{id}")).collect();
+    }
+
+    let brokers = clusters.map(|cluster| cluster.grants.broker_count);
+    if brokers.new > brokers.old && spec.rebalance.mode != RebalanceMode::Off {
+        lines.add(
+            Reason::Changed,
+            "",
+            format!("brokers {} -> {}: replicas are copied to the new ones", brokers.old, brokers.new),
+        );
+    }
+}
+
+/// A topic without `spec.replicas` keeps its replicas in a scale-down. The check of the topics reports the others.
+fn add_missing_brokers(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_>) {
+    let broker_count = clusters.new.grants.broker_count;
+    if broker_count >= clusters.old.grants.broker_count {
+        return;
+    }
+
+    let too_wide = fleets.new.members(&clusters.new.entry.id, Kind::Topic).filter(|entry| {
+        let replicas =
+            fleets.old.counterpart(entry).and_then(|old| fleets.old.applied_topic(old)?.replication_factor);
+        entry.object["spec"]["replicas"].is_null()
+            && replicas.is_some_and(|replicas| replicas as usize > broker_count)
+    });
+    let names: Vec<String> = too_wide.map(|entry| entry.kafka_name()).collect();
+    if !names.is_empty() {
+        let message = format!(
+            "spec.pools: {broker_count} broker(s) are too few for the replicas of {}: keep more, or set spec.replicas there",
+            listed(names)
+        );
+        lines.refuse(&Verdict::stalled(plan::Reason::TooFewBrokers, message));
+    }
+}
+
+fn add_features(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
+    let stored: KafkaClusterStatus = clusters.old.entry.status();
+    for (name, level) in &clusters.new.resource.spec.features {
+        let field = format!("spec.features.{name}");
+        if !lines.is_unexplained(&field) {
+            continue;
+        }
+
+        let to = i16::from(*level);
+        let declared = clusters.old.resource.spec.features.get(name).map(|level| i16::from(*level));
+        let known = stored.features.get(name).map(|feature| feature.level).or(declared);
+        let (reason, message) = match known.map(|from| FeatureChange { name: name.clone(), from, to }) {
+            Some(change) if !change.is_needed() => continue,
+            Some(change) if to > change.from => {
+                (Reason::FeatureRaised, format!("{change}: older images may not start again"))
+            }
+            Some(change) => (Reason::FeatureLowered, format!("{change}, unless the controller refuses that")),
+            None if to == 0 => (
+                Reason::FeatureLowered,
+                format!("feature {name} is turned off, unless the controller refuses that"),
+            ),
+            None => (
+                Reason::FeatureRaised,
+                format!(
+                    "feature {name} goes to level {to}: if it was lower, older images may not start again"
+                ),
+            ),
+        };
+        lines.add(reason, &field, message);
+    }
+}
+
+/// These lines stand for the topics and groups that no manifest declares.
+fn add_defaults(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_>) {
+    let backup = retention::backup(fleets, Some(clusters.new.entry.id.clone()), None);
+
+    let no_configs = Configs::new();
+    for loss in
+        retention::losses(clusters.map(|cluster| Effective { own: &no_configs, brokers: &cluster.brokers }))
+    {
+        let broker_keys = topic_key(loss.key).map_or(&[][..], |key| key.synonyms);
+        let mut fields = broker_keys.iter().map(|(key, _)| format!("spec.config.{key}"));
+        let field = fields.find(|field| lines.is_unexplained(field)).unwrap_or_default();
+        lines.add_loss(
+            loss.reason,
+            &field,
+            format!("{}, in every topic without its own value", loss.message),
+            loss.backup(backup),
+        );
+    }
+
+    let effect = "the offsets of idle groups expire sooner";
+    add_if_lowered(clusters, "offsets.retention.minutes", Reason::RetentionShortened, effect, backup, lines);
+}
+
+fn add_backup(clusters: Clusters<'_>, lines: &mut Lines<'_>) {
+    let configs = clusters.map(|cluster| cluster.brokers.configs());
+    if configs.new.requests_backup() && !configs.new.has_backup() {
+        let message =
+            format!("warning: the backup does not run until spec.features has {}: 2", RemoteStorage::FEATURE);
+        lines.add(Reason::Warning, "", message);
+    }
+    if !configs.old.has_backup() {
+        return;
+    }
+
+    let periods = [
+        "ottla.remote.backup.keep.hourly",
+        "ottla.remote.backup.keep.daily",
+        "ottla.remote.backup.keep.weekly",
+    ];
+    for key in periods.into_iter().chain([retention::DELETE_DELAY]) {
+        add_if_lowered(
+            clusters,
+            key,
+            Reason::BackupReduced,
+            "older recovery points are deleted",
+            Backup::NotCovered,
+            lines,
+        );
+    }
+
+    let Pair { old: excluded, new: mut added } = configs.map(|configs| configs.backup_exclusions());
+    added.retain(|pattern| !excluded.contains(pattern));
+    if !added.is_empty() {
+        let message = format!("the backup leaves out the topics {}", listed(added));
+        lines.add(Reason::BackupReduced, "spec.config.ottla.remote.backup.exclude.topics", message);
+    }
+}
+
+fn add_if_lowered(
+    clusters: Clusters<'_>,
+    key: &str,
+    reason: Reason,
+    effect: &str,
+    backup: Backup,
+    lines: &mut Lines<'_>,
+) {
+    let Some(numbers) = clusters.and_then(|cluster| cluster.brokers.number(key)) else { return };
+    if numbers.new < numbers.old {
+        let Pair { old, new } = numbers.map(|number| config_value(key, &number.to_string()));
+        lines.add_loss(
+            reason,
+            &format!("spec.config.{key}"),
+            format!("{key} {old} -> {new}: {effect}"),
+            backup,
+        );
+    }
+}
+
+/// A new policy or default changes no topic, but the pull request should show which ones now violate a rule.
+fn add_existing_violations(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_>) {
+    if clusters.new.policies.is_empty() {
+        return;
+    }
+
+    let exceeded = clusters.map(|cluster| {
+        cluster.policies.exceeded_totals(&admission::remaining_totals(fleets.old, fleets.new, cluster))
+    });
+    let mut found = vec![exceeded];
+    for entry in fleets.new.members(&clusters.new.entry.id, Kind::Topic) {
+        let Some(before) = fleets.old.counterpart(entry).and_then(|old| fleets.old.applied_topic(old)) else {
+            continue;
+        };
+        let Some(resource) = entry.topic() else { continue };
+
+        let violations = |cluster: &Cluster<'_>, topic| {
+            cluster.policies.violations(&admission::resolved(cluster, resource.topic_name(), topic))
+        };
+        let after = admission::updated(&before, &resource);
+        let remaining = violations(clusters.new, &after);
+
+        let mut existing = clusters.map(|cluster| violations(cluster, &before));
+        existing.new.retain(|violation| remaining.contains(violation));
+        found.push(existing);
+    }
+
+    for Pair { old, new } in found {
+        for violation in new.iter().filter(|violation| !old.contains(violation)) {
+            lines.add(Reason::Warning, "", format!("warning: {violation}; that may stay, but not grow"));
+        }
+    }
+}

@@ -1,0 +1,441 @@
+//! What the change of a field means by itself, if no other line explains it.
+//!
+//! The first rule that matches applies, and covers the fields below its own. No rule says that a node or a worker restarts:
+//! the operator's code decides that.
+
+use serde_json::Value;
+
+use super::fields::{FieldChange, text};
+use crate::Reason::{self, *};
+use crate::input::{Kind, is_within};
+use When::*;
+
+pub(super) struct Rule {
+    /// Without `spec.`; `[]` stands for any item.
+    fields: &'static [&'static str],
+    when: When,
+    pub(super) reason: Reason,
+    /// What follows from it; empty if the field says enough.
+    pub(super) effect: &'static str,
+}
+
+/// The changes to which a rule applies.
+#[derive(Clone, Copy)]
+enum When {
+    Always,
+    /// The field gets any new value.
+    Set,
+    Removed,
+    Becomes(&'static str),
+    Was(&'static str),
+    GainsItem,
+    LosesItem,
+    Gains(&'static str),
+}
+
+pub(super) fn find(kind: Kind, change: &FieldChange) -> &'static Rule {
+    const MISSING: &Rule = &rule(&[], Always, NoRule, "this version of ottla cannot tell what that does");
+
+    let mut matching = for_field(kind, &change.path.pattern);
+    matching.find(|rule| rule.when.applies(&change.values.old, &change.values.new)).unwrap_or(MISSING)
+}
+
+fn for_field(kind: Kind, pattern: &str) -> impl Iterator<Item = &'static Rule> {
+    let rules = match kind {
+        Kind::Cluster => CLUSTER,
+        Kind::Topic => TOPIC,
+        Kind::User => USER,
+        Kind::Group => GROUP,
+        Kind::Schema => SCHEMA,
+        Kind::Link => LINK,
+        Kind::Connect => CONNECT,
+        Kind::Connector => CONNECTOR,
+        Kind::Misspelt | Kind::Secret | Kind::Namespace | Kind::Crd => &[],
+    };
+
+    let pattern = pattern.strip_prefix("spec.").unwrap_or(pattern);
+    rules.iter().chain(COMMON).filter(move |rule| rule.fields.iter().any(|field| is_within(pattern, field)))
+}
+
+impl When {
+    fn applies(self, old: &Value, new: &Value) -> bool {
+        let has = |list: &Value, item: &Value| list.as_array().is_some_and(|items| items.contains(item));
+        let exceeds =
+            |list: &Value, other: &Value| list.as_array().into_iter().flatten().any(|item| !has(other, item));
+
+        match self {
+            Always => true,
+            Set => !new.is_null(),
+            Removed => new.is_null(),
+            Becomes(value) => text(new) == value,
+            Was(value) => text(old) == value,
+            GainsItem => exceeds(new, old),
+            LosesItem => exceeds(old, new),
+            Gains(item) => has(new, &item.into()) && !has(old, &item.into()),
+        }
+    }
+}
+
+const fn rule(fields: &'static [&'static str], when: When, reason: Reason, effect: &'static str) -> Rule {
+    Rule { fields, when, reason, effect }
+}
+
+/// Fields whose change does no harm by itself.
+const fn plain(fields: &'static [&'static str]) -> Rule {
+    rule(fields, Always, Changed, "")
+}
+
+const COMMON: &[Rule] = &[
+    rule(
+        &["deletionPolicy"],
+        Becomes("Delete"),
+        ProtectionRemoved,
+        "a later removal of the resource deletes its data",
+    ),
+    rule(
+        &["podDisruptionBudget"],
+        Becomes("false"),
+        ProtectionRemoved,
+        "a drain can evict several pods at once",
+    ),
+    rule(&["networkPolicy"], Always, NetworkAccessChanged, "other pods may connect, or no longer"),
+    plain(&[
+        "cluster",
+        "clusterNamespace",
+        "deletionPolicy",
+        "adopt",
+        "podDisruptionBudget",
+        "inheritedMetadata",
+        "metadata",
+    ]),
+];
+
+const CLUSTER: &[Rule] = &[
+    rule(
+        &["durability"],
+        Was("Fsync"),
+        DurabilityLowered,
+        "acknowledged writes are lost if all replicas lose power",
+    ),
+    rule(
+        &["remoteStorage.backup"],
+        Was("true"),
+        BackupReduced,
+        "no recovery point is written any more, and the existing ones expire",
+    ),
+    rule(
+        &["authorization.enforce"],
+        Becomes("false"),
+        AuthorizationChanged,
+        "every client may do everything",
+    ),
+    rule(
+        &["authorization.enforce"],
+        Always,
+        AuthorizationChanged,
+        "every request that no ACL allows is denied",
+    ),
+    rule(
+        &["authorization.superUsers"],
+        Always,
+        AuthorizationChanged,
+        "super users may do everything, and others need ACLs",
+    ),
+    rule(
+        &["authorization", "config.allow.everyone.if.no.acl.found", "config.super.users"],
+        Always,
+        AuthorizationChanged,
+        "",
+    ),
+    rule(
+        &[
+            "listeners[].tls",
+            "listeners[].minTlsVersion",
+            "listeners[].authentication",
+            "config.ssl",
+            "config.sasl",
+        ],
+        Always,
+        AuthenticationChanged,
+        "clients may need other security settings",
+    ),
+    rule(
+        &["listeners[].certificate.secretName", "listeners[].certificate.issuerRef"],
+        Always,
+        AuthenticationChanged,
+        "clients must trust the new issuer",
+    ),
+    rule(
+        &["listeners[].certificate.alternativeNames", "schemaRegistry.alternativeNames"],
+        LosesItem,
+        AddressesChanged,
+        "the certificate is no longer valid for a name",
+    ),
+    rule(
+        &["schemaRegistry.enabled"],
+        Was("true"),
+        ListenerRemoved,
+        "clients cannot fetch schemas; the topic _schemas is kept",
+    ),
+    rule(
+        &[
+            "listeners[].type",
+            "listeners[].networkPolicyPeers",
+            "listeners[].service.loadBalancerSourceRanges",
+            "schemaRegistry.networkPolicyPeers",
+            "schemaRegistry.service.type",
+            "schemaRegistry.service.loadBalancerSourceRanges",
+            "schemaRegistry.ingress.host",
+        ],
+        Always,
+        NetworkAccessChanged,
+        "other clients may connect, or no longer",
+    ),
+    rule(
+        &[
+            "listeners[].port",
+            "listeners[].gateway.parentRefs",
+            "listeners[].ingress.className",
+            "listeners[].service.loadBalancerClass",
+            "listeners[].service.ipFamilies",
+            "schemaRegistry.ingress.className",
+            "schemaRegistry.ingress.secretName",
+            "schemaRegistry.service.nodePort",
+            "schemaRegistry.service.loadBalancerClass",
+        ],
+        Always,
+        AddressesChanged,
+        "clients may need another address",
+    ),
+    rule(
+        &["topicNamespaces"],
+        Gains("*"),
+        GrantChanged,
+        "every namespace may declare, adopt and delete topics",
+    ),
+    rule(&["mirrorNamespaces[].prefixes"], Gains(""), GrantChanged, "the links may use all topics"),
+    rule(
+        &["topicNamespaces", "userNamespaces", "mirrorNamespaces"],
+        LosesItem,
+        GrantChanged,
+        "what is outside the grant stalls, and its ACLs are deleted",
+    ),
+    rule(
+        &["userNamespaces[].allowRestores"],
+        Becomes("true"),
+        GrantChanged,
+        "the namespace can read deleted records",
+    ),
+    plain(&["userNamespaces[].maxUsers", "userNamespaces[].maxQuotas"]),
+    rule(
+        &["userNamespaces", "mirrorNamespaces"],
+        Removed,
+        GrantChanged,
+        "the namespace's users and links lose their access",
+    ),
+    rule(
+        &["remoteStorage.takeoverGeneration"],
+        Set,
+        BucketTakenOver,
+        "another owner of the bucket can only read it",
+    ),
+    rule(
+        &["remoteStorage.url", "remoteStorage.endpoint", "remoteStorage.account", "remoteStorage.movedFrom"],
+        Set,
+        DependsOnLiveState,
+        "the bucket must be reachable, and have all objects that the cluster has uploaded",
+    ),
+    rule(&["state"], Becomes("Stopped"), Stopped, "clients can neither read nor write; the PVCs are kept"),
+    rule(
+        &["rebalance.mode"],
+        Becomes("Always"),
+        PartitionsReassigned,
+        "replicas are copied whenever the load is uneven",
+    ),
+    rule(
+        &["changes.allowUnavailable"],
+        Becomes("true"),
+        ProtectionRemoved,
+        "restarts may take partitions offline",
+    ),
+    rule(&["topicPolicies[].allowDeletion"], Becomes("true"), ProtectionRemoved, "its topics can be deleted"),
+    rule(&["topicPolicies[].action"], Becomes("Warn"), ProtectionRemoved, "the policy refuses nothing"),
+    plain(&["topicPolicies[].prefixes", "topicPolicies[].exceptPattern"]),
+    rule(&["topicPolicies"], Removed, ProtectionRemoved, "that rule no longer holds"),
+    rule(&["paused"], Becomes("true"), Changed, "other changes wait"),
+    rule(&["paused"], Always, DependsOnLiveState, "the changes in status.plan begin"),
+    rule(&["changes.mode"], Becomes("Automatic"), DependsOnLiveState, "the changes in status.plan begin"),
+    rule(
+        &["metadata.annotations.ottla.dev/approved-plan"],
+        Set,
+        DependsOnLiveState,
+        "the changes in status.plan begin",
+    ),
+    rule(
+        &["pools[].storage.size"],
+        Always,
+        Changed,
+        "the PVCs are resized if their StorageClass allows it, and cannot shrink",
+    ),
+    rule(&["restore"], Always, Changed, "only a new cluster is restored"),
+    plain(&[
+        "pools",
+        "listeners",
+        "schemaRegistry",
+        "remoteStorage",
+        "topicPolicies",
+        "topicNamespaces",
+        "userNamespaces",
+        "mirrorNamespaces",
+    ]),
+    plain(&[
+        "certificateAuthorities",
+        "changes",
+        "config",
+        "delegationTokens",
+        "durability",
+        "features",
+        "fencedBroker",
+    ]),
+    plain(&["image", "logLevel", "rack", "rebalance", "serviceAccount", "services", "state"]),
+];
+
+const TOPIC: &[Rule] = &[
+    rule(
+        &["drift"],
+        Was("Ignore"),
+        DependsOnLiveState,
+        "values that were set directly in Kafka are replaced",
+    ),
+    rule(
+        &["drift"],
+        Was("Observe"),
+        DependsOnLiveState,
+        "values that were set directly in Kafka may be replaced",
+    ),
+    rule(&["restore"], Always, Changed, "it has no effect while the topic exists"),
+    rule(&["partitions", "replicas"], Always, Changed, "the topic stays as it is"),
+    plain(&["config", "drift", "topicName"]),
+];
+
+const USER: &[Rule] = &[
+    rule(
+        &["authentication.type", "authentication.password"],
+        Always,
+        CredentialsChanged,
+        "the previous credentials stop working",
+    ),
+    rule(
+        &["metadata.annotations.ottla.dev/renew-credentials"],
+        Set,
+        CredentialsChanged,
+        "clients need the new credentials from the Secret",
+    ),
+    rule(&["listener"], Always, AddressesChanged, "the Secret gets the address of another listener"),
+    plain(&["authentication", "authorization", "quotas", "template", "userName"]),
+];
+
+const GROUP: &[Rule] = &[
+    rule(
+        &["config.errors.deadletterqueue.topic.name"],
+        Removed,
+        RecordsSkipped,
+        "rejected records are skipped without a copy",
+    ),
+    plain(&["config", "groupId"]),
+];
+
+const SCHEMA: &[Rule] = &[
+    rule(&["compatibility"], Becomes("NONE"), ProtectionRemoved, "any later version is accepted"),
+    rule(
+        &["acceptLostId"],
+        Set,
+        DependsOnLiveState,
+        "records that were written with that id cannot be decoded",
+    ),
+    rule(
+        &["schema", "references", "type"],
+        Always,
+        Changed,
+        "the subject gets a new version, unless it has this one",
+    ),
+    plain(&["acceptLostId", "compatibility", "normalize", "subject"]),
+];
+
+const LINK: &[Rule] = &[
+    rule(
+        &["metadata.annotations.ottla.dev/approve-recopy"],
+        Set,
+        RecopyApproved,
+        "the target loses the records that status.recopy lists",
+    ),
+    rule(
+        &["onGap", "topics.overrides[].onGap"],
+        Becomes("Skip"),
+        RecordsSkipped,
+        "the copy continues without records that the source has deleted",
+    ),
+    rule(
+        &["acls.sync"],
+        Always,
+        AuthorizationChanged,
+        "this decides whether the target gets the source's ACLs",
+    ),
+    rule(&["topics.include", "groups.include"], LosesItem, Stopped, "what no longer matches is not copied"),
+    rule(&["topics.exclude", "groups.exclude"], GainsItem, Stopped, "what matches is not copied"),
+    rule(
+        &["configs"],
+        Always,
+        DependsOnLiveState,
+        "the copies get other configs, which may shorten their retention",
+    ),
+    rule(
+        &["source.cluster", "source.clusterNamespace", "source.bootstrapServers", "target.bootstrapServers"],
+        Always,
+        DependsOnLiveState,
+        "the copies continue only if it is the same cluster",
+    ),
+    rule(
+        &["mirrorMaker2.naming", "mirrorMaker2.separator", "mirrorMaker2.sourceAlias"],
+        Always,
+        DependsOnLiveState,
+        "the copies may get other names",
+    ),
+    plain(&[
+        "groups",
+        "mirrorMaker2",
+        "mode",
+        "onGap",
+        "source",
+        "state",
+        "target",
+        "topics",
+        "workers",
+        "writersStopped",
+    ]),
+];
+
+const CONNECT: &[Rule] = &[
+    rule(&["replicas"], Becomes("0"), Stopped, "no connector runs"),
+    plain(&[
+        "checkPlugins",
+        "config",
+        "image",
+        "logging",
+        "metrics",
+        "plugins",
+        "replicas",
+        "resources",
+        "secrets",
+    ]),
+    plain(&["groupId", "configStorageTopic", "offsetStorageTopic", "statusStorageTopic"]),
+    plain(&["serviceAccountName", "template", "user"]),
+];
+
+const CONNECTOR: &[Rule] = &[
+    rule(&["state"], Becomes("Running"), Changed, ""),
+    rule(&["state"], Always, Stopped, "the connector moves no records"),
+    rule(&["class", "config", "tasksMax"], Always, PodsRestart, "the connector's tasks restart"),
+    rule(&["metadata.annotations.ottla.dev/restart"], Set, PodsRestart, "the connector's tasks restart"),
+    plain(&["autoRestart", "connect"]),
+];

@@ -1,0 +1,185 @@
+//! What the operator does to a topic that is as its old resource left it.
+
+use api::{DriftMode, KafkaTopicStatus};
+use plan::topics::{Change, KafkaTopic, LiveTopic, Risk, Topic, TopicAction, partitions};
+
+use super::retention::{self, Effective};
+use super::{Fleets, Lines, Pair};
+use crate::Reason;
+use crate::brokers::Brokers;
+use crate::check::{admission, risks};
+use crate::fleet::Cluster;
+use crate::input::Entry;
+
+pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
+    let Some(resource) = lines.entry.topic() else { return };
+
+    if resource.spec.adopt {
+        let message = "adopts the topic if it exists: configs that the spec lacks are reset, which can shorten its retention";
+        lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
+    } else if resource.spec.restore.is_some() {
+        lines.add(
+            Reason::Created,
+            "spec.restore",
+            "is restored from the backup; 'ottla backups restore' previews that",
+        );
+    } else {
+        let count = fleets.new.applied_topic(lines.entry).and_then(|topic| topic.requested_partitions());
+        let size = count.map(|count| format!(" with {}", partitions(count))).unwrap_or_default();
+        lines.add(Reason::Created, "", format!("is created{size}"));
+    }
+}
+
+pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
+    let clusters = fleets.and_then(|fleet| fleet.cluster_for(entries.new));
+    let has_other_defaults =
+        clusters.is_some_and(|clusters| clusters.map(|cluster| &cluster.resource.spec.config).differs());
+    if !lines.has_changed_fields() && !has_other_defaults && entries.old.id == entries.new.id {
+        return;
+    }
+
+    let Some(before) = fleets.old.applied_topic(entries.old) else {
+        lines.explain("spec");
+        return creation(fleets, lines);
+    };
+    let Some(after) = apply(entries, fleets.new.cluster_for(entries.new), &before, lines) else { return };
+    let topics = Pair { old: &before, new: &after };
+
+    add_losses(fleets, entries.old, clusters, topics, lines);
+    if let Some(clusters) = clusters {
+        let known = risks(topics.old, clusters.old);
+        let is_new = |risk: &Risk| {
+            known.iter().all(|known| std::mem::discriminant(known) != std::mem::discriminant(risk))
+        };
+        let is_a_loss = |risk: &Risk| matches!(risk, Risk::UncleanElection);
+        for risk in
+            risks(topics.new, clusters.new).into_iter().filter(|risk| is_new(risk) && !is_a_loss(risk))
+        {
+            lines.add(Reason::RiskIntroduced, "", risk.to_string());
+        }
+    }
+}
+
+/// Runs the operator's plan, and returns the topic after it; `None` if it is refused.
+fn apply(
+    entries: Pair<&Entry>,
+    cluster: Option<&Cluster<'_>>,
+    before: &Topic,
+    lines: &mut Lines<'_>,
+) -> Option<Topic> {
+    let live = LiveTopic { id: "id".to_owned(), topic: before.clone(), copy_of: None };
+    let mut resource = entries.new.topic()?;
+    resource.has_finalizer = entries.old.id == entries.new.id;
+    resource.status.topic_id = resource.has_finalizer.then(|| live.id.clone());
+
+    let protected = cluster.map_or_else(
+        || Ok(resource.clone()),
+        |cluster| cluster.state_topics.protect_resource(&resource, Some(before)),
+    );
+    let changes = match protected.map_or_else(TopicAction::Refuse, |protected| protected.next(Some(&live))) {
+        TopicAction::Change(changes, _) => changes,
+        TopicAction::Keep(_) => Vec::new(),
+        TopicAction::Refuse(verdict) => {
+            lines.refuse(&verdict);
+            return None;
+        }
+        TopicAction::Create(_) => unreachable!("an existing topic is not created"),
+    };
+
+    let mut after = Topic { configs: before.configs.clone(), ..admission::updated(before, &resource) };
+    for change in changes {
+        match change {
+            Change::Grow { from, to } => add_growth(from, to, lines),
+            Change::Resize { from: Some(from), to } => {
+                let message = format!("replicas {from} -> {to}: all its partitions are reassigned");
+                lines.add(Reason::PartitionsReassigned, "spec.replicas", message);
+            }
+            Change::Resize { from: None, to } => {
+                let message =
+                    format!("replicas become {to}, which reassigns its partitions if it has another number");
+                lines.add(Reason::DependsOnLiveState, "spec.replicas", message);
+            }
+            Change::Set { key, value, .. } => drop(after.configs.insert(key, value)),
+            Change::Reset { key, .. } => drop(after.configs.remove(&key)),
+        }
+    }
+
+    explain_unapplied(&resource, Pair { old: before, new: &after }, lines);
+    Some(after)
+}
+
+fn add_growth(from: i32, to: i32, lines: &mut Lines<'_>) {
+    if from == api::KafkaTopicSpec::DEFAULT_PARTITIONS {
+        let message =
+            format!("partitions become {to}: more than it has would remap keys, and fewer are refused");
+        lines.add(Reason::DependsOnLiveState, "spec.partitions", message);
+    } else {
+        let message = format!(
+            "partitions {from} -> {to}: keys map to other partitions, and the number cannot be lowered"
+        );
+        lines.add(Reason::PartitionsAdded, "spec.partitions", message);
+    }
+}
+
+/// Explains the keys that change in the spec, but not in Kafka.
+fn explain_unapplied(resource: &KafkaTopic, topics: Pair<&Topic>, lines: &mut Lines<'_>) {
+    for key in resource.spec.config.keys().chain(topics.old.configs.keys()) {
+        let field = format!("spec.config.{key}");
+        if topics.map(|topic| topic.configs.get(key)).differs() || !lines.is_unexplained(&field) {
+            continue;
+        }
+
+        let is_other_spelling =
+            resource.spec.config.contains_key(key) && resource.spec.drift.mode_of(key) == DriftMode::Enforce;
+        if is_other_spelling {
+            lines.explain(&field);
+        } else {
+            lines.add(
+                Reason::Changed,
+                &field,
+                format!("{key} changes in the spec, but the topic keeps its value"),
+            );
+        }
+    }
+}
+
+fn add_losses(
+    fleets: Fleets<'_>,
+    old: &Entry,
+    clusters: Option<Pair<&Cluster<'_>>>,
+    topics: Pair<&Topic>,
+    lines: &mut Lines<'_>,
+) {
+    let kafkas = Brokers::default();
+    let brokers = clusters
+        .map_or(Pair { old: &kafkas, new: &kafkas }, |clusters| clusters.map(|cluster| &cluster.brokers));
+    let effective = topics.zip(brokers).map(|(topic, brokers)| Effective { own: &topic.configs, brokers });
+
+    let backup = retention::backup(fleets, old.parent(), Some(&old.kafka_name()));
+    for loss in retention::losses(effective) {
+        lines.add_loss(loss.reason, &format!("spec.config.{}", loss.key), &loss.message, loss.backup(backup));
+    }
+
+    // What is harmless under Kafka's defaults need not be under the real ones. A restored topic has those of its backup.
+    let has_known_defaults = clusters.is_some_and(|clusters| {
+        !clusters.old.entry.is_unresolved("spec.config") && !clusters.new.entry.is_unresolved("spec.config")
+    });
+    let is_restored = !old.object["spec"]["restore"].is_null()
+        || !old.status::<KafkaTopicStatus>().inherited_config.is_empty();
+    if has_known_defaults && !is_restored {
+        return;
+    }
+
+    for key in retention::keys() {
+        let field = format!("spec.config.{key}");
+        let is_unlimited = topics.new.configs.get(key).is_some_and(|value| value == "-1");
+        if lines.is_unexplained(&field)
+            && topics.map(|topic| topic.configs.contains_key(key)).differs()
+            && !is_unlimited
+        {
+            let message =
+                format!("{key} changes to or from a default that is not known, which may delete records");
+            lines.add(Reason::DependsOnLiveState, &field, message);
+        }
+    }
+}

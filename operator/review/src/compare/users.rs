@@ -1,0 +1,141 @@
+//! What a user gains and loses. The ACLs are those that the operator would store, so a narrowed grant counts too.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::Ipv4Addr;
+
+use plan::users::KafkaUser;
+use security::acl::{
+    Acl, Authorizer, AuthorizerConfig, Decision, Operation, PatternType, Permission, ResourceType, WILDCARD,
+};
+use security::{Principal, Requester};
+
+use super::{Fleets, Lines, Pair};
+use crate::Reason;
+use crate::check::granted_acls;
+use crate::input::Entry;
+
+const ACLS: &str = "spec.authorization.acls";
+
+pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
+    let Some(user) = lines.entry.user() else { return };
+    let cluster = fleets.new.cluster_for(lines.entry);
+    if lines.is_refused() {
+        return;
+    }
+
+    if user.spec.adopt {
+        let message = "adopts the principal if it exists, and replaces the credentials, ACLs and quotas that the spec declares";
+        lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
+    } else {
+        lines.add(Reason::Created, "", "is created");
+    }
+
+    if cluster.is_some_and(|cluster| cluster.grants.super_users.contains(&user.principal_name())) {
+        lines.add(Reason::PermissionWidened, "", "is a super user, and may do everything");
+    }
+    add_acl_changes(&user, &Pair { old: BTreeSet::new(), new: granted_acls(&user, cluster) }, lines);
+}
+
+pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
+    let Some(users) = entries.and_then(Entry::user) else { return };
+    let sides = users.as_ref().zip(fleets.map(|fleet| fleet.cluster_for(entries.new)));
+
+    let is_denied =
+        sides.map(|(user, cluster)| cluster.is_some_and(|cluster| user.denial(&cluster.grants).is_some()));
+    if is_denied.new && !is_denied.old {
+        lines.add(
+            Reason::UserRevoked,
+            "spec",
+            "is no longer granted, and loses its credentials, ACLs and quotas",
+        );
+        return;
+    }
+
+    add_acl_changes(&users.new, &sides.map(|(user, cluster)| granted_acls(user, cluster)), lines);
+    lines.explain(ACLS);
+
+    let quotas = sides.and_then(|(user, cluster)| Some(user.effective_quotas(&cluster?.grants)));
+    if quotas.is_some_and(|quotas| quotas.differs()) && !lines.is_unexplained("spec.quotas") {
+        lines.add(Reason::Changed, "spec.quotas", "its quotas follow the new maxQuotas of its namespace");
+    }
+
+    for name in fleets.changed_secrets(entries.new, users.new.spec.password_ref().map(|source| &source.name))
+    {
+        lines.add(
+            Reason::CredentialsChanged,
+            "",
+            format!("Secret '{name}' with its password changes or is removed"),
+        );
+    }
+}
+
+fn add_acl_changes(user: &KafkaUser, acls: &Pair<BTreeSet<Acl>>, lines: &mut Lines<'_>) {
+    let removed = acls.old.difference(&acls.new).map(|acl| match acl.permission {
+        Permission::Deny => (Reason::PermissionWidened, "is no longer denied", acl),
+        _ if is_still_allowed(user, acl, &acls.new) => (Reason::Changed, "keeps, through another ACL,", acl),
+        _ => (Reason::PermissionLost, "loses", acl),
+    });
+    let added = acls.new.difference(&acls.old).map(|acl| match acl.permission {
+        Permission::Deny => (Reason::PermissionLost, "is denied", acl),
+        _ if is_wide(acl) => (Reason::PermissionWidened, "gains", acl),
+        _ => (Reason::Changed, "gains", acl),
+    });
+
+    // One line has all operations on a resource.
+    let mut grouped: BTreeMap<(String, &str), (Reason, Vec<String>)> = BTreeMap::new();
+    for (reason, verb, acl) in removed.chain(added) {
+        let (_, operations) = grouped.entry((resource_name(acl), verb)).or_insert((reason, Vec::new()));
+        operations.push(format!("{:?}", acl.operation));
+    }
+    for ((resource, verb), (reason, operations)) in grouped {
+        lines.add(reason, ACLS, format!("{verb} {} on {resource}", operations.join(", ")));
+    }
+}
+
+/// Asks the broker's authorizer whether `remaining` allow all that `removed` did. New denials get their own lines.
+fn is_still_allowed(user: &KafkaUser, removed: &Acl, remaining: &BTreeSet<Acl>) -> bool {
+    let mut authorizer = Authorizer::new(AuthorizerConfig::default());
+    for acl in remaining.iter().filter(|acl| acl.permission == Permission::Allow) {
+        if acl.host == WILDCARD || acl.host == removed.host {
+            authorizer.insert(&Acl { host: WILDCARD.to_owned(), ..acl.clone() });
+        }
+    }
+
+    // Only a pattern that is at least as wide matches a name with this ending.
+    let ending = if removed.pattern_type == PatternType::Prefixed { "\0" } else { "" };
+    let name = format!("{}{ending}", removed.resource_name);
+
+    let requester = Requester::new(Principal::user(&user.principal_name()), Ipv4Addr::LOCALHOST.into());
+    let operations = if removed.operation == Operation::All {
+        removed.resource_type.operations()
+    } else {
+        &[removed.operation]
+    };
+    operations.iter().all(|operation| {
+        authorizer.authorize(&requester, *operation, removed.resource_type, &name) == Decision::Allowed
+    })
+}
+
+fn is_wide(acl: &Acl) -> bool {
+    is_wildcard(acl) || matches!(acl.resource_type, ResourceType::Cluster | ResourceType::User)
+}
+
+fn is_wildcard(acl: &Acl) -> bool {
+    acl.pattern_type == PatternType::Literal && acl.resource_name == WILDCARD
+}
+
+/// Such as `topic payments`, `every group`, or `topics that start with shop. from 10.0.0.1`.
+fn resource_name(acl: &Acl) -> String {
+    let kind = acl.resource_type.name().to_lowercase().replace('_', " ");
+    let resource = if acl.resource_type == ResourceType::Cluster {
+        "the cluster".to_owned()
+    } else if is_wildcard(acl) {
+        format!("every {kind}")
+    } else if acl.pattern_type == PatternType::Prefixed {
+        format!("{kind}s that start with {}", acl.resource_name)
+    } else {
+        format!("{kind} {}", acl.resource_name)
+    };
+
+    if acl.host == WILDCARD { resource } else { format!("{resource} from {}", acl.host) }
+}

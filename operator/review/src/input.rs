@@ -1,0 +1,333 @@
+//! The objects of some manifest files. A faulty resource stays among them, so that it is not taken for a removed one.
+
+mod tools;
+mod variables;
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use api::{AnyResource, FileError, ManifestFile, Place};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+/// The objects of one side of a change.
+#[derive(Debug, Default)]
+pub struct Manifests {
+    /// Ottla's resources, and the other objects that affect them, in the order of the files.
+    pub(crate) entries: Vec<Entry>,
+    /// The documents that are not YAML, or not Kubernetes objects.
+    pub unreadable: Vec<FileError>,
+}
+
+/// Why files are read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// They are checked or changed.
+    Reviewed,
+    /// They come from another repository, and stay as they are.
+    Context,
+}
+
+/// The kinds that matter to a review. The last three are not Ottla's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    Cluster,
+    Topic,
+    User,
+    Group,
+    Schema,
+    Link,
+    Connect,
+    Connector,
+    /// Addressed to Ottla, which has no such kind.
+    Misspelt,
+    Secret,
+    Namespace,
+    Crd,
+}
+
+/// What identifies an object in Kubernetes. Prints as `NAMESPACE/NAME`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Id {
+    pub(crate) kind: Kind,
+    /// Empty for a kind without namespaces.
+    pub(crate) namespace: String,
+    pub(crate) name: String,
+}
+
+/// One object.
+#[derive(Debug)]
+pub(crate) struct Entry {
+    pub(crate) id: Id,
+    pub(crate) role: Role,
+    pub(crate) place: Place,
+    /// The object as it is written.
+    pub(crate) object: Value,
+    /// The resource, with a namespace; `None` if it is not Ottla's, or cannot be read.
+    pub(crate) resource: Option<AnyResource>,
+    /// Why the API server would refuse it.
+    pub(crate) errors: Vec<FileError>,
+    /// The paths of the values that a tool has yet to substitute or decrypt.
+    pub(crate) unresolved: BTreeSet<String>,
+}
+
+impl Manifests {
+    /// Reads files. An object without a namespace gets `namespace`.
+    pub fn read(files: &[ManifestFile], namespace: &str, role: Role) -> Self {
+        let mut manifests = Self::default();
+        for file in files {
+            let scan = file.scan();
+            manifests.unreadable.extend(scan.errors);
+            manifests
+                .entries
+                .extend(scan.objects.into_iter().filter_map(|place| Entry::read(place, namespace, role)));
+        }
+        manifests
+    }
+
+    /// The number of Ottla's resources.
+    pub fn resource_count(&self) -> usize {
+        self.resources().count()
+    }
+
+    /// Whether an API server has printed any of the resources.
+    pub fn is_live(&self) -> bool {
+        self.resources().any(Entry::is_live)
+    }
+
+    /// The namespaces that the resources name; `None` stands for those that name none.
+    pub fn namespaces(&self) -> BTreeSet<Option<&str>> {
+        self.resources().map(|entry| written_namespace(&entry.object)).collect()
+    }
+
+    fn resources(&self) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().filter(|entry| entry.id.kind.is_ottlas())
+    }
+}
+
+impl Entry {
+    /// Returns `None` for an object that does not matter.
+    fn read(mut place: Place, default_namespace: &str, role: Role) -> Option<Self> {
+        let object = place.to_json();
+        let metadata = &object["metadata"];
+        let is_link_user = !metadata["labels"][plan::links::LINK_UID].is_null();
+        if metadata["uid"].is_string() && (is_link_user || metadata["deletionTimestamp"].is_string()) {
+            return None;
+        }
+
+        // SOPS adds this to every document of a file, and removes it when it decrypts.
+        if object.get("sops").is_some() {
+            place = place.without(&["sops".to_owned()].into());
+        }
+
+        let name = metadata["name"].as_str().unwrap_or_default();
+        let reading = place.read();
+        let kind = match (object["apiVersion"].as_str()?, object["kind"].as_str()?) {
+            (_, kind) if reading.is_some() => Kind::from_name(kind),
+            ("v1", "Secret") => Kind::Secret,
+            ("v1", "Namespace") => Kind::Namespace,
+            (_, "CustomResourceDefinition") if name.ends_with(".ottla.dev") => Kind::Crd,
+            _ => return None,
+        };
+        let namespace = match kind {
+            Kind::Namespace | Kind::Crd => "",
+            _ => written_namespace(&object).unwrap_or(default_namespace),
+        };
+
+        let id = Id::new(kind, namespace, name);
+        let mut entry =
+            Self { id, role, place, object, resource: None, errors: Vec::new(), unresolved: BTreeSet::new() };
+        if let Some(reading) = reading {
+            entry.unresolved = variables::unresolved_paths(kind, &entry.object);
+            let reading = variables::read_around(&entry.place, &entry.unresolved, reading);
+            entry.errors = reading.errors;
+            entry.resource = reading.resource.map(|resource| in_namespace(resource, &entry.id.namespace));
+        }
+        Some(entry)
+    }
+
+    pub(crate) fn is_live(&self) -> bool {
+        self.object["metadata"]["uid"].is_string()
+    }
+
+    /// The stored status; `None` for a manifest from Git.
+    pub(crate) fn stored_status(&self) -> Option<&Value> {
+        let status = &self.object["status"];
+        let has_fields = status.as_object().is_some_and(|fields| !fields.is_empty());
+        (self.is_live() || has_fields).then_some(status)
+    }
+
+    /// The stored status, or an empty one.
+    pub(crate) fn status<Status: DeserializeOwned + Default>(&self) -> Status {
+        self.stored_status().and_then(|status| Status::deserialize(status).ok()).unwrap_or_default()
+    }
+
+    pub(crate) fn annotation(&self, key: &str) -> Option<&str> {
+        self.object["metadata"]["annotations"][key].as_str()
+    }
+
+    /// A text field of the spec, as it is written.
+    pub(crate) fn spec_text(&self, field: &str) -> Option<&str> {
+        self.object["spec"][field].as_str()
+    }
+
+    /// The `KafkaCluster` that the resource belongs to, or a connector's `KafkaConnect`. A link has none.
+    pub(crate) fn parent(&self) -> Option<Id> {
+        if self.id.kind == Kind::Connector {
+            return Some(self.neighbour(Kind::Connect, self.spec_text("connect")?));
+        }
+        let namespace = self.spec_text("clusterNamespace").unwrap_or(&self.id.namespace);
+        Some(Id::new(Kind::Cluster, namespace, self.spec_text("cluster")?))
+    }
+
+    /// The parent, or the clusters of a link, each with the field that names it.
+    pub(crate) fn references(&self) -> Vec<(String, Id)> {
+        let field = if self.id.kind == Kind::Connector { "spec.connect" } else { "spec.cluster" };
+        let mut references = Vec::from_iter(self.parent().map(|parent| (field.to_owned(), parent)));
+
+        // A link that has failed over needs no source.
+        let sides: &[&str] =
+            if self.spec_text("state") == Some("FailedOver") { &["target"] } else { &["source", "target"] };
+        for side in sides {
+            let spec = &self.object["spec"][side];
+            let Some(name) = spec["cluster"].as_str() else { continue };
+            let namespace = spec["clusterNamespace"].as_str().unwrap_or(&self.id.namespace);
+            references.push((format!("spec.{side}.cluster"), Id::new(Kind::Cluster, namespace, name)));
+        }
+        references
+    }
+
+    /// Another object of the same namespace.
+    pub(crate) fn neighbour(&self, kind: Kind, name: &str) -> Id {
+        Id::new(kind, &self.id.namespace, name)
+    }
+
+    /// The name of the topic, principal, group or subject; for the other kinds that of the resource.
+    pub(crate) fn kafka_name(&self) -> String {
+        if let Some(AnyResource::KafkaUser(user)) = &self.resource {
+            return user.spec.principal_name(&self.id.name);
+        }
+        self.id.kind.name_field().and_then(|field| self.spec_text(field)).unwrap_or(&self.id.name).to_owned()
+    }
+
+    /// The path of the field that gives [`Self::kafka_name`].
+    pub(crate) fn name_path(&self) -> String {
+        match self.id.kind.name_field() {
+            Some(field) if self.spec_text(field).is_some() => format!("spec.{field}"),
+            _ => "metadata.name".to_owned(),
+        }
+    }
+
+    /// Whether a value at or below `path` is unresolved.
+    pub(crate) fn is_unresolved(&self, path: &str) -> bool {
+        self.unresolved.iter().any(|unresolved| is_within(unresolved, path))
+    }
+}
+
+impl Kind {
+    const RESOURCES: [Self; 8] = [
+        Self::Cluster,
+        Self::Topic,
+        Self::User,
+        Self::Group,
+        Self::Schema,
+        Self::Link,
+        Self::Connect,
+        Self::Connector,
+    ];
+
+    fn from_name(name: &str) -> Self {
+        Self::RESOURCES.into_iter().find(|kind| kind.name() == name).unwrap_or(Self::Misspelt)
+    }
+
+    pub(crate) fn is_ottlas(self) -> bool {
+        self <= Self::Misspelt
+    }
+
+    /// The name in Kubernetes.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Cluster => "KafkaCluster",
+            Self::Topic => "KafkaTopic",
+            Self::User => "KafkaUser",
+            Self::Group => "KafkaGroup",
+            Self::Schema => "KafkaSchema",
+            Self::Link => "KafkaMirrorLink",
+            Self::Connect => "KafkaConnect",
+            Self::Connector => "KafkaConnector",
+            Self::Misspelt => "Unknown",
+            Self::Secret => "Secret",
+            Self::Namespace => "Namespace",
+            Self::Crd => "CustomResourceDefinition",
+        }
+    }
+
+    /// The word in a line of a plan.
+    pub(crate) fn noun(self) -> &'static str {
+        match self {
+            Self::Cluster => "cluster",
+            Self::Topic => "topic",
+            Self::User => "user",
+            Self::Group => "group",
+            Self::Schema => "subject",
+            Self::Link => "link",
+            Self::Connect => "connect",
+            Self::Connector => "connector",
+            Self::Misspelt => "resource",
+            Self::Secret => "secret",
+            Self::Namespace => "namespace",
+            Self::Crd => "crd",
+        }
+    }
+
+    /// The field that names what a resource of this kind owns in Kafka.
+    pub(crate) fn name_field(self) -> Option<&'static str> {
+        match self {
+            Self::Topic => Some("topicName"),
+            Self::User => Some("userName"),
+            Self::Group => Some("groupId"),
+            Self::Schema => Some("subject"),
+            _ => None,
+        }
+    }
+}
+
+impl Id {
+    pub(crate) fn new(kind: Kind, namespace: &str, name: &str) -> Self {
+        Self { kind, namespace: namespace.to_owned(), name: name.to_owned() }
+    }
+}
+
+impl fmt::Display for Id {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.namespace.is_empty() {
+            f.write_str(&self.name)
+        } else {
+            write!(f, "{}/{}", self.namespace, self.name)
+        }
+    }
+}
+
+/// Whether `path` is `outer`, or a field or an item below it.
+pub(crate) fn is_within(path: &str, outer: &str) -> bool {
+    path.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+}
+
+fn written_namespace(object: &Value) -> Option<&str> {
+    object["metadata"]["namespace"].as_str().filter(|namespace| !namespace.is_empty())
+}
+
+fn in_namespace(mut resource: AnyResource, namespace: &str) -> AnyResource {
+    let metadata = match &mut resource {
+        AnyResource::KafkaCluster(cluster) => &mut cluster.metadata,
+        AnyResource::KafkaTopic(topic) => &mut topic.metadata,
+        AnyResource::KafkaUser(user) => &mut user.metadata,
+        AnyResource::KafkaGroup(group) => &mut group.metadata,
+        AnyResource::KafkaMirrorLink(link) => &mut link.metadata,
+        AnyResource::KafkaSchema(schema) => &mut schema.metadata,
+        AnyResource::KafkaConnect(connect) => &mut connect.metadata,
+        AnyResource::KafkaConnector(connector) => &mut connector.metadata,
+    };
+    metadata.namespace = Some(namespace.to_owned());
+    resource
+}
