@@ -1,6 +1,8 @@
 //! The stage `crds`: the custom resources against a real API server of each Kubernetes version. The CRDs and the chart
 //! are accepted without a warning, valid manifests get their defaults, and each manifest in `e2e/invalid` is rejected
-//! with a message that names its field.
+//! with a message that names its field. The API server also judges which updates `ottla plan` must refuse.
+
+mod transitions;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -53,6 +55,7 @@ fn check_all(context: &Context, api: &Api, mut check: impl FnMut(&str, Result<()
     }
 
     check("kubectl get shows the printer columns", api.columns());
+    check("ottla plan refuses the same updates", transitions::compare(context, api.0));
     Ok(())
 }
 
