@@ -1,6 +1,7 @@
 //! The stage `up`: `ottla up` keeps its data across runs, and rejects bad input before it writes anything.
 
 mod mirror;
+mod policies;
 
 use std::net::{SocketAddr, TcpListener};
 use std::os::unix::fs::PermissionsExt;
@@ -34,6 +35,7 @@ pub fn run(context: &Context) -> Result<Tally> {
     checks.check("a link between secured clusters copies and fails over", mirror::fails_over(context));
     checks.check("a config without effect causes a warning at its field", warns(context));
     checks.check("feature levels change only with spec.features", follows_features(context));
+    checks.check("topic policies and maxUsers follow the file", policies::follow_the_file(context));
 
     for refusal in REFUSALS {
         checks.check(format_args!("refused: {}", refusal.what), refuse(context, refusal));
