@@ -153,6 +153,7 @@ reasons! {
         ResourceMissing: "A cluster or another resource is not in the input.",
         UnresolvedValue: "A value has a `${VARIABLE}`, is encrypted, or was invalid before.",
         DependsOnLiveState: "The effect depends on what is in Kafka, as for an adopted topic.",
+        Blocked: "The field belongs to a resource that is refused.",
         NoRule: "This version cannot classify the field.",
     }
     Safe {

@@ -56,8 +56,7 @@ pub fn check(manifests: &Manifests, context: &Manifests) -> Vec<Finding> {
     findings.extend(duplicates(manifests));
     findings.extend(admission::findings(&existing, &fleet));
 
-    let reviewed = fleet.entries.values().copied().filter(|entry| entry.role == Role::Reviewed);
-    findings.extend(unknown_references(&fleet, reviewed));
+    findings.extend(unknown_references(&fleet, manifests.entries.iter()));
 
     findings.retain(|finding| fleet.entries[&finding.id].role == Role::Reviewed);
     findings.sort_by(|one, other| {

@@ -1,6 +1,6 @@
 //! The mistakes of a `KafkaCluster` that no API server finds.
 
-use api::KafkaClusterSpec;
+use api::{KafkaClusterSpec, Violation};
 use plan::Reason;
 use plan::cluster::forecast::spec_problem;
 use plan::topics::policies;
@@ -23,7 +23,20 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     if let Some(problem) = spec_problem(cluster.resource) {
         // The status joins all violations into one message.
         let messages = problem.message.replace("; spec.", "\0spec.");
-        return findings.violations(problem.reason, messages.split('\0').map(at_field));
+        let is_for_ottla_up = cluster
+            .resource
+            .spec
+            .remote_storage
+            .as_ref()
+            .is_some_and(|storage| storage.directory().is_some());
+        for Violation { path, message } in messages.split('\0').map(at_field) {
+            if is_for_ottla_up && path == "spec.remoteStorage.url" {
+                findings.warning(problem.reason, &path, message);
+            } else {
+                findings.error(problem.reason, &path, message);
+            }
+        }
+        return;
     }
 
     let mut violations = startup_violations(cluster.resource);

@@ -97,10 +97,25 @@ impl<'a> Lines<'a> {
     /// All lines, with one for each unexplained field. Nothing about a refused resource is called safe.
     pub(super) fn finish(mut self) -> Vec<Change> {
         let kind = self.entry.id.kind;
+        let refusals = self.changes.iter().filter(|change| change.class == Class::Refused);
+        let refused_fields: Vec<String> = refusals.map(|change| change.field.clone()).collect();
+
+        if !refused_fields.is_empty() {
+            self.changes
+                .retain(|change| change.class != Class::Safe || change.reason == Reason::Changed.name());
+        }
+
         for field in std::mem::take(&mut self.unexplained) {
             let rule = rules::find(kind, &field);
+            if rule.reason == Reason::Changed
+                && refused_fields.iter().any(|refused| field.path.is_within(refused))
+            {
+                continue;
+            }
+
             let mut message = describe(kind, &field);
-            if !rule.effect.is_empty() {
+            let is_blocked = rule.reason == Reason::Changed && !refused_fields.is_empty();
+            if !rule.effect.is_empty() && !is_blocked {
                 message = format!("{message}: {}", rule.effect);
             }
 
@@ -108,11 +123,17 @@ impl<'a> Lines<'a> {
             self.add(rule.reason, &field.path.label, message).line = line;
         }
 
-        if self.is_refused() {
-            self.changes.retain(|change| change.class != Class::Safe);
+        if !refused_fields.is_empty() {
+            self.changes.iter_mut().filter(|change| change.class == Class::Safe).for_each(mark_blocked);
         }
         self.changes
     }
+}
+
+fn mark_blocked(change: &mut Change) {
+    change.class = Reason::Blocked.class();
+    change.reason = Reason::Blocked.name();
+    change.message += "; not planned until the refusal is resolved";
 }
 
 /// Such as `pools[nodes].storage.size 1Gi -> 2Gi`.

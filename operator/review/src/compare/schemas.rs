@@ -49,6 +49,9 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
         lines.refuse(&Verdict::stalled(plan::Reason::IncompatibleSchema, message));
     }
 
+    if lines.is_refused() {
+        return;
+    }
     if !is_edited {
         lines.add(
             Reason::Changed,
