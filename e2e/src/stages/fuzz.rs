@@ -11,7 +11,7 @@ use crate::harness::context::Context;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{process, programs};
 
-const TARGETS: [&str; 21] = [
+const TARGETS: [&str; 22] = [
     "requests",
     "responses",
     "record_batches",
@@ -20,6 +20,7 @@ const TARGETS: [&str; 21] = [
     "cli_input",
     "group_log",
     "topic_pattern",
+    "topic_policies",
     "share_state",
     "transaction_log",
     "storage_files",
@@ -34,8 +35,8 @@ const TARGETS: [&str; 21] = [
     "connector_errors",
     "schemas",
 ];
-/// Sends arbitrary client, broker and controller requests to a node. It takes minutes to build, so only `--full` runs it.
-const CONVERSATIONS: &str = "conversations";
+/// The targets that link a whole node. That takes minutes to build, so only `--full` runs them.
+const WITH_NODE: [&str; 2] = ["conversations", "plans"];
 const BUILD_LIMIT: Duration = Duration::from_secs(1800);
 /// Extra time beyond a target's duration, for reading the corpus and for one slow input.
 const GRACE: Duration = Duration::from_secs(300);
@@ -54,7 +55,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     let seconds_each = context.by_depth(20, 150, 600);
     let programs = build(context)?;
     let mut checks = Checks::new();
-    let targets: Vec<&str> = TARGETS.into_iter().chain(context.full().then_some(CONVERSATIONS)).collect();
+    let mut targets = TARGETS.to_vec();
+    if context.full() {
+        targets.extend(WITH_NODE);
+    }
 
     // A fuzzer has one thread.
     for targets in targets.chunks(std::thread::available_parallelism()?.get()) {
@@ -77,7 +81,7 @@ fn build(context: &Context) -> Result<PathBuf> {
     let mut cargo = context.cargo(&["build", "--profile", "fuzz", "--target", &host]);
     cargo.args(["--package", "ottla-fuzz", "--features", "link"]);
     if context.full() {
-        cargo.args(["--features", CONVERSATIONS]);
+        cargo.args(["--features", "conversations"]);
     }
     cargo.env("RUSTFLAGS", RUSTFLAGS).env_remove("CARGO_ENCODED_RUSTFLAGS");
     process::run_visibly("cargo build of e2e/fuzz", &mut cargo, BUILD_LIMIT)?;

@@ -6,7 +6,9 @@
 mod chart;
 mod flux;
 mod leadership;
+mod plans;
 mod platform;
+mod policies;
 mod resources;
 mod stuck;
 
@@ -35,6 +37,8 @@ pub fn run(context: &Context) -> Result<Tally> {
                 .isolated("secrets"),
             scenario("records survive a rename, and the pruning of their cluster", flux::pruning)
                 .isolated("pruning"),
+            scenario("what restarts and disappears is what the offline plan has named", plans::come_true)
+                .isolated("plans"),
             scenario("a restart finishes after Flux has removed its request", flux::restart)
                 .isolated("restart"),
             scenario("a failover that Flux reverts stalls the link", flux::failover).isolated("failover"),
@@ -46,6 +50,8 @@ pub fn run(context: &Context) -> Result<Tally> {
                 platform::volume_attributes,
             )
             .isolated("attributes"),
+            scenario("topic policies and the limits of a tenant hold for every kind", policies::enforced)
+                .isolated("policies"),
             scenario("the API server accepts the example fleet", chart::fleet).isolated("fleet"),
             scenario("the chart is a conditional subchart with aliases", chart::subchart).isolated("parent"),
             scenario("the roles view and edit include Ottla's resources", chart::roles).isolated("roles"),

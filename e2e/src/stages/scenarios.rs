@@ -8,6 +8,7 @@ pub mod lab;
 pub mod links;
 pub mod neighbours;
 pub mod pages;
+pub mod planned;
 pub mod replicated;
 pub mod runner;
 pub mod schemas;

@@ -23,7 +23,7 @@ pub fn driver(lab: &Lab) -> Result<Command> {
     Ok(driver)
 }
 
-fn flux(lab: &Lab, step: &str, manifests: &str) -> Result<String> {
+pub fn flux(lab: &Lab, step: &str, manifests: &str) -> Result<String> {
     let output = process::run_with_input(
         "flux",
         driver(lab)?.args([step, &lab.namespace]),
@@ -33,7 +33,7 @@ fn flux(lab: &Lab, step: &str, manifests: &str) -> Result<String> {
     Ok(output.success(&format!("Flux's {step}"))?.stdout)
 }
 
-fn sync(lab: &Lab, manifests: &str) -> Result<()> {
+pub fn sync(lab: &Lab, manifests: &str) -> Result<()> {
     flux(lab, "apply", manifests)?;
     flux(lab, "wait", manifests).map(drop)
 }

@@ -13,6 +13,7 @@ use env::machine::{ClientAuth, Tls, TlsIdentity, TlsPolicy};
 use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
+use super::planned::as_planned;
 use super::replicated::{CLUSTER, ROLL_LIMIT, change, pods, restarted, wait_reason};
 use super::writer::{while_writing, with_writer};
 use crate::harness::process::{self, Output};
@@ -145,11 +146,13 @@ pub fn repooled(lab: &Lab) -> Result<()> {
         let added_after = started.elapsed();
         super::replicated::replace(lab, "data1", &format!("{CLUSTER}-guests-200"))?;
         let started = Instant::now();
-        patch(r#"[{"op":"remove","path":"/spec/pools/2"}]"#)?;
-        process::wait_for_slowly("the pool to be removed", LIMIT, || {
-            Ok(lab.find(&set)?.is_none().then_some(()))
+        as_planned(lab, || {
+            patch(r#"[{"op":"remove","path":"/spec/pools/2"}]"#)?;
+            process::wait_for_slowly("the pool to be removed", LIMIT, || {
+                Ok(lab.find(&set)?.is_none().then_some(()))
+            })?;
+            lab.wait_ready(&cluster)
         })?;
-        lab.wait_ready(&cluster)?;
         println!(
             "         the pool was added in {:.1} s, and removed in {:.1} s",
             added_after.as_secs_f64(),
@@ -168,8 +171,10 @@ pub fn fenced(lab: &Lab) -> Result<()> {
     let before = pods(lab)?;
     let name = format!("{CLUSTER}-brokers-101");
     with_writer(lab, |writer| {
-        change(lab, json!({"fencedBroker": 101}))?;
-        wait_reason(lab, "Fenced")?;
+        as_planned(lab, || {
+            change(lab, json!({"fencedBroker": 101}))?;
+            wait_reason(lab, "Fenced")
+        })?;
         let inspect = format!("exec {name} -c agent -- ottla storage info --log-dir /var/lib/ottla/data");
         lab.kubectl(&inspect.split(' ').collect::<Vec<_>>())?;
         ensure!(
@@ -177,8 +182,10 @@ pub fn fenced(lab: &Lab) -> Result<()> {
             "the broker is still running"
         );
         writer.wait_for_progress().context("while the broker is fenced")?;
-        change(lab, json!({"fencedBroker": null}))?;
-        wait_reason(lab, "Ready")
+        as_planned(lab, || {
+            change(lab, json!({"fencedBroker": null}))?;
+            wait_reason(lab, "Ready")
+        })
     })?;
 
     let restarted = restarted(lab, &before)?;

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::lab::{LIMIT, Lab, text};
 use super::pages::{self, Example, Page, Shell};
+use super::planned::as_planned;
 use super::writer::{while_writing, with_writer, without_writing};
 use crate::harness::{process, timing};
 
@@ -240,11 +241,13 @@ pub fn reformed(lab: &Lab) -> Result<()> {
     while_writing(lab, || {
         for count in [1, 3, 5, 3] {
             let started = Instant::now();
-            set_replicas(lab, "controllers", count)?;
-            process::wait_for_slowly("the voters to change", LIMIT, || {
-                Ok((voters()? == count && pods(lab)?.len() == BROKERS + count).then_some(()))
+            as_planned(lab, || {
+                set_replicas(lab, "controllers", count)?;
+                process::wait_for_slowly("the voters to change", LIMIT, || {
+                    Ok((voters()? == count && pods(lab)?.len() == BROKERS + count).then_some(()))
+                })?;
+                lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))
             })?;
-            lab.wait_ready(&format!("kafkacluster/{CLUSTER}"))?;
             println!("         {count} controller(s) after {:.1} s", started.elapsed().as_secs_f64());
         }
         Ok(())

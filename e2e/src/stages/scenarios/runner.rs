@@ -9,6 +9,7 @@ use anyhow::{Result, bail};
 
 use super::lab::Lab;
 use super::neighbours::beside_quickstart;
+use super::planned::as_planned;
 use super::{replicated, upgrades};
 use crate::harness::context::Context;
 use crate::harness::kubernetes::{Kubernetes, NetworkOptions, Options, Version};
@@ -62,7 +63,7 @@ pub const LARGE_CLUSTER: Scenario = scenario(
 );
 pub const ROLL: Scenario = scenario(
     "an invalid config stops the rolling restart at one pod; a valid one restarts all, one at a time",
-    |lab| beside_quickstart(lab, replicated::rolled),
+    |lab| as_planned(lab, || beside_quickstart(lab, replicated::rolled)),
 );
 /// Also loads the image `ottla:next`.
 pub const OPERATOR_UPGRADE: Scenario =

@@ -10,3 +10,10 @@ spec:
   authorization: {type: simple}
   config:
     num.partitions: 3                 # for new topics without spec.partitions
+  topicPolicies:                      # also for topics that no manifest declares
+  - name: baseline
+    partitions: {max: 48}
+    replicas: {min: 3}
+    config:
+    - {name: unclean.leader.election.enable, oneOf: ["false"]}
+    totals: {partitions: 2000}

@@ -10,3 +10,5 @@ patches:
     - {op: replace, path: /spec/pools/0/replicas, value: 1}
     - {op: replace, path: /spec/pools/0/storage/size, value: 1Gi}
     - {op: add, path: /spec/deletionPolicy, value: Delete}
+    - {op: test, path: /spec/topicPolicies/0/name, value: baseline}
+    - {op: remove, path: /spec/topicPolicies/0/replicas}
