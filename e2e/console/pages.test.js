@@ -150,3 +150,14 @@ test("other sites and host names are refused, and pages have a strict policy", a
   assert.equal(asForm.status, 400);
   assert.match((await fetch(url)).headers.get("content-security-policy"), /^default-src 'none'; script-src 'self';/);
 });
+
+test("the overview lists the violations of topic policies", async (t) => {
+  const policies = [{ name: "small", prefixes: ["orders"], partitions: { max: 2 } }];
+  cli(["configs", "set", "broker", "default", `ottla.topic.policies=${JSON.stringify({ version: 1, policies })}`]);
+  t.after(() => cli(["configs", "delete", "broker", "default", "ottla.topic.policies"]));
+
+  const page = await visit(t, url);
+  await page.goto(`${url}/#/shop/overview`);
+  await shows(page, "the number of partitions is 6 (set on the topic), but the maximum is 2");
+  if (process.env.OTTLA_FULL) await inspect(page, "policies");
+});

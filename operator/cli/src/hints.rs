@@ -113,7 +113,13 @@ fn after_code(error: &BrokerError) -> Option<String> {
         ErrorCode::UnknownTopicOrPartition | ErrorCode::UnknownTopicId => "ottla topics list".to_owned(),
         ErrorCode::TopicAlreadyExists if says("being restored") => "ottla backups status".to_owned(),
         ErrorCode::TopicAlreadyExists => format!("ottla topics describe {}", topic?),
-        ErrorCode::PolicyViolation if says(" policy '") => "ottla configs get broker default".to_owned(),
+        // A refused automatic creation has no message. An explicit one names the policy or the colliding topic.
+        ErrorCode::InvalidTopicException
+            if kind == "topic" && error.message.is_none() && model::validate_topic_name(name).is_ok() =>
+        {
+            format!("ottla topics create {} --validate-only", topic?)
+        }
+        ErrorCode::PolicyViolation if says(" policy '") => "ottla configs describe broker default".to_owned(),
         ErrorCode::PolicyViolation if says("mirror link") => "ottla mirror status".to_owned(),
         ErrorCode::PolicyViolation if says("restore") => "ottla backups status".to_owned(),
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
@@ -188,6 +194,12 @@ mod tests {
                 PolicyViolation,
                 "read-only because of mirror link 'dr'",
                 "ottla mirror status",
+            ),
+            (
+                "topic restored",
+                PolicyViolation,
+                "topic 'restored' violates policy 'p'",
+                "ottla configs describe broker default",
             ),
             ("topic t", PolicyViolation, "too many partitions", ""),
             ("topic t", InvalidPartitions, "", ""),

@@ -79,6 +79,11 @@ pub async fn run(env: Machine, args: DeleteRecords) -> CommandResult {
     let partitions = named_partitions(&client, &args.partitions).await?;
     let topics: BTreeSet<&str> = partitions.iter().map(|partition| partition.topic.as_str()).collect();
     check_cleanup_policy(&client, &topics).await?;
+    for topic in &topics {
+        if let Some(refusal) = admin::policies::deletion_refusal(&client, topic).await {
+            return Err(CommandError::new(refusal, "ottla configs describe broker default"));
+        }
+    }
 
     let mut plan = plan(&client, &partitions, args.before_offset, time).await?;
     let question = (args.execute && !args.yes).then_some("Delete the records?");

@@ -4,6 +4,7 @@ import { chart } from "../lib/chart.js";
 import { h } from "../lib/dom.js";
 import { bytes, counted, duration, number, short, UNKNOWN, zonedTime } from "../lib/format.js";
 import { table } from "../lib/tables.js";
+import { asFailure } from "../lib/view.js";
 import { card, code, empty, facts, heading, missingGroups, muted, notice, progress } from "../lib/widgets.js";
 
 /** @import { Content } from "../lib/dom.js" */
@@ -53,6 +54,13 @@ import { card, code, empty, facts, heading, missingGroups, muted, notice, progre
  * @property {Refusal | null} operatorFailure
  * @property {Operator | null} operator
  */
+
+/** @typedef {{policy: string, action: string, topic: string | null, detail: string}} Violation */
+/** @typedef {{violations: Violation[] | null, error: string | null}} Policies */
+
+const VIOLATIONS_SHOWN_MAX = 50;
+/** Checking the policies reads the configs of every topic that they cover. */
+const POLICIES_REFRESH_MS = 30_000;
 
 /**
  * @param {View} view
@@ -140,10 +148,34 @@ function ranking(view, page, [name, figure], rows, whenEmpty) {
 
 /**
  * @param {View} view
+ * @param {Policies} policies
+ * @returns {Content}
+ */
+function policyViolations(view, { violations, error }) {
+  if (!violations) return notice("warning", `The violations are unknown: ${error}.`);
+  if (violations.length === 0) return h("p", {}, muted("No topic that your user may see violates a policy."));
+
+  const omitted = violations.length - VIOLATIONS_SHOWN_MAX;
+  return [
+    table(
+      [
+        { title: "Topic", style: "name", cell: ({ topic }) => (topic ? view.link(topic, ["topics", topic]) : muted("All together")) },
+        { title: "Policy", cell: ({ policy, action }) => `${policy} (${action})` },
+        { title: "Violation", cell: ({ detail }) => detail },
+      ],
+      violations.slice(0, VIOLATIONS_SHOWN_MAX),
+    ),
+    omitted > 0 && h("p", {}, `${number(omitted)} more are listed by `, code("ottla status -b HOST:PORT -o wide"), "."),
+  ];
+}
+
+/**
+ * @param {View} view
  * @param {Overview} overview
+ * @param {Policies | null} policies
  * @returns {Content[]}
  */
-function render(view, overview) {
+function render(view, overview, policies) {
   const last = overview.history.at(-1);
   const idle = typeof last?.records === "number" && !last.isEstimate ? "No records are arriving." : "The rates are not known yet.";
   const noGroups = overview.groupsFailure ? "The lag is not known." : "No group reads a topic.";
@@ -173,12 +205,36 @@ function render(view, overview) {
       ...newestPoint(overview.backup),
     ]),
     overview.topics > 0 ? details : empty("No topics yet, or none that your user may see", start, "."),
+    policies && card("Topic policies", policyViolations(view, policies)),
     h("p", { class: "muted remark" }, `Cluster id ${overview.clusterId}`),
   ];
 }
 
-/** @type {(view: View) => Content} */
-export const overviewPage = (view) => [
-  heading("Overview"),
-  view.live(() => view.call("overview"), (/** @type {Overview} */ overview) => render(view, overview)),
-];
+/**
+ * @param {View} view
+ * @returns {Content}
+ */
+export function overviewPage(view) {
+  /** @type {Policies | null} */
+  let policies = null;
+  let policiesDueAt = 0;
+
+  const loadPolicies = async () => {
+    policiesDueAt = Infinity;
+    try {
+      policies = await view.call("topic-policies");
+    } catch (thrown) {
+      policies &&= { violations: null, error: asFailure(thrown).message };
+    }
+    policiesDueAt = Date.now() + POLICIES_REFRESH_MS;
+  };
+
+  const load = async () => {
+    // The health does not wait for the policies, which appear with a later refresh if they are slow.
+    if (Date.now() >= policiesDueAt) loadPolicies();
+    /** @type {Overview} */
+    const overview = await view.call("overview");
+    return { overview, policies };
+  };
+  return [heading("Overview"), view.live(load, (data) => render(view, data.overview, data.policies))];
+}
