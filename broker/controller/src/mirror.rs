@@ -147,6 +147,7 @@ fn alter(
         // A repeated request must not remove what was appended since the first.
         if !truncations.is_empty() && current != new {
             records.extend(truncations::truncate(context, topic, truncations)?);
+            policies.deletion(name)?;
         }
     }
 

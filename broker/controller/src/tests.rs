@@ -14,6 +14,7 @@ mod placement;
 mod random;
 mod reassignments;
 mod tiering;
+mod topic_policies;
 mod topics;
 
 use std::collections::BTreeMap;

@@ -138,3 +138,17 @@ fn only_a_read_only_topic_is_truncated_and_a_repeated_request_changes_nothing() 
     let created = world.create(vec![CreatableTopic { configs: vec![config], ..topic("new", 1, 1) }], false);
     assert_eq!(code(created[0].error_code), ErrorCode::InvalidConfig);
 }
+
+#[test]
+fn a_topic_that_may_not_be_deleted_is_not_truncated() {
+    let mut world = World::with_broker();
+    world.create(vec![marked("t", "a")], /* validate_only */ false);
+    assert_eq!(world.set_policy(r#""allowDeletion":false"#), ErrorCode::None);
+
+    let truncation =
+        AlterMirrorTopic { cuts: Some(vec![AlterMirrorTopicCut::default()]), ..change("t", "a", "b") };
+    assert_eq!(world.alter_marks(vec![truncation.clone()]), [ErrorCode::PolicyViolation]);
+
+    assert_eq!(world.set_policy(r#""allowDeletion":true"#), ErrorCode::None);
+    assert_eq!(world.alter_marks(vec![truncation]), [ErrorCode::None]);
+}

@@ -40,7 +40,7 @@ impl World {
         self.append(decision).topics
     }
 
-    fn create_code(&mut self, topic: CreatableTopic) -> ErrorCode {
+    pub(super) fn create_code(&mut self, topic: CreatableTopic) -> ErrorCode {
         let results = self.create(vec![topic], false);
         assert_eq!(results.len(), 1);
         assert_eq!(results[0].error_code == 0, results[0].error_message.is_none());
@@ -52,7 +52,7 @@ impl World {
         code(results[0].error_code)
     }
 
-    fn partitions(&mut self, name: &str, count: i32, assignments: Option<&[&[i32]]>) -> ErrorCode {
+    pub(super) fn partitions(&mut self, name: &str, count: i32, assignments: Option<&[&[i32]]>) -> ErrorCode {
         let assignments = assignments.map(|lists| {
             lists.iter().map(|ids| CreatePartitionsAssignment { broker_ids: ids.to_vec() }).collect()
         });
@@ -63,7 +63,7 @@ impl World {
         code(self.append(decision).results[0].error_code)
     }
 
-    fn delete(
+    pub(super) fn delete(
         &mut self,
         targets: &[(Option<&str>, Uuid)],
         version: i16,

@@ -31,6 +31,7 @@ mod repair;
 mod replicas;
 mod slow_neighbours;
 mod throttle;
+mod topic_policies;
 mod transaction_coordinator;
 mod transactional_writes;
 

@@ -26,6 +26,7 @@ mod share_groups;
 mod source_transactions;
 mod switching;
 mod tombstones;
+mod topic_policies;
 mod transactor;
 mod way_back;
 

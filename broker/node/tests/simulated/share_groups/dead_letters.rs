@@ -148,3 +148,22 @@ fn the_topic_is_created_on_request_and_gets_nothing_at_level_1() {
         assert_eq!(worker.copied_sizes().await, [Some(1)]);
     });
 }
+
+#[test]
+fn a_record_waits_while_a_topic_policy_refuses_its_queue() {
+    with_records(&[1], async |world, worker, metrics| {
+        let set_default =
+            async |key, value| worker.set(ConfigResource::broker(None), key, value).await.unwrap();
+        let policies = r#"{"version": 1, "policies": [{"name": "full", "totals": {"topics": 1}}]}"#;
+        set_default(security::topic_policy::CONFIG_KEY, policies).await;
+        set_default("errors.deadletterqueue.auto.create.topics.enable", "true").await;
+
+        worker.acknowledge(&[REJECT]).await;
+        world.sleep(std::time::Duration::from_secs(10)).await;
+        assert_eq!(worker.settled_start().await, 0);
+        assert_eq!(metrics.blocked_partitions.get(), 1);
+
+        set_default(security::topic_policy::CONFIG_KEY, "").await;
+        assert_eq!(worker.settled_start().await, 1);
+    });
+}

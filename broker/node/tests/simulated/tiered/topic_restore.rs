@@ -467,3 +467,33 @@ fn neither_a_drill_nor_a_cluster_at_level_1_restores_a_topic() {
         cluster.restored("b", |_| {}).await.refuses(&copy, "BucketOwnedByOtherCluster").await;
     });
 }
+
+#[test]
+fn topic_policies_hold_for_the_restore_of_a_topic_but_not_of_a_cluster() {
+    with_backup(async |cluster| {
+        let policies = r#"{"version": 1, "policies": [
+            {"name": "ledger", "prefixes": ["ledger"], "allowDeletion": false},
+            {"name": "short", "config": [{"name": "retention.ms", "oneOf": ["9000000"]}]}]}"#;
+        cluster.write(0..30).await;
+        cluster.set_default(security::topic_policy::CONFIG_KEY, policies).await;
+        cluster.pinned_point("kept").await;
+
+        let drill = cluster.restored("b", |_| {}).await;
+        assert_eq!(drill.read().await, Vec::from_iter(0..30));
+        let topic = client::CreateTopic { name: "new".into(), ..Default::default() };
+        let (_, created) = drill.client.create_topics(&[topic], /* validate_only */ false).await.remove(0);
+        assert!(created.unwrap_err().to_string().contains("policy 'short'"));
+
+        let mut restore = TopicRestore { topic: "ledger".into(), ..newest() };
+        let message = cluster.refuses(&restore, "InvalidRestore").await;
+        assert!(message.contains("policy 'short'"), "{message}");
+        let (_, refusal) = cluster.client.plan_topic_restore(&restore).await.unwrap();
+        assert_eq!(refusal.unwrap().message, message);
+
+        // A cancellation deletes a topic that no client has seen.
+        restore.configs.insert("retention.ms".into(), "9000000".into());
+        cluster.set_default(RATE, "200").await;
+        cluster.begin_topic(&restore).await;
+        assert!(cluster.client.cancel_topic_restore("ledger").await.unwrap());
+    });
+}
