@@ -18,6 +18,8 @@ pub mod reasons {
     pub const GROUP_NOT_EMPTY: &str = "GroupNotEmpty";
     /// The request contradicts itself, the backup or the cluster.
     pub const INVALID: &str = "InvalidRestore";
+    /// A topic policy refuses the restored topic.
+    pub const POLICY_VIOLATION: &str = "PolicyViolation";
     /// A broker lacks the disk space.
     pub const DISK_FULL: &str = "RestoreDiskFull";
     /// The cluster's feature level is too low.

@@ -7,6 +7,7 @@ use env::Env;
 use image::{BackupKey, MetadataImage, RestorePhase};
 use model::{ErrorCode, NodeId, PartitionIndex};
 use remote::{GroupOffset, decode_items};
+use restore::reasons;
 use wire::alter_backup_state_request::BackupStateValue;
 use wire::check_backup_partitions_response::CheckedBackupPartition;
 use wire::{
@@ -37,6 +38,14 @@ impl<E: Env> Backup<E> {
                 controller::decide_alter_backup_state(context, &request, &mut || self.node.env.random_u64())
             });
             let response = sent.await.map_err(|error| failed(ACTION, error))?;
+            if ErrorCode::from_code(response.error_code) == ErrorCode::PolicyViolation
+                && !request.topic_changes.is_empty()
+            {
+                return Err(Problem::new(
+                    reasons::POLICY_VIOLATION,
+                    response.error_message.unwrap_or_default(),
+                ));
+            }
             check(ACTION, response.error_code, response.error_message)
         })
         .await

@@ -325,8 +325,13 @@ impl<E: Env> Backup<E> {
             now: env.now(),
             policies: &self.node.policies,
         };
-        controller::check_restored_topic(&context, creation, &mut || env.random_u64())
-            .map_err(|error| refused(format!("cannot create topic {}: {}", creation.name, error.message)))
+        controller::check_restored_topic(&context, creation, &mut || env.random_u64()).map_err(|error| {
+            let detail = format!("cannot create topic {}: {}", creation.name, error.message);
+            match error.code {
+                ErrorCode::PolicyViolation => Problem::new(reasons::POLICY_VIOLATION, detail),
+                _ => refused(detail),
+            }
+        })
     }
 }
 

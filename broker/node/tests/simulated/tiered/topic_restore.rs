@@ -485,7 +485,7 @@ fn topic_policies_hold_for_the_restore_of_a_topic_but_not_of_a_cluster() {
         assert!(created.unwrap_err().to_string().contains("policy 'short'"));
 
         let mut restore = TopicRestore { topic: "ledger".into(), ..newest() };
-        let message = cluster.refuses(&restore, "InvalidRestore").await;
+        let message = cluster.refuses(&restore, "PolicyViolation").await;
         assert!(message.contains("policy 'short'"), "{message}");
         let (_, refusal) = cluster.client.plan_topic_restore(&restore).await.unwrap();
         assert_eq!(refusal.unwrap().message, message);
