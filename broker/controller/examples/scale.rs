@@ -22,7 +22,7 @@ const SESSION: Duration = Duration::from_secs(9);
 struct Controller {
     image: MetadataImage,
     heartbeats: Heartbeats,
-    policies: controller::PolicyState,
+    policies: ottla_controller::PolicyState,
     file: BTreeMap<String, String>,
     next_offset: Offset,
     now: model::Instant,
