@@ -1,4 +1,4 @@
-# stalled: spec.config: per-listener settings (listener.name.…) are not supported in this version of Ottla
+# stalled: spec.config.listener.name.internal.max.connections: per-listener settings (listener.name.…) are not supported in this version of Ottla
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

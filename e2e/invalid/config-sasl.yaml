@@ -1,4 +1,4 @@
-# stalled: spec.config: ssl.* and sasl.* keys would override the secured listeners
+# stalled: spec.config.sasl.enabled.mechanisms: ssl.* and sasl.* keys would override the secured listeners
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: demo}

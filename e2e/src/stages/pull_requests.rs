@@ -97,7 +97,7 @@ impl PullRequest {
     fn run_job(&self, platform: &str, script: &str, repository: &Path, tarball: &Path) -> Result<Output> {
         let mut job = Command::new("bash");
         job.current_dir(repository).args(["-eo", "pipefail", "-c", script]);
-        job.env("FLEET", "fleet")
+        job.env("FLEET", repository.join("fleet"))
             .env("OTTLA_URL", format!("file://{}", tarball.display()))
             .env("TMPDIR", repository);
 

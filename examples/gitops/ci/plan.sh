@@ -34,9 +34,10 @@ render() {
 
 GIT_INDEX_FILE="$work/index" git read-tree "$commit"
 GIT_INDEX_FILE="$work/index" git checkout-index --all --prefix="$work/checkout/"
-render "$work/checkout/$fleet" "$work/old"
+fleet_in_repository=$(git -C "$fleet" rev-parse --show-prefix)
+render "$work/checkout/$fleet_in_repository" "$work/old"
 render "$fleet" "$work/new"
 
 # The second plan repeats the notes and errors of the first, and decides the exit code.
-(cd "$work" && ottla plan --from old -f new -o markdown) >"$markdown" 2>/dev/null || true
-(cd "$work" && ottla plan --from old -f new --fail-on "$fail_on")
+(cd "$work" && ottla plan --from old -f new --prune -o markdown) >"$markdown" 2>/dev/null || true
+(cd "$work" && ottla plan --from old -f new --prune --fail-on "$fail_on")

@@ -10,6 +10,7 @@ mod rest;
 mod rights;
 mod secret_names;
 mod status;
+mod storage;
 #[cfg(test)]
 mod tests;
 

@@ -51,18 +51,15 @@ impl Brokers {
         own.get(key).cloned().or_else(|| Some(resolve_topic_config(key, own, &self.file)?.0))
     }
 
-    /// The effective value of a numeric broker key, whether it is Kafka's or Ottla's own.
-    pub(crate) fn number(&self, key: &str) -> Option<i64> {
+    /// The effective value of a broker key, whether it is Kafka's or Ottla's own.
+    pub(crate) fn value(&self, key: &str) -> Option<&str> {
         let kafka_default = || controller::config::broker_key(key)?.default_text();
         let own_default = || Some(OWN_KEYS.iter().find(|own| own.name == key)?.default);
-        self.file
-            .get(key)
-            .map(String::as_str)
-            .or_else(kafka_default)
-            .or_else(own_default)?
-            .trim()
-            .parse()
-            .ok()
+        self.file.get(key).map(String::as_str).or_else(kafka_default).or_else(own_default)
+    }
+
+    pub(crate) fn number(&self, key: &str) -> Option<i64> {
+        self.value(key)?.trim().parse().ok()
     }
 
     /// What the operator would learn from DescribeConfigs.

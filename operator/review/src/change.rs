@@ -128,7 +128,7 @@ reasons! {
         ListenerRemoved: "A listener or the schema registry is removed.",
         AuthenticationChanged: "TLS or the way to log in changes.",
         AuthorizationChanged: "Authorization is turned on or off, or the super users change.",
-        GrantChanged: "A namespace's grant is removed, narrowed, or opened to all names.",
+        GrantChanged: "A namespace's grant is removed or narrowed, or it gets one for all topics or for links.",
         NetworkAccessChanged: "A NetworkPolicy, an exposure or a source range changes.",
     }
     Irreversible {
@@ -146,7 +146,7 @@ reasons! {
         AddressesChanged: "Clients need another address or route.",
         FeatureLowered: "A feature level is lowered.",
         RiskIntroduced: "An existing topic gets a setting that the operator warns of.",
-        ProtectionRemoved: "A guard is removed, such as `deletionPolicy: Retain`, a policy or a PodDisruptionBudget.",
+        ProtectionRemoved: "A guard is removed, such as `deletionPolicy: Retain`, an annotation against pruning, or a policy.",
         Stopped: "A cluster, link, connector or group of workers stops, or copies less.",
     }
     Unknown {

@@ -10,7 +10,7 @@ mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{AnyResource, FileError, Violation};
+use api::{AnyResource, FileError, SecretKeyRef, Violation};
 use plan::managed::Verdict;
 use plan::{Health, Reason};
 
@@ -265,10 +265,29 @@ impl<'a> Findings<'a> {
     fn stalls(&mut self, verdicts: impl IntoIterator<Item = Verdict>) {
         for verdict in verdicts.into_iter().filter(|verdict| verdict.health == Health::Stalled) {
             let Violation { path, message } = at_field(&verdict.message);
-            let path = if path.is_empty() { self.entry.name_path() } else { path };
+            let path = match verdict.reason {
+                _ if !path.is_empty() => path,
+                Reason::AuthorizationDisabled => "spec.authorization".to_owned(),
+                _ => self.entry.name_path(),
+            };
             if verdict.reason != Reason::NotGranted || !self.entry.is_unresolved("metadata.namespace") {
                 self.error(verdict.reason, &path, message);
             }
+        }
+    }
+
+    /// A Secret that the input lacks, or has without any data, may be filled by other means.
+    fn check_secret_key(&mut self, fleet: &Fleet<'_>, path: &str, SecretKeyRef { name, key }: &SecretKeyRef) {
+        let Some(secret) = fleet.get(&self.entry.neighbour(Kind::Secret, name)) else { return };
+        let maps = ["data", "stringData"].into_iter().filter_map(|field| secret.object[field].as_object());
+
+        let keys: Vec<&String> = maps.flat_map(|map| map.keys()).collect();
+        if !keys.is_empty() && !keys.contains(&key) {
+            self.error(
+                Reason::SecretInvalid,
+                path,
+                format!("Secret '{name}' has no key '{key}': add it, or name another key"),
+            );
         }
     }
 

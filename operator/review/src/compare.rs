@@ -72,6 +72,7 @@ pub fn compare(old: &Manifests, new: &Manifests, context: &Manifests, pruning: P
     for entry in fleets.old.entries.values().filter(|entry| fleets.is_removed(&entry.id)) {
         plan.changes.extend(pruning::removal(fleets, entry));
     }
+    plan.changes.extend(fleets.old.entries.values().filter_map(|entry| pruning::lost_guard(fleets, entry)));
     for finding in check::unknown_references(fleets.new, touched.into_iter()) {
         plan.changes.push(from_finding(fleets.new.entries[&finding.id], &finding));
     }

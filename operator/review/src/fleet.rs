@@ -116,6 +116,12 @@ impl<'a> Fleet<'a> {
         own.flat_map(|(_, entries)| entries.iter().copied())
     }
 
+    /// The resource that declares a topic.
+    pub(crate) fn topic(&self, cluster: &Id, name: &str) -> Option<&'a Entry> {
+        let claimants = self.claims.get(&Claim::new(cluster.clone(), Kind::Topic, name))?;
+        claimants.iter().copied().find(|entry| entry.kafka_name() == name)
+    }
+
     pub(crate) fn cluster_for(&self, entry: &Entry) -> Option<&Cluster<'a>> {
         self.clusters.get(&entry.parent()?)
     }
@@ -145,7 +151,7 @@ impl<'a> Fleet<'a> {
     pub(crate) fn applied_topic(&self, entry: &Entry) -> Option<Topic> {
         let mut resource = entry.topic()?;
         let status: KafkaTopicStatus = entry.status();
-        if entry.stored_status().is_some() && status.topic_id.is_none() {
+        if entry.stored_status().is_some_and(|stored| !stored.is_null()) && status.topic_id.is_none() {
             return None;
         }
 
@@ -216,7 +222,11 @@ pub fn facts_for_users(cluster: &KafkaCluster) -> ClusterFacts {
         ..Default::default()
     };
     let statuses: Vec<_> = cluster.spec.listeners.iter().map(status).collect();
-    ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &statuses, None)
+    let mut facts = ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &statuses, None);
+
+    // Otherwise the plan of each user would encrypt a trust store.
+    facts.listeners.iter_mut().for_each(|listener| listener.certificates.clear());
+    facts
 }
 
 /// A resource as the operator plans it. Each method returns `None` for another kind, and for an unreadable resource.

@@ -82,6 +82,14 @@ impl Manifests {
                 .entries
                 .extend(scan.objects.into_iter().filter_map(|place| Entry::read(place, namespace, role)));
         }
+
+        // Among manifests, one that was once saved from `kubectl get` is a manifest too, and its status is stale.
+        if !manifests.resources().all(Entry::is_live) {
+            for entry in manifests.entries.iter_mut().filter(|entry| entry.is_live()) {
+                entry.object["metadata"]["uid"].take();
+                entry.object["status"].take();
+            }
+        }
         manifests
     }
 
@@ -90,7 +98,7 @@ impl Manifests {
         self.resources().count()
     }
 
-    /// Whether an API server has printed any of the resources.
+    /// Whether an API server has printed the resources.
     pub fn is_live(&self) -> bool {
         self.resources().any(Entry::is_live)
     }

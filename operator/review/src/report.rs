@@ -197,6 +197,7 @@ pub(crate) fn config_value(key: &str, value: &str) -> String {
         Ok(-1) if key.contains("retention.") => "unlimited".to_owned(),
         Ok(number @ 1..) if key.ends_with(".ms") => duration(number),
         Ok(number @ 1..) if key.ends_with(".bytes") => in_largest_unit(number, &SIZES),
+        _ if value.trim().is_empty() => "empty".to_owned(),
         _ => value.to_owned(),
     }
 }

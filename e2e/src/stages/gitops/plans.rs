@@ -63,6 +63,8 @@ fn first_commit() -> Git {
     main["pools"][0]["resources"] = json!({"requests": {"memory": "128Mi"}});
     main["authorization"] = json!({"type": "simple", "enforce": false});
     main["schemaRegistry"] = json!({"enabled": true});
+    let scram = json!({"name": "scram", "port": 9096, "type": "internal", "tls": true, "authentication": {"type": "scram-sha-512"}});
+    main["listeners"] = json!([main["listeners"][0], main["listeners"][1], scram]);
     main["changes"] = json!({"allowUnavailable": true});
 
     let acl = json!({"resource": {"type": "topic", "name": "old"}, "operations": ["Read", "Write"]});

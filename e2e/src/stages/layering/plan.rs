@@ -17,7 +17,7 @@ const LAYERS: [&[&str]; 8] = [
     &["compare"],
     // The function `plan` runs all four steps.
     &["plan", "roll", "scale"],
-    &["status", "tests"],
+    &["status", "forecast", "tests"],
 ];
 
 pub(super) fn check(cluster: &Path) -> Result<()> {

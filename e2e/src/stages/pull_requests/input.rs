@@ -58,6 +58,7 @@ pub fn exit_codes(context: &Context) -> Result<()> {
             3,
             "is removed",
         ),
+        ("plan --from - -f examples/quickstart.yaml", 1, "before the pipe"),
         ("plan --from - -f -", 2, "standard input"),
         ("plan -f examples/quickstart.yaml --fail-on data-loss", 2, "--from"),
         ("plan --from - -f examples/quickstart.yaml --fail-on dataloss", 2, "data-loss"),

@@ -105,7 +105,7 @@ fn rule_violations_include_advice() {
     check(
         "num.partitions: 3",
         "listener.name.internal.max.connections: 3",
-        "f.yaml:10: spec.config: ",
+        "f.yaml:10: spec.config.listener.name.internal.max.connections: ",
         "not supported",
     );
     check(
@@ -164,8 +164,10 @@ fn local_validation_rejects_what_the_api_server_rejects() {
 
         // As in `spec.config[node.id]`, which is `spec.config.node.id` here.
         let field = match field.split_once(".config[") {
-            Some((parent, key)) => format!("{parent}.config.{}", key.trim_end_matches(']')),
-            None => field.to_owned(),
+            Some((parent, key)) if key.ends_with(']') => {
+                format!("{parent}.config.{}", key.trim_end_matches(']'))
+            }
+            _ => field.to_owned(),
         };
 
         // The fields inside an invalid value are not checked, so the error may be at the enclosing field.

@@ -98,19 +98,18 @@ pub(super) fn check_config(spec: &KafkaClusterSpec, violations: &mut Vec<Violati
         ));
     }
 
-    if let Some(key) = spec.config.keys().find(|key| key.starts_with("listener.name.")) {
+    for key in spec.config.keys().filter(|key| key.starts_with("listener.name.")) {
         let message = unsupported!("per-listener settings (listener.name.…) are", "remove them");
-        violations.push(Violation::new("spec.config", format!("{key}: {message}")));
+        violations.push(Violation::new(format!("spec.config.{key}"), message));
     }
 
     let overrides = |key: &String| {
         SECURITY_PREFIXES.iter().any(|prefix| key.starts_with(prefix)) && !TUNING_KEYS.contains(&key.as_str())
     };
-    if spec.listeners.iter().any(|listener| listener.is_secured())
-        && let Some(key) = spec.config.keys().find(|key| overrides(key))
-    {
+    let is_secured = spec.listeners.iter().any(|listener| listener.is_secured());
+    for key in spec.config.keys().filter(|key| is_secured && overrides(key)) {
         let message = "ssl.* and sasl.* keys would override the secured listeners: remove them, and use tls, \
                        certificate and authentication in spec.listeners";
-        violations.push(Violation::new("spec.config", format!("{key}: {message}")));
+        violations.push(Violation::new(format!("spec.config.{key}"), message));
     }
 }

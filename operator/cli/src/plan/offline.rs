@@ -24,7 +24,7 @@ pub(super) struct Options {
     /// The new side is complete, so the live objects that it lacks are removed
     #[arg(long, requires = "from")]
     prune: bool,
-    /// Accept a new side without any resource of Ottla
+    /// Accept a new side, or an old one from standard input, without any resource of Ottla
     #[arg(long, requires = "from")]
     allow_empty: bool,
 }
@@ -43,6 +43,10 @@ pub(super) fn run(args: &Plan) -> CommandResult {
             "the new side has no resource of {}: check that rendering worked, or add --allow-empty to remove everything",
             api::API_VERSION
         );
+        return Err(CommandError::new(message, ""));
+    }
+    if old.resource_count() == 0 && args.from == [PathBuf::from("-")] && !options.allow_empty {
+        let message = "standard input has no resource for --from: check the command before the pipe, or add --allow-empty";
         return Err(CommandError::new(message, ""));
     }
     if namespace.is_none() {

@@ -1,8 +1,11 @@
 //! Topic policies and `maxUsers`. Their verdict depends on what exists, because an existing violation may stay.
 
 use api::DriftMode;
+use api::kafka_mirror_link::{LinkState, Side};
+use api::mirror_worker::state_topic;
 use controller::{DeclaredTopic, resolve_policy_topic};
 use plan::Reason;
+use plan::connect::KafkaConnect;
 use plan::topics::{KafkaTopic, Topic};
 use plan::users::UserCounts;
 use security::topic_policy::{self, Action, Rule, Totals, Usage, Violation};
@@ -24,7 +27,15 @@ pub(crate) fn findings(old: &Fleet<'_>, new: &Fleet<'_>) -> Vec<Finding> {
         for entry in new.members(&cluster.entry.id, Kind::Topic) {
             all.extend(admit_topic(old, entry, cluster, &mut totals));
         }
+
+        let connects =
+            new.with_kind(Kind::Connect).filter(|entry| entry.parent().as_ref() == Some(&cluster.entry.id));
+        for entry in connects.filter(|entry| old.get(&entry.id).is_none()) {
+            all.extend(admit_storage_topics(new, entry, cluster, &mut totals));
+        }
     }
+
+    all.extend(new.with_kind(Kind::Link).flat_map(|entry| admit_copies(old, new, entry)));
     all
 }
 
@@ -90,6 +101,100 @@ fn admit_topic(old: &Fleet<'_>, entry: &Entry, cluster: &Cluster<'_>, totals: &m
         } else {
             findings.error(Reason::PolicyViolation, &path, violation.to_string());
         }
+    }
+    findings.list
+}
+
+/// Judges the topics that new Connect workers create, as far as no `KafkaTopic` declares them.
+fn admit_storage_topics(
+    fleet: &Fleet<'_>,
+    entry: &Entry,
+    cluster: &Cluster<'_>,
+    totals: &mut Totals,
+) -> Vec<Finding> {
+    let Some(connect) = entry.connect() else { return Vec::new() };
+
+    let mut findings = Findings::new(entry);
+    for (name, topic) in connect.requested_topics(cluster.grants.broker_count) {
+        if fleet.topic(&cluster.entry.id, &name).is_some() {
+            continue;
+        }
+
+        let topic = resolved(cluster, &name, &topic);
+        match topic_policy::refusal(&cluster.policies.check(None, &topic, totals)) {
+            Some(refusal) => findings.stalls([KafkaConnect::refused_by_policy(&refusal)]),
+            None => cluster.policies.count(totals, &name, Usage::growth(None, &topic)),
+        }
+    }
+    findings.list
+}
+
+/// Judges the names and partitions of a link's state topic, and of the copies of the source's declared topics. The workers
+/// choose replicas and configs from what both clusters report.
+fn admit_copies(old: &Fleet<'_>, new: &Fleet<'_>, entry: &Entry) -> Vec<Finding> {
+    let Some(link) = entry.link() else { return Vec::new() };
+    let Some(target) = new.link_cluster(&link, Side::Target).filter(|target| !target.policies.is_empty())
+    else {
+        return Vec::new();
+    };
+    let old_link = old.get(&entry.id).and_then(Entry::link);
+
+    let refusal = |name: &str, before: Option<&Topic>, after: &Topic| {
+        let before = before.map(|topic| resolved(target, name, topic));
+        let mut violations = target.policies.check(
+            before.as_ref(),
+            &resolved(target, name, after),
+            &target.policies.totals([]),
+        );
+        violations.retain(|violation| matches!(violation.rule, Rule::Name | Rule::Partitions));
+        topic_policy::refusal(&violations)
+    };
+
+    let mut refusals = Vec::new();
+    if old_link.is_none() {
+        refusals.extend(refusal(
+            &state_topic(&link.id()),
+            None,
+            &Topic { partition_count: 1, ..Topic::default() },
+        ));
+    }
+
+    let names = link.mirror_maker2_names();
+    for source in new
+        .link_cluster(&link, Side::Source)
+        .into_iter()
+        .flat_map(|source| new.members(&source.entry.id, Kind::Topic))
+    {
+        let Some(after) = new.applied_topic(source) else { continue };
+        let name = source.kafka_name();
+        let copy = names.as_ref().map_or_else(|| name.clone(), |names| names.target_name(&name));
+
+        // Compiling the filters is slow, so they are consulted last.
+        let is_mirrored = link.spec.settings.state_of(&name) == LinkState::Mirroring;
+        if !is_mirrored
+            || refusal(&copy, None, &after).is_none()
+            || !mirror::selects_topic(&link.spec.settings, &name)
+        {
+            continue;
+        }
+
+        let was_copied =
+            old_link.as_ref().is_some_and(|old| mirror::selects_topic(&old.spec.settings, &name));
+        let before = if was_copied {
+            old.counterpart(source).and_then(|before| old.applied_topic(before))
+        } else {
+            None
+        };
+        refusals.extend(refusal(&copy, before.as_ref(), &after));
+    }
+
+    let mut findings = Findings::new(entry);
+    for refusal in refusals {
+        findings.error(
+            Reason::PolicyViolation,
+            "spec.target",
+            format!("the target refuses a topic of the link: {refusal}"),
+        );
     }
     findings.list
 }

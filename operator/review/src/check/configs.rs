@@ -2,12 +2,13 @@
 
 use api::ConfigValue;
 use controller::config::{ConfigKey, group_key, group_keys, topic_key, topic_keys, validate_group_configs};
-use plan::Reason;
+use plan::groups::{LiveQueue, QUEUE_TOPIC_KEY};
+use plan::{Health, Reason};
 use serde::Deserialize;
 
 use super::Findings;
 use crate::brokers::{invalid_value, texts};
-use crate::fleet::Fleet;
+use crate::fleet::{Cluster, Fleet};
 use crate::input::Kind;
 
 /// More keys than any kind may have.
@@ -16,13 +17,23 @@ const KEYS_MAX: usize = 1000;
 /// Checks each key by itself. This needs no readable resource, so another mistake does not hide these.
 pub(super) fn check_keys(findings: &mut Findings<'_>) {
     let entry = findings.entry;
-    for (name, value) in entry.object["spec"]["config"].as_object().into_iter().flatten().take(KEYS_MAX) {
+    let spec = &entry.object["spec"];
+
+    // Another Kafka than Ottla may know other keys.
+    let is_link_to_ottla = entry.id.kind == Kind::Link && spec["target"]["cluster"].is_string();
+    let (path, configs) = if is_link_to_ottla {
+        ("spec.configs.set", &spec["configs"]["set"])
+    } else {
+        ("spec.config", &spec["config"])
+    };
+
+    for (name, value) in configs.as_object().into_iter().flatten().take(KEYS_MAX) {
         // The schema's check reports a value of another shape.
         let Ok(value) = ConfigValue::deserialize(value).map(|value| value.to_string()) else { continue };
 
         let invalid = |key: &ConfigKey| key.parse(&value).err().map(|error| error.to_string());
         let message = match entry.id.kind {
-            Kind::Topic => {
+            Kind::Topic | Kind::Link => {
                 topic_key(name).map_or_else(|| Some(unknown("topic", name, topic_keys())), invalid)
             }
             Kind::Group => {
@@ -32,7 +43,7 @@ pub(super) fn check_keys(findings: &mut Findings<'_>) {
             _ => None,
         };
         if let Some(message) = message {
-            findings.error(Reason::InvalidConfiguration, &format!("spec.config.{name}"), message);
+            findings.error(Reason::InvalidConfiguration, &format!("{path}.{name}"), message);
         }
     }
 }
@@ -47,6 +58,36 @@ pub(super) fn check_group(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
         && let Err(message) = validate_group_configs(&texts(&group.spec.config), &cluster.brokers.configs())
     {
         findings.error(Reason::KafkaRefuses, "spec.config", message);
+    }
+
+    if let Some(topic) = group.dead_letter_topic() {
+        check_queue(fleet, cluster, topic, findings);
+    }
+}
+
+/// Checks a dead-letter queue as far as the manifests describe it.
+fn check_queue(fleet: &Fleet<'_>, cluster: &Cluster<'_>, topic: String, findings: &mut Findings<'_>) {
+    const NEEDED_LEVEL: i16 = 2;
+
+    let path = format!("spec.config.{QUEUE_TOPIC_KEY}");
+    let level = cluster.resource.spec.features.get("share.version");
+    if level.is_none() {
+        let message = "the queue needs share.version 2, which a new cluster lacks: set it in spec.features of the KafkaCluster";
+        findings.warning(Reason::DeadLetterQueueNotReady, &path, message);
+    }
+
+    let declared = fleet.topic(&cluster.entry.id, &topic).filter(|entry| !entry.is_unresolved("spec.config"));
+    let broker_value = |key: &str| Some((key.to_owned(), cluster.brokers.value(key)?.to_owned()));
+    let queue = LiveQueue {
+        topic,
+        topic_configs: declared.and_then(|entry| Some(texts(&entry.topic()?.spec.config))),
+        broker_configs: LiveQueue::BROKER_KEYS.into_iter().filter_map(broker_value).collect(),
+        share_version: level.map_or(NEEDED_LEVEL, |level| i16::from(*level)),
+    };
+
+    // The topic may exist without a manifest, so the operator's wait for it is no mistake.
+    if let Some(verdict) = queue.problem().filter(|verdict| verdict.health == Health::Stalled) {
+        findings.error(verdict.reason, &path, verdict.message);
     }
 }
 

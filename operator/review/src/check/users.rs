@@ -13,6 +13,10 @@ use crate::fleet::{Cluster, Fleet};
 
 pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     let Some(user) = findings.entry.user() else { return };
+    if let Some(source) = user.spec.password_ref() {
+        findings.check_secret_key(fleet, "spec.authentication.password.valueFrom.secretKeyRef", source);
+    }
+
     let Some(cluster) = fleet.cluster_for(findings.entry) else { return };
 
     findings.stalls(user_stalls(&user, &cluster.grants, &cluster.for_users));

@@ -27,6 +27,10 @@ pub(super) fn check_link(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     findings.stalls(link_stalls(&link, &rules));
 
     for side in Side::BOTH {
+        for (field, source) in link.spec.side(side).secret_refs() {
+            findings.check_secret_key(fleet, &format!("spec.{side}.{field}"), source);
+        }
+
         let Some(cluster) = fleet.link_cluster(&link, side) else { continue };
         findings.stalls(link.access(side, &cluster.for_users, &cluster.grants, None).err());
     }
@@ -95,7 +99,7 @@ pub(super) fn check_connect(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
         && !cluster.grants.super_users.contains(&principal)
         && let Some(verdict) = connect.missing_rights(&principal, &granted_acls(&user, Some(cluster)), &[])
     {
-        findings.warning(verdict.reason, "spec.user", verdict.message);
+        findings.unknown(crate::Reason::DependsOnLiveState, "spec.user", verdict.message);
     }
 }
 

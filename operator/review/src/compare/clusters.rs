@@ -57,6 +57,7 @@ pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
 
 pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     let clusters = fleets.map(|fleet| &fleet.clusters[&lines.entry.id]);
+    add_secrets(fleets, clusters.new, lines);
     if !clusters.map(|cluster| cluster.resource).differs() {
         return;
     }
@@ -81,6 +82,24 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
             "",
             "one side is not a valid spec, so it is not known which pods restart",
         );
+    }
+}
+
+fn add_secrets(fleets: Fleets<'_>, cluster: &Cluster<'_>, lines: &mut Lines<'_>) {
+    for name in fleets.changed_secrets(cluster.entry, &cluster.for_users.secret_names) {
+        if fleets.is_removed(&cluster.entry.neighbour(Kind::Secret, name)) {
+            lines.add(
+                Reason::CredentialsChanged,
+                "",
+                format!("Secret '{name}' is removed, although the cluster uses it"),
+            );
+        } else {
+            lines.add(
+                Reason::DependsOnLiveState,
+                "",
+                format!("Secret '{name}' changes: its peers must accept the new contents"),
+            );
+        }
     }
 }
 

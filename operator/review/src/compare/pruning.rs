@@ -79,6 +79,9 @@ pub(super) fn removal(fleets: Fleets<'_>, entry: &Entry) -> Vec<Change> {
         Kind::Cluster => return cluster_removal(fleets, lines),
         Kind::Topic => return topic_removal(fleets, successor, lines),
         Kind::Schema => schema_removal(fleets, entry, successor),
+        Kind::User if entry.parent().is_some_and(|id| fleets.is_removed(&id)) => {
+            (Reason::UserRevoked, "is removed with its cluster, and its Secret is deleted")
+        }
         Kind::User if successor.is_some() => {
             (Reason::CredentialsChanged, "is deleted and created by another resource, with another Secret")
         }
@@ -117,6 +120,8 @@ pub(super) fn forced_replacement(fleets: Fleets<'_>, entry: &Entry, changes: &[C
     let is_update_refused = changes.iter().any(|change| change.reason == Reason::TransitionRefused.name());
     let cause = if entry.is_forced_by_argo_cd() && !changes.is_empty() {
         "Argo CD's Force=true deletes the resource at each sync"
+    } else if entry.is_hook() && !changes.is_empty() {
+        "Helm and Argo CD delete a hook before they run it again"
     } else if entry.is_forced_by_flux() && is_update_refused {
         "Flux's force: enabled deletes a resource whose update is refused"
     } else {
@@ -128,6 +133,18 @@ pub(super) fn forced_replacement(fleets: Fleets<'_>, entry: &Entry, changes: &[C
         change.message = format!("{cause}: {}", change.message);
     }
     changes
+}
+
+/// The line of an object that a tool was told not to prune, and no longer is.
+pub(super) fn lost_guard(fleets: Fleets<'_>, old: &Entry) -> Option<Change> {
+    let tool = old.keeping_tool()?;
+    let new = fleets.new.get(&old.id)?;
+    if new.keeping_tool().is_some() || old.is_live() || old.id.kind == Kind::Secret {
+        return None;
+    }
+
+    let reason = Reason::ProtectionRemoved;
+    Some(Change::new(new, reason.class(), reason.name(), "metadata", format!("{tool} may now prune it")))
 }
 
 /// Refuses a resource whose cluster or `KafkaConnect` the change removes.

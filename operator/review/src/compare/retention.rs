@@ -50,7 +50,8 @@ pub(super) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
 
     for (key, policy, effect) in LIMITS {
         let limits = topics.and_then(|topic| topic.limit(key));
-        if topics.new.has_policy(policy) && limits.is_some_and(|limits| limits.new < limits.old) {
+        let may_apply = topics.new.has_policy(policy) || topics.new.value(CLEANUP_POLICY).contains("${");
+        if may_apply && limits.is_some_and(|limits| limits.new < limits.old) {
             add(Reason::RetentionShortened, key, effect);
         }
     }
@@ -59,7 +60,9 @@ pub(super) fn losses(topics: Pair<Effective<'_>>) -> Vec<Loss> {
     if gains("compact") {
         add(Reason::CleanupPolicyChanged, CLEANUP_POLICY, "all but the last record of each key are deleted");
     }
-    if gains("delete") {
+    let is_unlimited =
+        ["retention.ms", "retention.bytes"].iter().all(|key| topics.new.limit(key) == Some(i64::MAX));
+    if gains("delete") && !is_unlimited {
         let effect = format!(
             "retention starts to delete records, with retention.ms {}",
             topics.new.printed("retention.ms")

@@ -30,7 +30,6 @@ enum When {
     Was(&'static str),
     GainsItem,
     LosesItem,
-    Gains(&'static str),
 }
 
 pub(super) fn find(kind: Kind, change: &FieldChange) -> &'static Rule {
@@ -71,7 +70,6 @@ impl When {
             Was(value) => text(old) == value,
             GainsItem => exceeds(new, old),
             LosesItem => exceeds(old, new),
-            Gains(item) => has(new, &item.into()) && !has(old, &item.into()),
         }
     }
 }
@@ -209,11 +207,10 @@ const CLUSTER: &[Rule] = &[
     ),
     rule(
         &["topicNamespaces"],
-        Gains("*"),
+        GainsItem,
         GrantChanged,
-        "every namespace may declare, adopt and delete topics",
+        "other namespaces may declare, adopt and delete topics of any name",
     ),
-    rule(&["mirrorNamespaces[].prefixes"], Gains(""), GrantChanged, "the links may use all topics"),
     rule(
         &["topicNamespaces", "userNamespaces", "mirrorNamespaces"],
         LosesItem,
@@ -225,6 +222,12 @@ const CLUSTER: &[Rule] = &[
         Becomes("true"),
         GrantChanged,
         "the namespace can read deleted records",
+    ),
+    rule(
+        &["mirrorNamespaces"],
+        Set,
+        GrantChanged,
+        "the namespace's links may use more of the cluster's topics",
     ),
     plain(&["userNamespaces[].maxUsers", "userNamespaces[].maxQuotas"]),
     rule(

@@ -42,6 +42,7 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
     };
 
     for incompatibility in incompatibilities {
+        let incompatibility = description(&incompatibility);
         let message = format!(
             "spec.schema: not compatible with the previous version under {}: {incompatibility}",
             level.name()
@@ -60,5 +61,16 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
         );
     } else if !schemas.as_ref().map(|schema| schema.canonical()).differs() {
         lines.explain("spec.schema");
+    }
+}
+
+/// The readable part of a message in the registry's format, `{errorType:'…', description:'…', additionalInfo:'…'}`.
+fn description(message: &str) -> String {
+    let Some((_, rest)) = message.split_once("description:") else { return message.to_owned() };
+    let rest = rest.trim_end_matches('}').trim_matches(['\'', '"']);
+
+    match rest.split_once("', additionalInfo:'") {
+        Some((description, detail)) => format!("{description} ({detail})"),
+        None => rest.to_owned(),
     }
 }

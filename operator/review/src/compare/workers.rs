@@ -12,8 +12,10 @@ use plan::connect::KafkaConnect;
 use plan::links::{Connection, KafkaMirrorLink, Runtime, WorkerObjects};
 use serde_json::{Value, json};
 
+use super::retention::{self, Effective};
 use super::{Fleets, Lines, Pair};
 use crate::Reason;
+use crate::brokers::{Brokers, texts};
 use crate::fleet::Fleet;
 use crate::input::{Entry, Kind};
 use crate::report::listed;
@@ -24,7 +26,7 @@ pub(super) fn link_creation(lines: &mut Lines<'_>) {
 
     // A link continues the copies of an earlier one with its name.
     let mut earlier = link.clone();
-    earlier.spec.settings.state = LinkState::Paused;
+    earlier.spec.settings.state = LinkState::Mirroring;
     earlier.spec.settings.topics.overrides.iter_mut().for_each(|topic| topic.state = None);
     if link.spec.settings.wants(LinkState::Promoted) || link.spec.settings.wants(LinkState::FailedOver) {
         add_states(Pair { old: &earlier, new: &link }, lines);
@@ -35,6 +37,7 @@ pub(super) fn link_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut
     let Some(links) = entries.and_then(Entry::link) else { return };
     let links = links.as_ref();
     add_states(links, lines);
+    add_losses(fleets, links, lines);
 
     // A link that has failed over has no workers.
     if [links.old, links.new].iter().any(|link| link.spec.settings.state == LinkState::FailedOver) {
@@ -60,6 +63,26 @@ pub(super) fn link_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut
     }
 }
 
+/// Compares the keys of `configs.set` that both sides have. The other side of the rest is the source's value.
+fn add_losses(fleets: Fleets<'_>, links: Pair<&KafkaMirrorLink>, lines: &mut Lines<'_>) {
+    let configs = links.map(|link| texts(&link.spec.settings.configs.set));
+    let kafkas = Brokers::default();
+    let target = fleets.new.link_cluster(links.new, Side::Target).map(|cluster| cluster.entry.id.clone());
+    let backup = retention::backup(fleets, target, None);
+
+    for loss in retention::losses(configs.as_ref().map(|own| Effective { own, brokers: &kafkas })) {
+        if configs.old.contains_key(loss.key) && configs.new.contains_key(loss.key) {
+            let message = format!("{}, in every copy", loss.message);
+            lines.add_loss(
+                loss.reason,
+                &format!("spec.configs.set.{}", loss.key),
+                message,
+                loss.backup(backup),
+            );
+        }
+    }
+}
+
 fn add_states(links: Pair<&KafkaMirrorLink>, lines: &mut Lines<'_>) {
     let settings = links.map(|link| &link.spec.settings);
     add_state(settings.map(|settings| settings.state), "state", "spec.state", lines);
@@ -70,7 +93,7 @@ fn add_states(links: Pair<&KafkaMirrorLink>, lines: &mut Lines<'_>) {
         if settings.map(|settings| settings.override_of(topic).and_then(|topic| topic.state)).differs() {
             add_state(
                 settings.map(|settings| settings.state_of(topic)),
-                &format!("topic {topic}:"),
+                &format!("topic {topic}"),
                 &format!("{field}.state"),
                 lines,
             );
@@ -103,7 +126,7 @@ fn add_state(states: Pair<LinkState>, title: &str, field: &str, lines: &mut Line
         }
         (_, LinkState::Mirroring) => (Reason::Changed, "copying continues"),
     };
-    lines.add(reason, field, format!("{title} {:?} -> {:?}: {effect}", states.old, states.new));
+    lines.add(reason, field, format!("{title} becomes {:?}: {effect}", states.new));
 }
 
 /// Whether the Deployment gets another pod template; `None` if one side gets no Deployment.

@@ -21,6 +21,11 @@ impl Entry {
         self.has_sync_option("Force=true")
     }
 
+    pub(crate) fn is_hook(&self) -> bool {
+        self.annotation("helm.sh/hook").is_some()
+            || self.annotation("argocd.argoproj.io/hook").is_some_and(|hook| hook != "Skip")
+    }
+
     /// Whether Flux deletes and creates the object when the API server refuses its update.
     pub(crate) fn is_forced_by_flux(&self) -> bool {
         self.has_flux_setting("force", "enabled")

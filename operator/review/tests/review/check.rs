@@ -116,9 +116,10 @@ fn what_no_api_server_finds() {
         (
             "main",
             "spec/topicPolicies",
-            "[{name: a, partitions: {max: 3}}]",
+            "[{name: a, prefixes: [o], partitions: {max: 3}}]",
             "f.yaml:3: spec.partitions: …policy 'a'",
         ),
+        ("main", "spec/topicPolicies", "[{name: a, partitions: {max: 24}}]", "…offset.storage.partitions"),
         ("orders", "spec/replicas", "6", "…the cluster has 5"),
         ("orders", "spec/cluster", "mian", "…only 'shop/main'"),
         ("orders", "spec/config/remote.storage.enable", "true", "…needs a bucket"),
@@ -128,6 +129,13 @@ fn what_no_api_server_finds() {
         ("orders-value", "spec/schema", "'{'", "…spec.schema"),
         ("orders-value", "spec/references/0/subject", "orders-value", "…spec.references"),
         ("copy", "spec/topics/include", "['(']", "…spec.topics.include"),
+        ("copy", "spec/configs/set/retension.ms", "1", "…did you mean"),
+        (
+            "connect",
+            "spec/authentication/password/valueFrom/secretKeyRef",
+            "{name: database, key: pw}",
+            "…no key 'pw'",
+        ),
         ("workers", "spec/user", "null", "…needs a login"),
         ("workers", "spec/secrets", "null", "…cannot read Secret 'database'"),
     ] {
@@ -139,4 +147,10 @@ fn what_no_api_server_finds() {
 fn a_file_that_sops_has_encrypted_is_accepted() {
     let encrypted = shop().set("database", "stringData/password", "'ENC[AES256_GCM,data:x]'");
     expect(&encrypted.set("database", "sops/version", "'3'").set("orders", "sops/version", "'3'"), &[]);
+}
+
+#[test]
+fn each_forbidden_key_of_a_cluster_is_reported() {
+    let keys = shop().set("main", "spec/config", "{ssl.key.password: a, ssl.keystore.password: b}");
+    expect(&keys, &["…spec.config.ssl.key.password: ", "…spec.config.ssl.keystore.password: "]);
 }

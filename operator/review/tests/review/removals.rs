@@ -99,3 +99,18 @@ fn the_other_kinds() {
     old.set("orders-value", "spec/deletionPolicy", "Delete")
         .expect(&old.without("orders-value"), &["data-loss subject"]);
 }
+
+#[test]
+fn guards_hooks_and_the_secrets_of_a_cluster() {
+    shop()
+        .set("shop", ANNOTATIONS, "{argocd.argoproj.io/sync-options: Prune=false}")
+        .expect(&shop(), &["disruptive namespace"]);
+    shop().expect(
+        &shop().set("orders", ANNOTATIONS, "{helm.sh/hook: pre-upgrade}"),
+        &["data-loss …hook", "safe"],
+    );
+
+    let old =
+        shop().only(&["main", "database"]).set("main", "spec/listeners/0/certificate/secretName", "database");
+    old.expect(&old.without("database"), &["access cluster …Secret 'database' is removed"]);
+}

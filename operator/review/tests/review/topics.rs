@@ -44,6 +44,7 @@ fn a_shorter_retention_is_a_loss_however_it_comes_about() {
 fn a_retention_that_does_not_apply_is_no_loss() {
     let compacted = shop().set("orders", "spec/config/cleanup.policy", "compact");
     compacted.expect(&compacted.set("orders", RETENTION, "1"), &["safe"]);
+    compacted.expect(&shop().set("orders", RETENTION, "-1"), &["safe", "safe"]);
 
     let ignored = shop().set("orders", "spec/drift/mode", "Ignore");
     ignored.expect(&ignored.set("orders", RETENTION, "1"), &["safe …keeps its value"]);
@@ -118,12 +119,16 @@ fn an_unresolved_variable_is_unknown_and_hides_no_loss() {
     old.expect(&old.set("orders", RETENTION, "1"), &["data-loss", "unknown …spec.partitions"]);
     old.expect(&old.without("orders"), &["data-loss"]);
     shop().expect(&shop().set("orders", RETENTION, "${RETENTION}"), &["unknown …retention.ms"]);
+
+    let old = shop().set("orders", "spec/config/cleanup.policy", "${POLICY}");
+    old.expect(&old.set("orders", RETENTION, "1"), &["data-loss", "unknown"]);
 }
 
 #[test]
 fn live_objects_bring_their_status_and_are_pruned_only_on_request() {
     let git = shop().only(&["main", "payments"]);
     let live = git
+        .set("main", "metadata/uid", "m")
         .set("payments", "metadata/uid", "u")
         .set("payments", "status", "{topicId: t, partitions: 9}")
         .set("payments", "metadata/labels", "{set-by: flux}");
@@ -131,6 +136,7 @@ fn live_objects_bring_their_status_and_are_pruned_only_on_request() {
     live.expect(&git.set("payments", "spec/partitions", "4"), &["refused …has 9 partitions"]);
 
     let removed = git.without("payments");
+    live.set("main", "metadata/uid", "null").expect(&removed, &["data-loss"]);
     live.expect(&removed, &[]);
     let plan = compare(
         &live.read(Role::Reviewed),

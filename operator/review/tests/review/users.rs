@@ -72,3 +72,13 @@ fn the_limits_of_a_tenant_refuse_only_new_users() {
     limited
         .expect(&another.set("store.a", "metadata/namespace", "store"), &["refused user store.a …maxUsers"]);
 }
+
+#[test]
+fn a_grant_of_all_topics_or_for_links_is_access() {
+    let old = shop();
+    old.expect(&old.set("main", "spec/topicNamespaces", "[other]"), &["access"]);
+    old.expect(
+        &old.set("main", "spec/mirrorNamespaces", "[{namespace: other, access: [Read], prefixes: [o]}]"),
+        &["access"],
+    );
+}

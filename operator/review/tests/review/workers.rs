@@ -47,10 +47,47 @@ fn a_schema_is_compared_with_the_one_before_also_through_a_reference() {
 
     old.expect(
         &money(r#",{"name":"unit","type":"string"}"#),
-        &["refused subject orders-value …BACKWARD", "safe subject money"],
+        &["refused subject orders-value …BACKWARD: The field …(unit)", "safe subject money"],
     );
     old.expect(
         &money(r#",{"name":"unit","type":"string","default":""}"#),
         &["safe subject money", "safe …refers to"],
+    );
+}
+
+#[test]
+fn a_link_can_shorten_the_retention_of_its_copies() {
+    let with_retention = |value| shop().set("copy", "spec/configs/set/retention.ms", value);
+    with_retention("-1").expect(&with_retention("1000"), &["data-loss …in every copy", "disruptive"]);
+}
+
+#[test]
+fn a_source_topic_must_fit_the_policies_of_the_target() {
+    let mut old = shop().set("main", "spec/topicPolicies", "[{name: small, partitions: {max: 25}}]");
+    old.0.extend(shop().only(&["main"]).set("main", "metadata/name", "edge").0);
+    let old = old.set("copy", "spec/source", "{cluster: edge}");
+
+    let new = old.with("KafkaTopic", "clicks", "{cluster: edge, partitions: 26}");
+    old.expect(&new, &["refused link …'clicks' violates policy 'small'", "safe topic"]);
+    new.expect(&new, &[]);
+}
+
+#[test]
+fn a_dead_letter_queue_must_stay_writable() {
+    let old = shop()
+        .with(
+            "KafkaTopic",
+            "dlq.jobs",
+            "{cluster: main, config: {errors.deadletterqueue.group.enable: true}}",
+        )
+        .set("queue", "spec/config/errors.deadletterqueue.topic.name", "dlq.jobs")
+        .set("main", "spec/features/share.version", "2");
+    old.expect(
+        &old.set("dlq.jobs", "spec/config", "null"),
+        &["refused group …accepts no dead letters", "safe"],
+    );
+    old.expect(
+        &old.set("main", "spec/features/share.version", "1"),
+        &["refused group …gets no records", "disruptive"],
     );
 }
