@@ -119,7 +119,8 @@ fn after_code(error: &BrokerError) -> Option<String> {
         {
             format!("ottla topics create {} --validate-only", topic?)
         }
-        ErrorCode::PolicyViolation if says(" policy '") => "ottla configs describe broker default".to_owned(),
+        // The message has the limit, and a tenant may not describe the policies.
+        ErrorCode::PolicyViolation if says(" policy '") => return None,
         ErrorCode::PolicyViolation if says("mirror link") => "ottla mirror status".to_owned(),
         ErrorCode::PolicyViolation if says("restore") => "ottla backups status".to_owned(),
         ErrorCode::MessageTooLarge | ErrorCode::RecordListTooLarge => {
@@ -195,12 +196,7 @@ mod tests {
                 "read-only because of mirror link 'dr'",
                 "ottla mirror status",
             ),
-            (
-                "topic restored",
-                PolicyViolation,
-                "topic 'restored' violates policy 'p'",
-                "ottla configs describe broker default",
-            ),
+            ("topic restored", PolicyViolation, "topic 'restored' violates policy 'p'", ""),
             ("topic t", PolicyViolation, "too many partitions", ""),
             ("topic t", InvalidPartitions, "", ""),
             ("topic t", InvalidConfig, "", ""),

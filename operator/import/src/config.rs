@@ -105,7 +105,7 @@ fn is_kept(field: &Field<'_>, scope: Scope, key: &str, value: &str, checks: &dyn
             "Ottla loads no Java classes, so clients can get other principals: check the names in the ACLs and in \
              superUsers",
         ),
-        "create.topic.policy.class.name" | "alter.config.policy.class.name" if !value.is_empty() => field.dropped(
+        "create.topic.policy.class.name" | "alter.config.policy.class.name" if !value.is_empty() => field.needs_edit(
             "Ottla loads no Java classes, so this policy is not enforced: declare its rules in spec.topicPolicies",
         ),
         "remote.storage.enable" if value.eq_ignore_ascii_case("true") => {

@@ -96,7 +96,8 @@ fn policies_need_upgraded_nodes_but_can_always_be_removed() {
     old.features.retain(|feature| feature.name != POLICY_FEATURE);
     assert_eq!(world.register_as(&old).error_code, 0);
 
-    assert_eq!(world.set_config(BROKER, "", CONFIG_KEY, ""), OK);
+    assert_eq!(world.set_config(BROKER, "", CONFIG_KEY, ""), ErrorCode::InvalidConfig);
+    assert_eq!(world.set_config(BROKER, "", CONFIG_KEY, r#"{"version":1,"policies":[]}"#), OK);
     assert_eq!(world.set_policy(fields), ErrorCode::UnsupportedVersion);
 }
 

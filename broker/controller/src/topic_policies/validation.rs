@@ -54,6 +54,13 @@ pub(crate) fn check_new_value(image: &MetadataImage, broker: &str, json: &str) -
         )));
     }
 
+    // This is what `$(cat FILE)` gives for a mistyped name, and it must not lift every policy.
+    if json.trim().is_empty() {
+        return Err(invalid_config(format!(
+            "the value of {CONFIG_KEY} is empty; to remove all policies, delete the config"
+        )));
+    }
+
     let policies = parse(json).map_err(|error| {
         // The error may quote the input, and must fit into a response.
         invalid_config(format!("invalid value for {CONFIG_KEY}: {:.1000}", error.to_string()))

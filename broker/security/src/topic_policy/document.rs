@@ -123,6 +123,13 @@ impl Document {
     pub(super) fn parse(json: &str) -> Result<Self, InvalidPolicies> {
         let malformed = |error: serde_json::Error| InvalidPolicies::new("", error.to_string());
 
+        if !json.trim_start().starts_with('{') {
+            return Err(InvalidPolicies::new(
+                "",
+                r#"expected a JSON object such as {"version":1,"policies":[...]}"#,
+            ));
+        }
+
         let Header { version } = serde_json::from_str(json).map_err(malformed)?;
         if version != VERSION {
             let message = format!("this release reads only version {VERSION}, not {version}");

@@ -95,7 +95,7 @@ fn topic_policies(screen: &mut Screen, policies: &Value) {
     let names: Vec<&str> = items(&policies["names"]).iter().map(text).collect();
     screen.entry(
         "Policies",
-        &format!("{} of {}", counted(violations.len(), "violation"), names.join(", ")),
+        &format!("{} ({})", names.join(", "), counted(violations.len(), "violation")),
         1,
     );
     screen.list("", violations.iter().map(|violation| text(&violation["message"]).to_owned()), 2);
