@@ -96,7 +96,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("listeners", 300, "every type of listener with a client outside; changed addresses; network policies", &[Kubernetes, Java, Micromamba], super::listeners::run),
     Stage::extra("shared-rules", 600, "state topics, readable Secrets, required labels, forbidden PDBs and lost nodes", &[Kubernetes, Java], super::shared_rules::run),
     Stage::extra("platforms", 300, "dual-stack Services, enforced NetworkPolicies and random user IDs", &[Kubernetes, Java], super::platforms::run),
-    Stage::extra("gitops", 490, "repeated applies, Flux's pruning, a slow API server, foreign PDBs, the chart, the example fleet", &[Kubernetes], super::gitops::run),
+    Stage::extra("gitops", 680, "repeated applies, Flux's pruning, a slow API server, foreign PDBs, the chart, the example fleet", &[Kubernetes], super::gitops::run),
     Stage::gate("pull-requests", 40, "the jobs for GitHub and GitLab on the example fleet; check and plan on 10,000 topics", &[Kubernetes, Git, Curl, ShellCheck], super::pull_requests::run),
     Stage::gate("gitops-lint", 120, "the driver of Flux's library under go vet", &[Go], super::gitops_lint::run),
     Stage::gate("health-checks", 15, "the Argo CD health checks against recorded statuses", &[Lua], super::health_checks::run),

@@ -226,6 +226,12 @@ impl Entry {
         }
     }
 
+    /// Whether the spec or the status has a topic's `partitions` or `replicas`. Otherwise they are only assumed, because the
+    /// cluster's default may have changed since the topic was created.
+    pub(crate) fn has_count(&self, field: &str) -> bool {
+        self.object["spec"][field].is_number() || self.object["status"][field].is_number()
+    }
+
     /// Whether a value at or below `path` is unresolved.
     pub(crate) fn is_unresolved(&self, path: &str) -> bool {
         self.unresolved.iter().any(|unresolved| is_within(unresolved, path))

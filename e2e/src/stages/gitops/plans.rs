@@ -100,6 +100,9 @@ fn merge(lab: &Lab, old: &Git, new: &Git) -> Result<()> {
     for (name, (kind, _)) in &pruned.0 {
         lab.wait(&format!("{kind}.ottla.dev/{name}"), "delete")?;
     }
+
+    // A cluster is ready for a moment between a scale-down and the restart that follows from it.
+    check_nodes(lab, &plans[0], &pods)?;
     sync(lab, &new.manifests())?;
 
     let after = observe(lab)?;

@@ -23,6 +23,8 @@ pub fn as_planned(lab: &Lab, change: impl FnOnce() -> Result<()>) -> Result<()> 
 }
 
 pub fn live_resources(lab: &Lab) -> Result<String> {
+    // kubectl looks a category up in its discovery cache, which may be older than the CRDs. This refreshes it.
+    lab.kubectl(&["api-resources"])?;
     lab.kubectl(&["get", "ottla", "-o", "yaml"])
 }
 
@@ -50,13 +52,26 @@ pub fn pod_uids(lab: &Lab, selector: &str) -> Result<BTreeMap<String, String>> {
         .collect())
 }
 
+/// Waits until the pods that the plan names are gone, and checks that no other is.
 pub fn check_nodes(lab: &Lab, changes: &[Value], before: &BTreeMap<String, String>) -> Result<()> {
-    let now = pod_uids(lab, NODES)?;
-    let replaced: BTreeSet<&str> =
-        before.keys().filter(|name| now.get(*name) != before.get(*name)).map(String::as_str).collect();
-
     let named = changes.iter().filter_map(|change| change["pods"].as_array()).flatten();
     let named: BTreeSet<&str> = named.filter_map(Value::as_str).collect();
+
+    let replaced = process::wait_for_slowly(
+        &format!("the planned pods {named:?} to be replaced or deleted"),
+        LIMIT,
+        || {
+            let now = pod_uids(lab, NODES)?;
+            let replaced: BTreeSet<&str> = before
+                .keys()
+                .filter(|name| now.get(*name) != before.get(*name))
+                .map(String::as_str)
+                .collect();
+            Ok(replaced.is_superset(&named).then_some(replaced))
+        },
+    )
+    .with_context(|| lab.describe())?;
+
     ensure!(
         replaced == named,
         "the plan named the pods {named:?}, but {replaced:?} were replaced or deleted"

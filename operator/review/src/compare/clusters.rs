@@ -254,19 +254,35 @@ fn add_missing_brokers(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut L
         return;
     }
 
-    let too_wide = fleets.new.members(&clusters.new.entry.id, Kind::Topic).filter(|entry| {
-        let replicas =
-            fleets.old.counterpart(entry).and_then(|old| fleets.old.applied_topic(old)?.replication_factor);
-        entry.object["spec"]["replicas"].is_null()
-            && replicas.is_some_and(|replicas| replicas as usize > broker_count)
-    });
-    let names: Vec<String> = too_wide.map(|entry| entry.kafka_name()).collect();
-    if !names.is_empty() {
-        let message = format!(
-            "spec.pools: {broker_count} broker(s) are too few for the replicas of {}: keep more, or set spec.replicas there",
-            listed(names)
+    let mut known = Vec::new();
+    let mut assumed = Vec::new();
+    for entry in fleets.new.members(&clusters.new.entry.id, Kind::Topic) {
+        let Some(old) = fleets.old.counterpart(entry) else { continue };
+        let Some(replicas) = fleets.old.applied_topic(old).and_then(|topic| topic.replication_factor) else {
+            continue;
+        };
+
+        if entry.object["spec"]["replicas"].is_null() && replicas as usize > broker_count {
+            let names = if old.has_count("replicas") { &mut known } else { &mut assumed };
+            names.push(entry.kafka_name());
+        }
+    }
+
+    let shortage =
+        |names| format!("{broker_count} broker(s) are too few for the replicas of {}", listed(names));
+    let advice = "keep more, or set spec.replicas there";
+    if !known.is_empty() {
+        lines.refuse(&Verdict::stalled(
+            plan::Reason::TooFewBrokers,
+            format!("spec.pools: {}: {advice}", shortage(known)),
+        ));
+    }
+    if !assumed.is_empty() {
+        lines.add(
+            Reason::DependsOnLiveState,
+            "",
+            format!("{}, if created with the present default: {advice}", shortage(assumed)),
         );
-        lines.refuse(&Verdict::stalled(plan::Reason::TooFewBrokers, message));
     }
 }
 

@@ -72,6 +72,17 @@ fn apply(
     resource.has_finalizer = entries.old.id == entries.new.id;
     resource.status.topic_id = resource.has_finalizer.then(|| live.id.clone());
 
+    // No label overrides a refusal, so none may rest on an assumed number.
+    let requested = resource.spec.partitions;
+    if !entries.old.has_count("partitions") && (1..before.partition_count).contains(&requested) {
+        let message = format!(
+            "partitions become {requested}: that is refused if the topic was created with the present default, {}",
+            before.partition_count
+        );
+        lines.add(Reason::DependsOnLiveState, "spec.partitions", message);
+        resource.spec.partitions = before.partition_count;
+    }
+
     let protected = cluster.map_or_else(
         || Ok(resource.clone()),
         |cluster| cluster.state_topics.protect_resource(&resource, Some(before)),

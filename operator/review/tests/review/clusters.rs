@@ -61,14 +61,12 @@ fn pools_and_volumes() {
     old.expect(&old.set("main", "spec/state", "Stopped"), &["disruptive …neither read nor write"]);
 
     let with_topic = one_pool.with("KafkaTopic", "wide", "{cluster: main}");
-    with_topic.expect(
-        &with_topic.set("main", "spec/pools/0/replicas", "1"),
-        &[
-            "refused …too few for the replicas of wide",
-            "disruptive …loses 2 of 3",
-            "disruptive …main-nodes-0",
-        ],
-    );
+    let one_node = with_topic.set("main", "spec/pools/0/replicas", "1");
+    with_topic
+        .expect(&one_node, &["disruptive …loses 2 of 3", "disruptive …main-nodes-0", "unknown …too few"]);
+
+    let with_status = with_topic.set("wide", "status", "{topicId: t, replicas: 3}");
+    with_status.expect(&one_node, &["refused …too few for the replicas of wide", "disruptive", "disruptive"]);
 }
 
 #[test]

@@ -93,6 +93,7 @@ fn partitions_and_replicas() {
     old.expect(&old.set("orders", "spec/partitions", "7"), &["irreversible …6 -> 7"]);
     old.expect(&old.set("orders", "spec/partitions", "5"), &["refused …not shrink to 5 (f.yaml:3)"]);
     old.expect(&old.set("payments", "spec/partitions", "4"), &["irreversible …3 -> 4"]);
+    old.expect(&old.set("payments", "spec/partitions", "2"), &["unknown …refused if"]);
     old.expect(
         &old.set("orders", "spec/replicas", "1"),
         &["disruptive …3 -> 1", "disruptive …lost with its disk"],
