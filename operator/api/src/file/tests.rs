@@ -164,7 +164,7 @@ fn local_validation_rejects_what_the_api_server_rejects() {
 
         // As in `spec.config[node.id]`, which is `spec.config.node.id` here.
         let field = match field.split_once(".config[") {
-            Some((parent, key)) if key.ends_with(']') => {
+            Some((parent, key)) if !key.starts_with(char::is_numeric) => {
                 format!("{parent}.config.{}", key.trim_end_matches(']'))
             }
             _ => field.to_owned(),

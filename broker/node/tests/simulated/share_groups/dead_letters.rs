@@ -163,7 +163,7 @@ fn a_record_waits_while_a_topic_policy_refuses_its_queue() {
         assert_eq!(worker.settled_start().await, 0);
         assert_eq!(metrics.blocked_partitions.get(), 1);
 
-        set_default(security::topic_policy::CONFIG_KEY, "").await;
+        set_default(security::topic_policy::CONFIG_KEY, r#"{"version":1,"policies":[]}"#).await;
         assert_eq!(worker.settled_start().await, 1);
     });
 }
