@@ -103,6 +103,8 @@ mod describe_acls_request;
 mod describe_acls_response;
 mod describe_client_quotas_request;
 mod describe_client_quotas_response;
+mod describe_clients_request;
+mod describe_clients_response;
 mod describe_cluster_request;
 mod describe_cluster_response;
 mod describe_configs_request;
@@ -125,6 +127,8 @@ mod describe_remote_storage_request;
 mod describe_remote_storage_response;
 mod describe_resource_owners_request;
 mod describe_resource_owners_response;
+mod describe_session_request;
+mod describe_session_response;
 mod describe_share_group_offsets_request;
 mod describe_share_group_offsets_response;
 mod describe_topic_partitions_request;
@@ -409,6 +413,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::DescribeAclsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeClientQuotasRequest>(Kind::Request(48)),
     MessageType::of::<wire::DescribeClientQuotasResponse>(Kind::Response),
+    MessageType::of::<wire::DescribeClientsRequest>(Kind::Request(20015)),
+    MessageType::of::<wire::DescribeClientsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeClusterRequest>(Kind::Request(60)),
     MessageType::of::<wire::DescribeClusterResponse>(Kind::Response),
     MessageType::of::<wire::DescribeConfigsRequest>(Kind::Request(32)),
@@ -431,6 +437,8 @@ pub static MESSAGES: &[MessageType] = &[
     MessageType::of::<wire::DescribeRemoteStorageResponse>(Kind::Response),
     MessageType::of::<wire::DescribeResourceOwnersRequest>(Kind::Request(20008)),
     MessageType::of::<wire::DescribeResourceOwnersResponse>(Kind::Response),
+    MessageType::of::<wire::DescribeSessionRequest>(Kind::Request(20016)),
+    MessageType::of::<wire::DescribeSessionResponse>(Kind::Response),
     MessageType::of::<wire::DescribeShareGroupOffsetsRequest>(Kind::Request(90)),
     MessageType::of::<wire::DescribeShareGroupOffsetsResponse>(Kind::Response),
     MessageType::of::<wire::DescribeTopicPartitionsRequest>(Kind::Request(75)),

@@ -141,6 +141,8 @@ const TABLE: &[(ApiKey, Range, Range)] = &[
     (ApiKey::RestoreTopic, Some((0, 0)), None),
     (ApiKey::ListRecoveryPoints, Some((0, 0)), None),
     (ApiKey::DescribeFollowerLag, Some((0, 0)), None),
+    (ApiKey::DescribeClients, Some((0, 0)), None),
+    (ApiKey::DescribeSession, Some((0, 0)), Some((0, 0))),
 ];
 
 #[cfg(test)]

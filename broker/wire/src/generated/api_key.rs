@@ -107,4 +107,6 @@ crate::api_key::api_keys! {
     20012 RestoreTopic 0..=0 Some(0);
     20013 ListRecoveryPoints 0..=0 Some(0);
     20014 DescribeFollowerLag 0..=0 Some(0);
+    20015 DescribeClients 0..=0 Some(0);
+    20016 DescribeSession 0..=0 Some(0);
 }
