@@ -15,6 +15,7 @@ pub mod quota;
 pub mod sasl;
 pub mod scram;
 mod secret;
+pub mod service_account;
 pub mod topic_policy;
 
 pub use principal::{Principal, Requester, trim_like_java};

@@ -13,6 +13,7 @@ pub use keys::KeySet;
 use model::TimestampMs;
 use serde_json::{Map, Value};
 
+use crate::service_account::ServiceAccountNames;
 use crate::{Secret, trim_like_java};
 
 type Claims = Map<String, Value>;
@@ -27,7 +28,7 @@ const LIFETIME_MS_MAX: i64 = i64::MAX / 1_000_000;
 pub struct Validator {
     /// Kafka's unsecured validator: tokens must have `"alg":"none"` instead of a signature. Anyone can make one.
     pub is_unsecured: bool,
-    /// The required `iss`.
+    /// The required `iss`. For ServiceAccounts it defaults to the issuer that the key set names.
     pub issuer: Option<String>,
     /// `aud` must contain one of these, unless there are none.
     pub audiences: Vec<String>,
@@ -39,6 +40,8 @@ pub struct Validator {
     pub subject_claim: String,
     /// The tolerance for `exp` and `nbf`.
     pub clock_skew: Duration,
+    /// Whether the subject may be, or must be, a ServiceAccount.
+    pub service_accounts: ServiceAccountNames,
 }
 
 /// A token that was accepted.
@@ -129,10 +132,26 @@ impl Validator {
             }
         }
 
-        self.check_claims(&object(claims).ok_or_else(malformed)?, now)
+        let claims = object(claims).ok_or_else(malformed)?;
+        self.check_claims(&claims, self.required_issuer(keys)?, now)
     }
 
-    fn check_claims(&self, claims: &Claims, TimestampMs(now): TimestampMs) -> Result<ValidToken, TokenError> {
+    fn required_issuer<'a>(&'a self, keys: &'a KeySet) -> Result<Option<&'a str>, TokenError> {
+        if self.issuer.is_some() || self.service_accounts != ServiceAccountNames::Required {
+            return Ok(self.issuer.as_deref());
+        }
+
+        let unknown =
+            "cannot be verified, because the key set names no issuer; set sasl.oauthbearer.expected.issuer";
+        keys.issuer().map(Some).ok_or_else(|| invalid(unknown))
+    }
+
+    fn check_claims(
+        &self,
+        claims: &Claims,
+        issuer: Option<&str>,
+        TimestampMs(now): TimestampMs,
+    ) -> Result<ValidToken, TokenError> {
         let missing = |name: &str| invalid(format!("has no claim '{name}'"));
         if !self.is_unsecured {
             check_types(claims)?;
@@ -156,7 +175,7 @@ impl Validator {
             return Err(invalid(format!("expires before its '{name}'")));
         }
 
-        if let Some(issuer) = self.issuer.as_deref().filter(|issuer| text(claims, "iss") != Some(issuer)) {
+        if let Some(issuer) = issuer.filter(|issuer| text(claims, "iss") != Some(issuer)) {
             return Err(invalid(format!(
                 "has the issuer {:?}, not {issuer:?}",
                 text(claims, "iss").unwrap_or_default()
@@ -185,6 +204,7 @@ impl Validator {
             return Err(invalid(format!("has a claim '{}' that is not valid Unicode", self.subject_claim)));
         }
 
+        self.service_accounts.check(&subject).map_err(|reason| invalid(format!("is refused: {reason}")))?;
         Ok(ValidToken { subject, expires_at: TimestampMs(expires_at) })
     }
 }

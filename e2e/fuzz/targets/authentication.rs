@@ -53,6 +53,7 @@ fn log_in(mechanism: Mechanism, input: &[u8], keys: &KeySet) {
         scope_claim: "scope".to_owned(),
         subject_claim: "sub".to_owned(),
         clock_skew: Duration::ZERO,
+        service_accounts: Default::default(),
     };
 
     let config = ServerConfig { oauth: Some(oauth), ..Default::default() };

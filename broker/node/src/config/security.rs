@@ -109,6 +109,9 @@ impl ListenerSecurity {
             return Ok(Principal::for_internal_peer(subject));
         }
         let unmapped = || format!("none of ssl.principal.mapping.rules matches the subject {subject:?}");
-        Ok(Principal::user(&self.mapping_rules.apply(subject).ok_or_else(unmapped)?))
+        let user = self.mapping_rules.apply(subject).ok_or_else(unmapped)?;
+
+        self.sasl.service_accounts.check(&user)?;
+        Ok(Principal::user(&user))
     }
 }

@@ -59,6 +59,7 @@ fn config(node: i32) -> NodeConfig {
         scope_claim: "scope".to_owned(),
         subject_claim: "sub".to_owned(),
         clock_skew: Duration::ZERO,
+        service_accounts: Default::default(),
     };
 
     let security = ListenerSecurity {

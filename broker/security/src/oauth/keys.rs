@@ -10,7 +10,10 @@ const KEY_COUNT_MAX: usize = 1000;
 
 /// The signing keys of a JWKS document. The default is empty and verifies nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct KeySet(Vec<Key>);
+pub struct KeySet {
+    keys: Vec<Key>,
+    issuer: Option<String>,
+}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Key {
@@ -39,14 +42,19 @@ impl KeySet {
         let keys: Vec<Key> = entries.iter().filter_map(|entry| Key::parse(entry.as_object()?)).collect();
         match keys.len() {
             0 => Err("it has no RSA, EC or Ed25519 key for signatures".to_owned()),
-            1..=KEY_COUNT_MAX => Ok(Self(keys)),
+            1..=KEY_COUNT_MAX => Ok(Self { keys, issuer: document["issuer"].as_str().map(str::to_owned) }),
             _ => Err(format!("it has more than {KEY_COUNT_MAX} keys")),
         }
     }
 
     /// How many keys there are.
     pub fn key_count(&self) -> usize {
-        self.0.len()
+        self.keys.len()
+    }
+
+    /// The member `issuer`, which the operator adds to the API server's document so that both change together.
+    pub(super) fn issuer(&self) -> Option<&str> {
+        self.issuer.as_deref()
     }
 
     pub(super) fn verify(
@@ -56,7 +64,8 @@ impl KeySet {
         message: &[u8],
         signature: &[u8],
     ) -> Result<(), TokenError> {
-        let mut candidates = self.0.iter().filter(|key| id.is_none() || key.id.as_deref() == id).peekable();
+        let mut candidates =
+            self.keys.iter().filter(|key| id.is_none() || key.id.as_deref() == id).peekable();
         if candidates.peek().is_none() {
             return Err(TokenError::UnknownKey(id.unwrap_or_default().chars().take(200).collect()));
         }

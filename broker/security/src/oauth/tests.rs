@@ -14,6 +14,7 @@ pub(crate) fn validator() -> Validator {
         scope_claim: "scope".to_owned(),
         subject_claim: "sub".to_owned(),
         clock_skew: Duration::from_secs(30),
+        service_accounts: ServiceAccountNames::Unreserved,
     }
 }
 

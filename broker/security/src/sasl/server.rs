@@ -14,6 +14,7 @@ use crate::delegation::TokenLookup;
 use crate::kerberos::{Acceptor, KerberosLoginError, Negotiation, Progress};
 use crate::oauth::{KeySet, TokenError, Validator};
 use crate::scram::{Credential, ScramMechanism};
+use crate::service_account::ServiceAccountNames;
 use scram::ScramState;
 
 /// The longest user name and client nonce.
@@ -35,6 +36,8 @@ pub struct ServerConfig {
     pub kerberos: Option<Arc<Acceptor>>,
     /// Whether SCRAM accepts delegation tokens alone, and no passwords.
     pub scram_takes_only_tokens: bool,
+    /// The rule for the names of all credentials but OAUTHBEARER tokens, whose rule is in `oauth`.
+    pub service_accounts: ServiceAccountNames,
 }
 
 impl ServerConfig {
@@ -101,10 +104,16 @@ impl ServerContext<'_> {
         };
 
         if is_known && is_valid {
+            self.check_name(user)?;
             Ok(Login { credential, ..Login::for_user(user) })
         } else {
             Err(LoginError::invalid_credentials(user, is_known))
         }
+    }
+
+    /// Runs after the credential is verified, so the client may learn why it is refused.
+    fn check_name(&self, user: &str) -> Result<(), LoginError> {
+        self.config.service_accounts.check(user).map_err(LoginError::public)
     }
 
     fn decoy(&self, mechanism: ScramMechanism, user: &str) -> Credential {
@@ -137,7 +146,7 @@ impl Login {
 pub struct LoginError {
     /// For the client. It is the same for an unknown user and a wrong password.
     pub message: String,
-    /// For the broker's log. It contains no secret.
+    /// For the broker's log and the audit log. It contains no password or token.
     pub reason: String,
 }
 
@@ -161,6 +170,7 @@ pub enum ServerStep {
 pub struct ServerExchange {
     mechanism: Mechanism,
     state: State,
+    claimed_user: Option<String>,
 }
 
 #[derive(Debug)]
@@ -206,12 +216,19 @@ fn check_authorization_id(authorization_id: Option<&str>, user: &str) -> Result<
 impl ServerExchange {
     /// Starts an exchange after a successful handshake.
     pub fn new(mechanism: Mechanism) -> Self {
-        Self { mechanism, state: State::Start }
+        Self { mechanism, state: State::Start, claimed_user: None }
     }
 
     /// The mechanism of the handshake.
     pub fn mechanism(&self) -> Mechanism {
         self.mechanism
+    }
+
+    /// The unverified user name of a PLAIN or SCRAM client, or the id of its delegation token, also after a failure.
+    ///
+    /// An id that no token has is left out, because a client that swaps the id and the HMAC sends its secret there.
+    pub fn claimed_user(&self) -> Option<&str> {
+        self.claimed_user.as_deref()
     }
 
     /// Evaluates the client's next token.
@@ -220,17 +237,19 @@ impl ServerExchange {
         let step = match (state, self.mechanism, str::from_utf8(token)) {
             (State::AwaitsAcknowledgement(failure), ..) => Err(failure),
             (State::Start, Mechanism::Gssapi, _) => match &context.config.kerberos {
-                Some(acceptor) => self.gssapi(acceptor.accept(token, context.now, context.random)),
+                Some(acceptor) => self.gssapi(acceptor.accept(token, context.now, context.random), context),
                 None => Err(LoginError::public("the listener has no keytab")),
             },
-            (State::NegotiatesGssapi(negotiation), ..) => self.gssapi(negotiation.step(token)),
-            (State::Start, Mechanism::Plain, Ok(message)) => plain(message, context),
+            (State::NegotiatesGssapi(negotiation), ..) => self.gssapi(negotiation.step(token), context),
+            (State::Start, Mechanism::Plain, Ok(message)) => self.plain(message, context),
             (State::Start, Mechanism::OAuthBearer, Ok(message)) => self.bearer(message, context),
             (State::Start, Mechanism::Scram(mechanism), Ok(message)) => {
-                scram::challenge(mechanism, message, context).map(|(state, challenge)| {
-                    self.state = State::AwaitsProof(Box::new(state));
-                    ServerStep::Challenge(challenge)
-                })
+                scram::challenge(mechanism, message, context, &mut self.claimed_user).map(
+                    |(state, challenge)| {
+                        self.state = State::AwaitsProof(Box::new(state));
+                        ServerStep::Challenge(challenge)
+                    },
+                )
             }
             (State::AwaitsProof(state), Mechanism::Scram(mechanism), Ok(message)) => {
                 scram::verify(mechanism, message, *state, context)
@@ -240,13 +259,20 @@ impl ServerExchange {
         step.unwrap_or_else(ServerStep::LoginError)
     }
 
-    fn gssapi(&mut self, progress: Result<Progress, KerberosLoginError>) -> Result<ServerStep, LoginError> {
+    fn gssapi(
+        &mut self,
+        progress: Result<Progress, KerberosLoginError>,
+        context: &ServerContext<'_>,
+    ) -> Result<ServerStep, LoginError> {
         match progress {
             Ok(Progress::Challenge(token, negotiation)) => {
                 self.state = State::NegotiatesGssapi(negotiation);
                 Ok(ServerStep::Challenge(token))
             }
-            Ok(Progress::Authenticated(user)) => Ok(ServerStep::Success(Vec::new(), Login::for_user(user))),
+            Ok(Progress::Authenticated(user)) => {
+                context.check_name(&user)?;
+                Ok(ServerStep::Success(Vec::new(), Login::for_user(user)))
+            }
             Err(KerberosLoginError { reason, is_retriable: true }) => {
                 Ok(ServerStep::Retry(LoginError::public(reason)))
             }
@@ -290,12 +316,14 @@ impl ServerExchange {
             }
         }
     }
-}
 
-fn plain(message: &str, context: &ServerContext<'_>) -> Result<ServerStep, LoginError> {
-    let [authorization_id, user, password] = message.splitn(4, '\0').collect::<Vec<_>>()[..] else {
-        return Err(LoginError::malformed(Mechanism::Plain));
-    };
-    check_authorization_id(Some(authorization_id).filter(|id| !id.is_empty()), user)?;
-    Ok(ServerStep::Success(Vec::new(), context.verify_password(Mechanism::Plain, user, password)?))
+    fn plain(&mut self, message: &str, context: &ServerContext<'_>) -> Result<ServerStep, LoginError> {
+        let [authorization_id, user, password] = message.splitn(4, '\0').collect::<Vec<_>>()[..] else {
+            return Err(LoginError::malformed(Mechanism::Plain));
+        };
+        self.claimed_user = Some(user.chars().take(FIELD_BYTES_MAX).collect());
+
+        check_authorization_id(Some(authorization_id).filter(|id| !id.is_empty()), user)?;
+        Ok(ServerStep::Success(Vec::new(), context.verify_password(Mechanism::Plain, user, password)?))
+    }
 }

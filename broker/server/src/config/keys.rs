@@ -35,6 +35,7 @@ pub(super) const AUTHENTICATION_TIMEOUT: &str = "ottla.authentication.timeout.ms
 pub(super) const UNAUTHENTICATED_MAX: &str = "ottla.max.unauthenticated.connections";
 pub(super) const REFUSED_SERIALS: &str = "ottla.ssl.refused.serials.location";
 pub(super) const PLAIN_USES_SCRAM: &str = "ottla.sasl.plain.scram.credentials";
+pub(super) const SERVICE_ACCOUNTS: &str = "ottla.sasl.oauthbearer.service.accounts";
 pub(super) const SCRAM_TOKENS_ONLY: &str = "ottla.sasl.scram.tokens.only";
 pub(super) const JWKS_TRUSTSTORE: &str = "ottla.sasl.oauthbearer.jwks.truststore.location";
 
@@ -321,6 +322,14 @@ pub const OWN_KEYS: &[OwnKey] = &[
         is_per_listener: true,
         default: "false",
         doc: "If `true`, SCRAM accepts delegation tokens and no passwords.",
+    },
+    OwnKey {
+        name: SERVICE_ACCOUNTS,
+        is_per_listener: true,
+        default: "false",
+        doc: "If `true`, OAUTHBEARER accepts only [ServiceAccounts](../operations/use-service-accounts.md), and no other \
+              login on this node may have a name that starts with `system:serviceaccount:`. The expected issuer \
+              defaults to the member `issuer` of the key set.",
     },
     OwnKey {
         name: PLAIN_USES_SCRAM,

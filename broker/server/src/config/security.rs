@@ -19,6 +19,8 @@ use security::acl::AuthorizerConfig;
 use security::delegation::TokenKey;
 use security::kerberos::ReplayCache;
 use security::mapping::MappingRules;
+use security::sasl::Mechanism;
+use security::service_account::ServiceAccountNames;
 use security::{Principal, trim_like_java};
 
 use super::entries::Entries;
@@ -51,6 +53,7 @@ pub(super) fn read(
     let mut sources = SecuritySources::default();
     let mut by_name = BTreeMap::new();
     let internal = internal_listeners(entries, listeners)?;
+    let service_accounts = service_account_names(entries, listeners)?;
     for (name, protocol) in &listeners.protocols {
         let keys = ListenerKeys::new(entries, name);
         let is_bound = listeners.own.iter().any(|listener| listener.name == *name);
@@ -69,7 +72,8 @@ pub(super) fn read(
 
         sources.tls.extend(tls.map(|tls| (name.clone(), tls)));
         if is_bound && *protocol != SecurityProtocol::Plaintext {
-            by_name.insert(name.clone(), listener(&keys, *protocol, is_internal, &mut sources, remarks)?);
+            let security = listener(&keys, *protocol, is_internal, service_accounts, &mut sources, remarks)?;
+            by_name.insert(name.clone(), security);
         }
     }
 
@@ -120,6 +124,20 @@ fn internal_listeners(entries: &Entries<'_>, listeners: &Listeners) -> Result<Ve
         }
         None => Ok(names),
     }
+}
+
+/// The rule for all credentials but the tokens of ServiceAccounts. A listener that only other nodes bind counts too.
+fn service_account_names(
+    entries: &Entries<'_>,
+    listeners: &Listeners,
+) -> Result<ServiceAccountNames, ConfigError> {
+    for name in &listeners.mapped_names {
+        let keys = ListenerKeys::new(entries, name).for_mechanism(Mechanism::OAuthBearer);
+        if keys.is_true(own::SERVICE_ACCOUNTS)? {
+            return Ok(ServiceAccountNames::Refused);
+        }
+    }
+    Ok(ServiceAccountNames::Unreserved)
 }
 
 fn split(list: &str, separator: char) -> impl Iterator<Item = &str> {
@@ -174,6 +192,7 @@ fn listener(
     keys: &ListenerKeys<'_>,
     protocol: SecurityProtocol,
     is_internal: bool,
+    service_accounts: ServiceAccountNames,
     sources: &mut SecuritySources,
     remarks: &mut Vec<Remark>,
 ) -> Result<Arc<ListenerSecurity>, ConfigError> {
@@ -186,6 +205,8 @@ fn listener(
     let mapping_rules =
         MappingRules::parse(&keys.text(key).unwrap_or_default()).map_err(|reason| keys.error(key, reason))?;
     let mut security = ListenerSecurity { is_internal, mapping_rules, ..Default::default() };
+    security.sasl.service_accounts = service_accounts;
+
     let jwks =
         if protocol.has_sasl() { sasl::configure(keys, &mut security, sources, remarks)? } else { None };
     if let Some(paths) = keys.text(own::REFUSED_SERIALS) {

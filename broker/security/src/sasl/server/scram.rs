@@ -23,11 +23,12 @@ pub(super) struct ScramState {
     transcript: String,
 }
 
-/// Evaluates the first message, and returns the challenge.
+/// Evaluates the first message, and returns the challenge. It may set `claimed_user` even if it fails.
 pub(super) fn challenge(
     mechanism: ScramMechanism,
     message: &str,
     context: &mut ServerContext<'_>,
+    claimed_user: &mut Option<String>,
 ) -> Result<(ScramState, Vec<u8>), LoginError> {
     let malformed = || LoginError::malformed(mechanism);
     let (header, bare) = split_gs2_header(message).ok_or_else(malformed)?;
@@ -39,8 +40,13 @@ pub(super) fn challenge(
     }
 
     let is_token = attributes.any(|extension| extension.eq_ignore_ascii_case(TOKEN_EXTENSION));
+    let token = is_token.then(|| (context.delegation_token)(mechanism, &user));
+    if matches!(token, None | Some(TokenLookup::Found { .. })) {
+        *claimed_user = Some(user.clone());
+    }
+
     check_authorization_id(header.authorization_id.as_deref(), &user)?;
-    let (decoy, stored) = match is_token.then(|| (context.delegation_token)(mechanism, &user)) {
+    let (decoy, stored) = match token {
         None if context.config.scram_takes_only_tokens => {
             return Err(LoginError::public(
                 "this listener accepts SCRAM only for delegation tokens; add tokenauth=true, or use its other mechanism",
@@ -107,6 +113,9 @@ pub(super) fn verify(
     } else {
         Login { credential: Some(mechanism), ..Login::for_user(state.user) }
     };
+
+    // This also refuses a ServiceAccount's delegation token, which would outlive its pod by days.
+    context.check_name(&login.user)?;
     Ok(ServerStep::Success(format!("v={verifier}").into_bytes(), login))
 }
 

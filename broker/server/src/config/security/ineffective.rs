@@ -4,6 +4,7 @@ use controller::config::broker_key_of_name;
 use env::machine::ClientAuth;
 use node::{SecurityConfig, SecurityProtocol};
 use security::sasl::Mechanism;
+use security::service_account::ServiceAccountNames;
 
 use super::SecuritySources;
 use super::keys::ListenerKeys;
@@ -92,7 +93,29 @@ impl Setup<'_> {
                 "ssl.protocol has no effect, and listener {listener} accepts TLS 1.2 too; set ssl.enabled.protocols"
             ));
         }
+
+        warnings.extend(self.open_to_all_pods(listener));
         warnings
+    }
+
+    /// Any pod can get a token for any audience, so only ACLs restrict a listener for ServiceAccounts.
+    fn open_to_all_pods(&self, listener: &str) -> Option<String> {
+        let validator = self.config.listeners[listener].sasl.oauth.as_ref()?;
+        if validator.service_accounts != ServiceAccountNames::Required {
+            return None;
+        }
+
+        let effect = match &self.config.authorizer {
+            None => "do everything; set authorizer.class.name".to_owned(),
+            Some(authorizer) if authorizer.only_logs_denials => {
+                "do everything until ACLs are enforced".to_owned()
+            }
+            Some(authorizer) if authorizer.allows_resources_without_acls => {
+                format!("use every resource without ACLs; set {}=false", own::ALLOW_WITHOUT_ACLS)
+            }
+            Some(_) => return None,
+        };
+        Some(format!("every pod can log in at listener {listener}, and may {effect}"))
     }
 
     /// `prefix` is a listener's name, and perhaps a mechanism's.

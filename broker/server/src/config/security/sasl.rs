@@ -10,6 +10,7 @@ use node::ListenerSecurity;
 use security::jaas::JaasEntry;
 use security::oauth::Validator;
 use security::sasl::Mechanism;
+use security::service_account::ServiceAccountNames;
 
 use super::keys::ListenerKeys;
 use super::{SecuritySources, split};
@@ -98,11 +99,17 @@ pub(super) fn configure(
                 }
             }
             Mechanism::OAuthBearer => {
+                let service_accounts = if keys.is_true(own::SERVICE_ACCOUNTS)? {
+                    ServiceAccountNames::Required
+                } else {
+                    security.sasl.service_accounts
+                };
+
                 jwks = jwks_settings(&keys, &entry)?;
                 security.sasl.oauth = Some(if jwks.is_some() {
-                    validator(&keys)?
+                    validator(&keys, service_accounts)?
                 } else {
-                    unsecured_validator(&keys, &entry, remarks)?
+                    unsecured_validator(&keys, &entry, service_accounts, remarks)?
                 });
             }
         }
@@ -163,7 +170,10 @@ fn jwks_settings(keys: &ListenerKeys<'_>, entry: &JaasEntry) -> Result<Option<Jw
     }))
 }
 
-fn validator(keys: &ListenerKeys<'_>) -> Result<Validator, ConfigError> {
+fn validator(
+    keys: &ListenerKeys<'_>,
+    service_accounts: ServiceAccountNames,
+) -> Result<Validator, ConfigError> {
     let key = "sasl.oauthbearer.jwt.validator.class";
     if keys.text(key).is_some_and(|class| !class.starts_with("org.apache.kafka.")) {
         return Err(keys.error(key, "Java classes cannot be loaded; remove it"));
@@ -178,7 +188,12 @@ fn validator(keys: &ListenerKeys<'_>) -> Result<Validator, ConfigError> {
     }
     };
 
-    let issuer = expected("sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.allow.unverified.issuer")?;
+    let issuer_key = "sasl.oauthbearer.expected.issuer";
+    let issuer = if service_accounts == ServiceAccountNames::Required {
+        keys.text(issuer_key)
+    } else {
+        expected(issuer_key, "sasl.oauthbearer.allow.unverified.issuer")?
+    };
     let audiences =
         expected("sasl.oauthbearer.expected.audience", "sasl.oauthbearer.allow.unverified.audience")?
             .unwrap_or_default();
@@ -190,14 +205,20 @@ fn validator(keys: &ListenerKeys<'_>) -> Result<Validator, ConfigError> {
         scope_claim: String::new(),
         subject_claim: keys.text("sasl.oauthbearer.sub.claim.name").unwrap_or_default(),
         clock_skew: keys.duration("sasl.oauthbearer.clock.skew.seconds", Duration::from_secs),
+        service_accounts,
     })
 }
 
 fn unsecured_validator(
     keys: &ListenerKeys<'_>,
     entry: &JaasEntry,
+    service_accounts: ServiceAccountNames,
     remarks: &mut Vec<Remark>,
 ) -> Result<Validator, ConfigError> {
+    if service_accounts == ServiceAccountNames::Required {
+        return Err(keys.error(own::SERVICE_ACCOUNTS, format!("needs the API server's keys; set {JWKS_URL}")));
+    }
+
     let is_requested = match keys.text(HANDLER) {
         Some(class) => class.ends_with(UNSECURED_HANDLER),
         None => entry.with_prefix("unsecuredValidator").next().is_some(),
@@ -229,6 +250,7 @@ fn unsecured_validator(
         scope_claim: option("ScopeClaimName", "scope"),
         subject_claim: option("PrincipalClaimName", "sub"),
         clock_skew: Duration::from_millis(skew),
+        service_accounts,
     })
 }
 
