@@ -1,6 +1,7 @@
 //! The registry's addresses and credentials, from the keys of Confluent's clients.
 
 use std::fmt;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use base64::Engine;
@@ -20,6 +21,7 @@ const PREFIX: &str = "schema.registry.";
 const SOURCE: &str = "basic.auth.credentials.source";
 const USER_INFO: &str = "basic.auth.user.info";
 const TOKEN: &str = "bearer.auth.token";
+const TOKEN_FILE: &str = "ottla.bearer.auth.token.file";
 
 /// How to reach a registry.
 #[derive(Clone, Debug)]
@@ -27,6 +29,8 @@ pub struct Config {
     pub(crate) addresses: Vec<Address>,
     pub(crate) tls: TlsSettings,
     pub(crate) timeout: Duration,
+    /// A file with a token that is renewed, for the addresses with TLS and without another login.
+    token_file: Option<PathBuf>,
 }
 
 /// A base URL, and the login that is sent to it.
@@ -71,7 +75,20 @@ impl Config {
 
         let tls = TlsSettings::read(&prefixed, ClientAuth::None)
             .map_err(|KeyError { key, reason }| Error::Config(format!("{PREFIX}{key}: {reason}")))?;
-        Ok(Self { addresses, tls, timeout })
+        let token_file = lookup(TOKEN_FILE).filter(|path| !path.is_empty()).map(PathBuf::from);
+        Ok(Self { addresses, tls, timeout, token_file })
+    }
+
+    /// The header for the token that is now in the token file, if there is such a file.
+    pub(crate) fn read_token(&self) -> Result<Option<HeaderValue>, Error> {
+        let Some(path) = &self.token_file else { return Ok(None) };
+        let token = credentials::read_small_file(path)
+            .map_err(|error| Error::Config(format!("{TOKEN_FILE}: {error}")))?;
+
+        let mut value = HeaderValue::from_bytes(&[b"Bearer ", token.trim_ascii()].concat())
+            .map_err(|_| Error::Config(format!("{TOKEN_FILE}: {} must have one line", path.display())))?;
+        value.set_sensitive(true);
+        Ok(Some(value))
     }
 
     /// The addresses, for messages.

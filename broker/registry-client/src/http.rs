@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use credentials::ReloadingTls;
-use http_client::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST};
+use http_client::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST, HeaderValue, USER_AGENT};
 use http_client::{Connection, Method, Request, Response};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -20,6 +20,7 @@ pub(crate) struct Transport {
     config: Config,
     /// Set if an address is `https`.
     tls: Option<ReloadingTls>,
+    pub(crate) user_agent: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -38,7 +39,7 @@ impl Transport {
         let tls = tls.transpose().map_err(|reason| {
             Error::Config(format!("cannot use the schema registry's TLS settings: {reason}"))
         })?;
-        Ok(Self { config, tls })
+        Ok(Self { config, tls, user_agent: None })
     }
 
     /// `target` is an encoded path and query.
@@ -50,7 +51,8 @@ impl Transport {
     ) -> Result<T, Error> {
         let url = self.config.urls();
         let timeout = self.config.timeout;
-        let response = match tokio::time::timeout(timeout, self.send(method, target, body)).await {
+        let token = self.config.read_token()?;
+        let response = match tokio::time::timeout(timeout, self.send(method, target, body, token)).await {
             Ok(Ok(response)) => response,
             Ok(Err(error)) => return Err(connection_error(url, &error)),
             Err(_) => return Err(Error::Timeout { url, timeout }),
@@ -89,6 +91,7 @@ impl Transport {
         method: Method,
         target: &str,
         body: Option<Value>,
+        token: Option<HeaderValue>,
     ) -> Result<Response<Vec<u8>>, http_client::Error> {
         let (address, connection) = self.connect().await?;
         let mut request = Request::builder()
@@ -98,8 +101,15 @@ impl Transport {
             .header(ACCEPT, format!("{MEDIA_TYPE}, application/json"))
             .header(CONTENT_TYPE, MEDIA_TYPE)
             .header("confluent-accept-unknown-properties", "true");
+        if let Some(user_agent) = &self.user_agent {
+            request = request.header(USER_AGENT, user_agent);
+        }
         if let Some(authorization) = &address.authorization {
             request = request.header(AUTHORIZATION, authorization);
+        } else if address.is_tls
+            && let Some(token) = token
+        {
+            request = request.header(AUTHORIZATION, token);
         }
 
         connection

@@ -9,6 +9,7 @@ use crate::config_value::{AnyConfigValue, without_nulls};
 use crate::rule::validations;
 use crate::{ConfigValue, ExtraMetadata, PodTemplate, Quantity};
 
+mod audit;
 mod config_rules;
 mod durability;
 mod kerberos;
@@ -21,9 +22,11 @@ mod rules;
 mod schema_registry;
 mod security;
 mod security_rules;
+mod service_accounts;
 mod storage;
 mod topic_policy;
 
+pub use audit::{Audit, AuditClass};
 pub use durability::Durability;
 pub(crate) use kerberos::NOT_A_SERVICE_NAME;
 pub use kerberos::{DEFAULT_SERVICE_NAME, DelegationTokens, KeytabSource};
@@ -60,6 +63,10 @@ pub struct KafkaClusterSpec {
     /// Enables authorization with ACLs. If not set, every client that can connect has every right.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authorization: Option<ClusterAuthorization>,
+    /// What the nodes and the schema registry write to the audit log on their standard output. A change triggers a
+    /// rolling restart. If not set, they record `Changes`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub audit: Option<Audit>,
     /// `{}` enables delegation tokens, which log in with SCRAM at every SASL listener. The operator generates their
     /// key and keeps it in the Secret `<name>-delegation-tokens`. Their lifetimes are keys of `config`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

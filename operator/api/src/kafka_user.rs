@@ -83,6 +83,11 @@ pub struct UserAuthentication {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 3649))]
     pub renewal_days: Option<u16>,
+    /// For `service-account`: a ServiceAccount in this resource's namespace. The principal is
+    /// `User:system:serviceaccount:<namespace>:<name>`. Immutable once the user exists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub service_account_name: Option<String>,
 }
 
 /// The type of a user's credentials.
@@ -100,6 +105,9 @@ pub enum UserAuthenticationType {
     /// A client certificate that is issued elsewhere. The operator writes no Secret.
     #[serde(rename = "tls-external")]
     TlsExternal,
+    /// The projected token of a pod's ServiceAccount. The Secret has the address and the CA, and no credential.
+    #[serde(rename = "service-account")]
+    ServiceAccount,
 }
 
 impl UserAuthenticationType {
@@ -217,8 +225,22 @@ impl KafkaUserSpec {
         self.template.as_ref()?.secret.as_ref()?.metadata.as_ref()
     }
 
-    /// The name of the principal, without `User:`, for a resource with this `metadata.name`.
+    /// The ServiceAccount whose tokens the user logs in with.
+    pub fn service_account_name(&self) -> Option<&str> {
+        self.authentication.as_ref()?.service_account_name.as_deref()
+    }
+
+    /// [`Self::principal_in`] the namespace `default`.
     pub fn principal_name(&self, resource_name: &str) -> String {
+        self.principal_in("default", resource_name)
+    }
+
+    /// The name of the principal, without `User:`, for a resource with this namespace and `metadata.name`.
+    pub fn principal_in(&self, namespace: &str, resource_name: &str) -> String {
+        if let Some(account) = self.service_account_name() {
+            return format!("system:serviceaccount:{namespace}:{account}");
+        }
+
         let name = self.user_name.as_deref().unwrap_or(resource_name);
         match self.authentication_type() {
             Some(kind) if kind.is_certificate() => format!("CN={name}"),

@@ -196,6 +196,9 @@ pub struct ListenerStatus {
     /// Value for the clients' `sasl.mechanism`, if the listener uses SASL.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sasl_mechanism: Option<String>,
+    /// For `service-account`: the `audience` of the `serviceAccountToken` that pods must mount.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub audience: Option<String>,
     /// The CA certificates that clients must trust, in PEM format. Empty without TLS, and for a certificate
     /// whose Secret has no `ca.crt`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

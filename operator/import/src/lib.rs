@@ -19,6 +19,7 @@ mod mirror;
 mod pod;
 mod pools;
 mod selector;
+mod service_accounts;
 mod tiered_storage;
 mod topic;
 mod user;

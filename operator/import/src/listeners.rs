@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use crate::field::{Field, merged, object};
-use crate::metadata;
 use crate::selector::Context;
+use crate::{metadata, service_accounts};
 
 /// The templates of the bootstrap object and of each broker's object.
 const SERVICE_TEMPLATES: [&str; 2] = ["externalBootstrapService", "perPodService"];
@@ -51,7 +51,7 @@ fn convert_one(listener: &Field<'_>, templates: &Field<'_>, node_ids: &BTreeMap<
     let Some(authentication) = authentication(&listener.get("authentication")) else {
         listener.needs_edit(
             "the listener is left out, because Ottla cannot check its clients in the same way: add one with the \
-             authentication scram-sha-512, plain, tls, kerberos or oauth (docs/reference/security.md)",
+             authentication scram-sha-512, plain, tls, kerberos, oauth or service-account (docs/reference/security.md)",
         );
         return None;
     };
@@ -130,6 +130,7 @@ fn authentication(field: &Field<'_>) -> Option<Value> {
     }
     match field.get("type").text()? {
         kind @ ("tls" | "scram-sha-512") => Some(json!({"type": kind})),
+        "custom" | "oauth" if service_accounts::is_used(field) => service_accounts::listener(field),
         "custom" => crate::kerberos::listener(field),
         "oauth" if field.get("jwksEndpointUri").exists() && !field.get("customClaimCheck").exists() => {
             let check = field.get("checkAudience");

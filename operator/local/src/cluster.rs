@@ -10,6 +10,7 @@ use std::time::Duration;
 use client::{Client, ClientConfig};
 use env::{Env, machine::Machine};
 use model::{Instant, NodeId};
+use plan::service_accounts::LocalIssuer;
 use plan::users::{ClusterFacts, UserRegistry};
 use render::{
     Address, CONTROLLER_LISTENER, ListenerFile, LocalFacts, NodeRole, NodeSpec, REGISTRY_LISTENER,
@@ -25,11 +26,13 @@ use crate::ports::{HOST, Ports};
 use crate::resources::Resources;
 use crate::security::{self, Security};
 use crate::up::{Event, Ready, ReadyListener, ReadyNode, ReadyTopic, UpOptions, millis};
-use crate::{Network, UpError, features, registry, remote, topics, users};
+use crate::{Network, UpError, features, registry, remote, service_accounts, topics, users};
 
 /// The bounds of the interval at which a starting broker is polled.
 const POLL_INTERVAL_MIN: Duration = Duration::from_millis(2);
 const POLL_INTERVAL_MAX: Duration = Duration::from_millis(50);
+/// The audit log of a node or a schema registry, beside its log file.
+const AUDIT_FILE: &str = "audit.log";
 
 /// When `up` was called, when the brokers were started, and how long they may take to become ready.
 #[derive(Clone, Copy)]
@@ -138,7 +141,10 @@ impl LocalCluster {
         )?;
 
         let mut nodes = Vec::new();
-        for (((id, dir), ports), spec) in ids.iter().zip(dirs).zip(ports).zip(&specs) {
+        for (((id, dir), ports), spec) in ids.iter().zip(dirs).zip(ports).zip(&mut specs) {
+            let audit_file = dir.log().with_file_name(AUDIT_FILE);
+            spec.config.insert(render::AUDIT_FILE_KEY.to_owned(), audit_file.display().to_string());
+
             let facts = facts(*id, &dir, &ports, &controllers, &security, &network).map_err(render_error)?;
             let text =
                 render::server_properties(spec, &facts).map_err(|error| render_error(error.to_string()))?;
@@ -170,13 +176,17 @@ impl LocalCluster {
     }
 
     /// A client with every right, whose calls may take `limit`. In a secured cluster, it connects as a node.
+    /// Its changes are attributed to the `KafkaCluster`, unless a caller names another resource.
     pub(crate) fn admin(&self, env: &Machine, limit: Duration) -> Result<Client<Machine>, UpError> {
-        match &self.security.nodes {
+        let client = match &self.security.nodes {
             Some((_, tls)) => {
                 client(&env.with_tls(Arc::clone(tls)), &self.bootstrap(REPLICATION_LISTENER), limit)
             }
             None => client(env, &self.bootstrap(&self.spec.inter_broker_listener), limit),
-        }
+        }?;
+
+        let namespace = self.resources.cluster.metadata.namespace.as_deref().unwrap_or_default();
+        Ok(client.on_behalf_of(&plan::attribution::declared("KafkaCluster", namespace, self.name())))
     }
 
     /// If the broker exited because it rejected a key of `spec.config`, reports the error at that key in the manifest.
@@ -218,6 +228,7 @@ impl LocalCluster {
             bootstrap: self.bootstrap(&listener.name),
             security_protocol: Some(listener.security_protocol().to_owned()),
             sasl_mechanism: listener.sasl_mechanism().map(str::to_owned),
+            audience: self.resources.cluster.token_audience(listener),
             certificates: self.security.server_cas.get(&listener.name).cloned().into_iter().collect(),
             ..Default::default()
         };
@@ -248,6 +259,11 @@ impl LocalCluster {
         self.security.ca_file(listener)
     }
 
+    /// Signs the tokens of ServiceAccounts, if a listener accepts them.
+    pub(crate) fn token_issuer(&self) -> Option<&LocalIssuer> {
+        self.security.token_issuer.as_ref()
+    }
+
     /// The path of its nodes' key store, if it is secured.
     #[cfg(feature = "schemas")]
     pub(crate) fn node_keystore(&self) -> Option<&str> {
@@ -275,6 +291,7 @@ impl LocalCluster {
             bootstrap: self.bootstrap(own),
             certificates,
             accepts_all_listeners: true,
+            audit_file: Some(self.path.join(AUDIT_FILE).display().to_string()),
             login_bootstrap: login.map(|name| self.bootstrap(name)).unwrap_or_default(),
             login_truststore: login
                 .and_then(|name| self.ca_file(name))
@@ -335,6 +352,7 @@ impl LocalCluster {
 
         let context = users::Context {
             client: &client,
+            namespace: self.resources.cluster.metadata.namespace.as_deref().unwrap_or_default(),
             facts: self.facts_for_users(),
             grants,
             data_dir: data_dir.path(),
@@ -343,6 +361,7 @@ impl LocalCluster {
         };
 
         let users = users::reconcile(&context, &self.resources.users, note).await?;
+        service_accounts::start(self, &client, note).await?;
         if let Some(mut restore) = data_dir.state.restore.clone() {
             restore.is_applied = true;
             data_dir.record_restore(restore)?;
@@ -413,12 +432,18 @@ impl LocalCluster {
     }
 }
 
-/// The spec of a pool's nodes, with `spec.logLevel` in their files.
+/// The spec of a pool's nodes, with `spec.logLevel` in their files, and the local key for ServiceAccounts.
 fn node_spec(cluster: &api::KafkaCluster, pool: &api::Pool) -> NodeSpec {
     let mut spec = NodeSpec::for_pool(cluster, pool);
     if let Some(level) = cluster.spec.log_level {
         // `up` reads each broker's log up to the line `ready`.
         spec.config.insert(api::LogLevel::KEY.to_owned(), format!("{},ottla.server=INFO", level.name()));
+    }
+
+    for listener in spec.security.listeners.values_mut() {
+        if let Some(service_accounts) = &mut listener.service_accounts {
+            service_accounts.use_key_file();
+        }
     }
     spec
 }

@@ -28,6 +28,7 @@ mod resources;
 mod restore;
 mod schemas;
 mod security;
+mod service_accounts;
 pub mod shell;
 mod signals;
 mod topic_policies;

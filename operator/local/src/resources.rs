@@ -74,6 +74,8 @@ pub(crate) struct Topic {
     pub(crate) restore: Option<Box<api::TopicRestore>>,
     /// The name of its `KafkaTopic`.
     pub(crate) resource_name: String,
+    /// How the audit log names that resource.
+    pub(crate) attribution: String,
     /// The fields of its spec that apply only on Kubernetes.
     pub(crate) ignored_fields: Vec<&'static str>,
     /// Its location in the manifest.
@@ -285,9 +287,11 @@ impl Resources {
 
         let ignored_fields = ignored_fields.into_iter().filter(|(_, is_set)| *is_set).map(|(field, _)| field);
         let resource_name = topic.metadata.name.clone();
+        let namespace = topic.metadata.namespace.as_deref().unwrap_or_default();
         let topic = Topic {
             desired: spec.into(),
             restore: spec.restore.clone(),
+            attribution: plan::attribution::declared("KafkaTopic", namespace, &resource_name),
             resource_name,
             ignored_fields: ignored_fields.collect(),
             place,
@@ -298,7 +302,7 @@ impl Resources {
     /// The fields that are set but apply only on Kubernetes.
     pub(crate) fn ignored_fields(&self) -> Vec<String> {
         let mut fields = Vec::new();
-        if self.cluster.metadata.namespace.is_some() {
+        if self.cluster.metadata.namespace.is_some() && !self.cluster.spec.accepts_service_accounts() {
             fields.push("metadata.namespace".to_owned());
         }
 
@@ -331,7 +335,10 @@ impl Resources {
                 fields.push(format!("spec.listeners[{index}].certificate.issuerRef"));
             }
 
+            let service_accounts = listener.service_accounts();
             let for_listener = [
+                ("authentication.issuer", service_accounts.is_some_and(|given| given.issuer.is_some())),
+                ("authentication.jwksUrl", service_accounts.is_some_and(|given| given.jwks_url.is_some())),
                 ("advertised", listener.advertised.is_some()),
                 ("bootstrap", listener.bootstrap.is_some()),
                 ("brokers", !listener.brokers.is_empty()),

@@ -19,6 +19,7 @@ use plan::ca::{Ca, CaRole};
 use plan::kerberos::{self, ServicePrincipals};
 use plan::pki::{self, CertifiedKey, PkiError, Usage};
 use plan::security_names::CA_CERTIFICATE;
+use plan::service_accounts::LocalIssuer;
 use plan::users::Secret;
 use render::{CertificateFiles, ListenerFile, ListenerPaths, REGISTRY_LISTENER, TokenKey};
 
@@ -27,6 +28,8 @@ use crate::ports::HOST;
 
 /// Nothing is renewed while `up` runs.
 const VALID_DAYS: u32 = 825;
+/// The file with the secret that signs the tokens of ServiceAccounts.
+const SIGNING_KEY_FILE: &str = "service-accounts.key";
 
 /// What a listener takes from the Secrets of the manifest.
 #[derive(Default)]
@@ -84,7 +87,9 @@ pub(crate) fn given(
             all.entry(listener.name.clone()).or_default().certificate = Some(certificate);
         }
 
-        if let Some(source) = listener.authentication.as_ref().and_then(|it| it.ca.as_ref()) {
+        if listener.service_accounts().is_none()
+            && let Some(source) = listener.authentication.as_ref().and_then(|it| it.ca.as_ref())
+        {
             let field = "authentication.ca.secretName";
             let name = &source.secret_name;
             let cas =
@@ -133,6 +138,8 @@ pub(crate) struct Security {
     pub(crate) server_cas: BTreeMap<String, String>,
     /// The key of delegation tokens, if they are enabled.
     pub(crate) token_key: Option<TokenKey>,
+    /// Signs the tokens of ServiceAccounts, if a listener accepts them.
+    pub(crate) token_issuer: Option<LocalIssuer>,
 }
 
 impl Security {
@@ -150,8 +157,11 @@ impl Security {
             dir: text(dir.join("listeners")),
             refused_serials: text(data_dir.join("refused-serials")),
         };
-        let token_key =
-            cluster.spec.has_delegation_tokens().then(|| token_key::read_or_create(data_dir)).transpose()?;
+        let token_key = cluster
+            .spec
+            .has_delegation_tokens()
+            .then(|| token_key::read_or_create(data_dir, TokenKey::FILE))
+            .transpose()?;
         let mut security = Self {
             paths,
             nodes: None,
@@ -159,6 +169,7 @@ impl Security {
             clients_ca: None,
             server_cas: BTreeMap::new(),
             token_key,
+            token_issuer: None,
         };
         if !cluster.spec.is_secured() {
             return Ok(security);
@@ -168,6 +179,7 @@ impl Security {
         created.map_err(|error| failed("create", listeners, &error))?;
         security.nodes = Some(node_certificate(&dir, cluster, now)?);
         security.registry = Some(CertificateFiles::for_registry(&text(dir.clone())));
+        security.token_issuer = token_issuer(&dir, cluster, &security.paths)?;
 
         let listeners = &cluster.spec.listeners;
         let brings_certificate =
@@ -272,6 +284,23 @@ fn node_certificate(
     let identity = TlsIdentity { keystore: keystore.as_bytes(), truststore: ca.certificate.as_bytes() };
     let tls = Tls::new(policy, identity).map_err(|error| failed("use", files.keystore.as_ref(), &error))?;
     Ok((files, Arc::new(tls)))
+}
+
+/// Reads or creates the signing key, and writes its public part for each listener for ServiceAccounts.
+fn token_issuer(
+    dir: &Path,
+    cluster: &KafkaCluster,
+    paths: &ListenerPaths,
+) -> Result<Option<LocalIssuer>, UpError> {
+    if !cluster.spec.accepts_service_accounts() {
+        return Ok(None);
+    }
+
+    let issuer = LocalIssuer::new(token_key::read_or_create(dir, SIGNING_KEY_FILE)?.expose());
+    for listener in cluster.spec.listeners.iter().filter(|listener| listener.service_accounts().is_some()) {
+        write_private(paths.file(&listener.name, ListenerFile::SigningKeys).as_ref(), issuer.key_file())?;
+    }
+    Ok(Some(issuer))
 }
 
 /// Reads or creates a CA, and takes the step of its replacement that is due.

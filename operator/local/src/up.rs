@@ -24,7 +24,7 @@ use crate::schemas::ReadySchema;
 use crate::signals::Signals;
 use crate::users::ReadyUser;
 use crate::worker::Worker;
-use crate::{UpError, last_point, layout, restore, topic_policies};
+use crate::{UpError, last_point, layout, restore, service_accounts, topic_policies};
 
 /// The delay before a process that exited by itself is restarted.
 const RESTART_DELAY: Duration = Duration::from_secs(1);
@@ -209,6 +209,7 @@ pub async fn up(
         let mut copying = std::pin::pin!(Fuse::terminated());
         let mut serving = Box::pin(Fuse::terminated());
         let note = |text| emit(Event::Note(text));
+        let mut renewing = std::pin::pin!(service_accounts::renew(&env, &clusters, note));
         let mut connect_workers = Vec::new();
         let (connects_sender, connects) = oneshot::channel();
         let connects = connects.shared();
@@ -256,6 +257,7 @@ pub async fn up(
                 Err(error) = &mut connecting, if is_ready => break Err(error),
                 ready = &mut copying => emit(Event::Ready(Box::new(ready))),
                 never = &mut serving => match never {},
+                never = &mut renewing, if is_ready => match never {},
             }
         };
         drop((serving, connecting));

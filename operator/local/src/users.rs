@@ -22,6 +22,7 @@ use serde::Serialize;
 
 use crate::UpError;
 pub(crate) use declared::{User, declared};
+pub(crate) use store::token_file;
 use store::{Record, Store, UID};
 
 /// A user of the manifest.
@@ -34,11 +35,16 @@ pub struct ReadyUser {
     pub principal: String,
     /// Its `client.properties`, beside the other files of its credentials; `None` if it has no credentials.
     pub client_properties: Option<PathBuf>,
+    /// The file with the token of its ServiceAccount, which is renewed while `up` runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token_file: Option<PathBuf>,
 }
 
 /// The cluster that the users belong to.
 pub(crate) struct Context<'a> {
     pub(crate) client: &'a Client<Machine>,
+    /// The cluster's namespace; empty if it names none.
+    pub(crate) namespace: &'a str,
     pub(crate) facts: ClusterFacts,
     pub(crate) grants: Grants,
     pub(crate) data_dir: &'a Path,
@@ -103,9 +109,10 @@ pub(crate) async fn reconcile(
             .unwrap_or_default();
         let cluster_secrets =
             if user.resource.is_foreign() { Vec::new() } else { context.facts.secret_names.clone() };
+        let token_file = token_file(context.data_dir, id).display().to_string();
         let plan = KafkaUser { status, ..user.resource.clone() }.plan(&Facts {
             uid: UID,
-            cluster: &context.facts,
+            cluster: &ClusterFacts { token_file, ..context.facts.clone() },
             grants: &context.grants,
             account: &account,
             secret: secret.as_ref(),
@@ -125,6 +132,7 @@ pub(crate) async fn reconcile(
 
     for (id, Record { mut status, .. }) in obsolete {
         let name = status.username.clone().unwrap_or_default();
+        let client = &client.on_behalf_of(&removed_attribution(&id, context.namespace));
         let remaining = accounts::delete(client, &name, &status.managed).await?;
         status.certificates.iter_mut().for_each(|certificate| certificate.revoking = true);
         store.revoke(&mut status, now)?;
@@ -142,6 +150,9 @@ pub(crate) async fn reconcile(
             store.write_secret(id, secret)?;
         }
 
+        let attribution =
+            plan::attribution::declared("KafkaUser", &user.resource.namespace, &user.resource.name);
+        let client = &client.on_behalf_of(&attribution);
         accounts::apply(client, &name, &plan.changes, plan.secret.as_ref().and_then(Secret::password))
             .await?;
         // Files have no version, so the password is set on every start.
@@ -155,10 +166,17 @@ pub(crate) async fn reconcile(
         ready.push(ReadyUser {
             name: user.resource.name.clone(),
             principal: format!("User:{name}"),
+            token_file: user.resource.spec.service_account_name().map(|_| token_file(context.data_dir, id)),
             client_properties: properties.map(|_| store.directory(id).join(plan::users::CLIENT_PROPERTIES)),
         });
     }
     Ok(ready)
+}
+
+/// Names a user that is no longer in the file. Its `id` has a namespace only if that is not the cluster's.
+fn removed_attribution(id: &str, cluster_namespace: &str) -> String {
+    let (name, namespace) = id.split_once('@').unwrap_or((id, cluster_namespace));
+    plan::attribution::declared("KafkaUser", namespace, name)
 }
 
 /// Refuses the new users beyond their namespace's `maxUsers`.

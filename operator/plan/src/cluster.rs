@@ -58,6 +58,7 @@ pub use live::pools::is_reassigning;
 pub use live::registry::{REGISTRY, registry_ids};
 pub use live::restart_request::{CANCEL_RESTART, cancelled_restart};
 pub use live::restore::is_restoring;
+pub use live::service_accounts::{SIGNING_KEYS_CURRENT, ServiceAccountFacts};
 pub use live::stale::is_stale;
 pub use live::volume_attributes::dropped_attributes_class;
 pub use names::{CLUSTER, PREVIEW, RENEW_CERTIFICATES, RESTART, object_ids};

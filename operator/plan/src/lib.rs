@@ -3,6 +3,7 @@
 //! Invariant: calls neither Kubernetes nor Kafka, reads no clock; the same facts always give the same plan. Only
 //! [`pki`] draws random numbers, for keys that then become facts.
 
+pub mod attribution;
 pub mod balance;
 pub mod ca;
 pub mod cluster;
@@ -22,6 +23,7 @@ pub mod recovery;
 pub mod schemas;
 pub mod secret_access;
 pub mod security_names;
+pub mod service_accounts;
 pub mod state_topics;
 pub mod takeover;
 pub mod throttle;

@@ -106,6 +106,8 @@ pub struct Grants {
     pub super_users: Vec<String>,
     /// Whether a user in the cluster's namespace may have one of those names. No other user may.
     pub allows_super_user_resources: bool,
+    /// Whether a listener is for ServiceAccounts, which reserves their names.
+    pub accepts_service_accounts: bool,
 }
 
 impl From<&KafkaClusterSpec> for Grants {
@@ -125,6 +127,7 @@ impl From<&KafkaClusterSpec> for Grants {
             user_namespaces: spec.user_namespaces.clone(),
             mirror_namespaces: spec.mirror_namespaces.clone(),
             super_users: super_users.map(str::to_owned).collect(),
+            accepts_service_accounts: spec.accepts_service_accounts(),
             allows_super_user_resources: spec
                 .authorization
                 .as_ref()

@@ -121,6 +121,12 @@ reasons! {
         /// A listener's keytab lacks the principals in `status.listeners[].missingPrincipals`. Add their keys to its
         /// Secret. `Ready` stays `True`.
         MissingPrincipals,
+        /// Every pod can log in with its ServiceAccount, and ACLs are not enforced or allow something to `User:*`.
+        /// `Ready` stays `True`.
+        OpenToAllPods,
+        /// The operator cannot read or store the API server's [signing keys](../operations/use-service-accounts.md#signing-keys).
+        /// The brokers keep those that they have, and refuse tokens of a newer key.
+        SigningKeysStale,
         /// No broker is running, or none is ready.
         NodesNotReady,
         /// No broker has responded yet, so the condition is `Unknown`.
@@ -200,6 +206,9 @@ reasons! {
         /// A load balancer has no address. Check the Service's events, and that a load balancer controller
         /// runs.
         WaitingForLoadBalancer,
+        /// A new listener for ServiceAccounts has no [signing keys](../operations/use-service-accounts.md#signing-keys),
+        /// because the operator cannot read them from the API server.
+        WaitingForSigningKeys,
         /// No OpenShift router has admitted a listener's Routes. Check that an IngressController selects them.
         WaitingForRouter,
         /// A restart or a cluster stop waits for replicas or controllers to catch up.
@@ -685,6 +694,8 @@ reasons! {
         SubjectKept,
         /// The topic was deleted in Kafka, and is created again, empty.
         TopicLost,
+        /// A deleted `KafkaTopic` has deleted a topic that [connected clients](../operations/clients.md) used, or may have used.
+        TopicDeleted,
         /// The topic was deleted and recreated directly in Kafka.
         TopicReplaced,
         /// A deleted `KafkaTopic` has left its topic in Kafka, because a policy has `allowDeletion: false`.

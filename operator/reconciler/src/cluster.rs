@@ -23,6 +23,7 @@ mod queue;
 mod reconcile;
 mod roll;
 mod scale;
+mod service_accounts;
 mod status;
 mod volumes;
 mod write;
@@ -52,6 +53,7 @@ use monitor::Monitor;
 use queue::Queue;
 use reconcile::{Next, reconcile};
 use roll::Announcements;
+use service_accounts::SigningKeys;
 
 /// How long a reconciliation is delayed after a watch event, because events arrive in bursts.
 const DEBOUNCE: Duration = Duration::from_millis(20);
@@ -67,6 +69,7 @@ struct Worker<E: Env> {
     brokers: Brokers<E>,
     identities: Identities,
     monitor: Monitor<E>,
+    signing_keys: SigningKeys,
     announcements: Mutex<Announcements>,
     /// For each cluster with reassignments: since when this process knows of them, and their throttle.
     throttles: Mutex<HashMap<Key, (String, Throttle)>>,
@@ -115,6 +118,7 @@ pub(crate) async fn run<E: Env>(context: Arc<Context<E>>) {
         brokers: Brokers::new(),
         identities: Identities::default(),
         monitor: Monitor::new(),
+        signing_keys: SigningKeys::default(),
         announcements: Mutex::default(),
         throttles: Mutex::default(),
         balancers: Mutex::default(),

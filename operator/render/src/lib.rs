@@ -6,6 +6,7 @@
 //!
 //! This crate uses no Kubernetes types, files or network.
 
+mod audit;
 mod initial_controllers;
 mod kerberos;
 mod local_facts;
@@ -15,8 +16,10 @@ mod registry;
 mod remote;
 mod security;
 mod server_properties;
+mod service_accounts;
 mod volume_report;
 
+pub use audit::{AUDIT_FILE_KEY, NodeAudit};
 pub use initial_controllers::initial_controllers;
 pub use kerberos::{Kerberos, TokenKey};
 pub use local_facts::{Address, CertificateFiles, ListenerFacts, LocalFacts};
@@ -31,4 +34,5 @@ pub use security::{
     admin_client_properties,
 };
 pub use server_properties::{RELOAD_ADDRESSES_KEY, RenderError, server_properties};
+pub use service_accounts::ServiceAccounts;
 pub use volume_report::{UNKNOWN_CLUSTER_ID, VolumeContents, VolumeReport};

@@ -5,15 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{Durability, KafkaCluster, ListenerType, Pool, Restore, Role};
 use serde::{Deserialize, Serialize};
 
-use crate::{NodeRemote, NodeSecurity};
+use crate::{NodeAudit, NodeRemote, NodeSecurity};
 
 /// The newest version that this crate writes and reads.
 ///
 /// A field that an older reader may ignore is added without a new version. A change that it must not ignore needs one.
 /// Version 2 added [`NodeSpec::security`], version 3 listeners that refuse TLS 1.2 or accept any audience, version 4
 /// Kerberos and delegation tokens, version 5 [`NodeSpec::remote`], version 6 the backup and [`NodeSpec::restore`], and
-/// version 7 the bucket's proxy and KMS key, a restore that is exact or conditional, ends at a time or names a pin, and
-/// [`NodeSpec::fsync`].
+/// version 7 the bucket's proxy and KMS key, a restore that is exact or conditional, ends at a time or names a pin,
+/// [`NodeSpec::fsync`], [`NodeSpec::audit`] and listeners for ServiceAccounts.
 pub const NODE_SPEC_VERSION: u32 = 7;
 
 /// The listener of the metadata quorum; no listener of a cluster has this name.
@@ -56,6 +56,9 @@ pub struct NodeSpec {
     /// Whether the brokers flush every write. Controllers always do.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub fsync: bool,
+    /// What the audit log records, if the resource says so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub audit: Option<NodeAudit>,
 }
 
 /// The role of a node.
@@ -91,7 +94,7 @@ impl NodeSpec {
         let internal = spec.listeners.iter().find(|listener| listener.kind == ListenerType::Internal);
         let inter_broker = internal.or(spec.listeners.first());
         let rack = spec.rack.as_ref().filter(|_| pool.roles.contains(&Role::Broker));
-        let security = NodeSecurity::from_spec(spec, pool.roles.contains(&Role::Broker));
+        let security = NodeSecurity::for_cluster(cluster, pool.roles.contains(&Role::Broker));
         let remote = NodeRemote::from_spec(spec, pool.roles.contains(&Role::Broker));
         let remote_version = match &remote {
             Some(remote) if remote.storage.has_proxy_or_kms_key() => 7,
@@ -103,8 +106,11 @@ impl NodeSpec {
 
         let fsync = spec.durability == Some(Durability::Fsync) && pool.roles.contains(&Role::Broker);
         let fsync_version = if fsync { 7 } else { 1 };
+        let audit = NodeAudit::from_spec(spec);
+        let audit_version = if audit.is_some() { 7 } else { 1 };
         NodeSpec {
-            version: security.version().max(remote_version).max(fsync_version),
+            version: security.version().max(remote_version).max(fsync_version).max(audit_version),
+            audit,
             fsync,
             restore: spec.restore.as_deref().cloned(),
             remote,

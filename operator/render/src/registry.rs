@@ -3,7 +3,7 @@
 use api::{KafkaClusterSpec, Listener};
 
 use crate::server_properties::escaped;
-use crate::{Address, CertificateFiles};
+use crate::{AUDIT_FILE_KEY, Address, CertificateFiles, NodeAudit};
 
 /// The name under which the registry's [`ListenerFile`](crate::ListenerFile)s are stored. No listener can have it.
 pub const REGISTRY_LISTENER: &str = "schema-registry";
@@ -29,6 +29,8 @@ pub struct RegistryFacts {
     pub login_bootstrap: String,
     /// The file with the CAs that verify that listener; `None` for public roots.
     pub login_truststore: Option<String>,
+    /// The file of its audit log; `None` for standard output.
+    pub audit_file: Option<String>,
 }
 
 /// The file of the registry of a valid cluster.
@@ -74,6 +76,13 @@ pub fn registry_properties(spec: &KafkaClusterSpec, facts: &RegistryFacts) -> St
             set("authentication.ssl.truststore.type", "PEM");
             set("authentication.ssl.truststore.location", truststore);
         }
+    }
+
+    for (key, value) in NodeAudit::from_spec(spec).iter().flat_map(NodeAudit::entries) {
+        set(key, &value);
+    }
+    if let Some(file) = &facts.audit_file {
+        set(AUDIT_FILE_KEY, file);
     }
     text
 }

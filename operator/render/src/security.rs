@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{KafkaClusterSpec, Listener, ListenerAuthenticationType};
+use api::{KafkaCluster, Listener, ListenerAuthenticationType};
 use serde::{Deserialize, Serialize};
 
 use crate::server_properties::escaped;
-use crate::{CertificateFiles, Kerberos, TokenKey};
+use crate::{CertificateFiles, Kerberos, ServiceAccounts, TokenKey};
 
 const AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
@@ -44,6 +44,9 @@ pub struct ListenerSecurity {
     /// How tickets are validated, for `kerberos`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kerberos: Option<Kerberos>,
+    /// How tokens are validated, for `service-account`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service_accounts: Option<ServiceAccounts>,
 }
 
 /// How a listener validates tokens.
@@ -83,6 +86,8 @@ pub enum ListenerFile {
     ClientCas,
     /// The CAs of the JWKS endpoint.
     JwksCas,
+    /// The public keys that verify the tokens of ServiceAccounts, as a JWKS document that also names their issuer.
+    SigningKeys,
     /// The keys of the service principals. It is the only file that is not text.
     Keytab,
 }
@@ -96,6 +101,7 @@ impl ListenerFile {
             Self::Addresses => ".addresses",
             Self::ClientCas => "-clients.crt",
             Self::JwksCas => "-jwks.crt",
+            Self::SigningKeys => "-jwks.json",
             Self::Keytab => ".keytab",
         };
         format!("{listener}{suffix}")
@@ -135,11 +141,12 @@ impl ListenerPaths {
 
 impl NodeSecurity {
     /// The settings of a cluster's brokers, or of its other nodes.
-    pub fn from_spec(spec: &KafkaClusterSpec, is_broker: bool) -> Self {
+    pub fn for_cluster(cluster: &KafkaCluster, is_broker: bool) -> Self {
+        let spec = &cluster.spec;
         let secured = spec.listeners.iter().filter(|listener| is_broker && listener.is_secured());
         Self {
             listeners: secured
-                .map(|listener| (listener.name.clone(), ListenerSecurity::from_listener(listener)))
+                .map(|listener| (listener.name.clone(), ListenerSecurity::from_listener(cluster, listener)))
                 .collect(),
             delegation_tokens: spec.has_delegation_tokens(),
             authorization: spec.authorization.as_ref().map(|authorization| Authorization {
@@ -156,6 +163,9 @@ impl NodeSecurity {
 
     /// The oldest version of the node spec that has these settings.
     pub(crate) fn version(&self) -> u32 {
+        if self.listeners.values().any(|listener| listener.service_accounts.is_some()) {
+            return 7;
+        }
         if self.delegation_tokens || self.listeners.values().any(|listener| listener.kerberos.is_some()) {
             return 4;
         }
@@ -180,7 +190,9 @@ impl NodeSecurity {
                 (listener.oauth.as_ref().is_some_and(|oauth| oauth.has_ca), ListenerFile::JwksCas),
                 (listener.kerberos.is_some(), ListenerFile::Keytab),
             ];
-            files.into_iter().filter_map(move |(is_needed, file)| is_needed.then_some((name.as_str(), file)))
+            let needed = files.into_iter().filter_map(|(is_needed, file)| is_needed.then_some(file));
+            let for_service_accounts = listener.service_accounts.as_ref().and_then(ServiceAccounts::file);
+            needed.chain(for_service_accounts).map(move |file| (name.as_str(), file))
         })
     }
 
@@ -213,7 +225,7 @@ impl NodeSecurity {
 }
 
 impl ListenerSecurity {
-    fn from_listener(listener: &Listener) -> Self {
+    fn from_listener(cluster: &KafkaCluster, listener: &Listener) -> Self {
         let oauth =
             listener.authentication.as_ref().filter(|it| it.kind == ListenerAuthenticationType::OAuth);
         let oauth = oauth.map(|it| OAuth {
@@ -230,6 +242,7 @@ impl ListenerSecurity {
             authentication: listener.authentication_type(),
             oauth,
             kerberos: listener.kerberos().map(Kerberos::from_authentication),
+            service_accounts: ServiceAccounts::from_listener(cluster, listener),
         }
     }
 
@@ -255,8 +268,8 @@ impl ListenerSecurity {
         }
 
         if let Some(mechanism) = self.authentication.and_then(ListenerAuthenticationType::sasl_mechanism) {
-            // A SCRAM listener takes tokens with its own mechanism.
-            if has_tokens && !mechanism.starts_with("SCRAM-") {
+            // A SCRAM listener takes tokens with its own mechanism, and one for ServiceAccounts takes none.
+            if has_tokens && !mechanism.starts_with("SCRAM-") && self.service_accounts.is_none() {
                 set("sasl.enabled.mechanisms", &format!("{mechanism},SCRAM-SHA-512,SCRAM-SHA-256"));
                 set("ottla.sasl.scram.tokens.only", "true");
             } else {
@@ -285,6 +298,9 @@ impl ListenerSecurity {
             }
         }
 
+        if let Some(service_accounts) = &self.service_accounts {
+            entries.extend(service_accounts.entries(name, paths));
+        }
         if let Some(kerberos) = &self.kerberos {
             entries.extend(kerberos.entries(&paths.file(name, ListenerFile::Keytab)));
         }

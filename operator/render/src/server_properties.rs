@@ -134,6 +134,7 @@ fn owned(spec: &NodeSpec, facts: &LocalFacts) -> Result<Vec<(String, String)>, R
         ("log.dirs", facts.log_dirs.join(",")),
     ]);
     entries.extend(facts.peer_domain.clone().map(|domain| ("ottla.peer.domain", domain)));
+    entries.extend(spec.audit.iter().flat_map(crate::NodeAudit::entries));
     if let Some(http) = &facts.http {
         entries.push(("ottla.http.listener", http.to_string()));
     }

@@ -128,6 +128,7 @@ reasons! {
         ListenerRemoved: "A listener or the schema registry is removed.",
         AuthenticationChanged: "TLS or the way to log in changes.",
         AuthorizationChanged: "Authorization is turned on or off, or the super users change.",
+        AuditReduced: "The audit log loses a class of events, or leaves out another principal.",
         GrantChanged: "A namespace's grant is removed or narrowed, or it gets one for all topics or for links.",
         NetworkAccessChanged: "A NetworkPolicy, an exposure or a source range changes.",
     }

@@ -213,13 +213,17 @@ impl Entry {
     /// The name of the topic, principal, group or subject; for the other kinds that of the resource.
     pub(crate) fn kafka_name(&self) -> String {
         if let Some(AnyResource::KafkaUser(user)) = &self.resource {
-            return user.spec.principal_name(&self.id.name);
+            return user.spec.principal_in(&self.id.namespace, &self.id.name);
         }
         self.id.kind.name_field().and_then(|field| self.spec_text(field)).unwrap_or(&self.id.name).to_owned()
     }
 
     /// The path of the field that gives [`Self::kafka_name`].
     pub(crate) fn name_path(&self) -> String {
+        if let Some(user) = self.user().filter(|user| user.spec.service_account_name().is_some()) {
+            return user.name_field().to_owned();
+        }
+
         match self.id.kind.name_field() {
             Some(field) if self.spec_text(field).is_some() => format!("spec.{field}"),
             _ => "metadata.name".to_owned(),

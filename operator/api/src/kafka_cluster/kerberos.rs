@@ -143,9 +143,12 @@ pub(super) const SPEC: &[Rule<KafkaClusterSpec>] = &[
         message: "tokens log in through SASL: add a listener whose authentication.type is kerberos, oauth, plain, \
                   scram-sha-512 or scram-sha-256",
         cel: "!has(self.delegationTokens) || (has(self.delegationTokens.enabled) && !self.delegationTokens.enabled) || \
-              self.listeners.exists(it, has(it.authentication) && it.authentication.type != 'tls')",
+              self.listeners.exists(it, has(it.authentication) && !(it.authentication.type in ['tls', 'service-account']))",
         holds: |spec| {
-            !spec.has_delegation_tokens() || spec.listeners.iter().any(|it| it.sasl_mechanism().is_some())
+            let takes_tokens = |listener: &Listener| {
+                listener.sasl_mechanism().is_some() && listener.service_accounts().is_none()
+            };
+            !spec.has_delegation_tokens() || spec.listeners.iter().any(takes_tokens)
         },
     },
     Rule {

@@ -56,6 +56,12 @@ pub(super) const LISTENER: &[Rule<Listener>] = &[
         },
     },
     Rule {
+        field: "tls",
+        message: "whoever reads a ServiceAccount's token can log in with it: set tls: true",
+        cel: "self.tls || !has(self.authentication) || self.authentication.type != 'service-account'",
+        holds: |listener| listener.tls || listener.service_accounts().is_none(),
+    },
+    Rule {
         field: "gateway",
         message: "type gateway needs gateway.parentRefs, and no other type uses them: change the type or the field",
         cel: "(self.type == 'gateway') == has(self.gateway)",

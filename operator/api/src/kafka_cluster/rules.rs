@@ -296,6 +296,8 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
     listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
     kerberos::check_spec(spec, violations);
+    super::service_accounts::check_spec(spec, violations);
+    super::audit::check_spec(spec, violations);
     super::remote_storage::check_spec(spec, violations);
     super::restore::check_spec(spec, violations);
     schema_registry::check_spec(spec, violations);
@@ -356,6 +358,7 @@ pub(super) fn spec_validations() -> Vec<Value> {
         validations(SPEC, SPEC_CHANGES),
         validations(schema_registry::SPEC, &[]),
         validations(kerberos::SPEC, &[]),
+        validations(super::service_accounts::SPEC, &[]),
         validations(super::restore::SPEC, &[]),
     ]
     .concat()

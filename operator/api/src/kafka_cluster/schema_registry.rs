@@ -91,6 +91,7 @@ impl KafkaClusterSpec {
     pub fn registry_login_listener(&self) -> Option<&Listener> {
         let internal = self.listeners.iter().filter(|it| it.kind == ListenerType::Internal);
         let with_sasl = internal.filter(|it| it.sasl_mechanism().is_some() && it.kerberos().is_none());
+        let with_sasl = with_sasl.filter(|listener| listener.service_accounts().is_none());
         with_sasl.filter(|_| self.enabled_registry().is_some()).min_by_key(|listener| {
             let is = |kind| listener.authentication_type() == Some(kind);
             (is(Type::OAuth), !listener.tls, is(Type::Plain) != listener.tls, is(Type::ScramSha256))

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::security_rules as rules;
-use super::{KafkaClusterSpec, KeytabSource, Listener, kerberos};
+use super::{KafkaClusterSpec, KeytabSource, Listener, kerberos, service_accounts};
 use crate::UserQuotas;
 use crate::rule::validations;
 
@@ -104,15 +104,18 @@ pub struct ListenerAuthentication {
     /// The authentication mechanism.
     #[serde(rename = "type")]
     pub kind: ListenerAuthenticationType,
-    /// For `oauth`: URL of the identity provider's JSON Web Key Set (JWKS).
+    /// For `oauth`: URL of the identity provider's JSON Web Key Set (JWKS). For `service-account`: a URL from
+    /// which the brokers fetch the keys, instead of the operator from the API server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub jwks_url: Option<String>,
-    /// For `oauth`: the value that a token's `iss` claim must have.
+    /// For `oauth`: the value that a token's `iss` claim must have. For `service-account` it defaults to the
+    /// API server's issuer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub issuer: Option<String>,
-    /// For `oauth`: a value that a token's `aud` claim must contain.
+    /// For `oauth`: a value that a token's `aud` claim must contain. For `service-account` it defaults to
+    /// `ottla.dev/<namespace>/<cluster>`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub audience: Option<String>,
@@ -124,7 +127,7 @@ pub struct ListenerAuthentication {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 256))]
     pub user_name_claim: Option<String>,
-    /// For `oauth`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
+    /// With `jwksUrl`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
     /// `tls`: CA certificates whose client certificates are accepted in addition to those of the cluster's
     /// clients CA. An entry that is not a CA certificate matches only itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -155,7 +158,9 @@ pub struct ListenerAuthentication {
 }
 
 fn authentication_validations() -> Vec<serde_json::Value> {
-    [rules::AUTHENTICATION, kerberos::AUTHENTICATION].map(|rules| validations(rules, &[])).concat()
+    [rules::AUTHENTICATION, kerberos::AUTHENTICATION, service_accounts::AUTHENTICATION]
+        .map(|rules| validations(rules, &[]))
+        .concat()
 }
 
 /// The authentication mechanism of a listener.
@@ -179,6 +184,9 @@ pub enum ListenerAuthenticationType {
     /// SASL GSSAPI, with Kerberos tickets.
     #[serde(rename = "kerberos")]
     Kerberos,
+    /// SASL OAUTHBEARER, with the projected tokens of Kubernetes ServiceAccounts.
+    #[serde(rename = "service-account")]
+    ServiceAccount,
 }
 
 impl ListenerAuthenticationType {
@@ -188,7 +196,7 @@ impl ListenerAuthenticationType {
             Self::ScramSha512 => Some("SCRAM-SHA-512"),
             Self::ScramSha256 => Some("SCRAM-SHA-256"),
             Self::Plain => Some("PLAIN"),
-            Self::OAuth => Some("OAUTHBEARER"),
+            Self::OAuth | Self::ServiceAccount => Some("OAUTHBEARER"),
             Self::Kerberos => Some("GSSAPI"),
             Self::Tls => None,
         }

@@ -104,12 +104,13 @@ pub(super) const AUTHENTICATION: &[Rule<ListenerAuthentication>] = &[
     },
     Rule {
         field: "",
-        message: "jwksUrl, issuer, audience and userNameClaim apply only to type oauth: remove them",
-        cel: "self.type == 'oauth' || \
+        message: "jwksUrl, issuer, audience and userNameClaim apply only to type oauth, and the first three to \
+                  service-account: remove them",
+        cel: "self.type in ['oauth', 'service-account'] || \
               !(has(self.jwksUrl) || has(self.issuer) || has(self.audience) || has(self.userNameClaim))",
         holds: |it| {
             let fields = [&it.jwks_url, &it.issuer, &it.audience, &it.user_name_claim];
-            it.kind == Type::OAuth || fields.into_iter().all(Option::is_none)
+            matches!(it.kind, Type::OAuth | Type::ServiceAccount) || fields.into_iter().all(Option::is_none)
         },
     },
     Rule {
@@ -146,9 +147,13 @@ pub(super) const AUTHENTICATION: &[Rule<ListenerAuthentication>] = &[
     },
     Rule {
         field: "ca",
-        message: "ca applies only to the types oauth and tls: remove it",
-        cel: "!has(self.ca) || self.type in ['oauth', 'tls']",
-        holds: |it| it.ca.is_none() || matches!(it.kind, Type::OAuth | Type::Tls),
+        message: "ca applies only to the types oauth and tls, and to service-account with jwksUrl: remove it",
+        cel: "!has(self.ca) || self.type in ['oauth', 'tls'] || self.type == 'service-account' && has(self.jwksUrl)",
+        holds: |it| {
+            it.ca.is_none()
+                || matches!(it.kind, Type::OAuth | Type::Tls)
+                || it.kind == Type::ServiceAccount && it.jwks_url.is_some()
+        },
     },
 ];
 

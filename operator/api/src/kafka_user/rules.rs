@@ -71,6 +71,19 @@ pub(crate) const USER_CHANGES: &[Transition<KafkaUser>] = &[
             has_certificate(change.new) == has_certificate(change.old) || !change.status_has("username")
         },
     },
+    Transition {
+        field: "spec.authentication",
+        message: "a change to, from or of serviceAccountName changes the user's principal: create another KafkaUser",
+        cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
+              (has(self.spec.authentication) && has(self.spec.authentication.serviceAccountName) ? \
+              self.spec.authentication.serviceAccountName : '') == \
+              (has(oldSelf.spec.authentication) && has(oldSelf.spec.authentication.serviceAccountName) ? \
+              oldSelf.spec.authentication.serviceAccountName : '')",
+        holds: |change| {
+            change.new.spec.service_account_name() == change.old.spec.service_account_name()
+                || !change.status_has("username")
+        },
+    },
 ];
 
 fn has_certificate(user: &KafkaUser) -> bool {
@@ -113,8 +126,17 @@ pub(super) const SPEC: &[Rule<KafkaUserSpec>] = &[
         },
     },
     Rule {
+        field: "userName",
+        message: "the name of this user follows from its namespace and serviceAccountName: remove the field",
+        cel: "!has(self.userName) || !has(self.authentication) || self.authentication.type != 'service-account'",
+        holds: |spec| {
+            spec.user_name.is_none()
+                || spec.authentication_type() != Some(UserAuthenticationType::ServiceAccount)
+        },
+    },
+    Rule {
         field: "listener",
-        message: "the listener is for the Secret, which only SCRAM and tls users have: remove the field",
+        message: "the listener is for the Secret, which only SCRAM, tls and service-account users have: remove the field",
         cel: "!has(self.listener) || has(self.authentication) && self.authentication.type != 'tls-external'",
         holds: |spec| {
             spec.listener.is_none()
@@ -128,7 +150,27 @@ pub(super) const AUTHENTICATION: &[Rule<UserAuthentication>] = &[
         field: "password",
         message: "only scram-sha-512 and scram-sha-256 have a password: remove the field",
         cel: "!has(self.password) || self.type in ['scram-sha-512', 'scram-sha-256']",
-        holds: |authentication| authentication.password.is_none() || !authentication.kind.is_certificate(),
+        holds: |authentication| {
+            use UserAuthenticationType::{ScramSha256, ScramSha512};
+            authentication.password.is_none() || matches!(authentication.kind, ScramSha512 | ScramSha256)
+        },
+    },
+    Rule {
+        field: "",
+        message: "the type service-account needs serviceAccountName, and no other type has it: set both or neither",
+        cel: "(self.type == 'service-account') == has(self.serviceAccountName)",
+        holds: |authentication| {
+            (authentication.kind == UserAuthenticationType::ServiceAccount)
+                == authentication.service_account_name.is_some()
+        },
+    },
+    Rule {
+        field: "serviceAccountName",
+        message: "use the name of a ServiceAccount in this namespace: lower-case letters, digits, '-' and '.'",
+        cel: "!has(self.serviceAccountName) || self.serviceAccountName.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",
+        holds: |authentication| {
+            authentication.service_account_name.as_deref().is_none_or(crate::resource::is_object_name)
+        },
     },
     Rule {
         field: "validityDays",

@@ -150,7 +150,9 @@ impl Declared {
                 "there is no KafkaUser '{name}' of KafkaCluster '{}' in this file: add it",
                 spec.cluster
             );
-            found.map(|(id, _)| id.clone()).ok_or_else(|| place.error_at("spec.user", message))
+            let (id, user) = found.ok_or_else(|| place.error_at("spec.user", message))?;
+            KafkaConnect::check_login(&user.resource).map_err(|verdict| at_field(&place, &verdict))?;
+            Ok::<_, FileError>(id.clone())
         });
 
         let secrets = spec.secrets.iter().enumerate().map(|(index, name)| {

@@ -1,4 +1,4 @@
-//! The key of delegation tokens, which is generated once and kept in the data directory.
+//! The keys of delegation tokens and of the tokens of ServiceAccounts. Each is generated once and kept in the data directory.
 
 use std::path::Path;
 use std::{fs, io};
@@ -8,8 +8,8 @@ use render::TokenKey;
 use super::{failed, write_private};
 use crate::UpError;
 
-pub(super) fn read_or_create(data_dir: &Path) -> Result<TokenKey, UpError> {
-    let path = data_dir.join(TokenKey::FILE);
+pub(super) fn read_or_create(data_dir: &Path, file: &str) -> Result<TokenKey, UpError> {
+    let path = data_dir.join(file);
     let bytes = match fs::read(&path) {
         Ok(bytes) => bytes,
         Err(error) if error.kind() == io::ErrorKind::NotFound => {
@@ -36,12 +36,14 @@ mod tests {
     #[test]
     fn the_key_is_kept_and_a_corrupt_one_is_not_replaced() {
         let [dir, other] = [(); 2].map(|()| tempfile::tempdir().unwrap());
-        let key = read_or_create(dir.path()).unwrap();
-        assert_eq!(read_or_create(dir.path()).unwrap(), key);
-        assert_ne!(read_or_create(other.path()).unwrap(), key);
+        let key = read_or_create(dir.path(), TokenKey::FILE).unwrap();
+        assert_eq!(read_or_create(dir.path(), TokenKey::FILE).unwrap(), key);
+        assert_ne!(read_or_create(other.path(), TokenKey::FILE).unwrap(), key);
         for corrupt in [&b""[..], &[0; 32], &[0xff; 32]] {
             fs::write(dir.path().join(TokenKey::FILE), corrupt).unwrap();
-            assert!(read_or_create(dir.path()).unwrap_err().to_string().contains("holds no key"));
+            assert!(
+                read_or_create(dir.path(), TokenKey::FILE).unwrap_err().to_string().contains("holds no key")
+            );
         }
     }
 }

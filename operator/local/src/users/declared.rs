@@ -40,9 +40,14 @@ pub(crate) fn declared(
             })
         });
 
+        // Without a namespace, a user is taken to be in its cluster's. A ServiceAccount's principal must name it.
+        let mut namespace = metadata.namespace.or_else(|| spec.cluster_namespace.clone());
+        if namespace.is_none() && spec.service_account_name().is_some() {
+            namespace = Some(cluster.metadata.namespace.as_deref().unwrap_or("default").to_owned());
+        }
+
         let resource = KafkaUser {
-            // Without a namespace, a user is taken to be in its cluster's.
-            namespace: metadata.namespace.or_else(|| spec.cluster_namespace.clone()).unwrap_or_default(),
+            namespace: namespace.unwrap_or_default(),
             name: metadata.name,
             created_at: 0,
             generation: 1,
@@ -72,7 +77,7 @@ pub(crate) fn declared(
         } else if !principals.insert(resource.principal_name()) {
             let message =
                 format!("another KafkaUser has the principal User:{}: rename one", resource.principal_name());
-            place.error_at("spec.userName", message)
+            place.error_at(resource.name_field(), message)
         } else if let Some(source) = resource.spec.password_ref().filter(|_| user.password_secret.is_none()) {
             let message = format!(
                 "there is no Secret '{}' in this file: add it, or remove spec.authentication.password to have a \

@@ -33,6 +33,11 @@ pub(super) fn directory(data_dir: &Path, id: &str) -> PathBuf {
     data_dir.join("users").join(id)
 }
 
+/// The file with the token of a ServiceAccount's user. As on Kubernetes, it is no part of the Secret.
+pub(crate) fn token_file(data_dir: &Path, id: &str) -> PathBuf {
+    directory(data_dir, id).join("token")
+}
+
 /// A user's files as its Secret; `None` if there are none.
 pub(super) fn read_secret(directory: &Path, record: &Record) -> Result<Option<Secret>, UpError> {
     let mut secret = Secret { owners: vec![UID.to_owned()], ..Secret::default() };
@@ -85,6 +90,11 @@ impl<'a> Store<'a> {
 
     /// Deletes a user's files and record.
     pub(super) fn remove(&mut self, id: &str) -> Result<(), UpError> {
+        let token = token_file(self.data_dir, id);
+        if token.exists() {
+            fs::remove_file(&token).map_err(|error| failed("delete", &token, &error))?;
+        }
+
         self.write_secret(id, &Secret::default())?;
         self.records.remove(id);
         self.save()

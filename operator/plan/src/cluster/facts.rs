@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::{FeatureStatus, KafkaCluster, KafkaClusterStatus};
 
-use super::{Assessment, BrokerConfigs, Certificates, Exposure, ObjectEvent};
+use super::{Assessment, BrokerConfigs, Certificates, Exposure, ObjectEvent, ServiceAccountFacts};
 use crate::{NamespacePolicy, Objects};
 
 /// The observed state of a cluster.
@@ -41,6 +41,8 @@ pub struct Facts {
     pub node_labels: BTreeMap<String, BTreeMap<String, String>>,
     /// What else was observed for the listeners.
     pub exposure: Exposure,
+    /// What was observed for the listeners for ServiceAccounts.
+    pub service_accounts: ServiceAccountFacts,
     /// What the cluster's namespace requires of new pods.
     pub namespace_policy: NamespacePolicy,
     /// A random cluster ID, used if the cluster is new.
@@ -120,6 +122,7 @@ impl Facts {
             deleted_machines: BTreeMap::new(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),
+            service_accounts: ServiceAccountFacts::default(),
             namespace_policy: NamespacePolicy::default(),
             certificates: None,
             configs: None,

@@ -28,6 +28,7 @@ pub(super) mod remote;
 pub(super) mod restart_request;
 pub(super) mod restore;
 pub(super) mod rollout;
+pub(super) mod service_accounts;
 pub(super) mod stale;
 pub(super) mod topic_policies;
 pub(super) mod volume_attributes;

@@ -13,7 +13,7 @@ use super::compare::Plan;
 use super::live::pods::{PodFailure, PodState, find, state, stuck_terminating};
 use super::live::{
     bucket_wait, corrections, diagnosis, failed_volumes, health, image, inherited_config, lost_volumes,
-    point_requests, remote, restore, rollout, topic_policies,
+    point_requests, remote, restore, rollout, service_accounts, topic_policies,
 };
 use super::names::{Names, node_ids};
 use super::validate::configuration;
@@ -95,6 +95,7 @@ pub fn status(facts: &Facts, plan: &Plan, progress: &Progress) -> KafkaClusterSt
     }
 
     conditions.extend(listeners::keytabs_condition(facts));
+    conditions.extend(service_accounts::conditions(facts));
     conditions.extend(health::bucket_condition(facts));
     conditions.extend(health::recovery_conditions(facts));
     conditions.extend(registry::condition(facts));

@@ -136,6 +136,23 @@ impl KafkaConnect {
         Err(Verdict::stalled(Reason::NotGranted, message))
     }
 
+    /// Checks that workers can log in as `user`.
+    ///
+    /// # Errors
+    /// They would need the token of a ServiceAccount.
+    pub fn check_login(user: &KafkaUser) -> Result<(), Verdict> {
+        if user.spec.service_account_name().is_none() {
+            return Ok(());
+        }
+
+        let message = format!(
+            "spec.user: KafkaUser '{}' logs in with a ServiceAccount, whose token the workers do not mount: name a user \
+             whose authentication.type is scram-sha-512, scram-sha-256 or tls",
+            user.name
+        );
+        Err(Verdict::stalled(Reason::InvalidSpec, message))
+    }
+
     /// The principal's name, without `User:`, of the resource that `spec.user` names.
     ///
     /// # Errors
@@ -155,6 +172,7 @@ impl KafkaConnect {
             return Err(Verdict::stalled(Reason::InvalidSpec, message));
         }
 
+        Self::check_login(user)?;
         user.status.username.clone().filter(|_| user.is_ready()).ok_or_else(|| {
             let ready = user.status.conditions.iter().find(|it| it.kind == "Ready" && it.status != "True");
             let cause = ready.map(|it| format!(": {}", it.message)).unwrap_or_default();

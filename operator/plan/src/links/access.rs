@@ -89,6 +89,7 @@ impl KafkaMirrorLink {
                 password: None,
                 validity_days: None,
                 renewal_days: None,
+                service_account_name: None,
             }),
             authorization: cluster.has_authorization.then(|| UserAuthorization {
                 kind: UserAuthorizationType::Simple,
@@ -177,7 +178,12 @@ pub(crate) fn link_preference(
 ) -> Option<(u8, bool, bool, bool)> {
     let kind = listener.authentication_type();
     let is_usable = kind.map_or(!enforces_acls, |kind| {
-        !matches!(kind, ListenerAuthenticationType::OAuth | ListenerAuthenticationType::Kerberos)
+        !matches!(
+            kind,
+            ListenerAuthenticationType::OAuth
+                | ListenerAuthenticationType::Kerberos
+                | ListenerAuthenticationType::ServiceAccount
+        )
     });
     is_usable.then_some((
         listener.distance(),

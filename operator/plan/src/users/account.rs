@@ -110,7 +110,9 @@ pub(super) fn mechanism(spec: &KafkaUserSpec) -> Option<ScramMechanism> {
     match spec.authentication_type()? {
         UserAuthenticationType::ScramSha512 => Some(ScramMechanism::Sha512),
         UserAuthenticationType::ScramSha256 => Some(ScramMechanism::Sha256),
-        UserAuthenticationType::Tls | UserAuthenticationType::TlsExternal => None,
+        UserAuthenticationType::Tls
+        | UserAuthenticationType::TlsExternal
+        | UserAuthenticationType::ServiceAccount => None,
     }
 }
 

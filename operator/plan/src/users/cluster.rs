@@ -23,6 +23,8 @@ pub struct ClusterFacts {
     pub secret_names: Vec<String>,
     /// The schema registry, if one is deployed.
     pub registry: Option<UserRegistry>,
+    /// The file from which a client reads the token of its ServiceAccount.
+    pub token_file: String,
 }
 
 /// A schema registry, as its clients see it.
@@ -68,6 +70,7 @@ fn accepts(listener: Option<ListenerAuthenticationType>, user: &KafkaUser) -> bo
         (Some(User::ScramSha512), Some(Listener::ScramSha512 | Listener::Plain))
             | (Some(User::ScramSha256), Some(Listener::ScramSha256 | Listener::Plain))
             | (Some(User::Tls), Some(Listener::Tls))
+            | (Some(User::ServiceAccount), Some(Listener::ServiceAccount))
     )
 }
 
@@ -149,6 +152,7 @@ impl ClusterFacts {
             clients_ca,
             secret_names,
             registry: None,
+            token_file: crate::service_accounts::POD_TOKEN_FILE.to_owned(),
         }
     }
 
@@ -185,6 +189,13 @@ impl ClusterFacts {
             Some(listener) if listener.bootstrap.is_none() => Err(Verdict::reconciling(
                 Reason::ClusterNotReady,
                 format!("waiting for {} of KafkaCluster '{cluster}'", listener.awaited()),
+            )),
+            None if user.spec.service_account_name().is_some() => Err(Verdict::stalled(
+                Reason::NoListener,
+                format!(
+                    "spec.authentication.type: KafkaCluster '{cluster}' accepts no ServiceAccounts: add a listener with \
+                     authentication.type service-account"
+                ),
             )),
             found => Ok(found),
         }

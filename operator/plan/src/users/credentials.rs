@@ -15,6 +15,9 @@ const RENEWAL_DAYS: u16 = 30;
 /// The unexpired certificates that one user may have. Beyond it the oldest are revoked.
 const CERTIFICATES_MAX: usize = 16;
 const PASSWORD_BYTES_MAX: usize = 1024;
+const TOKEN_JAAS_CONFIG: &str =
+    "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;";
+const TOKEN_HANDLER: &str = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler";
 
 /// The credentials that a user must have.
 pub(super) struct Credentials {
@@ -62,9 +65,14 @@ impl KafkaUser {
             });
         }
         if facts.secret_rules.belongs_to_cluster(&self.name) || facts.secret.is_some() && live.is_none() {
+            let advice = if self.spec.service_account_name().is_some() {
+                ""
+            } else {
+                ", and keep the user's name in spec.userName"
+            };
             let message = format!(
                 "the Secret '{}' does not belong to this KafkaUser and is not overwritten: give the resource another \
-                 metadata.name, and keep the user's name in spec.userName",
+                 metadata.name{advice}",
                 self.name
             );
             return Err(Verdict::stalled(Reason::SecretExists, message));
@@ -83,6 +91,7 @@ impl KafkaUser {
         }
 
         let (jaas_config, key);
+        let token_url;
         let mut bundle = listener_cas.to_owned();
         let registry = facts.cluster.registry.as_ref();
         let (registry_url, registry_cas) = registry.map(|registry| registry.endpoint(listener)).unzip();
@@ -110,6 +119,19 @@ impl KafkaUser {
                     self.name
                 ),
             })
+        } else if self.spec.service_account_name().is_some() {
+            let token_file = facts.cluster.token_file.as_str();
+            token_url = format!("file:{token_file}");
+
+            desired.set(secret::USERNAME, name.as_str());
+            shared
+                .extend([(secret::SASL_MECHANISM, "OAUTHBEARER"), (secret::JAAS_CONFIG, TOKEN_JAAS_CONFIG)]);
+            stores.extend([
+                ("sasl.login.callback.handler.class", TOKEN_HANDLER),
+                ("sasl.oauthbearer.token.endpoint.url", &token_url),
+            ]);
+            stores.extend(has_registry_login.then_some(("ottla.bearer.auth.token.file", token_file)));
+            None
         } else {
             let ca = self.clients_ca(facts, listener)?;
             let event;

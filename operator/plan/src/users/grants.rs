@@ -2,6 +2,7 @@
 
 use api::{AclPatternType, AclResource, AclResourceType, AclRule, AclRuleType};
 use security::acl::WILDCARD;
+use security::service_account;
 
 use super::KafkaUser;
 use crate::Reason;
@@ -13,6 +14,19 @@ impl KafkaUser {
         let cluster = &self.spec.cluster;
         if let Some(denial) = crate::links::user_denial(self, grants) {
             return Some(denial);
+        }
+
+        let is_service_account = self.spec.service_account_name().is_some();
+        let has_reserved_name =
+            grants.accepts_service_accounts && self.principal_name().starts_with(service_account::PREFIX);
+        if has_reserved_name && !is_service_account {
+            let message = format!(
+                "spec.userName: KafkaCluster '{cluster}' has a listener for ServiceAccounts, which reserves the names that \
+                 start with '{}': use another name, or a KafkaUser in the ServiceAccount's namespace with \
+                 authentication: {{type: service-account, serviceAccountName: NAME}}",
+                service_account::PREFIX
+            );
+            return Some(Verdict::stalled(Reason::ReservedName, message));
         }
 
         if self.is_foreign() {
@@ -27,7 +41,9 @@ impl KafkaUser {
 
             let name = self.spec.user_name.as_ref().unwrap_or(&self.name);
             // A name with `=` can be the subject of any certificate.
-            if !has_prefix(name, prefixes) || name.contains('=') {
+            let is_granted = has_prefix(name, prefixes) && !name.contains('=');
+            // The principal of a ServiceAccount contains its namespace, and so needs no prefix.
+            if !is_granted && !is_service_account {
                 let message = format!(
                     "the user name '{name}' is outside this namespace's grant in spec.userNamespaces of KafkaCluster \
                      '{cluster}': use a name that starts with {} and has no '='",

@@ -95,7 +95,7 @@ impl KafkaUser {
     pub fn plan_with(&self, facts: &Facts<'_>, inheritance: &Inheritance) -> Result<Plan, Verdict> {
         let Facts { account, .. } = facts;
         let name = self.principal_name();
-        if name != self.spec.principal_name(&self.name) {
+        if name != self.spec.principal_in(&self.namespace, &self.name) {
             let message = format!(
                 "the resource owns User:{name}, but its spec names another principal: undo the change, or create \
                  another KafkaUser"

@@ -37,7 +37,16 @@ impl ManagedStatus for KafkaUserStatus {
 impl KafkaUser {
     /// The principal, without `User:`. The CRD keeps the spec from naming another one than the status.
     pub fn principal_name(&self) -> String {
-        self.status.username.clone().unwrap_or_else(|| self.spec.principal_name(&self.name))
+        self.status.username.clone().unwrap_or_else(|| self.spec.principal_in(&self.namespace, &self.name))
+    }
+
+    /// The field with which the resource chooses its principal.
+    pub fn name_field(&self) -> &'static str {
+        if self.spec.service_account_name().is_some() {
+            "spec.authentication.serviceAccountName"
+        } else {
+            "spec.userName"
+        }
     }
 
     /// The namespace whose team controls the user, unless that is the cluster's. For a link's user it is the link's.
@@ -119,8 +128,9 @@ impl KafkaUser {
 
     /// The verdict on a resource whose principal `owner` owns.
     pub fn taken_by(&self, owner: &KafkaUser) -> Verdict {
+        let field = self.name_field();
         let message = format!(
-            "KafkaUser '{}' already owns the principal User:{}: set another spec.userName, or change that resource instead",
+            "KafkaUser '{}' already owns the principal User:{}: set another {field}, or change that resource instead",
             self.name_of(owner),
             self.principal_name()
         );

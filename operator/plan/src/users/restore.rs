@@ -58,8 +58,10 @@ impl KafkaUser {
             return has_secret || (self.has_finalizer && matches);
         }
 
-        let has_own_credentials =
-            existing.contains(&UserPart::Credentials) || self.restored_certificate(facts).is_some();
+        // A ServiceAccount's principal cannot be that of another namespace.
+        let has_own_credentials = self.spec.service_account_name().is_some()
+            || existing.contains(&UserPart::Credentials)
+            || self.restored_certificate(facts).is_some();
         (has_secret || self.has_finalizer) && has_own_credentials && differing.is_empty()
     }
 

@@ -33,7 +33,11 @@ impl Guard {
     pub(crate) fn for_connect(listener: &Listener, all: &[Listener]) -> Option<Self> {
         match listener.authentication_type() {
             // The operator makes no credentials for these.
-            Some(ListenerAuthenticationType::OAuth | ListenerAuthenticationType::Kerberos) => None,
+            Some(
+                ListenerAuthenticationType::OAuth
+                | ListenerAuthenticationType::Kerberos
+                | ListenerAuthenticationType::ServiceAccount,
+            ) => None,
             Some(_) => Some(Self::Login),
             None if anonymous_listener(all) != Some(listener) => None,
             None if all.iter().any(|other| other.authentication.is_some()) => Some(Self::OpenBesideLogins),

@@ -107,6 +107,8 @@ pub(super) async fn observe<E: Env>(
     let health = worker.monitor.observe(&env, key, &base).await;
     let events = super::diagnosis::events(context, key, &base).await;
     let client = worker.brokers.client(&env, key, plan::cluster::ready_brokers(&base));
+    let attribution = plan::attribution::stored("KafkaCluster", &key.namespace, &key.name, base.generation);
+    let client = client.map(|client| client.on_behalf_of(&attribution));
     let configs = broker_configs(key, &base, client.as_ref()).await;
     let features = match client.as_ref().filter(|_| configs.is_some()) {
         Some(client) => features::describe(client).await,
@@ -119,6 +121,8 @@ pub(super) async fn observe<E: Env>(
         }
         None => Ok([].into()),
     };
+    let responding = client.as_ref().filter(|_| configs.is_some());
+    let service_accounts = super::service_accounts::observe(worker, &base.cluster, responding).await;
     let objects = base.objects.into_iter().chain(listener_objects).collect();
     let facts = Facts {
         objects,
@@ -130,6 +134,7 @@ pub(super) async fn observe<E: Env>(
         strandable_groups,
         health,
         events,
+        service_accounts,
         ..base
     };
 

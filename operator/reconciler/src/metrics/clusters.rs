@@ -34,6 +34,7 @@ pub(super) struct ClusterSeries {
     reassignments: Gauges,
     balancing_warnings: Gauges,
     listener_certificates: Gauges,
+    stale_signing_keys: Gauges,
     failed_volumes: Gauges,
     lost_volumes: Gauges,
     exported: Mutex<HashMap<Key, Vec<(Gauges, SharedLabels)>>>,
@@ -63,6 +64,10 @@ impl ClusterSeries {
                 "listener_certificate_expiration_timestamp_seconds",
                 "Unix time at which the certificate of a listener expires",
             ),
+            stale_signing_keys: gauges(
+                "cluster_signing_keys_stale",
+                "1 while a cluster's copy of the keys that sign the tokens of ServiceAccounts cannot be refreshed",
+            ),
             failed_volumes: gauges(
                 "cluster_failed_volume",
                 "1 for each volume whose I/O error has stopped a node",
@@ -89,6 +94,9 @@ impl ClusterSeries {
         for one in &status.conditions {
             let labels = [("condition", &*one.kind), ("status", &*one.status), ("reason", &*one.reason)];
             export(&self.conditions, &labels, 1);
+            if one.kind == plan::cluster::SIGNING_KEYS_CURRENT {
+                export(&self.stale_signing_keys, &[], i64::from(one.status != "True"));
+            }
         }
 
         export(&self.nodes, &[], status.pools.iter().map(|pool| i64::from(pool.replicas)).sum());

@@ -14,6 +14,7 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     check_policies(&cluster.resource.spec, findings);
     check_features(&cluster.resource.spec, findings);
     check_bucket(fleet, cluster, findings);
+    check_service_accounts(&cluster.resource.spec, findings);
 
     // The operator renders no node of an invalid spec either.
     if !api::AnyResource::KafkaCluster(cluster.resource.clone()).violations().is_empty() {
@@ -43,6 +44,14 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     violations
         .retain(|violation| !findings.has_error_in(&violation.path) && !violation.message.contains("${"));
     findings.violations(Reason::InvalidConfiguration, violations);
+}
+
+fn check_service_accounts(spec: &KafkaClusterSpec, findings: &mut Findings<'_>) {
+    let only_logs_denials = spec.authorization.as_ref().is_some_and(|authorization| !authorization.enforce);
+    if spec.accepts_service_accounts() && only_logs_denials {
+        let message = "every pod can log in with its ServiceAccount, and may do everything: set it to true";
+        findings.warning(Reason::OpenToAllPods, "spec.authorization.enforce", message.to_owned());
+    }
 }
 
 fn check_policies(spec: &KafkaClusterSpec, findings: &mut Findings<'_>) {

@@ -1,4 +1,5 @@
-//! The changes of a cluster that lock clients out or let them in, with the declared users whom they affect.
+//! The changes of a cluster that lock clients out or let them in, with the declared users whom they affect, and
+//! those that hide clients from the audit log.
 
 use api::{Listener, ListenerType};
 use serde_json::json;
@@ -30,6 +31,8 @@ pub(super) fn update(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &m
             Some(new) if new.authentication_type() != old.authentication_type() => {
                 let effect = if new.authentication.is_none() {
                     "anyone who reaches it can connect"
+                } else if new.service_accounts().is_some() {
+                    "every pod can log in, and clients need the token of a ServiceAccount"
                 } else {
                     "clients need other credentials"
                 };
@@ -46,6 +49,14 @@ pub(super) fn update(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &m
     }
 
     for added in listeners.new.iter().filter(|new| listeners.old.iter().all(|old| old.name != new.name)) {
+        if added.service_accounts().is_some() {
+            let message = format!(
+                "listener {} is added for ServiceAccounts: every pod can log in, and gets what ACLs allow to User:*",
+                added.name
+            );
+            lines.add(Reason::AuthenticationChanged, &format!("spec.listeners[{}]", added.name), message);
+        }
+
         let is_external = !matches!(added.kind, ListenerType::Internal | ListenerType::ClusterIp);
         let had_logins = listeners.old.iter().any(|old| old.authentication.is_some());
         if added.authentication.is_none() && (is_external || had_logins) {
@@ -58,6 +69,7 @@ pub(super) fn update(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &m
     }
 
     add_authorization(fleets, clusters, lines);
+    add_audit(clusters, lines);
 
     let has_tokens = clusters.map(|cluster| cluster.resource.spec.has_delegation_tokens());
     if has_tokens.differs() {
@@ -95,6 +107,24 @@ fn add_authorization(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &m
         );
         lines.add(Reason::AuthorizationChanged, "spec.authorization.enforce", message);
         lines.explain("spec.authorization.type");
+    }
+}
+
+fn add_audit(clusters: Pair<&Cluster<'_>>, lines: &mut Lines<'_>) {
+    let audits = clusters.map(|cluster| cluster.resource.spec.audit.clone().unwrap_or_default());
+
+    let removed = &audits.old.classes() - &audits.new.classes();
+    if !removed.is_empty() {
+        let names: Vec<&str> = removed.iter().map(|class| class.name()).collect();
+        let message = format!("the audit log no longer records {}", names.join(", "));
+        lines.add(Reason::AuditReduced, "spec.audit.events", message);
+    }
+
+    let mut excluded = audits.new.exclude_principals;
+    excluded.retain(|principal| !audits.old.exclude_principals.contains(principal));
+    if !excluded.is_empty() {
+        let message = format!("the audit log leaves out the logins and accesses of {}", listed(excluded));
+        lines.add(Reason::AuditReduced, "spec.audit.excludePrincipals", message);
     }
 }
 

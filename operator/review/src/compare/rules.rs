@@ -146,6 +146,12 @@ const CLUSTER: &[Rule] = &[
         "",
     ),
     rule(
+        &["listeners[].authentication.audience"],
+        Always,
+        AuthenticationChanged,
+        "clients need tokens for the audience that applies now",
+    ),
+    rule(
         &[
             "listeners[].tls",
             "listeners[].minTlsVersion",
@@ -292,6 +298,7 @@ const CLUSTER: &[Rule] = &[
         "mirrorNamespaces",
     ]),
     plain(&[
+        "audit",
         "certificateAuthorities",
         "changes",
         "config",
@@ -323,7 +330,7 @@ const TOPIC: &[Rule] = &[
 
 const USER: &[Rule] = &[
     rule(
-        &["authentication.type", "authentication.password"],
+        &["authentication.type", "authentication.password", "authentication.serviceAccountName"],
         Always,
         CredentialsChanged,
         "the previous credentials stop working",

@@ -159,10 +159,12 @@ pub fn clients_ca(facts: &Facts) -> Option<CertifiedKey> {
     stored_ca(facts, CaRole::Clients).map(|ca| ca.signer().clone())
 }
 
-/// Whether something can become due without a watch event: Secrets are not watched, and a CA's replacement follows the clock.
+/// Whether something can become due without a watch event: Secrets, signing keys and ACLs are not watched, and a CA's
+/// replacement follows the clock.
 pub fn needs_polling(facts: &Facts) -> bool {
     let has_source = |listener: &Listener| {
         listener.certificate.is_some()
+            || listener.service_accounts().is_some()
             || listener.authentication.as_ref().is_some_and(|it| it.ca.is_some() || it.keytab.is_some())
     };
     facts.cluster.spec.listeners.iter().any(has_source)
@@ -208,6 +210,7 @@ fn with_bootstrap(facts: &Facts, listener: &Listener, bootstrap: String) -> List
         bootstrap,
         security_protocol: Some(listener.security_protocol().to_owned()),
         sasl_mechanism: listener.sasl_mechanism().map(str::to_owned),
+        audience: facts.cluster.token_audience(listener),
         certificates: file(ListenerFile::ServerCas)
             .and_then(|cas| pki::certificates(cas).ok())
             .unwrap_or_default(),

@@ -45,6 +45,8 @@ pub enum RestartReason {
     Authorization,
     /// Delegation tokens are enabled or disabled.
     DelegationTokens,
+    /// `spec.audit`.
+    Audit,
     /// `spec.durability`.
     Durability,
     /// The bucket, or how the brokers log in to it.
@@ -87,6 +89,7 @@ impl fmt::Display for RestartReason {
             RestartReason::DelegationTokens => f.write_str("delegation tokens"),
             RestartReason::Configuration { key } => write!(f, "config {key}"),
             RestartReason::RemoteStorage => f.write_str("remote storage"),
+            RestartReason::Audit => f.write_str("audit log"),
             RestartReason::Durability => f.write_str("durability"),
             RestartReason::Restore => f.write_str("restore"),
             RestartReason::Pools => f.write_str("pools"),
@@ -218,6 +221,7 @@ fn node_changes(facts: &Facts, running: &NodeSpec, desired: &NodeSpec) -> Vec<Re
             RestartReason::DelegationTokens,
             running.security.delegation_tokens != desired.security.delegation_tokens,
         ),
+        (RestartReason::Audit, running.audit != desired.audit),
         (RestartReason::Durability, running.fsync != desired.fsync),
         (RestartReason::RemoteStorage, running.remote != desired.remote),
         (RestartReason::Restore, restore::needs_restart(facts, running, desired)),

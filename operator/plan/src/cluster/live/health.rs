@@ -403,6 +403,8 @@ pub fn new_warnings<'a>(before: &[Condition], after: &'a [Condition]) -> Vec<&'a
                         Reason::ConfigIgnored
                             | Reason::RestoreIgnored
                             | Reason::MissingPrincipals
+                            | Reason::OpenToAllPods
+                            | Reason::SigningKeysStale
                             | Reason::PolicyViolation
                     )
                 ) && was.is_none_or(|was| was.message != now.message)

@@ -166,7 +166,7 @@ fn add_security(
     broker: &mut Container,
 ) {
     let name = &cluster.metadata.name;
-    let security = NodeSecurity::from_spec(&cluster.spec, /* is_broker */ true);
+    let security = NodeSecurity::for_cluster(cluster, /* is_broker */ true);
     if security.files().next().is_some() || security.delegation_tokens {
         volumes.push(Volume { secret: Some(secret_source(listener_files(name))), ..volume("listeners") });
         for container in [agent, &mut *broker] {

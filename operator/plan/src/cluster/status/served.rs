@@ -40,6 +40,19 @@ impl Settings {
         Some(Listener { port, tls, authentication, ..listener.clone() })
     }
 
+    /// Like [`Self::apply`], and with the audience that this broker requires of ServiceAccounts.
+    fn variant(&self, cluster: &api::KafkaCluster, listener: &Listener) -> Option<Listener> {
+        let mut variant = self.apply(listener)?;
+        let security = self.0.security.listeners.get(&listener.name);
+        let audience =
+            security.and_then(|security| Some(security.service_accounts.as_ref()?.audience.clone()));
+
+        if audience != cluster.token_audience(&variant) {
+            variant.authentication.as_mut()?.audience = audience;
+        }
+        Some(variant)
+    }
+
     /// A listener of this broker that the spec no longer has.
     fn removed(&self, name: &str) -> Option<Listener> {
         let placement = self.1.listeners.get(name)?;
@@ -69,7 +82,8 @@ fn brokers(facts: &Facts) -> Vec<Settings> {
 fn served(facts: &Facts, brokers: &[Settings]) -> Vec<Listener> {
     let desired = &facts.cluster.spec.listeners;
     let current = desired.iter().filter_map(|listener| {
-        let variants: Vec<Listener> = brokers.iter().filter_map(|broker| broker.apply(listener)).collect();
+        let variants: Vec<Listener> =
+            brokers.iter().filter_map(|broker| broker.variant(&facts.cluster, listener)).collect();
         let is_everywhere = variants.len() == brokers.len();
         variants
             .into_iter()

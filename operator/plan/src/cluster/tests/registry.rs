@@ -120,6 +120,7 @@ fn it_is_as_secure_as_the_cluster() {
         certificates: None,
         accepts_all_listeners: true,
         login_bootstrap: String::new(),
+        audit_file: None,
         login_truststore: None,
     };
     let config = render::registry_properties(&spec, &facts);

@@ -6,7 +6,7 @@ use render::{NodeSecurity, RELOAD_ADDRESSES_KEY, TokenKey};
 
 use crate::Reason;
 use crate::cluster::live::listeners::{self, Files};
-use crate::cluster::live::{image, pods};
+use crate::cluster::live::{image, pods, service_accounts};
 use crate::cluster::names::{Names, broker_pools, node_ids};
 use crate::cluster::{BrokerConfigs, Concern, Facts, Problem};
 use crate::object::{PodExt, termination_messages};
@@ -23,7 +23,21 @@ struct Feature {
 }
 
 const ENABLED_PROTOCOLS: &str = "ssl.enabled.protocols";
-const FEATURES: [Feature; 12] = [
+/// A key of Kafka 4.4, which brokers report from 0.4.0 on.
+const KNOWN_SINCE_0_4: &str = "errors.deadletterqueue.topic.name.prefix";
+const FEATURES: [Feature; 14] = [
+    Feature {
+        name: "listeners with the authentication service-account",
+        is_used: KafkaClusterSpec::accepts_service_accounts,
+        is_supported: |configs| configs.known_keys.contains_key(KNOWN_SINCE_0_4),
+        refusal: Some(["node spec version 7", "is newer than"]),
+    },
+    Feature {
+        name: "spec.audit",
+        is_used: |spec| spec.audit.is_some(),
+        is_supported: |configs| configs.known_keys.contains_key(KNOWN_SINCE_0_4),
+        refusal: Some(["node spec version 7", "is newer than"]),
+    },
     Feature {
         name: "remoteStorage",
         is_used: |spec| spec.remote_storage.is_some(),
@@ -124,9 +138,10 @@ fn restricts_tls(spec: &KafkaClusterSpec) -> bool {
 /// Why pods with the current spec could not start. A paused cluster starts none.
 pub(in crate::cluster) fn missing_files(facts: &Facts) -> Option<Problem> {
     let files = Files::stored(facts);
-    let security = NodeSecurity::from_spec(&facts.cluster.spec, /* is_broker */ true);
+    let security = NodeSecurity::for_cluster(&facts.cluster, /* is_broker */ true);
     let awaited = match security.files().find(|(listener, file)| !files.contains(&file.name(listener))) {
         Some((listener, render::ListenerFile::Keytab)) => format!("listener {listener} has its keytab"),
+        Some((listener, render::ListenerFile::SigningKeys)) => return missing_signing_keys(facts, listener),
         Some((listener, _)) => format!("listener {listener} has its certificates"),
         None if security.delegation_tokens && !files.contains(TokenKey::FILE) => {
             "the key of the delegation tokens is stored".to_owned()
@@ -136,6 +151,18 @@ pub(in crate::cluster) fn missing_files(facts: &Facts) -> Option<Problem> {
     let message = format!("no pod is created or restarted until {awaited}");
     let problem =
         Problem::transient(Reason::WaitingForCertificate, message).concerning(Concern::Certificates);
+    (!facts.cluster.spec.paused).then_some(problem)
+}
+
+fn missing_signing_keys(facts: &Facts, listener: &str) -> Option<Problem> {
+    let mut message =
+        format!("no pod is created or restarted until listener {listener} has its signing keys");
+    if let Some(Err(error)) = &facts.service_accounts.key_file {
+        message += &format!(": {}", service_accounts::unreadable_keys(error));
+    }
+
+    let problem =
+        Problem::transient(Reason::WaitingForSigningKeys, message).concerning(Concern::Certificates);
     (!facts.cluster.spec.paused).then_some(problem)
 }
 

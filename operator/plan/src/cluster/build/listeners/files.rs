@@ -1,5 +1,5 @@
-//! The Secret that broker pods mount: the key, certificate, trusted CAs and keytab of each listener, those of the
-//! schema registry, and the key of delegation tokens.
+//! The Secret that broker pods mount: the key, certificate, trusted CAs, signing keys and keytab of each listener,
+//! those of the schema registry, and the key of delegation tokens.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -85,6 +85,7 @@ impl Files {
             let written = match file {
                 ListenerFile::Keystore => self.keystore(facts, listener, now),
                 ListenerFile::Keytab => files.copy_keytab(facts, listener).map(|()| Some(Written::new())),
+                ListenerFile::SigningKeys => Ok(signing_keys(facts)),
                 _ => trusted(facts, listener, file),
             };
             match written {
@@ -246,7 +247,7 @@ pub(in crate::cluster) fn pending_sources(facts: &Facts) -> Vec<String> {
 /// The files that brokers with the current spec read.
 fn needed(facts: &Facts) -> impl Iterator<Item = (&Listener, ListenerFile)> {
     let spec = &facts.cluster.spec;
-    let security = NodeSecurity::from_spec(spec, /* is_broker */ true);
+    let security = NodeSecurity::for_cluster(&facts.cluster, /* is_broker */ true);
     let listener = |name: &str| spec.listeners.iter().find(|listener| listener.name == name);
     let files = security.files().filter_map(|(name, file)| Some((listener(name)?, file)));
     files.collect::<Vec<_>>().into_iter()
@@ -271,7 +272,7 @@ fn used_files(facts: &Facts) -> BTreeSet<String> {
 
     for security in running
         .map(|spec| spec.security)
-        .chain([NodeSecurity::from_spec(&facts.cluster.spec, /* is_broker */ true)])
+        .chain([NodeSecurity::for_cluster(&facts.cluster, /* is_broker */ true)])
     {
         names.extend(security.delegation_tokens.then(|| TokenKey::FILE.to_owned()));
         for (listener, file) in security.files() {
@@ -283,6 +284,9 @@ fn used_files(facts: &Facts) -> BTreeSet<String> {
 
 /// Where the spec says that a file comes from.
 fn source(listener: &Listener, file: ListenerFile) -> String {
+    if file == ListenerFile::SigningKeys {
+        return "the API server".to_owned();
+    }
     if let (ListenerFile::Keytab, Some(keytab)) = (file, listener.keytab()) {
         return format!("key {} of Secret {}", keytab.key(), keytab.secret_name);
     }
@@ -321,6 +325,12 @@ fn ca_source(listener: &Listener) -> Option<&CaSource> {
 
 fn ca_key(source: &CaSource) -> &str {
     source.key.as_deref().unwrap_or(CA_CERTIFICATE)
+}
+
+/// The API server's keys; `None` while they cannot be read, so that the stored ones stay.
+fn signing_keys(facts: &Facts) -> Option<Written> {
+    let file = facts.service_accounts.key_file.clone()?.ok()?;
+    Some(vec![(ListenerFile::SigningKeys, file)])
 }
 
 /// The CAs of client certificates or of the JWKS endpoint; `None` while the clients CA is not stored.

@@ -105,6 +105,7 @@ fn registry_facts(facts: &Facts, identity: Identity) -> RegistryFacts {
             .registry_login_listener()
             .map(login_bootstrap)
             .unwrap_or_default(),
+        audit_file: None,
         login_truststore: login_cas(facts).map(|file| format!("{}/{file}", paths.dir)),
     }
 }
