@@ -5,6 +5,7 @@
 
 mod acls;
 mod backup;
+mod clients;
 mod cluster;
 mod configs;
 mod delegation_tokens;
@@ -22,6 +23,8 @@ mod quotas;
 mod reassignments;
 mod recovery_points;
 mod remote;
+mod separately;
+mod session;
 mod share_offsets;
 mod topic_restores;
 mod topics;
@@ -30,6 +33,7 @@ mod transactions;
 mod users;
 
 pub use backup::{BackupState, NamedPoint, Recovery, RestoreState};
+pub use clients::{ClientConnection, ClientFilter, ConnectedClients, TopicUse};
 pub use cluster::{DescribedCluster, LogDir, LogDirReplica};
 pub use configs::{
     AlterConfig, AlterConfigOp, ConfigEntry, ConfigResource, ConfigResourceType, ConfigSource,
@@ -49,6 +53,8 @@ pub use quotas::QuotaEntity;
 pub use reassignments::Reassignment;
 pub use recovery_points::{ListedPoint, PointPage, PointRequest, PointSummary};
 pub use remote::{BucketState, RemoteProblem, RemoteReplica, RemoteReport, RemoteSelection, RemoteStorage};
+pub use separately::{call_separately, first_error};
+pub use session::DescribedSession;
 pub use share_offsets::{OffsetKind, ShareOffset, ShareOffsets};
 pub use topic_restores::{TopicRestore, TopicRestoreState};
 pub use topics::{CreateTopic, CreatedTopic, DescribedPartition, DescribedTopic, NewPartitions};
@@ -64,6 +70,11 @@ use model::NodeId;
 /// Converts a timeout to the `timeout_ms` of a request.
 fn timeout_ms(limit: Duration) -> i32 {
     i32::try_from(limit.as_millis()).unwrap_or(i32::MAX)
+}
+
+/// A duration of a response, in which a negative value means none.
+fn optional_duration(ms: i64) -> Option<Duration> {
+    u64::try_from(ms).ok().map(Duration::from_millis)
 }
 
 fn nodes(ids: Vec<i32>) -> Vec<NodeId> {

@@ -31,11 +31,13 @@ use pool::Pool;
 /// A client of one cluster. Clones share connections and metadata.
 pub struct Client<E: Env> {
     inner: Arc<Inner<E>>,
+    /// Set by [`Client::on_behalf_of`].
+    client_id: Option<Arc<str>>,
 }
 
 impl<E: Env> Clone for Client<E> {
     fn clone(&self) -> Self {
-        Self { inner: Arc::clone(&self.inner) }
+        Self { inner: Arc::clone(&self.inner), client_id: self.client_id.clone() }
     }
 }
 
@@ -83,7 +85,14 @@ impl<E: Env> Client<E> {
                 coordinators: Mutex::default(),
                 last_retried: LastRetried::default(),
             }),
+            client_id: None,
         })
+    }
+
+    /// A clone whose requests have `subject` after the configured client id, so that the audit log names it.
+    pub fn on_behalf_of(&self, subject: &str) -> Self {
+        let client_id = format!("{} {subject}", self.config().connection.client_id);
+        Self { inner: Arc::clone(&self.inner), client_id: Some(client_id.into()) }
     }
 
     /// The environment.
@@ -254,6 +263,10 @@ impl<E: Env> Client<E> {
 
     /// A connection to any reachable broker. Tries the known brokers from a random start, then the bootstrap servers.
     pub async fn any_broker(&self) -> Result<Connection<E>, ClientError> {
+        Ok(self.any_pooled_connection().await?.with_client_id(self.client_id.clone()))
+    }
+
+    async fn any_pooled_connection(&self) -> Result<Connection<E>, ClientError> {
         let metadata = self.metadata();
         let known: Vec<_> = metadata.brokers.values().filter(|_| !self.config().is_pinned).collect();
         let start = if known.is_empty() { 0 } else { self.env().random_u64() as usize % known.len() };
@@ -299,7 +312,7 @@ impl<E: Env> Client<E> {
             .brokers
             .get(&id)
             .ok_or_else(|| ClientError::NotAvailable(format!("broker {id} is not among the live brokers")))?;
-        self.inner.pool.node(broker, lane).await
+        Ok(self.inner.pool.node(broker, lane).await?.with_client_id(self.client_id.clone()))
     }
 
     /// A connection to the broker that controller requests are sent to.

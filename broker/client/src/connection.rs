@@ -86,11 +86,13 @@ impl Default for ConnectionConfig {
 /// A connection; clones share it.
 pub struct Connection<E: Env> {
     handle: Arc<Handle<E>>,
+    /// Replaces the configured client id in the requests that are sent through this clone.
+    client_id: Option<Arc<str>>,
 }
 
 impl<E: Env> Clone for Connection<E> {
     fn clone(&self) -> Self {
-        Self { handle: Arc::clone(&self.handle) }
+        Self { handle: Arc::clone(&self.handle), client_id: self.client_id.clone() }
     }
 }
 
@@ -209,7 +211,16 @@ impl<E: Env> Connection<E> {
         if let Some(login) = &config.sasl {
             sasl::start_session(&handle, login, config).await?;
         }
-        Ok(Connection { handle })
+        Ok(Connection { handle, client_id: None })
+    }
+
+    /// The same connection, with another client id in its requests; `None` is the configured one.
+    pub(crate) fn with_client_id(self, client_id: Option<Arc<str>>) -> Self {
+        Self { client_id, ..self }
+    }
+
+    fn client_id(&self) -> &str {
+        self.client_id.as_deref().unwrap_or(&self.handle.client_id)
     }
 
     /// Whether the peer closed the connection at the first request after ApiVersions, as a SASL listener does.
@@ -282,14 +293,14 @@ impl<E: Env> Connection<E> {
             Err(ClientError::LimitReached(_)) => self.handle.slot().await?,
             slot => slot?,
         };
-        let response = self.handle.send_in(slot, request, version)?;
+        let response = self.handle.send_in(slot, self.client_id(), request, version)?;
         self.wait(response, limit).await
     }
 
     /// Sends a request without waiting. Requests are written in the order of these calls. Fails with
     /// [`ClientError::LimitReached`] if too many are in flight.
     pub fn send<R: wire::Request>(&self, request: &R, version: i16) -> Result<Response<R>, ClientError> {
-        self.handle.send_in(self.handle.try_slot::<R>(FULL_SILENCE_MAX)?, request, version)
+        self.handle.send_in(self.handle.try_slot::<R>(FULL_SILENCE_MAX)?, self.client_id(), request, version)
     }
 
     /// Sends a request that gets no response (Produce with `acks=0`).
@@ -311,7 +322,7 @@ impl<E: Env> Connection<E> {
         let (written, is_written) = oneshot::channel();
 
         let mut state = self.handle.shared.state.lock();
-        let chunks = self.handle.encode(request, version, state.next_correlation_id)?;
+        let chunks = self.handle.encode(self.client_id(), request, version, state.next_correlation_id)?;
         state.push(chunks, Some(OneWay { slot, written }))?;
         Ok(is_written)
     }
@@ -378,11 +389,12 @@ impl<E: Env> Handle<E> {
 
     fn encode<R: wire::Request>(
         &self,
+        client_id: &str,
         request: &R,
         version: i16,
         id: i32,
     ) -> Result<Vec<Chunk>, ClientError> {
-        frame::encode_request(version, id, Some(&self.client_id), request).map_err(|error| {
+        frame::encode_request(version, id, Some(client_id), request).map_err(|error| {
             ClientError::Unsupported {
                 address: self.shared.address.to_string(),
                 api: R::API_KEY.name(),
@@ -394,13 +406,14 @@ impl<E: Env> Handle<E> {
     fn send_in<R: wire::Request>(
         &self,
         slot: OwnedSemaphorePermit,
+        client_id: &str,
         request: &R,
         version: i16,
     ) -> Result<Response<R>, ClientError> {
         let (reply, frame) = oneshot::channel();
         let mut state = self.shared.state.lock();
         let correlation_id = state.next_correlation_id;
-        let chunks = self.encode(request, version, correlation_id)?;
+        let chunks = self.encode(client_id, request, version, correlation_id)?;
         state.push(chunks, None)?;
         state.pending.push_back(Pending { correlation_id, reply, timeout: None, _slot: slot });
         Ok(Response {

@@ -62,6 +62,11 @@ impl Registry {
             verdicts: Default::default(),
         })
     }
+
+    /// Sets the `User-Agent` of the following calls, which the registry's audit log records.
+    pub fn set_user_agent(&mut self, user_agent: String) {
+        self.transport.user_agent = Some(user_agent);
+    }
 }
 
 /// Why a call failed.

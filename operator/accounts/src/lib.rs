@@ -10,7 +10,7 @@ pub use connect::missing_connect_rights;
 use std::collections::BTreeMap;
 
 use api::UserPart;
-use client::{Client, ClientError, QuotaEntity, ScramChange, ScramCredentials};
+use client::{Client, ClientError, QuotaEntity, ScramChange, ScramCredentials, first_error};
 use env::Env;
 use model::ErrorCode;
 use plan::users::{Account, Changes, ITERATIONS};
@@ -148,8 +148,4 @@ async fn alter_credential<E: Env>(
     change: ScramChange,
 ) -> Result<(), ClientError> {
     first_error(client.alter_scram_credentials(&[(name.to_owned(), change)].into()).await)
-}
-
-fn first_error<T>(outcomes: Vec<(T, Result<(), ClientError>)>) -> Result<(), ClientError> {
-    outcomes.into_iter().try_for_each(|(_, outcome)| outcome)
 }

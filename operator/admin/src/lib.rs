@@ -2,6 +2,7 @@
 //! nothing.
 
 pub mod backup;
+pub mod clients;
 pub mod follower_lag;
 pub mod group_configs;
 pub mod lag;
@@ -14,6 +15,7 @@ pub mod record_line;
 pub mod reset;
 pub mod risks;
 pub mod summary;
+pub mod terminal;
 pub mod tiering;
 pub mod topic_restore;
 

@@ -1,6 +1,7 @@
 //! What the target knows of a link, and whether its promotion is safe.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use api::mirror_worker::{KnownLag, Reason, Report, TopicState};
 use client::{Client, ClientError};
@@ -8,6 +9,7 @@ use env::Env;
 use model::TimestampMs;
 use serde_json::{Value, json};
 
+use crate::clients::describe_source_use;
 use crate::counted;
 
 /// Workers store a report every few seconds; an older one than this means that they have stopped.
@@ -253,6 +255,26 @@ impl Link {
         if reasons.is_empty() { Promotion::Safe } else { Promotion::Unsafe(reasons) }
     }
 
+    /// Says which clients still use the topics on the source; `None` if there is nothing to promote.
+    pub fn source_use(&self) -> Option<String> {
+        if self.promotion() == Promotion::NotNeeded {
+            return None;
+        }
+        if !self.has_workers() {
+            return Some("the clients are unknown (no worker is running)".to_owned());
+        }
+        let Some(clients) = &self.report.source_clients else {
+            return Some(
+                "the clients are unknown (the workers have not listed them yet, or are older than 0.4.0)"
+                    .to_owned(),
+            );
+        };
+
+        let age = Duration::from_secs(self.seconds_since(clients.listed_at_ms) as u64);
+        let unused = || format!("no connected client used the topics, as of {} s ago", age.as_secs());
+        Some(describe_source_use(clients, age).unwrap_or_else(unused))
+    }
+
     /// Names the read-only topics of which a current report says nothing recent.
     fn unverified_topics(&self) -> Vec<String> {
         let mut by_reason: BTreeMap<String, Vec<&str>> = BTreeMap::new();
@@ -305,5 +327,6 @@ pub fn json(link: &Link) -> Value {
     value["hasEnded"] = json!(link.has_ended());
     value["storedStates"] = json!(link.stored);
     value["promotion"] = json!({"state": state, "reasons": reasons});
+    value["sourceUse"] = json!(link.source_use());
     value
 }

@@ -16,7 +16,10 @@ pub use names::{
     HEARTBEATS_TOPIC, MirrorMaker2Names, OFFSETS_TOPIC, ORIGINS_PREFIX, SCHEMAS_TOPIC, STATE_PREFIX,
     origins_topic, state_topic, transactional_id_prefix,
 };
-pub use report::{KnownLag, PROBLEMS_MAX, Problem, Reason, Recopy, Report, TopicReport, TopicState};
+pub use report::{
+    KnownLag, PROBLEMS_MAX, Problem, Reason, Recopy, Report, SourceClient, SourceClients, TopicReport,
+    TopicState,
+};
 
 pub(crate) static SCHEMA: LazyLock<Value> = LazyLock::new(schema_of::<WorkerConfig>);
 

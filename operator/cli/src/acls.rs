@@ -257,25 +257,28 @@ async fn list(env: Machine, args: List) -> Result<(), CommandError> {
         resources.is_empty() || resources.iter().any(|resource| filter(resource).matches(acl))
     };
 
-    let rows =
-        args.connect.client(env)?.describe_acls(&filter).await?.into_iter().filter(applies).map(|acl| {
-            let fields = [
-                ("principal", acl.principal.as_str()),
-                ("permission", acl.permission.name()),
-                ("operation", acl.operation.name()),
-                ("resourceType", acl.resource_type.name()),
-                ("patternType", acl.pattern_type.name()),
-                ("resourceName", &acl.resource_name),
-                ("host", &acl.host),
-            ];
-            Row {
-                name: acl.to_string(),
-                cells: fields.map(|(_, value)| value.to_owned()).into(),
-                json: fields.map(|(key, value)| (key, json!(value))).into_iter().collect(),
-            }
-        });
+    let acls = args.connect.client(env)?.describe_acls(&filter).await?;
+    let rows = acls.into_iter().filter(applies).map(|acl| row(&acl));
     let columns = &["PRINCIPAL", "PERMISSION", "OPERATION", "RESOURCE", "PATTERN", "NAME", "HOST"];
     output::print(&View { kind: "Acl", columns, wide_columns: &[], rows: rows.collect() }, args.output)
+}
+
+/// An ACL as `ottla acls list` prints it.
+pub fn row(acl: &Acl) -> Row {
+    let fields = [
+        ("principal", acl.principal.as_str()),
+        ("permission", acl.permission.name()),
+        ("operation", acl.operation.name()),
+        ("resourceType", acl.resource_type.name()),
+        ("patternType", acl.pattern_type.name()),
+        ("resourceName", &acl.resource_name),
+        ("host", &acl.host),
+    ];
+    Row {
+        name: acl.to_string(),
+        cells: fields.map(|(_, value)| value.to_owned()).into(),
+        json: fields.map(|(key, value)| (key, json!(value))).into_iter().collect(),
+    }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ mod acls;
 mod base64;
 #[cfg(feature = "review")]
 mod check;
+mod clients;
 #[cfg(test)]
 mod commands_page;
 mod configs;
@@ -68,6 +69,7 @@ mod topics;
 mod transactions;
 mod up;
 mod users;
+mod whoami;
 
 use std::io::Write;
 use std::process::ExitCode;
@@ -124,6 +126,8 @@ enum Command {
     Quotas(quotas::Quotas),
     #[command(subcommand)]
     Tokens(tokens::Tokens),
+    Clients(clients::ListClients),
+    Whoami(whoami::Whoami),
     #[command(subcommand)]
     Nodes(nodes::Nodes),
     Elect(elect::Elect),
@@ -228,6 +232,8 @@ async fn run(env: Machine, command: Command) -> CommandResult {
         Command::Acls(command) => acls::run(env, command).await,
         Command::Quotas(command) => quotas::run(env, command).await,
         Command::Tokens(command) => tokens::run(env, command).await,
+        Command::Clients(command) => clients::run(env, command).await,
+        Command::Whoami(command) => whoami::run(env, command).await,
         Command::Nodes(command) => nodes::run(env, command).await,
         Command::Elect(command) => elect::run(env, command).await,
         Command::Reassign(command) => reassign::run(env, command).await,

@@ -3,6 +3,7 @@
 use std::io::Write;
 
 pub use admin::counted;
+use admin::terminal::printable_json;
 use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
@@ -82,7 +83,7 @@ pub fn print_with(view: &View, args: OutputArgs, more: &Value) -> Result<(), Com
             let columns: Vec<&str> = view.columns.iter().chain(view.wide_columns).copied().collect();
             write(&table(&columns, &view.rows, args.no_headers))
         }
-        Format::Json => write(&format!("{:#}\n", list())),
+        Format::Json => write(&printable_json(&format!("{:#}\n", list()))),
         Format::Yaml => {
             let text = api::to_yaml(&list());
             write(
@@ -95,7 +96,9 @@ pub fn print_with(view: &View, args: OutputArgs, more: &Value) -> Result<(), Com
             let kind = view.kind.to_ascii_lowercase();
             write(&view.rows.iter().map(|row| format!("{kind}/{}\n", row.name)).collect::<String>())
         }
-        Format::Jsonl => write(&view.rows.iter().map(|row| format!("{}\n", row.json)).collect::<String>()),
+        Format::Jsonl => {
+            write(&view.rows.iter().map(|row| printable_json(&format!("{}\n", row.json))).collect::<String>())
+        }
     }
 }
 

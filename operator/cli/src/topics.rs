@@ -8,6 +8,7 @@ mod tiered;
 
 use std::collections::BTreeMap;
 
+use admin::clients::Clients;
 use admin::tiering::Tiering;
 use clap::{Args, Subcommand};
 use client::{
@@ -19,6 +20,7 @@ use model::{ErrorCode, NodeId, PartitionIndex, TopicPartition};
 use serde_json::{Value, json};
 
 use crate::configs::{self, values};
+use crate::confirm::is_declined;
 use crate::connect::Connect;
 use crate::export::{self, Export};
 use crate::failure::{self, CommandError, CommandResult, note};
@@ -149,7 +151,7 @@ pub struct Delete {
     /// Do nothing if the topic does not exist
     #[arg(long)]
     if_exists: bool,
-    /// Do not ask on a terminal before deleting an internal topic, such as __consumer_offsets
+    /// Do not ask on a terminal before deleting a topic that connected clients use, or an internal one
     #[arg(long)]
     yes: bool,
 }
@@ -520,14 +522,10 @@ async fn delete(client: Client<Machine>, args: Delete) -> CommandResult {
         precheck::fail_on(precheck::errors(client.describe_topics(&names).await), "no topic was deleted")?;
     }
 
-    let question = format!("Delete {}?", names.join(", "));
-    if internal::is_deletion_declined(
-        &client,
-        names.iter().map(String::as_str),
-        (!args.yes).then_some(&question),
-    )
-    .await
-    {
+    let holds_state = internal::warn_of_deletion(&client, names.iter().map(String::as_str)).await;
+    let clients = Clients::before_deletion(&client, &names).await;
+    let is_used = warn_of_clients(&clients, &names);
+    if (holds_state || is_used) && !args.yes && is_declined(&format!("Delete {}?", names.join(", "))) {
         return Err(CommandError::new(
             "no topic was deleted",
             format!("ottla topics delete {} --yes", shell::join(&names)),
@@ -537,10 +535,21 @@ async fn delete(client: Client<Machine>, args: Delete) -> CommandResult {
     let outcomes = client.delete_topics(&names).await;
     report_outcomes(
         outcomes,
-        |name| format!("topic {name} deleted"),
+        |name| match clients.describe_use(name) {
+            Some(unknown) if !clients.is_used(name) => format!("topic {name} deleted; {unknown}"),
+            _ => format!("topic {name} deleted"),
+        },
         |name, error| {
             let is_unknown = error.code() == Some(ErrorCode::UnknownTopicOrPartition);
             (args.if_exists && is_unknown).then(|| format!("topic {name} does not exist"))
         },
     )
+}
+
+/// Names the connected clients of topics, and returns whether any is known.
+fn warn_of_clients(clients: &Clients, names: &[String]) -> bool {
+    for name in names.iter().filter(|name| clients.is_used(name)) {
+        note(&format!("warning: topic {name} is {}", clients.describe_use(name).unwrap_or_default()));
+    }
+    names.iter().any(|name| clients.is_used(name))
 }

@@ -26,6 +26,7 @@ const FILES: &[(&str, &str)] = files![
     "pages/broker.js",
     "pages/brokers.js",
     "pages/changes.js",
+    "pages/clients.js",
     "pages/configs.js",
     "pages/connect.js",
     "pages/group.js",

@@ -4,6 +4,7 @@ mod access;
 mod backups;
 mod brokers;
 mod changes;
+mod clients;
 mod configs;
 mod connect;
 pub mod copies;
@@ -37,6 +38,7 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (false, "groups") => groups::list(call).await,
         (false, "group") => groups::get(call).await,
         (true, "reset-preview") => reset::preview(call).await,
+        (false, "clients") => clients::list(call).await,
         (false, "brokers") => brokers::get(call).await,
         (false, "changes") => changes::get(call).await,
         (false, "backup") => backups::status(call).await,
@@ -59,6 +61,7 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (true, "delete-records") => record_deletion::commit(call).await,
         (true, "create-topic") => topic_changes::create(call).await,
         (true, "set-topic-config") => topic_changes::set_config(call).await,
+        (true, "delete-topic-preview") => clients::before_deletion(call).await,
         (true, "delete-topic") => topic_changes::delete(call).await,
         _ => Err(Kind::NotFound.error("The console has no such request. Reload the page.")),
     };

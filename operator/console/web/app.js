@@ -8,6 +8,7 @@ import { accessPage } from "./pages/access.js";
 import { backupsPage } from "./pages/backups.js";
 import { brokersPage } from "./pages/brokers.js";
 import { changesPage } from "./pages/changes.js";
+import { clientsPage } from "./pages/clients.js";
 import { connectPage } from "./pages/connect.js";
 import { groupsPage } from "./pages/groups.js";
 import { linksPage } from "./pages/links.js";
@@ -25,6 +26,7 @@ const PAGES = [
   ["overview", "Overview", overviewPage],
   ["topics", "Topics", topicsPage],
   ["groups", "Groups", groupsPage],
+  ["clients", "Clients", clientsPage],
   ["schemas", "Schemas", schemasPage],
   ["connect", "Connect", connectPage],
   ["brokers", "Brokers", brokersPage],

@@ -50,6 +50,8 @@ pub(crate) async fn reconcile(
 ) -> Result<Vec<ReadyGroup>, UpError> {
     let mut ready = Vec::new();
     for (group, place) in groups {
+        let client =
+            &client.on_behalf_of(&plan::attribution::declared("KafkaGroup", &group.namespace, &group.name));
         let live = group_configs::read(client, group.group_id()).await?;
         let changes = group.changes(&live);
         let applied = client.set_configs(ConfigResource::group(group.group_id()), &changes).await;

@@ -103,7 +103,9 @@ pub(crate) async fn start(
         if let Some(target) = link.cluster(Side::Target, clusters)
             && spec.settings.wants(LinkState::FailedOver)
         {
-            let client = target.admin(env, deadline.saturating_since(env.now()))?;
+            let attribution =
+                plan::attribution::declared("KafkaMirrorLink", &link.resource.namespace, &link.resource.name);
+            let client = target.admin(env, deadline.saturating_since(env.now()))?.on_behalf_of(&attribution);
             let selects = |topic: &str| spec.settings.state_of(topic) == LinkState::FailedOver;
             mirror::fail_over(&client, &link.resource.id(), selects).await?;
             note(format!(

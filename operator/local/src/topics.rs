@@ -4,10 +4,14 @@
 //! outcome is reported as a note.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice::from_ref;
 
 use api::FileError;
 use api::kafka_mirror_link::Side;
-use client::{AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, CreateTopic, NewPartitions};
+use client::{
+    AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, CreateTopic, NewPartitions,
+    call_separately, first_error,
+};
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, TopicPartition};
 use plan::balance::{self, Moves, PlacedPartition};
@@ -20,8 +24,8 @@ use crate::UpError;
 use crate::data_dir::State;
 use crate::resources::{Resources, Topic};
 
-/// The controller refuses a request that causes more metadata records than this, as Kafka's does.
-const RECORDS_PER_REQUEST_MAX: usize = 10_000;
+/// The new replicas of partitions, as AlterPartitionReassignments takes them.
+type Reassignments = BTreeMap<TopicPartition, Option<Vec<NodeId>>>;
 
 /// The changes to make.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -274,45 +278,61 @@ impl TopicsPlan {
     }
 }
 
-/// Applies a plan. A change that the broker rejects becomes an error at the field that requested it.
+/// Applies a plan. Each topic has its own requests, whose client id names its resource for the audit log. A change that
+/// the broker rejects becomes an error at the field that requested it.
 async fn apply(
     client: &Client<Machine>,
     desired: &BTreeMap<String, Topic>,
     plan: &TopicsPlan,
 ) -> Result<(), UpError> {
     let mut failed: Vec<(String, ClientError)> = Vec::new();
-    let partitions = |count: i32| usize::try_from(count).unwrap_or_default();
-    let default_count = if plan.creations.iter().any(|topic| topic.partition_count.is_none()) {
-        gate::default_partition_count(client).await
-    } else {
-        1
+    let mut record = |names: Vec<&String>, outcomes: Vec<Result<(), ClientError>>| {
+        failed.extend(
+            names
+                .into_iter()
+                .zip(outcomes)
+                .filter_map(|(name, outcome)| Some((name.clone(), outcome.err()?))),
+        );
+    };
+    let client_for = |name: &str| {
+        desired.get(name).map_or_else(|| client.clone(), |topic| client.on_behalf_of(&topic.attribution))
     };
 
-    let records = |topic: &CreateTopic| {
-        1 + partitions(topic.partition_count.unwrap_or(default_count)) + topic.configs.len()
-    };
-    for creations in batches(&plan.creations, records) {
-        let outcomes = client.create_topics(creations, /* validate_only */ false).await;
-        failed.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));
-    }
-    for growths in batches(&plan.growths, |growth| partitions(growth.count)) {
-        let outcomes = client.create_partitions(growths, /* validate_only */ false).await;
-        failed.extend(outcomes.into_iter().filter_map(|(name, outcome)| Some((name, outcome.err()?))));
-    }
+    let creations = plan.creations.iter().map(|topic| async {
+        first_error(client_for(&topic.name).create_topics(from_ref(topic), /* validate_only */ false).await)
+    });
+    let outcomes = call_separately(creations.collect()).await;
+    record(plan.creations.iter().map(|topic| &topic.name).collect(), outcomes);
 
-    let alterations: Vec<_> = plan.alterations.clone().into_iter().collect();
-    for alterations in batches(&alterations, |(_, configs)| configs.len()) {
-        let outcomes = client
-            .incremental_alter_configs(&alterations.iter().cloned().collect(), /* validate_only */ false)
-            .await;
-        failed.extend(outcomes.into_iter().filter_map(|(topic, outcome)| Some((topic.name, outcome.err()?))));
-    }
+    let growths = plan.growths.iter().map(|growth| async {
+        first_error(
+            client_for(&growth.topic).create_partitions(from_ref(growth), /* validate_only */ false).await,
+        )
+    });
+    let outcomes = call_separately(growths.collect()).await;
+    record(plan.growths.iter().map(|growth| &growth.topic).collect(), outcomes);
+
+    let alterations = plan.alterations.iter().map(|(topic, configs)| async {
+        let alteration = BTreeMap::from([(topic.clone(), configs.clone())]);
+        first_error(
+            client_for(&topic.name).incremental_alter_configs(&alteration, /* validate_only */ false).await,
+        )
+    });
+    let outcomes = call_separately(alterations.collect()).await;
+    record(plan.alterations.keys().map(|topic| &topic.name).collect(), outcomes);
 
     if !plan.resizes.is_empty() {
-        let outcomes = resize(client, &plan.resizes).await?;
-        failed.extend(
-            outcomes.into_iter().filter_map(|(partition, outcome)| Some((partition.topic, outcome.err()?))),
-        );
+        let targets = resize_targets(client, &plan.resizes).await?;
+        let resizes = targets.iter().map(|(name, targets)| async {
+            let client = client_for(name);
+            first_error(
+                client
+                    .alter_partition_reassignments(targets, /* allow_replication_factor_change */ true)
+                    .await,
+            )
+        });
+        let outcomes = call_separately(resizes.collect()).await;
+        record(targets.keys().collect(), outcomes);
     }
 
     let mut errors = Vec::new();
@@ -330,30 +350,11 @@ async fn apply(
     if errors.is_empty() { Ok(()) } else { Err(UpError::File(errors)) }
 }
 
-/// Splits changes into requests that the controller accepts. A change that is too large alone gets its own request,
-/// so that only it is refused.
-fn batches<T>(changes: &[T], records: impl Fn(&T) -> usize) -> Vec<&[T]> {
-    let mut batches = Vec::new();
-    let mut start = 0;
-    let mut total = 0;
-    for (index, change) in changes.iter().enumerate() {
-        if index > start && total + records(change) > RECORDS_PER_REQUEST_MAX {
-            batches.push(&changes[start..index]);
-            start = index;
-            total = 0;
-        }
-        total += records(change);
-    }
-
-    batches.extend(Some(&changes[start..]).filter(|last| !last.is_empty()));
-    batches
-}
-
-/// Starts the reassignments that change these topics' replication factors, without waiting for them.
-async fn resize(
+/// The reassignments that change these topics' replication factors, by topic.
+async fn resize_targets(
     client: &Client<Machine>,
     resizes: &BTreeMap<String, usize>,
-) -> Result<Vec<(TopicPartition, Result<(), ClientError>)>, UpError> {
+) -> Result<BTreeMap<String, Reassignments>, UpError> {
     let layout = gate::layout(client).await?;
     let placed = layout.partitions.into_iter().map(|(partition, gate::Partition { replicas, bytes, .. })| {
         let replication_factor = resizes.get(&partition.topic).copied().unwrap_or(replicas.len());
@@ -367,8 +368,12 @@ async fn resize(
                 too_few.replication_factor, too_few.brokers
             ))
         })?;
-    let targets = targets.into_iter().map(|(partition, replicas)| (partition, Some(replicas))).collect();
-    Ok(client.alter_partition_reassignments(&targets, /* allow_replication_factor_change */ true).await)
+
+    let mut by_topic: BTreeMap<String, Reassignments> = BTreeMap::new();
+    for (partition, replicas) in targets {
+        by_topic.entry(partition.topic.clone()).or_default().insert(partition, Some(replicas));
+    }
+    Ok(by_topic)
 }
 
 /// Waits until each partition of these topics has a leader, for at most the client's deadline.

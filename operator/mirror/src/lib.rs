@@ -37,6 +37,7 @@ mod returning;
 mod round_trips;
 mod route;
 mod scope;
+mod source_clients;
 mod store;
 mod switch;
 mod tombstones;

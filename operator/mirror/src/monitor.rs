@@ -89,6 +89,7 @@ impl State {
         self.base.workers = 0;
         self.base.buffered_bytes = 0;
         self.base.recopy = None;
+        self.base.source_clients = None;
         self.is_discovered = false;
         self.is_measured = false;
         self.outcomes.retain(|activity, _| ["group", "failover"].contains(activity));

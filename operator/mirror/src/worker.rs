@@ -26,7 +26,8 @@ use crate::problem::{Side, for_link};
 use crate::promotion::Promotion;
 use crate::store::{Pair, REPORT_PREFIX};
 use crate::{
-    acls, configs, copier, groups, hidden_groups, lag, mm2, peers, retries, returning, switch, topics,
+    acls, configs, copier, groups, hidden_groups, lag, mm2, peers, retries, returning, source_clients,
+    switch, topics,
 };
 use membership::{SESSION_TIMEOUT, heartbeat, is_rebalance, join};
 
@@ -212,6 +213,7 @@ async fn run_generation<E: Env>(session: &Session<'_, E>, is_stopping: &mut watc
             acls::run(session).boxed(),
             hidden_groups::run(session).boxed(),
             returning::run(session).boxed(),
+            source_clients::run(session).boxed(),
             mm2::heartbeats(session).boxed(),
         ]);
     }

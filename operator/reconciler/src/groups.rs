@@ -116,7 +116,8 @@ async fn update<E: Env>(batch: &Batch<'_, E>, resource: &Arc<Resource>) -> Resul
         None => None,
     };
 
-    batch.client.set_configs(ConfigResource::group(group.group_id()), &changes).await?;
+    let client = batch.client.on_behalf_of(&resource.attribution());
+    client.set_configs(ConfigResource::group(group.group_id()), &changes).await?;
 
     let verdict = group.verdict(queue.as_ref());
     // No watch reports a new topic or feature level.

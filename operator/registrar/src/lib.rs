@@ -37,6 +37,11 @@ impl Registrar {
         Ok(Self { registry: registry.map_err(failure)?, link })
     }
 
+    /// Names the program and the [resource](plan::attribution) of the following changes, for the audit log.
+    pub fn attribute_to(&mut self, program: &str, resource: &str) {
+        self.registry.set_user_agent(format!("{program} {resource}"));
+    }
+
     /// Gives the subject the resource's level and text, unless it has them.
     pub async fn update(&self, schema: &KafkaSchema) -> Result<Registered, SchemaError> {
         let registry = &self.registry;

@@ -259,7 +259,7 @@ async fn request_without_slot<E: Env, R: Request>(
     version: i16,
 ) -> Result<R::Response, ClientError> {
     let slot = Arc::new(Semaphore::new(1)).try_acquire_owned().expect("the semaphore is new");
-    handle.send_in(slot, request, version)?.wait().await
+    handle.send_in(slot, &handle.client_id, request, version)?.wait().await
 }
 
 impl<E: Env> Connection<E> {

@@ -88,5 +88,5 @@ async fn request_versions<E: Env>(
         ..Default::default()
     };
     let slot = handle.slot().await?;
-    handle.send_in(slot, &request, version)?.wait().await
+    handle.send_in(slot, &handle.client_id, &request, version)?.wait().await
 }

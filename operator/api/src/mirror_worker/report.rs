@@ -52,6 +52,39 @@ pub struct Report {
     pub recopy: Option<Recopy>,
     /// Bytes that were fetched and are not written yet.
     pub buffered_bytes: u64,
+    /// Who else uses the topics on the source. Only rank 0 of a link that can be promoted lists them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub source_clients: Option<SourceClients>,
+}
+
+/// The connected clients that have written or read a link's topics on its source, without its own workers.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct SourceClients {
+    /// When they were listed, in milliseconds since 1970.
+    pub listed_at_ms: i64,
+    /// Some of them: producers before consumers, and the most recent first.
+    pub clients: Vec<SourceClient>,
+    /// Their number, including those left out.
+    pub count: usize,
+    /// Why there may be others; empty if the count is complete.
+    pub unknown: Vec<String>,
+}
+
+/// One of the [`SourceClients`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct SourceClient {
+    /// Such as `User:alice`.
+    pub principal: String,
+    /// Its address, as the brokers see it.
+    pub host: String,
+    /// Its client id, if it has sent one.
+    pub client_id: Option<String>,
+    /// How long before the listing it last produced, if it has.
+    pub since_write_ms: Option<u64>,
+    /// How long before the listing it last fetched, if it has.
+    pub since_read_ms: Option<u64>,
 }
 
 /// One topic of a link. The figures cover the partitions of the reporting workers.
@@ -285,6 +318,7 @@ impl Report {
             merged.source_cluster_id = report.source_cluster_id.or(merged.source_cluster_id);
             merged.target_cluster_id = report.target_cluster_id.or(merged.target_cluster_id);
             merged.recopy = report.recopy.or(merged.recopy);
+            merged.source_clients = report.source_clients.or(merged.source_clients);
             merged.has_stopped |= report.has_stopped;
             for (name, lag) in report.earlier_lags {
                 let known = merged.earlier_lags.entry(name).or_insert(lag);

@@ -28,6 +28,7 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
         None => "Group sync:  none yet".to_owned(),
     });
     lines.push(format!("Promotion:   {}", promotion(link)));
+    lines.extend(link.source_use().map(|usage| format!("On source:   {usage}")));
     lines.extend(report.problems.iter().map(|problem| format!("Problem:     {}", describe(problem))));
 
     let left_out = report.problem_count.saturating_sub(report.problems.len() as u64);

@@ -1,5 +1,7 @@
 //! Prints summaries. Their text comes from resources that other users may write, so no control character gets through.
 
+pub use admin::terminal::printable;
+use admin::terminal::printable_json;
 use api::PlanStatus;
 use serde_json::Value;
 
@@ -14,28 +16,9 @@ const INDENT: usize = 12;
 /// The most entries of a list, and lines of a message, if there is space.
 const ENTRIES_MAX: usize = 12;
 
-/// Whether a character can move the cursor, start an escape sequence or reorder text.
-fn is_unsafe(c: char) -> bool {
-    c.is_control()
-        || matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-}
-
-/// A text on one line, with spaces for its control characters.
-pub fn printable(text: &str) -> String {
-    text.replace(is_unsafe, " ")
-}
-
-/// Indented JSON. JSON itself escapes only the control characters below the space.
+/// Indented JSON.
 pub fn json(value: &Value) -> String {
-    let mut json = String::new();
-    for c in format!("{value:#}\n").chars() {
-        if c != '\n' && is_unsafe(c) {
-            json += &format!("\\u{:04x}", u32::from(c));
-        } else {
-            json.push(c)
-        }
-    }
-    json
+    printable_json(&format!("{value:#}\n"))
 }
 
 /// One cluster on one screen. Lists and messages are shortened until it fits.

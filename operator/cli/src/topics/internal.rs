@@ -15,7 +15,15 @@ pub async fn is_deletion_declined<'a>(
     topics: impl IntoIterator<Item = &'a str>,
     question: Option<&str>,
 ) -> bool {
-    warn(client, topics, "a deletion cannot be undone").await && question.is_some_and(is_declined)
+    warn_of_deletion(client, topics).await && question.is_some_and(is_declined)
+}
+
+/// Warns about those of `topics` that hold state, and returns whether there are any.
+pub async fn warn_of_deletion<'a>(
+    client: &Client<Machine>,
+    topics: impl IntoIterator<Item = &'a str>,
+) -> bool {
+    warn(client, topics, "a deletion cannot be undone").await
 }
 
 /// Like [`is_deletion_declined`], before partitions are added.

@@ -27,6 +27,7 @@ import { badge, card, code, empty, facts, heading, muted, notice, ownerName } fr
  * @property {Figure} reportAgeSeconds
  * @property {number | null} groupsSyncedAtMs
  * @property {{state: string, reasons: string[]}} promotion
+ * @property {string | null} sourceUse
  * @property {{approval: string, recordsLost: number, topics: Record<string, number>} | null} [recopy]
  */
 /** @typedef {{name: string, key?: string}} Side */
@@ -51,7 +52,7 @@ const problemNotice = (tone) => ({ reason, topic, message }) => notice(tone, h("
  * @param {Report & Figures} report
  * @returns {Content}
  */
-function details(view, { promotion, recopy, topics, warnings }) {
+function details(view, { promotion, sourceUse, recopy, topics, warnings }) {
   /** @type {(copy: Copy) => Content} */
   const lag = ({ lag, lastLag }) => (!lag && lastLag ? muted(`was ${number(lastLag.records)}, ${duration(lastLag.ageSeconds)} ago`) : number(lag?.records));
   const withWarnings = notice("warning", h("strong", {}, "Read the warnings before you promote. "), "A promotion would finish soon, but not resolve them.");
@@ -61,6 +62,7 @@ function details(view, { promotion, recopy, topics, warnings }) {
   };
   return [
     (promotion.state === "Safe" || promotion.state === "Unsafe") && verdicts[promotion.state],
+    sourceUse && notice("plain", h("strong", {}, "On the source: "), `${sourceUse}.`),
     recopy &&
       notice(
         "plain",

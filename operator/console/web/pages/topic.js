@@ -5,6 +5,7 @@ import { bytes, duration, number, short, UNKNOWN } from "../lib/format.js";
 import { pagedTable, table } from "../lib/tables.js";
 import { badge, empty, facts, heading, healthBadge, missingGroups, muted, notice, ownerName, riskNotices, tabs } from "../lib/widgets.js";
 import { aclList } from "./access.js";
+import { clientList } from "./clients.js";
 import { configsTab } from "./configs.js";
 import { produceTab } from "./produce.js";
 import { recordTab } from "./record.js";
@@ -108,6 +109,7 @@ const TABS = {
   partitions: ["Partitions", partitions],
   configs: ["Configs", configsTab],
   groups: ["Groups", groups],
+  clients: ["Clients", (view, topic) => clientList(view, topic.name)],
   acls: ["ACLs", (view, topic) => aclList(view, { topic: topic.name })],
 };
 

@@ -54,6 +54,9 @@ pub(crate) async fn run(
     cluster.wait_for_brokers(&client, &data_dir.state.cluster_id, env.now() + limit).await?;
     let known = topic_restore::recovery(&client).await?.topic_restores;
     for outdated in known.iter().filter(|state| is_outdated(state, topics)) {
+        let client = topics
+            .get(&outdated.topic)
+            .map_or_else(|| client.clone(), |topic| client.on_behalf_of(&topic.attribution));
         client.cancel_topic_restore(&outdated.topic).await?;
         note(format!(
             "topic {}: cancelled its unfinished restore, because the file has changed",
@@ -100,6 +103,7 @@ async fn restore(
     limit: Duration,
     note: impl Fn(String),
 ) -> Result<TopicRestoreState, UpError> {
+    let client = &client.on_behalf_of(&topic.attribution);
     let env = client.env();
     let request = topic_restore::request(OWNER, name, &topic.desired, spec)
         .map_err(|violation| topic.place.error_at(&violation.path, violation.message))?;

@@ -41,7 +41,7 @@ pub(crate) async fn register(
         with_level.map(|(schema, _)| schema.subject()).chain(recorded.lines()).collect();
     record(&levels)?;
 
-    let registrar = connect(cluster, links);
+    let mut registrar = connect(cluster, links);
     let mut ready = Vec::new();
     let mut errors = Vec::new();
     for (schema, place) in schemas {
@@ -50,6 +50,10 @@ pub(crate) async fn register(
         schema.status.subject = Some(subject.to_owned());
         schema.status.owns_compatibility = levels.contains(subject);
 
+        if let Ok(registrar) = &mut registrar {
+            let attribution = plan::attribution::declared("KafkaSchema", &schema.namespace, &schema.name);
+            registrar.attribute_to("ottla-up", &attribution);
+        }
         let outcome = async { registrar.as_ref().map_err(SchemaError::clone)?.update(&schema).await }.await;
         let verdict = match &outcome {
             Ok(registered) => schema.ready(registered),

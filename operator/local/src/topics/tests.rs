@@ -94,15 +94,6 @@ fn topics_removed_from_the_file_are_reported_while_they_exist() {
 }
 
 #[test]
-fn requests_stay_within_the_controllers_limit() {
-    let sizes =
-        |records: &[usize]| batches(records, |count| *count).into_iter().map(<[_]>::len).collect::<Vec<_>>();
-    assert_eq!(sizes(&[]), [0; 0]);
-    assert_eq!(sizes(&[10; 2500]), [1000, 1000, 500]);
-    assert_eq!(sizes(&[20_000, 1, 1, 20_000]), [1, 2, 1]);
-}
-
-#[test]
 fn a_topic_without_partitions_gets_the_default_or_keeps_its_own() {
     let desired = Resources::parse("f.yaml", &file().replace("partitions: 3, ", "")).unwrap().topics;
     let planned =

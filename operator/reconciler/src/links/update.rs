@@ -148,7 +148,7 @@ async fn switch<E: Env>(context: &Context<E>, resource: &Resource) -> Result<Opt
     target.grants.recovery.wait(&resource.cluster().name).map_or(Ok(()), Err)?;
 
     let waiting = || link.waiting_for("the brokers", Side::Target);
-    let client = target.client.as_ref().ok_or_else(waiting)?;
+    let client = &target.client.as_ref().ok_or_else(waiting)?.on_behalf_of(&resource.attribution());
     let failed = |error: ClientError| {
         link.target_failed(&error.to_string(), matches!(error, ClientError::Unsupported { .. }))
     };

@@ -70,6 +70,11 @@ impl<K: Kind> Resource<K> {
         }
     }
 
+    /// How the audit log names this version of it.
+    pub(crate) fn attribution(&self) -> String {
+        plan::attribution::stored(K::NAME, &self.key.namespace, &self.key.name, self.object.generation)
+    }
+
     /// See [`Kind::claim`].
     pub(super) fn claim(&self) -> String {
         K::claim(&self.object)

@@ -22,6 +22,10 @@ pub(super) async fn run<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resourc
     let deadline = env.now() + Duration::from_secs(batch.context.options.reconcile_timeout_seconds) / 6;
     let mut reports = Vec::new();
     for mut resource in resources {
+        if let Ok(registrar) = &mut registrar {
+            registrar.attribute_to("ottla-operator", &resource.attribution());
+        }
+
         let outcome = match &registrar {
             Err(failure) => Err(failure.clone()),
             Ok(_) if env.now() > deadline => {

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use client::Client;
+use admin::clients::Clients;
+use client::{Client, ClientError, call_separately};
 use env::Env;
 use plan::managed::{ResourceEvent, Verdict};
 use plan::topics::policies::Policies;
@@ -48,24 +49,38 @@ pub(super) async fn delete<E: Env>(
         return;
     }
 
-    let desired: Vec<Topic> = resources.iter().map(|resource| Topic::from(&resource.object.spec)).collect();
-    let topics: Vec<kafka::DesiredTopic<'_>> = resources
-        .iter()
-        .zip(&desired)
-        .map(|(resource, desired)| (resource.object.topic_name(), desired))
-        .collect();
     resize(context, &resources, &[]);
 
-    let mut failures = kafka::delete(client, &topics).await;
-    for resource in resources {
-        match failures.remove(resource.object.topic_name()) {
-            None => reports.push(Report::released(resource)),
-            Some(TopicError::Policy(violation)) => {
-                reports.push(policies::retained(resource, &violation.message))
-            }
-            Some(failure) => reports.push(failed(resource, failure, Brokers::default())),
-        }
+    let names: Vec<String> =
+        resources.iter().map(|resource| resource.object.topic_name().to_owned()).collect();
+    let clients = Clients::before_deletion(client, &names).await;
+
+    let deletions = resources
+        .iter()
+        .zip(&names)
+        .map(|(resource, name)| kafka::delete(client.on_behalf_of(&resource.attribution()), name));
+    let outcomes = call_separately(deletions.collect()).await;
+    for (resource, outcome) in resources.into_iter().zip(outcomes) {
+        reports.push(match outcome {
+            Ok(()) => deleted(resource, &clients),
+            Err(error) if kafka::is_not_found(&error) => Report::released(resource),
+            Err(error) => match TopicError::new(&error, &Topic::from(&resource.object.spec)) {
+                TopicError::Policy(violation) => policies::retained(resource, &violation.message),
+                failure => failed(resource, failure, Brokers::default()),
+            },
+        });
     }
+}
+
+/// The report of a resource whose topic was just deleted. It has an event unless the topic is known to have been unused.
+fn deleted(resource: Arc<Resource>, clients: &Clients) -> Report {
+    let topic = resource.object.topic_name();
+    let event = clients.describe_use(topic).map(|usage| ResourceEvent {
+        is_warning: clients.is_used(topic),
+        reason: Reason::TopicDeleted,
+        note: format!("deleted topic {topic}; {usage}"),
+    });
+    Report { event, ..Report::released(resource) }
 }
 
 /// Reads the topics from Kafka, and makes them match their resources.
@@ -227,7 +242,7 @@ async fn validate<E: Env>(
 ) -> Vec<Task> {
     let is_new = |task: &&Task| task.changes.is_none() && !task.resource.object.has_finalizer;
     let new: Vec<kafka::DesiredTopic<'_>> = tasks.iter().filter(is_new).map(Task::desired).collect();
-    let mut failures = kafka::create(client, &new, /* validate_only */ true).await;
+    let mut failures = kafka::validate(client, &new).await;
     if tasks.iter().any(|task| task.new_replication_factor().is_some()) {
         // Brokers that are temporarily down count too.
         let registered = client.describe_cluster().await.map_or(usize::MAX, |cluster| cluster.brokers.len());
@@ -278,11 +293,15 @@ async fn execute<E: Env>(
     brokers: Brokers<'_>,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
-    let missing = tasks.iter().filter(|task| task.changes.is_none());
-    let missing: Vec<kafka::DesiredTopic<'_>> = missing.map(Task::desired).collect();
-    let mut failures = kafka::create(client, &missing, /* validate_only */ false).await;
-    let changes: Vec<(kafka::DesiredTopic<'_>, &[Change])> = tasks.iter().filter_map(Task::changes).collect();
-    failures.extend(kafka::change(client, &changes).await);
+    let outcomes = call_separately(tasks.iter().map(|task| task.execute(client)).collect()).await;
+
+    let mut failures = BTreeMap::new();
+    for (task, outcome) in tasks.iter().zip(outcomes) {
+        if let Err(error) = outcome {
+            let (name, topic) = task.desired();
+            failures.insert(name.to_owned(), TopicError::new(&error, topic));
+        }
+    }
     without_failed(tasks, failures, brokers, reports)
 }
 
@@ -319,9 +338,12 @@ impl Task {
         })
     }
 
-    fn changes(&self) -> Option<(kafka::DesiredTopic<'_>, &[Change])> {
-        let (_, changes) = self.changes.as_ref()?;
-        Some((self.desired(), changes))
+    async fn execute<E: Env>(&self, client: &Client<E>) -> Result<(), ClientError> {
+        let client = client.on_behalf_of(&self.resource.attribution());
+        match &self.changes {
+            None => kafka::create(&client, self.desired()).await,
+            Some((_, changes)) => kafka::change(&client, self.resource.object.topic_name(), changes).await,
+        }
     }
 }
 

@@ -1,12 +1,13 @@
-//! Batched requests that describe, create, change and delete topics.
+//! The requests that describe, create, change and delete topics. Reads and validations are batched. Each change has its
+//! own request, whose client id names the resource for the audit log.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::Violation;
 use client::{
     AlterConfig, AlterConfigOp, Client, ClientError, ConfigEntry, ConfigResource, CreateTopic, NewPartitions,
-    RetryClass,
+    RetryClass, first_error,
 };
 use env::Env;
 use model::{ErrorCode, NodeId};
@@ -135,7 +136,7 @@ async fn partitions<E: Env>(
 }
 
 /// Whether an error means that the topic does not exist. An invalid name counts too: creating the topic reports it.
-fn is_not_found(error: &ClientError) -> bool {
+pub(super) fn is_not_found(error: &ClientError) -> bool {
     matches!(
         error.code(),
         Some(
@@ -174,11 +175,10 @@ pub(super) async fn wait_for_leaders<E: Env>(
     Ok(done)
 }
 
-/// Creates topics, or only validates them. Returns the failures.
-pub(super) async fn create<E: Env>(
+/// Validates new topics. Returns the failures.
+pub(super) async fn validate<E: Env>(
     client: &Client<E>,
     desired: &[DesiredTopic<'_>],
-    validate_only: bool,
 ) -> BTreeMap<String, TopicError> {
     let mut failures = BTreeMap::new();
     let default_count = if desired.iter().any(|(_, topic)| topic.requested_partitions().is_none()) {
@@ -199,105 +199,90 @@ pub(super) async fn create<E: Env>(
         let (now, later) = rest.split_at(fits.count().max(1));
         rest = later;
 
-        let creation = |(name, topic): &DesiredTopic<'_>| CreateTopic {
-            name: (*name).to_owned(),
-            partition_count: topic.requested_partitions(),
-            replication_factor: topic.replication_factor,
-            assignments: Vec::new(),
-            configs: topic.configs.clone(),
-        };
-        let creations: Vec<CreateTopic> = now.iter().map(creation).collect();
-        let outcomes = client.create_topics(&creations, validate_only).await;
-        record_failures(&mut failures, desired, outcomes);
+        let creations: Vec<CreateTopic> = now.iter().copied().map(creation).collect();
+        let outcomes = client.create_topics(&creations, /* validate_only */ true).await;
+        for (name, outcome) in outcomes {
+            let topic = now.iter().find(|(desired, _)| *desired == name);
+            if let (Err(error), Some((_, topic))) = (outcome, topic) {
+                failures.insert(name, TopicError::new(&error, topic));
+            }
+        }
     }
     failures
 }
 
-/// Applies changes to topics. Returns the failures; a failed topic may have been changed in part.
+/// Creates a topic.
+pub(super) async fn create<E: Env>(client: &Client<E>, desired: DesiredTopic<'_>) -> Result<(), ClientError> {
+    first_error(client.create_topics(&[creation(desired)], /* validate_only */ false).await)
+}
+
+fn creation((name, topic): DesiredTopic<'_>) -> CreateTopic {
+    CreateTopic {
+        name: name.to_owned(),
+        partition_count: topic.requested_partitions(),
+        replication_factor: topic.replication_factor,
+        assignments: Vec::new(),
+        configs: topic.configs.clone(),
+    }
+}
+
+/// Applies changes to a topic. After a failure it may have been changed in part.
 pub(super) async fn change<E: Env>(
     client: &Client<E>,
-    desired: &[(DesiredTopic<'_>, &[Change])],
-) -> BTreeMap<String, TopicError> {
-    let mut growths = Vec::new();
-    let mut alterations = BTreeMap::new();
-    for ((name, _), changes) in desired {
-        let mut configs = Vec::new();
-        for change in *changes {
-            match change {
-                Change::Grow { to, .. } => {
-                    growths.push(NewPartitions { topic: (*name).to_owned(), count: *to, assignments: None });
-                }
-                // The cluster controller does this, together with the cluster's other reassignments.
-                Change::Resize { .. } => {}
-                Change::Set { key, value, .. } => configs.push(AlterConfig {
-                    name: key.clone(),
-                    op: AlterConfigOp::Set,
-                    value: Some(value.clone()),
-                }),
-                Change::Reset { key, .. } => {
-                    configs.push(AlterConfig { name: key.clone(), op: AlterConfigOp::Delete, value: None });
-                }
+    name: &str,
+    changes: &[Change],
+) -> Result<(), ClientError> {
+    let mut grown = Ok(());
+    let mut configs = Vec::new();
+    for change in changes {
+        match change {
+            Change::Grow { to, .. } => {
+                let growth = NewPartitions { topic: name.to_owned(), count: *to, assignments: None };
+                grown = first_error(client.create_partitions(&[growth], /* validate_only */ false).await);
+            }
+            // The cluster controller does this, together with the cluster's other reassignments.
+            Change::Resize { .. } => {}
+            Change::Set { key, value, .. } => configs.push(AlterConfig {
+                name: key.clone(),
+                op: AlterConfigOp::Set,
+                value: Some(value.clone()),
+            }),
+            Change::Reset { key, .. } => {
+                configs.push(AlterConfig { name: key.clone(), op: AlterConfigOp::Delete, value: None });
             }
         }
-        if !configs.is_empty() {
-            alterations.insert(ConfigResource::topic(*name), configs);
-        }
+    }
+    if configs.is_empty() {
+        return grown;
     }
 
-    let topics: Vec<DesiredTopic<'_>> = desired.iter().map(|(desired, _)| *desired).collect();
-    let mut failures = BTreeMap::new();
-    if !growths.is_empty() {
-        record_failures(
-            &mut failures,
-            &topics,
-            client.create_partitions(&growths, /* validate_only */ false).await,
-        );
-    }
-
-    if !alterations.is_empty() {
-        let outcomes = client.incremental_alter_configs(&alterations, /* validate_only */ false).await;
-        let outcomes = outcomes.into_iter().map(|(resource, outcome)| (resource.name, outcome));
-        record_failures(&mut failures, &topics, outcomes);
-    }
-    failures
+    let alteration = BTreeMap::from([(ConfigResource::topic(name), configs)]);
+    let altered = first_error(client.incremental_alter_configs(&alteration, /* validate_only */ false).await);
+    grown.and(altered)
 }
 
-/// Deletes topics, ignoring those that do not exist. Returns the failures.
-pub(super) async fn delete<E: Env>(
-    client: &Client<E>,
-    desired: &[DesiredTopic<'_>],
-) -> BTreeMap<String, TopicError> {
-    let names: BTreeSet<String> = desired.iter().map(|(name, _)| (*name).to_owned()).collect();
-    let names: Vec<String> = names.into_iter().collect();
-    let outcomes = client.delete_topics(&names).await;
-    let failed = outcomes.into_iter().filter(|(_, outcome)| !outcome.as_ref().is_err_and(is_not_found));
-    let mut failures = BTreeMap::new();
-    record_failures(&mut failures, desired, failed);
-    failures
+/// Deletes a topic.
+pub(super) async fn delete<E: Env>(client: Client<E>, name: &str) -> Result<(), ClientError> {
+    first_error(client.delete_topics(&[name.to_owned()]).await)
 }
 
-fn record_failures<T>(
-    failures: &mut BTreeMap<String, TopicError>,
-    desired: &[DesiredTopic<'_>],
-    outcomes: impl IntoIterator<Item = (String, Result<T, ClientError>)>,
-) {
-    for (name, outcome) in outcomes {
-        let Err(error) = outcome else { continue };
-        let topic = desired.iter().find(|(desired, _)| *desired == name).map(|(_, topic)| *topic);
-        failures.entry(name).or_insert_with(|| match (&error, topic) {
+impl TopicError {
+    /// What the error of a request means for the `topic` that it was made for.
+    pub(super) fn new(error: &ClientError, topic: &Topic) -> Self {
+        match error {
             // Another client created it first. The next reconciliation finds it.
-            (ClientError::Broker(response), _) if response.code == ErrorCode::TopicAlreadyExists => {
-                TopicError::Transient(error.to_string())
+            ClientError::Broker(response) if response.code == ErrorCode::TopicAlreadyExists => {
+                Self::Transient(error.to_string())
             }
-            (ClientError::Broker(response), Some(topic)) if error.retry_class() == RetryClass::Never => {
+            ClientError::Broker(response) if error.retry_class() == RetryClass::Never => {
                 let violation = refused_by_kafka(topic, response.code, response.message.as_deref());
                 if response.code == ErrorCode::PolicyViolation {
-                    TopicError::Policy(violation)
+                    Self::Policy(violation)
                 } else {
-                    TopicError::Refused(violation)
+                    Self::Refused(violation)
                 }
             }
-            _ => TopicError::Transient(error.to_string()),
-        });
+            _ => Self::Transient(error.to_string()),
+        }
     }
 }

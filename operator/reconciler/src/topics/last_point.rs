@@ -56,7 +56,9 @@ pub(super) async fn backed_up<E: Env>(
         return due;
     }
 
-    match batch.client.request_recovery_point().await {
+    // One point serves all, and is attributed to the first.
+    let client = batch.client.on_behalf_of(&unrequested[0].attribution());
+    match client.request_recovery_point().await {
         Ok(request) => {
             let writes = unrequested.into_iter().map(|resource| record(batch, resource, &request.after));
             for written in concurrently(writes.collect()).await {

@@ -147,7 +147,8 @@ async fn request<E: Env>(
             Err(violation) => return refused(resource, Verdict::refused(Reason::InvalidRestore, &violation)),
         };
 
-    let verdict = match batch.client.restore_topic(&request).await {
+    let client = batch.client.on_behalf_of(&resource.attribution());
+    let verdict = match client.restore_topic(&request).await {
         Ok(Ok(topic_id)) => {
             tracing::info!(%resource, topic, %topic_id, source = request.source, "began the restore of a topic");
             return in_progress(resource, "the brokers have begun the restore");
@@ -171,7 +172,8 @@ async fn request<E: Env>(
 
 async fn cancel<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>) -> Report {
     let topic = resource.object.topic_name();
-    if let Err(error) = batch.client.cancel_topic_restore(topic).await {
+    let client = batch.client.on_behalf_of(&resource.attribution());
+    if let Err(error) = client.cancel_topic_restore(topic).await {
         let message = format!("failed to cancel the unfinished restore; retrying: {error}");
         return refused(resource, Verdict::reconciling(Reason::KafkaFails, message));
     }

@@ -32,7 +32,8 @@ pub(super) async fn delete<E: Env>(batch: &Batch<'_, E>, mut resources: Vec<Arc<
 async fn delete_one<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>) -> Report {
     let user = &resource.object;
     let name = user.principal_name();
-    let (remaining, mut report) = match accounts::delete(batch.client, &name, &user.status.managed).await {
+    let client = batch.client.on_behalf_of(&resource.attribution());
+    let (remaining, mut report) = match accounts::delete(&client, &name, &user.status.managed).await {
         Ok(remaining) => {
             let report = deleted(batch, Arc::clone(&resource), remaining.is_empty());
             (remaining, report)

@@ -181,6 +181,7 @@ impl<E: Env> Shared<'_, E> {
 
         let name = resource.object.principal_name();
         let password = plan.secret.as_ref().and_then(Secret::password);
+        let client = &client.on_behalf_of(&resource.attribution());
         if let Err(error) = accounts::apply(client, &name, &plan.changes, password).await {
             return Ok(Report { observed: Some(plan.claim), ..kafka_failed(self.batch, resource, &error) });
         }
