@@ -36,7 +36,7 @@ const TARGETS: [&str; 22] = [
     "schemas",
 ];
 /// The targets that link a whole node. That takes minutes to build, so only `--full` runs them.
-const WITH_NODE: [&str; 2] = ["conversations", "plans"];
+const WITH_NODE: [&str; 3] = ["conversations", "plans", "report_filters"];
 const BUILD_LIMIT: Duration = Duration::from_secs(1800);
 /// Extra time beyond a target's duration, for reading the corpus and for one slow input.
 const GRACE: Duration = Duration::from_secs(300);

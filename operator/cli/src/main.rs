@@ -51,6 +51,8 @@ mod quotas;
 mod reassign;
 #[cfg(feature = "schemas")]
 mod registry;
+#[cfg(feature = "report")]
+mod report;
 mod reset_offsets;
 mod restart;
 mod scripts;
@@ -160,6 +162,8 @@ enum Command {
     Console(console::Console),
     Example(example::Example),
     Status(status::Status),
+    #[cfg(feature = "report")]
+    Report(report::Report),
     #[cfg(feature = "review")]
     Check(check::Check),
     Plan(plan::Plan),
@@ -257,6 +261,8 @@ async fn run(env: Machine, command: Command) -> CommandResult {
         Command::Console(command) => console::run(env, command).await,
         Command::Example(command) => example::run(&command),
         Command::Status(command) => status::run(env, command).await,
+        #[cfg(feature = "report")]
+        Command::Report(command) => report::run(env, command).await,
         #[cfg(feature = "review")]
         Command::Check(command) => check::run(&command),
         Command::Plan(command) => plan::run(command).await,

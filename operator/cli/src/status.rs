@@ -1,8 +1,8 @@
 //! `ottla status`: a cluster's health, its plan and what blocks it, from Kubernetes or from the brokers.
 
-mod brokers;
-mod objects;
-mod screen;
+pub mod brokers;
+pub mod objects;
+pub mod screen;
 #[cfg(test)]
 mod tests;
 

@@ -21,8 +21,8 @@ use crate::restore::topics::InheritedConfigs;
 
 /// Holds the buckets with a URL `file:NAME`.
 pub(crate) const BUCKETS_DIR: &str = "buckets";
-const STATE_FILE: &str = "ottla-up.json";
-const LOCK_FILE: &str = "ottla-up.lock";
+pub(crate) const STATE_FILE: &str = "ottla-up.json";
+pub(crate) const LOCK_FILE: &str = "ottla-up.lock";
 const STATE_VERSION: u32 = 1;
 
 /// How long a killed `up` may take to release its lock.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use crate::UpError;
 use crate::data_dir::DataDir;
 
-const CLUSTERS: &str = "clusters";
+pub(crate) const CLUSTERS: &str = "clusters";
 
 /// The data directory of each of the clusters `names`. Creates nothing.
 ///

@@ -14,6 +14,7 @@ mod cluster;
 mod connect;
 mod console;
 mod data_dir;
+pub mod diagnostics;
 mod error;
 mod features;
 mod groups;

@@ -24,7 +24,7 @@ use crate::{UpError, users};
 pub(crate) use copies::wait_for_copies;
 pub(crate) use declared::{Link, declared};
 
-const LINKS: &str = "links";
+pub(crate) const LINKS: &str = "links";
 
 /// A mirror link of the manifest.
 #[derive(Clone, Debug, Serialize)]

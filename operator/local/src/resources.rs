@@ -39,6 +39,8 @@ pub(crate) struct Declared {
     pub(crate) links: Vec<Link>,
     /// The objects of the file that are not Ottla's.
     pub(crate) skipped: Vec<Skipped>,
+    /// Ottla's resources as the file has them, without its Secrets.
+    pub(crate) objects: Vec<serde_json::Value>,
 }
 
 /// The resources of one cluster.
@@ -116,6 +118,7 @@ impl Declared {
         let mut connects = Vec::new();
         let mut connectors = Vec::new();
         let mut groups = Vec::new();
+        let objects = manifest.documents.iter().map(|document| document.place.to_json()).collect();
         let first = manifest.documents.first().map(|document| document.place.clone());
         for Document { resource, place, .. } in manifest.documents {
             match resource {
@@ -184,7 +187,7 @@ impl Declared {
             || links.iter().any(|link| !link.secrets.is_empty());
         let mut skipped = manifest.skipped;
         skipped.retain(|skipped| !(reads_secrets && skipped.are_secrets()));
-        Ok(Declared { clusters: declared, links, skipped })
+        Ok(Declared { clusters: declared, links, skipped, objects })
     }
 }
 

@@ -255,7 +255,10 @@ pub async fn up(
                     Err(error) => break Err(error),
                 },
                 Err(error) = &mut connecting, if is_ready => break Err(error),
-                ready = &mut copying => emit(Event::Ready(Box::new(ready))),
+                ready = &mut copying => {
+                    crate::diagnostics::record_ready(&ready, emit);
+                    emit(Event::Ready(Box::new(ready)));
+                }
                 never = &mut serving => match never {},
                 never = &mut renewing, if is_ready => match never {},
             }
@@ -326,7 +329,7 @@ async fn prepare(
     options: &UpOptions,
     emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(Vec<LocalCluster>, Vec<DataDir>, Vec<Link>), UpError> {
-    let Declared { clusters: mut declared, mut links, skipped } = Declared::read(&options.input)?;
+    let Declared { clusters: mut declared, mut links, skipped, objects } = Declared::read(&options.input)?;
     skipped.iter().for_each(|skipped| emit(Event::Note(skipped.to_string())));
     let names: Vec<&str> =
         declared.iter().map(|resources| resources.cluster.metadata.name.as_str()).collect();
@@ -362,6 +365,7 @@ async fn prepare(
         let emit = with_cluster_prefix(resources.cluster.metadata.name.clone(), paths.len(), emit);
         let (cluster, data_dir) =
             LocalCluster::prepare(env, options, binaries.clone(), resources, path, &mut held, &emit).await?;
+        crate::diagnostics::record_start(&cluster.path, &objects, &emit);
         clusters.push(cluster);
         data_dirs.push(data_dir);
     }

@@ -1,6 +1,7 @@
 //! `ottla check` and the offline `ottla plan`: what Ottla would make of manifests, without a cluster.
 //!
 //! ```text
+//! redact    objects, configs and logs without their secrets, for `ottla report`
 //! compare   two fleets in, their changes out
 //! report    changes as text, Markdown and JSON
 //! check     one fleet in, its mistakes out
@@ -20,6 +21,7 @@ pub mod check;
 mod compare;
 mod fleet;
 mod input;
+pub mod redact;
 pub mod report;
 
 pub use change::{Backup, Change, Class, Plan, Reason};

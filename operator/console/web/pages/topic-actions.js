@@ -4,7 +4,7 @@ import { fill, h } from "../lib/dom.js";
 import { counted } from "../lib/format.js";
 import { checkField, confirmationBox, field, openDialog, positionField, select, submit } from "../lib/forms.js";
 import { table } from "../lib/tables.js";
-import { Failure } from "../lib/view.js";
+import { asFailure, Failure } from "../lib/view.js";
 import { code, muted, notice, riskNotices } from "../lib/widgets.js";
 
 /** @import { Content } from "../lib/dom.js" */
@@ -92,16 +92,23 @@ export function openEditor(view, topic, config) {
 /**
  * @param {View} view
  * @param {string} topic
- * @returns {void}
+ * @returns {Promise<void>}
  */
-function openDeletion(view, topic) {
+async function openDeletion(view, topic) {
   const confirmation = confirmationBox();
+  const clients = h("div", { class: "stack", role: "status" }, muted("Looking for its clients…"));
   const remove = async () => {
     await view.call("delete-topic", { topic }, { confirmation: confirmation.value });
     view.go(["topics"]);
   };
   const warning = h("p", {}, "This deletes ", code(topic), " and all its records from ", code(view.cluster), ". It cannot be undone.");
-  openDialog("Delete the topic", submit("Delete", "danger"), remove, warning, field("Type the topic's name", confirmation));
+  openDialog("Delete the topic", submit("Delete", "danger"), remove, warning, clients, field("Type the topic's name", confirmation));
+  try {
+    const { usage } = /** @type {{usage: string | null}} */ (await view.call("delete-topic-preview", { topic }, {}));
+    fill(clients, usage ? notice("warning", `Topic ${topic}: ${usage}.`) : muted("No client that is connected now has used it."));
+  } catch (error) {
+    fill(clients, notice("warning", `Its clients are unknown. ${asFailure(error).message}`));
+  }
 }
 
 /**

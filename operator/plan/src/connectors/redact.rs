@@ -100,6 +100,11 @@ impl Redactor {
 
     /// `text` without passwords. Call it before a text is shortened, which could leave half of one.
     pub fn redact(&self, text: &str) -> String {
+        Self::hide(text, self.find(text))
+    }
+
+    /// Where `text` has passwords.
+    pub fn find(&self, text: &str) -> Vec<Range<usize>> {
         let lower = text.to_ascii_lowercase();
         let mut ranges = embedded_passwords(text);
         for value in &self.values {
@@ -110,7 +115,11 @@ impl Redactor {
                         && !text[range.end..].starts_with(char::is_alphanumeric)
             }));
         }
+        ranges
+    }
 
+    /// `text` without these ranges, which may overlap.
+    pub fn hide(text: &str, mut ranges: Vec<Range<usize>>) -> String {
         ranges.sort_by_key(|range| range.start);
         let mut redacted = String::new();
         let mut end = 0;
