@@ -52,6 +52,8 @@ test("a shared address survives the login, and a user has only their own rights"
   await shows(page, "1 topic");
   await page.goto(`${url}/#/secure/topics/salaries`);
   await shows(page, "This needs Describe on topic salaries.");
+  await page.goto(`${url}/#/secure/clients`);
+  await shows(page, "listing clients needs the permission Describe on the cluster");
   await page.goto(`${url}/#/secure/backups`);
   await shows(page, "This needs Describe on the cluster.");
   await page.goto(`${url}/#/secure/access`);

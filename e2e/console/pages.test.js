@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { request } from "node:http";
 import { test } from "node:test";
 
-import { call, column, eventually, file, inspect, ottla, shows, up, visit } from "./support.js";
+import { call, column, eventually, file, inspect, ottla, shows, start, stop, up, visit } from "./support.js";
 
 const ready = await up("shop.yaml");
 const { url } = ready.console;
@@ -124,6 +124,24 @@ test("a topic is created, configured and deleted by keyboard", async (t) => {
   await type("ch\n");
   await shows(page, "2 topics");
   assert.doesNotMatch(cli(["topics", "list"]), /scratch/);
+});
+
+test("a topic's clients are listed as text, and named before its deletion", async (t) => {
+  cli(["topics", "create", "watched"]);
+  const consumer = start(["consume", "watched", "-b", ready.bootstrap, "--command-config", file("markup.properties", `client.id=${MARKUP}`)]);
+  t.after(() => stop(consumer).then(() => cli(["topics", "delete", "watched"])));
+
+  const page = await visit(t, `${url}/#/shop/topics/watched/clients`);
+  await shows(page, MARKUP);
+  assert.deepEqual(await column(page, 5), ["watched"]);
+  await page.goto(`${url}/#/shop/clients`);
+  await shows(page, "ottla-console");
+  if (process.env.OTTLA_FULL) await inspect(page, "clients");
+
+  await page.goto(`${url}/#/shop/topics/watched/configs`);
+  await page.getByRole("button", { name: "Delete the topic…" }).click();
+  await shows(page, `(client id ${MARKUP}, read`);
+  assert.equal(await page.locator("main img, dialog img").count(), 0);
 });
 
 test("what a resource owns, and internal topics, are not changed", async () => {

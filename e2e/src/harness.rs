@@ -32,6 +32,7 @@ pub mod probe;
 pub mod process;
 pub mod programs;
 pub mod prometheus;
+pub mod report;
 pub mod require;
 pub mod samba;
 pub mod scripts;

@@ -35,6 +35,8 @@ mod containers;
 mod containers_lint;
 mod crds;
 mod demo;
+mod diagnostics;
+mod diagnostics_kubernetes;
 mod dist;
 mod docs;
 mod failover;

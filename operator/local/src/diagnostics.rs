@@ -106,7 +106,9 @@ fn kind(parts: &[&str]) -> Option<FileKind> {
     match parts {
         [STATE_FILE | RESOURCES_FILE | READY_FILE] | ["connect", _, "status.json"] => Some(FileKind::Json),
         [_, "server.properties"] => Some(FileKind::NodeProperties),
-        ["console.log" | "schema-registry.log"] | [_, "broker.log" | "audit.log"] => Some(FileKind::Log),
+        ["audit.log" | "console.log" | "schema-registry.log"] | [_, "broker.log" | "audit.log"] => {
+            Some(FileKind::Log)
+        }
         [LINKS, _, name] if name.starts_with("worker-") && name.ends_with(".log") => Some(FileKind::Log),
         ["connect", _, "worker.log"] => Some(FileKind::ConnectLog),
         _ => None,

@@ -30,8 +30,10 @@ const VARIABLES: &[&str] = &[
     "OTTLA_BOOTSTRAP",
     "OTTLA_COMMAND_CONFIG",
     "OTTLA_DATA_DIR",
+    "OTTLA_IMAGE",
     "OTTLA_LOG",
     "OTTLA_LOG_FORMAT",
+    "OTTLA_NAMESPACES",
     "OTTLA_PRE_STOP_SECONDS",
     "RUST_BACKTRACE",
     "RUST_LOG",
@@ -64,8 +66,8 @@ pub(super) fn is_config_allowed(key: &str, value: &str) -> bool {
     is_quantity || is_own || CONNECT_KEYS.contains(&key) || matches!(value, "" | "true" | "false")
 }
 
-pub(super) fn is_variable_allowed(name: &str) -> bool {
-    VARIABLES.contains(&name)
+pub(super) fn is_variable_allowed(name: &str, value: &str) -> bool {
+    VARIABLES.contains(&name) || matches!(value, "" | "true" | "false")
 }
 
 pub(super) fn is_annotation_allowed(name: &str) -> bool {

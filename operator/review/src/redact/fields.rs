@@ -98,7 +98,9 @@ impl FieldFilter {
     fn hide_variables(&mut self, variables: &mut [Value]) {
         for variable in variables {
             let name = as_text(&variable["name"]);
-            if let Some(value) = variable.get_mut("value").filter(|_| !is_variable_allowed(&name)) {
+            if let Some(value) =
+                variable.get_mut("value").filter(|value| !is_variable_allowed(&name, &as_text(value)))
+            {
                 self.hide(&name, value);
             }
         }
