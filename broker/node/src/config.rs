@@ -1,5 +1,6 @@
 //! A node's static configuration, as plain values. `server` reads it from `server.properties`.
 
+mod audit;
 mod dynamic;
 mod logging;
 mod memory;
@@ -14,6 +15,7 @@ use std::time::Duration;
 use model::NodeId;
 pub use peer_domain::PeerDomain;
 
+pub use self::audit::AuditConfig;
 pub(crate) use self::dynamic::DynamicConfig;
 pub use self::logging::Loggers;
 pub use self::memory::MemoryConfig;
@@ -67,6 +69,16 @@ impl SecurityProtocol {
             SecurityProtocol::Ssl => 1,
             SecurityProtocol::SaslPlaintext => 2,
             SecurityProtocol::SaslSsl => 3,
+        }
+    }
+
+    /// Its name in `security.protocol`.
+    pub fn name(self) -> &'static str {
+        match self {
+            SecurityProtocol::Plaintext => "PLAINTEXT",
+            SecurityProtocol::Ssl => "SSL",
+            SecurityProtocol::SaslPlaintext => "SASL_PLAINTEXT",
+            SecurityProtocol::SaslSsl => "SASL_SSL",
         }
     }
 
@@ -275,6 +287,8 @@ pub struct NodeConfig {
     pub memory: MemoryConfig,
     /// The log levels, which change at run time.
     pub loggers: Loggers,
+    /// The audit log.
+    pub audit: AuditConfig,
 }
 
 /// The request memory if `queued.max.request.bytes` is not set. Half is for small requests, and the other half fits one
@@ -357,6 +371,7 @@ impl NodeConfig {
             security: SecurityConfig::default(),
             memory: MemoryConfig::default(),
             loggers: Loggers::default(),
+            audit: AuditConfig::default(),
         }
     }
 

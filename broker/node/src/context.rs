@@ -16,9 +16,10 @@ use controller::config::{BrokerSetting, NodeConfigs, SettingValue};
 use env::Env;
 use image::MetadataImage;
 use model::{BrokerEpoch, TimestampMs, Uuid};
+use security::audit::{AuditLog, Origin};
 use tokio::sync::{Notify, oneshot, watch};
 
-use crate::config::{DynamicConfig, NodeConfig};
+use crate::config::{AuditConfig, DynamicConfig, NodeConfig};
 use crate::metrics::Metrics;
 use expiry_clock::ExpiryClock;
 use policy_reporter::PolicyReporter;
@@ -35,6 +36,7 @@ pub(crate) struct NodeContext<E: Env> {
     /// The keys that can change at run time.
     pub(crate) dynamic: watch::Sender<DynamicConfig>,
     pub(crate) metrics: Arc<Metrics>,
+    pub(crate) audit: Arc<AuditLog>,
     /// The topic policies of the published image. The active controller has its own, and never waits for these.
     pub(crate) policies: PolicyState,
     pub(crate) policy_reporter: PolicyReporter,
@@ -56,6 +58,7 @@ impl<E: Env> NodeContext<E> {
             incarnation_id: Uuid::from_random(|| env.random_u64()),
             dynamic: watch::Sender::new(DynamicConfig::new(&config, &MetadataImage::default())),
             expiry_clock: ExpiryClock::new(&env),
+            audit: Arc::new(audit_log(env.clone(), &config, &cluster_id)),
             env,
             config,
             metrics: Arc::default(),
@@ -214,6 +217,13 @@ impl<E: Env> NodeContext<E> {
             None => std::future::pending().await,
         }
     }
+}
+
+fn audit_log<E: Env>(env: E, config: &NodeConfig, cluster_id: &str) -> AuditLog {
+    let AuditConfig { policy, sink } = config.audit.clone();
+    let origin = Origin { program: "ottla-broker", node: Some((cluster_id.to_owned(), config.node_id)) };
+    let clock = Box::new(move || env.wall_clock());
+    AuditLog::new(policy, origin, sink, clock, config.memory.audit_repeat_bytes())
 }
 
 /// Starts a log operation in its own task, so that it completes even if the caller is cancelled. A cancelled fsync could

@@ -3,10 +3,12 @@
 //! A handler gets a [`Call`], and from the [`Router`] the one part of the broker role that it needs, if any.
 
 mod api_versions;
+mod audit;
 mod authorization;
 mod backup;
 mod brokers;
 mod call;
+mod clients;
 mod cluster;
 mod configs;
 mod consumer_groups;
@@ -48,6 +50,7 @@ mod share_fetch;
 mod share_groups;
 mod share_offsets;
 mod streams_groups;
+mod topic_use;
 mod topics;
 mod traffic;
 mod transactions;

@@ -5,7 +5,7 @@
 //! | folder | main type | job |
 //! |---|---|---|
 //! | `lifecycle` | [`Node`] | start, registration, heartbeats and shutdown; builds and connects the other parts |
-//! | `handlers` | `Router` | one handler for each API, and the permissions that it requires |
+//! | `handlers` | `Router` | one handler for each API, its permissions and its audit events |
 //! | `network` | `SocketServer` | listeners, connections, SASL, dispatch and throttling |
 //! | `backup` | `Backup` | recovery points, and the restore from one |
 //! | `coordinators` | `Coordinators` | the coordinator runtime, groups and producer ids |
@@ -31,8 +31,8 @@ mod replicas;
 mod shares;
 
 pub use config::{
-    ClientTrust, ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig, ListenerRole,
-    ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
+    AuditConfig, ClientTrust, ClusterConfig, ControllerAddress, LOG_FILE_COUNT_MAX_DEFAULT, ListenerConfig,
+    ListenerRole, ListenerSecurity, Loggers, MemoryConfig, NodeConfig, PeerDomain, QuotaWindows,
     REQUEST_MEMORY_BYTES_DEFAULT, RemoteConfig, RestoreConfig, SecurityConfig, SecurityProtocol,
 };
 pub use context::NodeFailure;
@@ -40,7 +40,7 @@ pub use coordinators::GroupPositions;
 pub use lifecycle::{ClusterView, LogDirView, Node, NodeView, PartitionView, RecordFailure, StartError};
 pub use metrics::{
     ApiMetrics, Counter, DeadLetterMetrics, Durations, Gauge, Metrics, Phase, RemoteMetrics, RemoteRequests,
-    RequestTimes, Traffic, TrafficCounters, TrafficCounts,
+    RequestTimes, Traffic, TrafficCounters, TrafficCounts, UserCounters, UserMetrics,
 };
 pub use network::MemoryPoolView;
 pub use raft::{MetadataLogError, QuorumRole, QuorumState};

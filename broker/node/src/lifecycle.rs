@@ -23,6 +23,7 @@ use controller::{UnsupportedFeature, check_finalized_features};
 use env::{Env, IpFamilies, Listener, Net};
 use model::{BrokerEpoch, ErrorCode, NodeId};
 use quorum::VoterEndpoint;
+use security::audit::{Lifecycle, SUMMARY_INTERVAL};
 use storage::{
     FileCache, FileError, LogAccess, LogConfig, LogDirError, ReserveAccess, metadata_partition_dir,
 };
@@ -176,6 +177,7 @@ impl<E: Env> Node<E> {
         let is_clean = shutdown_state.is_clean;
         node.context.env.spawn("metadata", publisher.run(Arc::clone(&node.raft), shutdown_state));
         node.logs.start_measuring();
+        node.start_audit_log();
         node.server.start();
 
         // Controllers must reach each other before they can elect a leader.
@@ -201,6 +203,16 @@ impl<E: Env> Node<E> {
 
         node.server.serve(brokers);
         Ok(node)
+    }
+
+    fn start_audit_log(&self) {
+        let audit = &self.context.audit;
+        if audit.is_enabled() {
+            audit.record_lifecycle(Lifecycle::Start);
+            self.context.spawn_periodic("audit", SUMMARY_INTERVAL, audit, |audit| async move {
+                audit.write_summaries()
+            });
+        }
     }
 
     /// Catches up with the metadata, which opens the logs, and registers this node.

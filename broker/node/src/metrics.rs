@@ -1,6 +1,7 @@
 //! A node's metrics, as plain atomics. `server` names and exports them.
 
 mod request_times;
+mod users;
 
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 
@@ -9,6 +10,7 @@ use model::{NodeId, PartitionIndex};
 use wire::{ApiKey, MetadataRecord};
 
 pub use request_times::{Durations, Phase, RequestTimes};
+pub use users::{UserCounters, UserMetrics};
 
 /// The number of versions counted separately per API. All of Kafka's versions are lower.
 const VERSION_COUNT_MAX: usize = 20;
@@ -162,6 +164,8 @@ pub struct Metrics {
     apis: Vec<ApiMetrics>,
     /// The traffic of all topics, including deleted and unknown ones.
     pub traffic: TrafficCounters,
+    /// The traffic of each principal.
+    pub users: UserMetrics,
     /// Tiered storage.
     pub remote: RemoteMetrics,
     /// Fetches that wait for data.
@@ -209,6 +213,7 @@ impl Default for Metrics {
         Self {
             apis: ApiKey::ALL.iter().map(|_| ApiMetrics::default()).collect(),
             traffic: TrafficCounters::default(),
+            users: UserMetrics::default(),
             remote: RemoteMetrics::default(),
             waiting_fetches: Gauge::default(),
             delayed_replica_fetches: Counter::default(),

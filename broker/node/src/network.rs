@@ -6,6 +6,7 @@ mod acceptor;
 #[cfg(test)]
 mod apis_page;
 mod client_quotas;
+mod clients;
 mod connection;
 pub(crate) mod dispatch;
 mod frame_reader;
@@ -30,11 +31,12 @@ use dispatch::RequestHandler;
 use memory::RequestMemory;
 
 pub(crate) use client_quotas::ClientQuotas;
+pub(crate) use clients::{ClientActivity, ClientTable, Direction, Identity, TopicUse};
 pub(crate) use connection::EncodedResponse;
 pub(crate) use listener::{BoundListener, ListenerOf};
 pub use memory::MemoryPoolView;
 pub(crate) use memory::{Demand, RequestMemoryShare};
-pub(crate) use peer::{PeerKind, names_other_broker};
+pub(crate) use peer::{Peer, PeerKind, names_other_broker};
 pub(crate) use scram_credentials::ScramCredentials;
 
 /// Says whether a principal has the right to make the requests of a node.
@@ -51,6 +53,7 @@ pub(crate) struct SocketServer<E: Env> {
     handler: RequestHandler<E>,
     has_node_rights: NodeRights,
     request_memory: RequestMemory,
+    clients: Arc<ClientTable>,
     connection_counts: Mutex<ConnectionCounts>,
     /// Those of each listener.
     unauthenticated: Mutex<Vec<Arc<Unauthenticated>>>,
@@ -69,6 +72,10 @@ impl<E: Env> SocketServer<E> {
         Self {
             request_memory: RequestMemory::new(node.config.request_memory_bytes, &node.config.memory),
             connection_counts: Mutex::default(),
+            clients: Arc::new(ClientTable::new(
+                node.config.memory.client_topic_bytes,
+                Arc::clone(&node.metrics),
+            )),
             unauthenticated: Mutex::default(),
             node,
             controller,

@@ -12,7 +12,7 @@ pub(crate) use cache::MetadataCache;
 pub(crate) use controller_channel::ControllerChannel;
 pub use log::MetadataLogError;
 pub(crate) use log::{
-    Applying, ConnectionKind, Leader, METADATA_TOPIC, MetadataLog, OpenMetadataLog, RecordError, Records,
-    read_parts,
+    Applying, ConnectionKind, Leader, METADATA_TOPIC, MetadataChange, MetadataLog, OpenMetadataLog,
+    RecordError, Records, read_parts,
 };
 pub use status::{QuorumRole, QuorumState};

@@ -23,8 +23,8 @@ const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 const DRAIN_LIMIT: Duration = Duration::from_secs(10);
 
 /// Serves until `stop`, and then finishes the requests in progress. With a `handshake`, connections use TLS, and
-/// what it returns about the client is an extension of each request. The future of a request is dropped when its
-/// client disconnects.
+/// what it returns about the client is an extension of each request. So is the client's `SocketAddr`. The future of a
+/// request is dropped when its client disconnects.
 pub async fn serve<Handshake, Stream, Peer, ExitError, Reply, Content>(
     listener: TcpListener,
     handshake: Option<impl Fn(TcpStream) -> Handshake + Clone + Send + 'static>,
@@ -54,6 +54,10 @@ pub async fn serve<Handshake, Stream, Peer, ExitError, Reply, Content>(
             // Without it responses are only slower.
             let _ = stream.set_nodelay(true);
             let respond = respond.clone();
+            let respond = move |mut request: Request<Incoming>| {
+                request.extensions_mut().insert(peer);
+                respond(request)
+            };
             let handshake = handshake.clone();
             let stopped = stopped.clone();
             tokio::spawn(async move {

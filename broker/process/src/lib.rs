@@ -7,6 +7,7 @@ pub mod api;
 mod cgroup;
 mod failure;
 pub mod http;
+mod line_writer;
 mod log;
 pub mod metrics;
 mod panic;
@@ -14,6 +15,7 @@ mod signals;
 
 pub use cgroup::memory_limit_bytes;
 pub use failure::ExitError;
+pub use line_writer::LineWriter;
 pub use log::{LogFilter, LogOptions};
 pub use panic::abort_on_panic;
 pub use signals::Signals;

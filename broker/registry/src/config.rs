@@ -1,11 +1,12 @@
 //! The registry's properties file. Keys that Confluent's registry has too are spelled as there.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use credentials::{ClientProperties, TlsSettings};
 use env::machine::ClientAuth;
 use model::node_properties::{self, HostAndPort};
 use model::properties::{self, ConfigError, Properties, PropertiesError};
+use security::audit::{self, AuditPolicy};
 use security::sasl::Mechanism;
 
 use crate::rules::compatibility;
@@ -13,7 +14,10 @@ use crate::rules::compatibility;
 const KAFKA: &str = "kafkastore.";
 const LOGIN: &str = "authentication.";
 const ALL_LISTENERS: &str = "authentication.all.listeners";
-const OWN_KEYS: [&str; 7] = [
+const OWN_KEYS: [&str; 10] = [
+    audit::EVENTS_KEY,
+    audit::EXCLUDED_PRINCIPALS_KEY,
+    audit::FILE_KEY,
     ALL_LISTENERS,
     "listeners",
     "schema.compatibility.level",
@@ -45,6 +49,10 @@ pub struct Config {
     pub accepts_all_listeners: bool,
     /// Where callers are checked otherwise. With neither, anyone may do anything.
     pub login: Option<Login>,
+    /// What the audit log records.
+    pub audit: AuditPolicy,
+    /// Where it is written; by default to standard output.
+    pub audit_file: Option<PathBuf>,
 }
 
 /// The Kafka listener at which callers' passwords and permissions are checked.
@@ -123,6 +131,11 @@ impl Config {
             replication_factor: replication_factor.transpose()?,
             default_level: level,
             accepts_all_listeners,
+            audit: AuditPolicy::read(&value)
+                .map_err(|error| ConfigError::at(properties, error.key, error.message))?,
+            audit_file: value(audit::FILE_KEY)
+                .filter(|path| !path.trim().is_empty())
+                .map(|path| path.trim().into()),
             login: properties
                 .keys()
                 .any(|key| key.starts_with(LOGIN) && key != ALL_LISTENERS)

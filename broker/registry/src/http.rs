@@ -1,6 +1,7 @@
 //! The REST API: routes, and what all requests have in common.
 
 mod access;
+mod audit;
 mod call;
 mod metrics;
 mod replies;
@@ -15,6 +16,7 @@ use std::sync::atomic::AtomicBool;
 use axum::Router;
 use axum::routing::{get, post};
 use env::machine::Machine;
+use security::audit::AuditLog;
 use serde_json::json;
 use tokio::sync::Semaphore;
 
@@ -31,6 +33,7 @@ pub struct App {
     log: Log<Machine>,
     default_level: &'static str,
     logins: Option<Logins>,
+    audit: Arc<AuditLog>,
     /// The bytes of request bodies that may be in memory.
     body_bytes: Arc<Semaphore>,
     requests: metrics::Requests,
@@ -39,11 +42,17 @@ pub struct App {
 
 impl App {
     /// The API over `log`. Without `logins`, anyone may do anything.
-    pub fn new(log: Log<Machine>, default_level: &'static str, logins: Option<Logins>) -> Self {
+    pub fn new(
+        log: Log<Machine>,
+        default_level: &'static str,
+        logins: Option<Logins>,
+        audit: Arc<AuditLog>,
+    ) -> Self {
         Self {
             log,
             default_level,
             logins,
+            audit,
             body_bytes: Arc::new(Semaphore::new(call::BODIES_BYTES_MAX)),
             requests: Default::default(),
             is_topic_readable: AtomicBool::new(false),

@@ -6,6 +6,7 @@
 //! Invariant: a change is written only if the topic has not changed since the state on which it was decided. Replicas
 //! therefore need no leader.
 
+mod audit;
 mod coerce;
 pub mod config;
 pub mod error;

@@ -12,6 +12,7 @@ use model::node_properties::HostAndPort;
 use process::{LogOptions, Signals};
 use tokio::net::TcpListener;
 
+use crate::audit::RunningAudit;
 use crate::config::Config;
 use crate::http::{self, App, LoginListener, Logins};
 use crate::log::{self, Log};
@@ -82,6 +83,11 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
         Client::new(env, config).map_err(|error| invalid(what, &error))
     };
 
+    let audit = RunningAudit::start(env.clone(), &config).map_err(|error| {
+        let advice = "name a file in an existing directory that this user may write to";
+        invalid(security::audit::FILE_KEY, &format_args!("{error}; {advice}"))
+    })?;
+
     // With connections of its own, a check never waits behind a write.
     let brokers =
         config.accepts_all_listeners.then(|| connect("kafkastore", config.kafka.clone())).transpose()?;
@@ -89,7 +95,8 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
     let listener = config.login.map(|login| {
         Ok(LoginListener { client: connect("authentication", login.listener)?, mechanisms: login.mechanisms })
     });
-    let app = Arc::new(App::new(log, config.default_level, Logins::new(brokers, listener.transpose()?)));
+    let logins = Logins::new(brokers, listener.transpose()?);
+    let app = Arc::new(App::new(log, config.default_level, logins, Arc::clone(&audit.log)));
     let tls = config.tls.map(ReloadingTls::open).transpose().map_err(|error| invalid("listeners", &error))?;
     let tls = tls.map(|reloading| {
         let tls = reloading.tls();
@@ -115,6 +122,7 @@ async fn run(env: Machine, arguments: Arguments, config: Config) -> Result<(), F
         tracing::info!(cause, "stopping");
     };
     http::serve(app, listener, tls, stop).await;
+    audit.stop();
     Ok(())
 }
 

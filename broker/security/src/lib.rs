@@ -1,8 +1,9 @@
-//! Who a client is and what it may do: principals, SASL, certificates, ACLs, quotas and topic policies.
+//! Who a client is and what it may do: principals, SASL, certificates, ACLs, quotas, topic policies and audit events.
 //!
 //! This crate opens no socket and reads no file or clock. Time, randomness, credentials and keys are arguments.
 
 pub mod acl;
+pub mod audit;
 pub mod certificate;
 pub mod delegation;
 pub mod jaas;

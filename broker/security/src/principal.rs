@@ -108,6 +108,7 @@ pub struct Requester {
     address: IpAddr,
     host: String,
     has_token_login: bool,
+    token_id: Option<String>,
 }
 
 impl Requester {
@@ -118,13 +119,24 @@ impl Requester {
             IpAddr::V4(address) => address.to_string(),
             IpAddr::V6(address) => address.segments().map(|segment| format!("{segment:x}")).join(":"),
         };
-        Self { principal, address, host, has_token_login: false }
+        Self { principal, address, host, has_token_login: false, token_id: None }
     }
 
     /// Records whether the client logged in with a delegation token.
     #[must_use]
     pub fn with_token_login(self, has_token_login: bool) -> Self {
         Self { has_token_login, ..self }
+    }
+
+    /// Records the id of that token.
+    #[must_use]
+    pub fn with_token_id(self, token_id: Option<String>) -> Self {
+        Self { token_id, ..self }
+    }
+
+    /// The id of the client's delegation token. It is unknown if Apache Kafka or Ottla 0.3.0 has forwarded the request.
+    pub fn token_id(&self) -> Option<&str> {
+        self.token_id.as_deref()
     }
 
     /// Whether the client logged in with a delegation token, whose owner is then the principal.

@@ -9,6 +9,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use ::security::audit::{self, AuditPolicy};
 use controller::config::{BrokerSetting, SettingValue, broker_settings};
 use coordinator::{Assignor, ConsumerGroupConfig, GroupCoordinatorConfig};
 use env::machine::{BufferSize, SocketSizes};
@@ -57,6 +58,8 @@ pub struct Settings {
     pub memory: Option<MemoryBudget>,
     /// The sizes of the kernel's buffers.
     pub sockets: SocketSizes,
+    /// `ottla.audit.file`.
+    pub audit_file: Option<PathBuf>,
     /// Warnings and notices to log at startup.
     pub remarks: Vec<Remark>,
 }
@@ -149,6 +152,9 @@ impl Settings {
             http_listener,
             reloads_advertised_listeners,
             sockets: socket_sizes(&entries),
+            audit_file: Some(entries.own_text(audit::FILE_KEY).trim())
+                .filter(|path| !path.is_empty())
+                .map(PathBuf::from),
             remarks,
         })
     }
@@ -251,7 +257,12 @@ fn node_config(
         memory: memory::node_limits(entries, budget),
         remote: None,
         loggers: node::Loggers::default(),
+        audit: node::AuditConfig { policy: audit_policy(entries)?, sink: None },
     })
+}
+
+fn audit_policy(entries: &Entries<'_>) -> Result<AuditPolicy, ConfigError> {
+    AuditPolicy::read(&|key| entries.given_text(key)).map_err(|error| entries.error(error.key, error.message))
 }
 
 fn produce_validation(entries: &Entries<'_>) -> Result<storage::ProduceValidation, ConfigError> {

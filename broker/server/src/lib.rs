@@ -3,6 +3,7 @@
 //! Invariant: there are no Kafka rules here but those of `server.properties`.
 
 mod advertised;
+mod audit;
 pub mod config;
 pub mod exit;
 pub mod http;

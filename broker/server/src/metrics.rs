@@ -18,6 +18,7 @@ use wire::ApiKey;
 use ::process::metrics::Text;
 
 mod backup;
+mod clients;
 mod log_dirs;
 mod process;
 mod remote;
@@ -93,6 +94,7 @@ pub fn render(sources: &Sources<'_>) -> String {
     backup::write(&mut text, view);
     controller(&mut text, view, metrics);
     topic_policies::write(&mut text, view);
+    clients::write(&mut text, view, metrics);
     requests(&mut text, metrics, recent);
     network(&mut text, view, metrics, workers);
     groups(&mut text, view);

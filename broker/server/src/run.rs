@@ -57,7 +57,13 @@ pub fn run(options: Options) -> Result<(), FatalError> {
     if let Some(budget) = settings.memory {
         crate::memory::apply(budget, &settings.node);
     }
-    machine::run(worker_count, |env| serve(env, settings, options)).map_err(thread_failure)?
+
+    let audit_writer = crate::audit::start(&mut settings)?;
+    let served = machine::run(worker_count, |env| serve(env, settings, options));
+    if let Some(writer) = audit_writer {
+        writer.drain();
+    }
+    served.map_err(thread_failure)?
 }
 
 fn thread_failure(error: std::io::Error) -> FatalError {
@@ -98,6 +104,7 @@ async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(),
         reloads_advertised_listeners,
         sockets,
         remarks,
+        audit_file: _,
     } = settings;
     machine::set_socket_sizes(sockets);
     let metadata_dir = storage::metadata_partition_dir(&config.log_dirs[0]);

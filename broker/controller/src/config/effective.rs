@@ -226,7 +226,7 @@ impl<'a> NodeConfigs<'a> {
 
     /// The value that a topic or group inherits for a key: the broker synonym of highest precedence, or else the key's
     /// default. A value that the key rejects (written by another version) is skipped.
-    pub(crate) fn inherited(&self, key: &ConfigKey) -> Option<(String, ConfigSource)> {
+    pub fn inherited(&self, key: &ConfigKey) -> Option<(String, ConfigSource)> {
         if key.name == "flush.messages" && super::is_fsync_durability(self.file) {
             return Some(("1".to_owned(), ConfigSource::StaticBroker));
         }

@@ -34,6 +34,10 @@ pub struct MemoryConfig {
     pub share_group_bytes: usize,
     /// The state of idempotent and transactional producers in all logs.
     pub producer_state_bytes: usize,
+    /// The lists of the topics and groups that each connection uses.
+    pub client_topic_bytes: usize,
+    /// The audit log's queue of lines, and its table of repeated events.
+    pub audit_bytes: usize,
     /// `replica.fetch.response.max.bytes`.
     pub replica_response_bytes_max: usize,
     /// The size of the responses from all leaders together.
@@ -61,6 +65,8 @@ impl Default for MemoryConfig {
             fetch_session_bytes: 64 << 20,
             share_group_bytes: 64 << 20,
             producer_state_bytes: 1 << 30,
+            client_topic_bytes: 64 << 20,
+            audit_bytes: 32 << 20,
             replica_response_bytes_max: 10 << 20,
             replica_responses_bytes_max: usize::MAX,
             logs: storage::LogMemory::default(),
@@ -70,6 +76,15 @@ impl Default for MemoryConfig {
 }
 
 impl MemoryConfig {
+    /// The part of `audit_bytes` for the queue.
+    pub fn audit_queue_bytes(&self) -> usize {
+        self.audit_bytes - self.audit_repeat_bytes()
+    }
+
+    pub(crate) fn audit_repeat_bytes(&self) -> usize {
+        self.audit_bytes / 4
+    }
+
     /// The size limit of a fetch by one of `fetcher_count` fetchers. A leader sends one batch even if it is larger.
     pub(crate) fn replica_fetch_bytes(&self, fetcher_count: usize) -> i32 {
         let share = self.replica_responses_bytes_max / fetcher_count.max(1);

@@ -115,3 +115,22 @@ impl ListenerSecurity {
         Ok(Principal::user(&user))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use security::service_account::ServiceAccountNames;
+
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_not_mapped_to_a_reserved_name() {
+        const SUBJECT: &str = "CN=system:serviceaccount:store:web";
+        let mapping_rules = MappingRules::parse("RULE:^CN=(.*)$/$1/").unwrap();
+        let mut listener = ListenerSecurity { mapping_rules, ..Default::default() };
+        assert!(listener.principal_of(SUBJECT).is_ok());
+
+        listener.sasl.service_accounts = ServiceAccountNames::Refused;
+        assert!(listener.principal_of(SUBJECT).unwrap_err().contains("is reserved"));
+        assert_eq!(listener.principal_of("CN=shop"), Ok(Principal::user("shop")));
+    }
+}

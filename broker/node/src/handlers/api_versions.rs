@@ -21,6 +21,13 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: ApiVersionsRequest) -
         return ApiVersionsResponse { error_code: error.code(), ..ApiVersionsResponse::default() };
     }
 
+    if call.version() >= SOFTWARE_VERSION {
+        call.peer
+            .activity
+            .lock()
+            .set_software(&request.client_software_name, &request.client_software_version);
+    }
+
     let role = call.peer.listener.role;
     let served = ApiKey::ALL.iter().filter(|key| is_served(role, **key));
     let api_keys = served.filter_map(|key| {

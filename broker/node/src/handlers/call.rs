@@ -8,13 +8,15 @@ use std::time::Duration;
 use env::Env;
 use image::MetadataImage;
 use security::Requester;
+use security::audit::Actor;
 use security::quota::QuotaKind;
 
+use super::audit::{DenialEvents, Trail};
 use super::authorization::{Access, AccessControl};
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
 use crate::network::dispatch::RequestContext;
-use crate::network::{ClientQuotas, PeerKind, ScramCredentials};
+use crate::network::{ClientQuotas, Peer, PeerKind, ScramCredentials, names_other_broker};
 use crate::raft::{ControllerChannel, MetadataCache, MetadataLog};
 
 /// The parts that every node has, whatever its roles.
@@ -44,6 +46,8 @@ impl<E: Env> CommonParts<E> {
 #[derive(Clone)]
 pub(crate) struct Call<E: Env> {
     pub(super) context: RequestContext,
+    /// What the handler tells the audit log about a change.
+    pub(super) trail: Trail,
     parts: Arc<CommonParts<E>>,
 }
 
@@ -57,11 +61,20 @@ impl<E: Env> Deref for Call<E> {
 
 impl<E: Env> Call<E> {
     pub(super) fn new(parts: &Arc<CommonParts<E>>, context: RequestContext) -> Self {
-        Self { context, parts: Arc::clone(parts) }
+        Self { context, trail: Trail::default(), parts: Arc::clone(parts) }
     }
 
     pub(super) fn node(&self) -> &NodeContext<E> {
         &self.parts.node
+    }
+
+    pub(super) fn shared_node(&self) -> Arc<NodeContext<E>> {
+        Arc::clone(&self.parts.node)
+    }
+
+    /// The client, as audit events name it.
+    pub(super) fn actor(&self) -> Actor {
+        Actor::new(&self.requester, self.head.client_id.as_deref())
     }
 
     pub(super) fn raft(&self) -> &MetadataLog<E> {
@@ -99,11 +112,19 @@ impl<E: Env> Call<E> {
             || listener.name == self.node().config.inter_broker_listener;
 
         // An administrator may send WriteTxnMarkers without these permissions.
-        let has_rights = self
-            .parts
-            .control_of(&self.requester)
-            .is_none_or(|control| control.has_node_rights(&self.requester));
+        let has_rights = self.has_node_permissions(&self.requester);
         self.peer.is_node.store(is_used_by_nodes && has_rights, Ordering::Relaxed);
+    }
+
+    /// Whether a connection has the listener, the client id and the permissions of another broker.
+    pub(super) fn is_other_broker(&self, peer: &Peer, requester: &Requester, client_id: &str) -> bool {
+        peer.listener.name == self.node().config.inter_broker_listener
+            && names_other_broker(client_id, self.node(), &self.image())
+            && self.has_node_permissions(requester)
+    }
+
+    fn has_node_permissions(&self, requester: &Requester) -> bool {
+        self.parts.control_of(requester).is_none_or(|control| control.has_node_rights(requester))
     }
 
     pub(super) fn has_authorizer(&self) -> bool {
@@ -125,6 +146,7 @@ impl<E: Env> Call<E> {
             listener: self.listener(),
             api: self.head.api_key,
             version: self.version(),
+            denial_events: DenialEvents::for_call(self),
         })
     }
 

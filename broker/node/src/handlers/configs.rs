@@ -19,6 +19,7 @@ use wire::{
 };
 use wire::{alter_configs_response, incremental_alter_configs_response};
 
+use super::audit::Trail;
 use super::policy_support::with_controllers;
 use super::response_size::{COPY_COUNT, REPEAT_COUNT_MAX, RESULT_BYTES, at_most};
 use super::{Call, loggers, privileged_users};
@@ -207,11 +208,14 @@ fn described(entry: ConfigEntry, with_synonyms: bool) -> DescribeConfigsResource
 
 /// The result for each resource, in order: `local_result` where it has one, and otherwise the controller's.
 async fn collect_results<R, A>(
+    trail: &Trail,
     resources: Vec<R>,
     local_result: impl Fn(&R) -> Option<A>,
     forward: impl AsyncFnOnce(Vec<R>) -> Vec<A>,
 ) -> Vec<A> {
     let own: Vec<Option<A>> = resources.iter().map(local_result).collect();
+    trail.note_local_resources(own.iter().map(Option::is_some));
+
     let others: Vec<R> =
         resources.into_iter().zip(&own).filter(|(_, own)| own.is_none()).map(|(other, _)| other).collect();
     let decided = if others.is_empty() { Vec::new() } else { forward(others).await };
@@ -244,7 +248,7 @@ pub(crate) async fn alter<E: Env>(call: Call<E>, request: AlterConfigsRequest) -
         call.await_earlier_changes().await;
     }
 
-    let responses = collect_results(request.resources, local_result, async |resources| {
+    let responses = collect_results(&call.trail, request.resources, local_result, async |resources| {
         let request = AlterConfigsRequest { resources, validate_only };
         let changes = request.resources.iter().flat_map(|resource| &resource.configs);
         let quorum = call.quorum_for_policies(changes.map(ConfigChange::from));
@@ -297,7 +301,7 @@ pub(crate) async fn alter_incrementally<E: Env>(
         call.await_earlier_changes().await;
     }
 
-    let responses = collect_results(request.resources, local_result, async |resources| {
+    let responses = collect_results(&call.trail, request.resources, local_result, async |resources| {
         let request = IncrementalAlterConfigsRequest { resources, validate_only };
         let changes = request.resources.iter().flat_map(|resource| &resource.configs);
         let quorum = call.quorum_for_policies(changes.map(ConfigChange::from));

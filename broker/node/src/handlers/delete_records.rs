@@ -11,6 +11,7 @@ use wire::delete_records_response::{DeleteRecordsPartitionResult, DeleteRecordsT
 use wire::{DeleteRecordsRequest, DeleteRecordsResponse};
 
 use super::Call;
+use super::audit::{Trail, partition_key};
 use crate::replicas::{Partition, ReplicaManager};
 
 /// Stands for the high watermark.
@@ -20,7 +21,7 @@ const NO_LOW_WATERMARK: i64 = -1;
 
 pub(crate) async fn handle<E: Env>(
     replicas: Arc<ReplicaManager<E>>,
-    _: Call<E>,
+    call: Call<E>,
     request: DeleteRecordsRequest,
 ) -> DeleteRecordsResponse {
     let replicas = &*replicas;
@@ -28,7 +29,7 @@ pub(crate) async fn handle<E: Env>(
     // Start all deletions before waiting for any.
     let begun = request.topics.into_iter().map(|topic| {
         let begin = |requested: &DeleteRecordsPartition| {
-            (requested.partition_index, begin(replicas, &topic.name, requested))
+            (requested.partition_index, begin(replicas, &call.trail, &topic.name, requested))
         };
         let partitions: Vec<_> = topic.partitions.iter().map(begin).collect();
         (topic.name, partitions)
@@ -54,6 +55,7 @@ pub(crate) async fn handle<E: Env>(
 /// Advances the leader's log start offset and returns it.
 fn begin<E: Env>(
     replicas: &ReplicaManager<E>,
+    trail: &Trail,
     topic: &str,
     requested: &DeleteRecordsPartition,
 ) -> Result<(Arc<Partition<E>>, Offset), ErrorCode> {
@@ -66,6 +68,8 @@ fn begin<E: Env>(
     check_policies(replicas, topic)?;
 
     let start = partition.with(|log| {
+        trail.note_previous(&partition_key(topic, requested.partition_index), log.log_start_offset().0);
+
         let policy = log.config().cleanup_policy;
         let read_only = log.config().mirror_link.as_deref().map(storage::ReadOnly::from_mark);
         if policy.compact && !policy.delete

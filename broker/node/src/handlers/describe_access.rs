@@ -1,11 +1,14 @@
 //! DescribeAccess: whom a password, a token or a certificate identifies on this broker's listeners, and what that
 //! principal may do to topics. The connection keeps its own principal.
+//!
+//! A check of credentials is a login: it has a login's audit event, and after a failure its delay.
 
 use std::sync::Arc;
 
 use env::Env;
 use model::{ErrorCode, TimestampMs};
 use security::acl::ResourceType;
+use security::audit::{Action, Event, EventClass, Status};
 use security::certificate::CertificateIdentity;
 use security::delegation::TokenLookup;
 use security::oauth::TokenError;
@@ -14,7 +17,9 @@ use security::{Principal, Requester};
 use wire::{DescribeAccessRequest, DescribeAccessResponse};
 
 use super::Call;
+use super::reply::Reply;
 use crate::config::{ListenerRole, ListenerSecurity};
+use crate::network::dispatch::HandlerOutcome;
 
 const CERTIFICATES_MAX: usize = 10;
 /// The size of a token or a certificate chain.
@@ -23,19 +28,44 @@ const CREDENTIAL_BYTES_MAX: usize = 64 << 10;
 /// A principal and when its credential expires, or why each listener refuses it.
 type Identified = Result<(Principal, Option<TimestampMs>), Vec<String>>;
 
-pub(crate) async fn handle<E: Env>(call: Call<E>, request: DescribeAccessRequest) -> DescribeAccessResponse {
+pub(crate) fn handle<E: Env>(
+    call: Call<E>,
+    request: DescribeAccessRequest,
+    reply: Reply<DescribeAccessRequest, E>,
+) -> HandlerOutcome<E> {
+    let response = describe(&call, &request);
+
+    // The schema registry delays each refused caller itself. All its callers share this connection, and would wait too.
+    let is_refused = response.error_code == ErrorCode::SaslAuthenticationFailed.code();
+    if !is_refused || call.requester.principal().is_registry() {
+        return reply.encode(response, &[]).map_or(HandlerOutcome::Close, HandlerOutcome::Ready);
+    }
+
+    // The connection's next request waits, or pipelined guesses would share one delay.
+    HandlerOutcome::Blocked(Box::pin(async move {
+        let node = call.node();
+        node.env.sleep(node.config.security.failed_authentication_delay).await;
+        reply.encode(response, &[])
+    }))
+}
+
+fn describe<E: Env>(call: &Call<E>, request: &DescribeAccessRequest) -> DescribeAccessResponse {
     let failure = |code: ErrorCode, message: &str| DescribeAccessResponse {
         error_code: code.code(),
         error_message: Some(message.to_owned()),
         ..Default::default()
     };
-    let Some(identified) = identify(&call, &request) else {
+    let Some(identified) = identify(call, request) else {
         let message = format!(
             "send exactly one of a principal as TYPE:NAME, a user with a password, a token, or up to \
              {CERTIFICATES_MAX} certificates; the last two may have {CREDENTIAL_BYTES_MAX} bytes"
         );
         return failure(ErrorCode::InvalidRequest, &message);
     };
+
+    if request.principal.is_none() {
+        record_login(call, request, &identified);
+    }
 
     let node = call.node();
     let (principal, expires_at) = match identified {
@@ -74,6 +104,27 @@ pub(crate) async fn handle<E: Env>(call: Call<E>, request: DescribeAccessRequest
         topic_operations: operations.collect(),
         ..Default::default()
     }
+}
+
+/// The event's actor is the client that asks, and its user the one whose credentials were checked.
+fn record_login<E: Env>(call: &Call<E>, request: &DescribeAccessRequest, identified: &Identified) {
+    let user = match identified {
+        Ok((principal, _)) => Some(principal.to_string()),
+        Err(_) => request.user.as_ref().map(|claimed| Principal::user(claimed).to_string()),
+    };
+    let status = match identified {
+        Ok(_) => Status::Success,
+        Err(reasons) if reasons.is_empty() => Status::failure(ErrorCode::UnsupportedSaslMechanism),
+        Err(_) => Status::failure(ErrorCode::SaslAuthenticationFailed),
+    };
+
+    let action = Action::Login {
+        user,
+        mechanism: call.head.api_key.name().to_owned(),
+        listener: call.peer.listener.name.clone(),
+        reason: identified.as_ref().err().map(|reasons| reasons.join("; ")),
+    };
+    call.node().audit.record_merged(Event { class: EventClass::Logins, actor: call.actor(), action, status });
 }
 
 /// `None` if the request is invalid.

@@ -18,7 +18,7 @@ use super::reply::Reply;
 use super::{Call, current_leader};
 use crate::metrics::Traffic;
 use crate::network::dispatch::{self, HandlerOutcome, RequestContext};
-use crate::network::{EncodedResponse, PeerKind, names_other_broker};
+use crate::network::{Direction, EncodedResponse, PeerKind, names_other_broker};
 use crate::replicas::{
     ANY_REPLICA, Activity, FetchContext, FetchParams, FollowerId, IsolationLevel, PartitionFetch,
     PartitionRead, PartitionResult, ReadConditions, ReplicaManager, SessionRequest, SessionResponse,
@@ -218,7 +218,7 @@ fn session_request(
 
 fn respond<E: Env>(
     replicas: &ReplicaManager<E>,
-    request: &RequestContext,
+    call: &Call<E>,
     mut reply: Reply<FetchRequest, E>,
     context: &FetchContext,
     conditions: &ReadConditions,
@@ -234,6 +234,9 @@ fn respond<E: Env>(
         replicas.fetch_sessions.finish(context, conditions, &results, replicas.node.env.now(), || {
             replicas.node.env.random_u64()
         });
+    if follower.is_none() {
+        count_reads(call, session_id, &reads);
+    }
 
     let mut response = FetchResponse { session_id, ..FetchResponse::default() };
     let mut files = Vec::new();
@@ -265,8 +268,23 @@ fn respond<E: Env>(
         }
     }
 
-    current_leader::add_to_fetch(replicas, request, &mut response);
+    current_leader::add_to_fetch(replicas, call, &mut response);
     reply.encode(response, &files)
+}
+
+/// Notes a consumer's topics. Those that are idle in its session are not among `reads`.
+fn count_reads<E: Env>(call: &Call<E>, session_id: i32, reads: &[PartitionRead<E>]) {
+    call.peer.activity.lock().fetch_session_id = session_id;
+    for read in reads.iter().filter(|read| read.error.is_none()) {
+        if let Some(partition) = &read.partition {
+            call.count_topic_use(
+                partition.topic_id,
+                &partition.topic_partition.topic,
+                Direction::Read,
+                read.size_bytes,
+            );
+        }
+    }
 }
 
 fn partition_data<E: Env>(partition_index: i32, read: &PartitionRead<E>, file_id: u32) -> PartitionData {

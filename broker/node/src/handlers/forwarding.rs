@@ -18,6 +18,8 @@ use crate::raft::{ConnectionKind, RecordError};
 
 /// The version of Kafka's `DefaultPrincipalData`.
 const PRINCIPAL_VERSION: i16 = 0;
+/// Ottla's tagged field in it for the id of a delegation token. Only the audit log reads it, and Apache Kafka skips it.
+const TOKEN_ID_TAG: u32 = 20_000;
 
 impl<E: Env> Call<E> {
     /// What the active controller decides about a request. A broker forwards it; a controller responds only for itself.
@@ -32,7 +34,10 @@ impl<E: Env> Call<E> {
         }
 
         let start = self.raft().committed_offset();
-        let response = self.controller().local.decide(decide).await?;
+        let on_appended = |change| self.trail.note_appended(change);
+        let response = self.controller().local.decide_and_report(decide, on_appended).await?;
+        self.trail.note_committed();
+
         // The client's next request to this node sees the change. A forwarded one shares its connection with heartbeats.
         match role {
             ListenerRole::Broker => self.raft().applied_from(start).await,
@@ -54,7 +59,10 @@ impl<E: Env> Call<E> {
             let frame =
                 concatenate(frame::encode_request(version, 0, self.head.client_id.as_deref(), request)?);
             let envelope = envelope(frame.slice(SIZE_PREFIX_BYTES..), &self.requester)?;
-            unwrap::<R>(connection.request(&envelope, self.node().config.request_timeout).await?, version)
+
+            self.trail.note_forwarded();
+            let response = connection.request(&envelope, self.node().config.request_timeout).await?;
+            unwrap::<R>(response, version).inspect(|_| self.trail.note_controller_response())
         };
         self.controller().with_controller(ConnectionKind::Controller, grace, exchange).await
     }
@@ -67,8 +75,14 @@ fn envelope(request_data: Bytes, requester: &Requester) -> Result<EnvelopeReques
     principal.string(requester.principal().name(), /* flexible */ true)?;
     principal.bool(requester.has_token_login());
 
-    // No tagged fields.
-    principal.i8(0);
+    match requester.token_id() {
+        None => principal.no_tagged_fields(),
+        Some(id) => {
+            principal.unsigned_varint(/* count of tagged fields */ 1);
+            principal.tagged_field(TOKEN_ID_TAG, |field| field.string(id, /* flexible */ true))?;
+        }
+    }
+
     let client_host_address = match requester.address() {
         IpAddr::V4(address) => Bytes::copy_from_slice(&address.octets()),
         IpAddr::V6(address) => Bytes::copy_from_slice(&address.octets()),
@@ -93,25 +107,42 @@ fn unwrap<R: Request>(response: EnvelopeResponse, version: i16) -> Result<R::Res
 /// The client that an Envelope was sent for.
 pub(crate) fn requester_of(envelope: &EnvelopeRequest) -> Result<Requester, ErrorCode> {
     let principal = envelope.request_principal.clone().and_then(|bytes| decode_principal(bytes).ok()?);
-    let (principal, has_token_login) = principal.ok_or(ErrorCode::PrincipalDeserializationFailure)?;
+    let PrincipalData { principal, has_token_login, token_id } =
+        principal.ok_or(ErrorCode::PrincipalDeserializationFailure)?;
     let octets = &envelope.client_host_address[..];
     let address = <[u8; 4]>::try_from(octets)
         .map(IpAddr::from)
         .or_else(|_| <[u8; 16]>::try_from(octets).map(IpAddr::from));
-    Ok(Requester::new(principal, address.map_err(|_| ErrorCode::InvalidRequest)?)
-        .with_token_login(has_token_login))
+    let requester = Requester::new(principal, address.map_err(|_| ErrorCode::InvalidRequest)?);
+    Ok(requester.with_token_login(has_token_login).with_token_id(token_id))
 }
 
-/// The principal, and whether it logged in with a delegation token.
-fn decode_principal(bytes: Bytes) -> Result<Option<(Principal, bool)>, DecodeError> {
+/// Kafka's `DefaultPrincipalData`.
+struct PrincipalData {
+    principal: Principal,
+    has_token_login: bool,
+    token_id: Option<String>,
+}
+
+/// `None` for an unknown version.
+fn decode_principal(bytes: Bytes) -> Result<Option<PrincipalData>, DecodeError> {
     let mut decoder = Decoder::new(bytes, Limits::REQUEST);
     if decoder.i16()? != PRINCIPAL_VERSION {
         return Ok(None);
     }
-    Ok(Some((
-        Principal::new(&decoder.string(/* flexible */ true)?, &decoder.string(/* flexible */ true)?),
-        decoder.bool()?,
-    )))
+
+    let principal =
+        Principal::new(&decoder.string(/* flexible */ true)?, &decoder.string(/* flexible */ true)?);
+    let has_token_login = decoder.bool()?;
+    let mut token_id = None;
+    decoder.tagged_fields(|field, tag| {
+        let is_known = tag == TOKEN_ID_TAG;
+        if is_known {
+            token_id = Some(field.string(/* flexible */ true)?);
+        }
+        Ok(is_known)
+    })?;
+    Ok(Some(PrincipalData { principal, has_token_login, token_id }))
 }
 
 /// Forwarded requests have no parts in files.

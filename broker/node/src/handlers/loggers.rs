@@ -39,6 +39,10 @@ pub(super) fn alter<E: Env>(
         let message = "the resource is named more than once in the request";
         return (ErrorCode::InvalidRequest.code(), Some(message.to_owned()));
     }
+
+    for (logger, level) in config.loggers.describe() {
+        call.trail.note_previous(logger, level.name());
+    }
     if let Err(error) = config.loggers.change(|levels| levels.alter(configs, validate_only)) {
         return (error.code.code(), Some(error.message));
     }

@@ -22,6 +22,7 @@ use super::Call;
 use super::reply::Reply;
 use super::response_size::RESULT_BYTES;
 use crate::metrics::Traffic;
+use crate::network::Direction;
 use crate::network::dispatch::{self, HandlerOutcome};
 use crate::replicas::{Partition, PartitionError, ReplicaManager, TopicKey};
 
@@ -56,7 +57,7 @@ pub(crate) fn handle<E: Env>(
         let mut begun = Vec::new();
         for topic in &request.topics {
             for data in &topic.partitions {
-                begun.push(begin(replicas, link, topic, data).await);
+                begun.push(begin(replicas, &call, link, topic, data).await);
             }
         }
 
@@ -132,11 +133,22 @@ async fn create_logs<E: Env>(replicas: &ReplicaManager<E>, request: &MirrorAppen
 /// Appends a partition's records, if it has any.
 async fn begin<E: Env>(
     replicas: &ReplicaManager<E>,
+    call: &Call<E>,
     link: &str,
     topic: &MirrorAppendTopic,
     data: &MirrorAppendPartition,
 ) -> Result<Pending<E>, MirrorAppendPartitionResult> {
     let partition = find(replicas, topic, data.index).map_err(|code| result(data, code, UNSET))?;
+    if !is_probe(data) {
+        let size_bytes = data.records.as_ref().map_or(0, Records::size_bytes) as u64;
+        call.count_topic_use(
+            partition.topic_id,
+            &partition.topic_partition.topic,
+            Direction::Write,
+            size_bytes,
+        );
+    }
+
     let failed = |error: PartitionError| MirrorAppendPartitionResult {
         error_message: Some(error.to_string()),
         ..result(data, error.code(), partition.with(|log| log.log_end_offset()).0)

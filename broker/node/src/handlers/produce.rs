@@ -26,6 +26,7 @@ use super::reply::Reply;
 use super::{Call, current_leader};
 use crate::coordinators::Coordinators;
 use crate::metrics::Traffic;
+use crate::network::Direction;
 use crate::network::dispatch::{self, HandlerOutcome, RequestContext};
 use crate::replicas::{Acks, LeaderAppend, Partition, PartitionError, ReplicaManager, TopicKey};
 use transaction::Transaction;
@@ -84,7 +85,7 @@ pub(crate) fn handle<E: Env>(
         .filter_map(|data| data.records.as_ref()?.as_bytes());
     reply.charge(QuotaKind::Produce, records.map(|records| records.len() as u64).sum());
 
-    let RequestContext { head, peer, memory, .. } = call.context;
+    let head = &call.head;
     let acks = request.acks;
     let timeout = Duration::from_millis(request.timeout_ms.max(0) as u64);
 
@@ -115,7 +116,14 @@ pub(crate) fn handle<E: Env>(
                 (-1..=1, Some(partition)) => {
                     replicas.count(Some(&partition), Traffic::Produce, 1);
                     let records = data.records.as_ref().and_then(|records| records.as_bytes());
-                    append(&replicas, &head, transaction.as_deref(), partition, data.index, records, policy)
+                    let size_bytes = records.map_or(0, Bytes::len) as u64;
+                    call.count_topic_use(
+                        partition.topic_id,
+                        &partition.topic_partition.topic,
+                        Direction::Write,
+                        size_bytes,
+                    );
+                    append(&replicas, head, transaction.as_deref(), partition, data.index, records, policy)
                 }
                 (-1..=1, None) => {
                     replicas.count(None, Traffic::Produce, 1);
@@ -139,6 +147,7 @@ pub(crate) fn handle<E: Env>(
         .iter()
         .flat_map(|(.., partitions)| partitions)
         .all(|partition| matches!(partition, Appended::Done(_) | Appended::ToCommit(..)));
+    let RequestContext { head, peer, memory, .. } = call.context;
     let response = async move {
         if !all_appended {
             // Append everything first, so that no partition's append waits for another's followers. The box keeps the

@@ -1,4 +1,5 @@
-//! Finishes every response: authorization amends it, quotas set its throttle time, and it is encoded.
+//! Finishes every response: the audit log records it, authorization amends it, quotas set its throttle time, and it is
+//! encoded.
 
 use std::time::Duration;
 
@@ -7,6 +8,7 @@ use security::quota::QuotaKind;
 use wire::{Message, Request};
 
 use super::Call;
+use super::audit::PendingChanges;
 use super::authorization::{Access, Amendment};
 use crate::network::{EncodedResponse, RequestMemoryShare};
 
@@ -15,6 +17,7 @@ pub(crate) struct Reply<R: Request, E: Env> {
     version: i16,
     correlation_id: i32,
     amendment: Option<(Amendment<R::Response>, Access)>,
+    changes: Option<PendingChanges<R::Response, E>>,
     /// The client to charge; `None` while the cluster has no quota.
     client: Option<Call<E>>,
     throttle: Duration,
@@ -29,6 +32,7 @@ impl<R: Request, E: Env> Reply<R, E> {
             version: call.version(),
             correlation_id: call.head.correlation_id,
             amendment: None,
+            changes: None,
             client,
             throttle: Duration::ZERO,
             _memory: call.memory.clone(),
@@ -37,6 +41,10 @@ impl<R: Request, E: Env> Reply<R, E> {
 
     pub(super) fn amend(&mut self, amendment: Amendment<R::Response>, access: Access) {
         self.amendment = Some((amendment, access));
+    }
+
+    pub(super) fn record_changes(&mut self, changes: Option<PendingChanges<R::Response, E>>) {
+        self.changes = changes;
     }
 
     /// Charges the bytes of records to the client's quota.
@@ -51,6 +59,9 @@ impl<R: Request, E: Env> Reply<R, E> {
         mut response: R::Response,
         files: &[Vec<Part<FileOf<E>>>],
     ) -> Option<EncodedResponse<E>> {
+        if let Some(changes) = self.changes {
+            changes.record(&response);
+        }
         if let Some((amend, access)) = self.amendment {
             amend(&mut response, &access);
         }

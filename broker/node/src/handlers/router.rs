@@ -1,10 +1,11 @@
-//! From an API key to its handler, by way of the authorization that the request declares.
+//! From an API key to its handler, by way of the authorization and the audit events that the request declares.
 
 use std::sync::Arc;
 
 use env::Env;
 use wire::{ApiKey, Decoder, Limits};
 
+use super::audit::{DeclaredChanges, PendingChanges};
 use super::authorization::{RequiredRights, Verdict};
 use super::reply::Reply;
 use super::{Call, CommonParts, response_size};
@@ -111,7 +112,8 @@ impl<E: Env> Router<E> {
             ApiKey::RenewDelegationToken => respond(call, body, h::delegation_tokens::renew),
             ApiKey::ExpireDelegationToken => respond(call, body, h::delegation_tokens::expire),
             ApiKey::DescribeDelegationToken => respond(call, body, h::delegation_tokens::describe),
-            ApiKey::DescribeAccess => respond(call, body, h::describe_access::handle),
+            ApiKey::DescribeAccess => authorize(call, body, h::describe_access::handle),
+            ApiKey::DescribeSession => respond(call, body, h::clients::describe_session),
             ApiKey::DescribeMirrorTopics => respond(call, body, h::mirror_topics::describe),
             ApiKey::AlterMirrorTopics => respond(call, body, h::mirror_topics::alter),
             ApiKey::AlterBackupState => respond(call, body, h::backup::alter_state),
@@ -167,6 +169,7 @@ impl<E: Env> BrokerParts<E> {
             ApiKey::TxnOffsetCommit => respond_with(coordinators, call, body, h::txn_offset_commit::handle),
             ApiKey::DescribeProducers => respond_with(replicas, call, body, h::describe_producers::handle),
             ApiKey::DescribeTraffic => respond_with(replicas, call, body, h::traffic::describe),
+            ApiKey::DescribeClients => respond_with(replicas, call, body, h::clients::describe),
             ApiKey::DescribeFollowerLag => respond_with(replicas, call, body, h::follower_lag::describe),
             ApiKey::DescribeRemoteStorage => {
                 respond(call, body, |call, request| h::remote_storage::describe(self.clone(), call, request))
@@ -263,7 +266,7 @@ impl<E: Env> BrokerParts<E> {
 /// Decodes the body as `R`, reserves the memory for its response, checks the permissions that `R` declares, and runs `handler`
 /// unless the whole request is denied. This is the only way from a frame to a handler. Bytes behind the body are ignored,
 /// as Kafka's brokers do.
-fn authorize<R: RequiredRights, E: Env>(
+fn authorize<R: RequiredRights + DeclaredChanges, E: Env>(
     mut call: Call<E>,
     mut body: Decoder,
     handler: impl FnOnce(Call<E>, R, Reply<R, E>) -> HandlerOutcome<E>,
@@ -293,6 +296,7 @@ fn authorize<R: RequiredRights, E: Env>(
     if is_node_request(&call) {
         call.mark_as_node();
     }
+    reply.record_changes(PendingChanges::begin(&mut call, &request));
     Ok(handler(call, request, reply))
 }
 
@@ -328,7 +332,7 @@ fn is_node_request<E: Env>(call: &Call<E>) -> bool {
 }
 
 /// [`authorize`] for a handler that only returns a response.
-fn respond<R: RequiredRights + 'static, E: Env, F>(
+fn respond<R: RequiredRights + DeclaredChanges + 'static, E: Env, F>(
     call: Call<E>,
     body: Decoder,
     handler: impl FnOnce(Call<E>, R) -> F,
@@ -343,7 +347,7 @@ where
 }
 
 /// [`respond`] for a handler that needs a part.
-fn respond_with<P, R: RequiredRights + 'static, E: Env, F>(
+fn respond_with<P, R: RequiredRights + DeclaredChanges + 'static, E: Env, F>(
     part: &Arc<P>,
     call: Call<E>,
     body: Decoder,

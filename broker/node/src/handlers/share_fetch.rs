@@ -20,7 +20,7 @@ use wire::{Records, ShareFetchRequest, ShareFetchResponse};
 use super::Call;
 use super::current_leader::Leaders;
 use super::reply::Reply;
-use crate::network::EncodedResponse;
+use crate::network::{Direction, EncodedResponse};
 use crate::shares::{
     FetchResults, Fetched, INITIAL_EPOCH, Member, PartitionId, SessionOwner, ShareFetch, Shares,
 };
@@ -78,6 +78,7 @@ pub(crate) async fn fetch<E: Env>(
                 data.acquired_records = acquired.iter().map(acquired_records).collect();
                 files.push(parts);
                 total_bytes += size_bytes;
+                count_read(&call, id, size_bytes);
             }
             Err(error) => {
                 data.error_code = error.code.code();
@@ -218,8 +219,19 @@ async fn acquire_authorized<E: Env>(
         }
     });
 
+    // A consumer of an idle topic uses it too.
+    for partitions in fetch.partitions.chunk_by(|one, other| one.topic_id == other.topic_id) {
+        count_read(call, partitions[0], 0);
+    }
+
     results.extend(shares.fetch(fetch, || call.memory.release_requested()).await);
     results
+}
+
+fn count_read<E: Env>(call: &Call<E>, partition: PartitionId, size_bytes: u64) {
+    if let Some(topic) = call.image().topic_by_id(partition.topic_id) {
+        call.count_topic_use(topic.id, &topic.name, Direction::Read, size_bytes);
+    }
 }
 
 fn acquired_records(acquired: &Acquired) -> AcquiredRecords {

@@ -12,6 +12,7 @@ use wire::create_topics_request::CreatableTopic;
 use wire::{ApiKey, CreateTopicsRequest, StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatResponse};
 
 use super::Call;
+use super::audit::PendingChanges;
 use super::group_kinds::{describe_handler, send, why_disabled};
 use crate::coordinators::Coordinators;
 
@@ -102,11 +103,15 @@ async fn create<E: Env>(mut call: Call<E>, mut topics: Vec<CreatableTopic>) -> R
     topics.truncate(CREATED_COUNT_MAX);
     let env = call.node().env.clone();
     let request = CreateTopicsRequest { topics, ..Default::default() };
+    let changes = PendingChanges::begin(&mut call, &request);
     let response = env::timeout(&env, CREATION_LIMIT, super::topics::create(call, request)).await;
-    response.ok_or("them: the controller does not respond.")?.topics.into_iter().try_for_each(|it| {
-        match ErrorCode::from_code(it.error_code) {
-            ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
-            error => Err(format!("{}: {}", it.name, it.error_message.unwrap_or(error.to_string()))),
-        }
+    let response = response.ok_or("them: the controller does not respond.")?;
+    if let Some(changes) = changes {
+        changes.record(&response);
+    }
+
+    response.topics.into_iter().try_for_each(|it| match ErrorCode::from_code(it.error_code) {
+        ErrorCode::None | ErrorCode::TopicAlreadyExists => Ok(()),
+        error => Err(format!("{}: {}", it.name, it.error_message.unwrap_or(error.to_string()))),
     })
 }

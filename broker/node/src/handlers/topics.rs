@@ -11,6 +11,7 @@ use wire::{
 };
 
 use super::Call;
+use super::audit::PendingChanges;
 use super::mutation_quota::decide_within_quota;
 
 pub(crate) async fn create<E: Env>(call: Call<E>, request: CreateTopicsRequest) -> CreateTopicsResponse {
@@ -107,7 +108,11 @@ pub(crate) async fn create_implicitly<E: Env>(
     let decide =
         |context: &controller::Context<'_>| controller::decide_create_topics(context, &request, &mut random);
     let start = call.raft().committed_offset();
+    let changes = PendingChanges::for_automatic_creation(call, &request.topics[0].name);
     let decided = call.controller().request(&request, decide).await;
+    if let (Some(changes), Ok(response)) = (changes, &decided) {
+        changes.record(response);
+    }
     call.raft().applied_from(start).await;
 
     match decided {

@@ -145,6 +145,8 @@ pub struct NodeView {
     pub policy_violations: Option<Result<BTreeMap<String, usize>, InvalidPolicies>>,
     /// The changes that this node has refused or warned of, by the policy's name and action.
     pub policy_verdicts: BTreeMap<(String, Action), u64>,
+    /// The lines that the audit log has lost.
+    pub dropped_audit_event_count: u64,
 }
 
 /// A node's view of its cluster. The views of a cluster's nodes must not contradict each other.
@@ -364,6 +366,7 @@ impl<E: Env> Node<E> {
                 .is_active()
                 .then(|| controller::count_policy_violations(&self.context.policies, configs)),
             policy_verdicts: self.context.policy_reporter.counts(),
+            dropped_audit_event_count: self.context.audit.dropped_count(),
         }
     }
 

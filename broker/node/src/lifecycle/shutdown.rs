@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::Env;
+use security::audit::Lifecycle;
 
 use super::Node;
 
@@ -19,6 +20,8 @@ impl<E: Env> Node<E> {
     /// recovers the logs.
     pub async fn stop(self) -> bool {
         let is_clean = self.close().await;
+        self.context.audit.record_lifecycle(Lifecycle::Stop);
+
         let logs = Arc::clone(&self.logs);
         drop(self);
         logs.release().await;

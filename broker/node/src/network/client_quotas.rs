@@ -131,9 +131,7 @@ impl<E: Env> ClientQuotas<E> {
 
         // A forwarded request shares its connection with those of other clients.
         if !request.is_forwarded {
-            let until = self.node.env.now() + throttle;
-            let mut muted_until = request.peer.muted_until.lock();
-            *muted_until = Some(muted_until.map_or(until, |earlier| earlier.max(until)));
+            request.peer.mute(self.node.env.now(), throttle);
         }
         throttle
     }

@@ -7,6 +7,7 @@
 
 mod excess;
 mod login;
+mod login_events;
 mod session;
 mod unauthenticated;
 
@@ -14,6 +15,7 @@ use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -22,12 +24,14 @@ use model::Instant;
 use tokio::sync::oneshot;
 
 use super::client_quotas::ExcessConnection;
+use super::clients::ListedClient;
 use super::dispatch::{self, HandlerOutcome};
 use super::frame_reader::{BudgetOf, Frame, FrameError, FrameReader};
 use super::memory::{Budget, RequestMemoryShare, UnsentCharge};
 use super::peer::Peer;
 use super::timeline::Timeline;
 use super::{BoundListener, SocketServer};
+use crate::config::ListenerRole;
 pub(super) use excess::wait_for_admission;
 use session::{Admission, Session};
 pub(crate) use unauthenticated::Unauthenticated;
@@ -44,6 +48,8 @@ const SLOW_WRITE_BYTES_MIN: u64 = 64 << 10;
 /// How long a connection stays open after the response that refuses its login. kafka-python discards a response that
 /// it reads together with the end of the stream, and then retries forever.
 const REFUSAL_LINGER: Duration = Duration::from_secs(1);
+/// How long the changes of a closed connection may take to reach their outcome. It is recorded as unknown after that.
+const CHANGE_GRACE: Duration = Duration::from_secs(5);
 
 /// An encoded response; empty if the request expects none.
 pub(crate) type EncodedResponse<E> = Vec<Part<FileOf<E>>>;
@@ -62,13 +68,18 @@ pub(crate) async fn serve<E: Env>(
     slot: Option<UnauthenticatedSlot>,
     excess: Option<ExcessConnection>,
 ) {
-    let peer = Arc::new(Peer::new(conn.peer_addr(), listener, server.request_memory.clone()));
+    let peer = Arc::new(Peer::new(conn.peer_addr(), listener, &server));
     let (authenticated, has_authenticated) = oneshot::channel();
-    {
+    let unfinished = {
         let mut limit = pin!(limit_authentication(&server, slot, has_authenticated));
         let mut connection = None;
         let served = async {
-            let opened = Connection::open(&server, &peer, conn, authenticated).await?;
+            let opened =
+                Connection::open(&server, &peer, conn, authenticated).await.inspect_err(|reason| {
+                    if let CloseReason::Authentication(reason) = reason {
+                        login_events::record_tls_failure(&server.node.audit, &peer, reason);
+                    }
+                })?;
             let connection = connection.insert(opened);
             if let Some(excess) = excess
                 && !Box::pin(connection.admit_excess(excess)).await?
@@ -93,12 +104,39 @@ pub(crate) async fn serve<E: Env>(
                 () = Box::pin(connection.linger()) => {}
             }
         }
-    }
+
+        let has_changes = peer.unrecorded_change_count.load(Ordering::Relaxed) > 0;
+        connection
+            .as_mut()
+            .filter(|_| has_changes)
+            .map(|connection| std::mem::take(&mut connection.in_flight))
+    };
 
     let other = *peer.broker.lock();
     if let Some((node, epoch)) = other {
         Box::pin(server.controller.probe_liveness(node, epoch)).await;
     }
+    if let Some(requests) = unfinished {
+        Box::pin(finish_changes(&server, &peer, requests)).await;
+    }
+}
+
+/// Lets the requests of a closed connection continue until the audit log has the outcomes of their changes.
+async fn finish_changes<E: Env>(
+    server: &SocketServer<E>,
+    peer: &Peer,
+    mut requests: VecDeque<InFlightRequest<E>>,
+) {
+    let recorded = poll_fn(|cx| {
+        advance(server, peer, &mut requests, cx);
+        requests.retain(|request| matches!(request.response, ResponseState::Later { .. }));
+        if peer.unrecorded_change_count.load(Ordering::Relaxed) == 0 {
+            Poll::Ready(())
+        } else {
+            Poll::Pending
+        }
+    });
+    env::timeout(&server.node.env, CHANGE_GRACE, recorded).await;
 }
 
 /// Logs why a connection ends, and counts a failed authentication.
@@ -227,6 +265,8 @@ struct Connection<E: Env> {
     session: Session,
     /// Dropped once the client has authenticated.
     unauthenticated: Option<oneshot::Sender<()>>,
+    /// Its entry in the table of clients, from then on.
+    listed: Option<ListedClient>,
 }
 
 impl<E: Env> Connection<E> {
@@ -261,15 +301,27 @@ impl<E: Env> Connection<E> {
             in_flight: VecDeque::new(),
             session,
             unauthenticated: Some(unauthenticated),
+            listed: None,
         };
-        connection.lift_limits_if_authenticated();
+        connection.apply_login();
         Ok(connection)
     }
 
-    fn lift_limits_if_authenticated(&mut self) {
-        if self.session.is_authenticated() && self.unauthenticated.take().is_some() {
-            let budget_of = self.budget_of();
-            self.frames.set_authenticated(self.server.node.config.request_bytes_max, budget_of);
+    /// Publishes the identity of an authenticated client. The first time, it also lifts the limits for strangers.
+    fn apply_login(&mut self) {
+        if !self.session.is_authenticated() {
+            return;
+        }
+
+        self.peer.activity.lock().identity = Some(self.session.identity());
+        if self.unauthenticated.take().is_none() {
+            return;
+        }
+
+        let budget_of = self.budget_of();
+        self.frames.set_authenticated(self.server.node.config.request_bytes_max, budget_of);
+        if self.peer.listener.role == ListenerRole::Broker {
+            self.listed = Some(self.server.clients.add(&self.peer));
         }
     }
 
@@ -424,7 +476,7 @@ impl<E: Env> Connection<E> {
                     }
                 }
                 Admission::Respond(response) => {
-                    self.lift_limits_if_authenticated();
+                    self.apply_login();
                     (ResponseState::Ready(response), false)
                 }
                 Admission::Fail(response, reason) => {
@@ -489,6 +541,8 @@ impl<E: Env> Connection<E> {
             return Ok(());
         }
         let size_bytes: u64 = parts.iter().map(Part::size_bytes).sum();
+        self.peer.activity.lock().response_bytes += size_bytes;
+
         let Self { server, peer, frames, writer, in_flight, .. } = self;
         let request_timeout = server.node.config.request_timeout;
         let mut sending = pin!(writer.write(parts));

@@ -237,6 +237,8 @@ pub(crate) const SERVED: &[ApiKey] = &[
     ApiKey::RestoreTopic,
     ApiKey::ListRecoveryPoints,
     ApiKey::DescribeFollowerLag,
+    ApiKey::DescribeClients,
+    ApiKey::DescribeSession,
 ];
 
 /// Whether ApiVersions names this API on such a listener.
@@ -252,10 +254,13 @@ pub(super) fn handle<E: Env>(
     Frame { bytes, budget, share: memory, received }: Frame,
 ) -> (HandlerOutcome<E>, Option<Timeline>) {
     let started = server.node.env.now();
+    let size_bytes = frame::SIZE_PREFIX_BYTES + bytes.len();
     let (head, body) = match frame::decode_request(bytes) {
         Ok(request) => request,
         Err(error) => return (HandlerOutcome::Malformed(error.to_string()), None),
     };
+    peer.activity.lock().count_request(&head, size_bytes, started);
+
     let key = head.api_key;
     let version = head.api_version;
     let listener = wire_listener(peer.listener.role);

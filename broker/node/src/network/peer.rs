@@ -2,7 +2,8 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::time::Duration;
 
 use env::Env;
 use image::MetadataImage;
@@ -10,8 +11,8 @@ use model::{BrokerEpoch, Instant, NodeId};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::BoundListener;
 use super::memory::RequestMemory;
+use super::{BoundListener, ClientActivity, ClientTable, SocketServer};
 use crate::context::NodeContext;
 
 /// What the requests of one connection share.
@@ -33,6 +34,11 @@ pub(crate) struct Peer {
     pub(crate) kind: Mutex<PeerKind>,
     /// What ends its share sessions when it is dropped.
     pub(crate) session_owner: std::sync::OnceLock<Box<dyn std::any::Any + Send + Sync>>,
+    pub(crate) activity: Mutex<ClientActivity>,
+    /// All clients of the node.
+    pub(crate) clients: Arc<ClientTable>,
+    /// How many of its requests still owe the audit log their outcome.
+    pub(crate) unrecorded_change_count: AtomicUsize,
     pub(super) memory: RequestMemory,
     /// Notified when the connection must close, to free the responses that it has not read.
     pub(super) evicted: Arc<Notify>,
@@ -59,7 +65,11 @@ pub(crate) fn names_other_broker<E: Env>(
 }
 
 impl Peer {
-    pub(super) fn new(address: SocketAddr, listener: Arc<BoundListener>, memory: RequestMemory) -> Self {
+    pub(super) fn new<E: Env>(
+        address: SocketAddr,
+        listener: Arc<BoundListener>,
+        server: &SocketServer<E>,
+    ) -> Self {
         Self {
             address,
             listener,
@@ -70,8 +80,22 @@ impl Peer {
             muted_until: Mutex::default(),
             kind: Mutex::new(PeerKind::Unknown),
             session_owner: Default::default(),
-            memory,
+            activity: Mutex::new(ClientActivity::new(&server.clients, server.node.env.now())),
+            clients: Arc::clone(&server.clients),
+            unrecorded_change_count: AtomicUsize::new(0),
+            memory: server.request_memory.clone(),
             evicted: Arc::default(),
         }
+    }
+
+    /// Stops reading from the connection for `time`, and counts the part of it in which it was not muted already.
+    pub(super) fn mute(&self, now: Instant, time: Duration) {
+        let mut muted_until = self.muted_until.lock();
+        let earlier_end = muted_until.map_or(now, |end| end.max(now));
+        let end = earlier_end.max(now + time);
+        *muted_until = Some(end);
+        drop(muted_until);
+
+        self.activity.lock().count_throttle(end.saturating_since(earlier_end));
     }
 }

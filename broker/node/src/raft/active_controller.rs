@@ -14,7 +14,7 @@ use storage::{AppendError, StorageError};
 use wire::ControllerRegistrationRequest;
 
 use super::log::Recorded;
-use super::{METADATA_TOPIC, MetadataCache, MetadataLog, RecordError, Records};
+use super::{METADATA_TOPIC, MetadataCache, MetadataChange, MetadataLog, RecordError, Records};
 use crate::context::NodeContext;
 use liveness::ReachableBrokers;
 
@@ -77,6 +77,20 @@ impl<E: Env> ActiveController<E> {
             self.raft.decide(|image, next_offset| self.run_decision(image, next_offset, decide)),
         )
         .await
+    }
+
+    /// As [`ActiveController::decide`], and calls `on_appended` before it waits for the commit.
+    pub(crate) async fn decide_and_report<R>(
+        &self,
+        decide: impl FnOnce(&Context<'_>) -> Decision<R>,
+        on_appended: impl FnOnce(MetadataChange),
+    ) -> Result<R, RecordError> {
+        let decide = |image: &MetadataImage, next_offset| self.run_decision(image, next_offset, decide);
+        let appended = self.raft.decide_and_compare(decide).map(|(response, recorded, change)| {
+            on_appended(change);
+            (response, recorded)
+        });
+        self.await_commit(appended).await
     }
 
     /// As [`ActiveController::decide`], for the first decision of a new leader of the quorum.

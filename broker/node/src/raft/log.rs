@@ -94,6 +94,14 @@ pub(crate) struct Recorded {
     end: Offset,
 }
 
+/// What one decision has done to the metadata. It may not be committed yet.
+pub(crate) struct MetadataChange {
+    pub(crate) before: MetadataImage,
+    pub(crate) after: MetadataImage,
+    /// The offset of its first record; `None` if it has none.
+    pub(crate) first_offset: Option<Offset>,
+}
+
 /// A summary of batches that this node appended as the leader.
 struct Appended {
     epoch: LeaderEpoch,
@@ -216,6 +224,24 @@ impl<E: Env> MetadataLog<E> {
             return Err(RecordError::NotLeader);
         }
         self.record(&mut state, decide)
+    }
+
+    /// Like [`MetadataLog::decide`], and also returns the images on both sides of the decision's records.
+    pub(super) fn decide_and_compare<R>(
+        &self,
+        decide: impl FnOnce(&MetadataImage, Offset) -> (Records, R),
+    ) -> Result<(R, Recorded, MetadataChange), RecordError> {
+        let mut state = self.state.lock();
+        if !state.is_active {
+            return Err(RecordError::NotLeader);
+        }
+
+        let before = state.speculative.clone();
+        let start = state.log.log_end_offset();
+        let (response, recorded) = self.record(&mut state, decide)?;
+
+        let first_offset = (recorded.end > start).then_some(start);
+        Ok((response, recorded, MetadataChange { before, after: state.speculative.clone(), first_offset }))
     }
 
     /// Like [`MetadataLog::decide`], for a leader's first decision, which enables all others.

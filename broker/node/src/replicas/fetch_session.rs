@@ -147,6 +147,11 @@ impl FetchSessions {
         self.shards.wait_count()
     }
 
+    /// The topics of a session, and when it was last used; `None` if it does not exist.
+    pub(crate) fn describe(&self, id: i32) -> Option<(Vec<TopicKey>, Instant)> {
+        self.shard(id).get(&id).map(|session| (session.topics(), session.last_used))
+    }
+
     /// Removes a session, if it exists.
     pub(crate) fn forget(&self, id: i32) {
         self.remove(id);

@@ -7,6 +7,8 @@ mod logins;
 use std::collections::BTreeSet;
 
 use axum::http::request::Parts;
+use client::Sasl;
+use security::Principal;
 use security::acl::Operation;
 
 use super::App;
@@ -50,6 +52,21 @@ impl Caller {
         match &app.logins {
             Some(logins) => Ok(Caller(Some(logins.log_in(request).await?))),
             None => Ok(Caller(None)),
+        }
+    }
+
+    /// The caller's principal, for the audit log.
+    pub(super) fn principal(&self) -> String {
+        match &self.0 {
+            None => Principal::anonymous().to_string(),
+            Some(Identity::Described(_, principal)) => principal.clone(),
+            Some(Identity::LoggedIn(client)) => match &client.config().connection.sasl {
+                Some(Sasl::Plain { user, .. } | Sasl::Scram { user, .. }) => {
+                    Principal::user(user).to_string()
+                }
+                // Only the brokers know which claim of a token names its user.
+                _ => "unknown".to_owned(),
+            },
         }
     }
 

@@ -16,6 +16,7 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use super::App;
 use super::access::{Caller, Permission};
+use super::audit::RequestAudit;
 use crate::error::{ApiError, Result, code};
 use crate::log::View;
 use crate::rules::VersionId;
@@ -73,6 +74,7 @@ impl IntoResponse for ApiError {
 pub struct Call {
     pub app: Arc<App>,
     pub caller: Caller,
+    pub(super) audit: RequestAudit,
     /// Whether responses may have the fields of newer registries.
     pub accepts_unknown: bool,
     /// The context in the path's prefix.
@@ -101,6 +103,7 @@ impl FromRequest<Arc<App>> for Call {
 
         Ok(Call {
             app: Arc::clone(app),
+            audit: RequestAudit::new(&app.audit, &caller, &parts),
             caller,
             accepts_unknown: parts.headers.get(ACCEPTS_UNKNOWN).is_some_and(|value| value == "true"),
             context: parts.extensions.remove().map(|Context(name)| name),
@@ -189,7 +192,11 @@ impl Call {
 
     /// Fails unless the caller has `permission` on a subject, or with `None` on the registry.
     pub async fn require(&self, permission: Permission, subject: Option<&str>) -> Result<()> {
-        self.caller.require(self.app.log.topic(), permission, subject).await
+        let verdict = self.caller.require(self.app.log.topic(), permission, subject).await;
+        if verdict.as_ref().is_err_and(|error| error.code == code::FORBIDDEN) {
+            self.audit.record_denial(permission, subject);
+        }
+        verdict
     }
 
     /// Those of `items` whose subjects the caller may read.

@@ -111,6 +111,11 @@ impl App {
             "Writes that were decided again because another replica wrote first.",
         )
         .sample(&[], self.log.conflicts());
+        page.counter(
+            "ottla_audit_dropped_events_total",
+            "Lines of the audit log that were lost, because its output was blocked or failed.",
+        )
+        .sample(&[], self.audit.dropped_count());
 
         let mut family =
             page.summary("ottla_registry_request_duration_seconds", "Requests by route and HTTP status.");

@@ -31,7 +31,8 @@ async fn write<T: Send + 'static>(
 ) -> Result<T> {
     let scope = scope(call, Permission::Configure).await?;
     let app = Arc::clone(&call.app);
-    call.app.log.write(move |state| decide(state, &app.settings(state, scope.as_deref()), &scope)).await
+    call.write(scope.clone(), move |state| decide(state, &app.settings(state, scope.as_deref()), &scope))
+        .await
 }
 
 pub async fn config(call: Call) -> Reply {

@@ -156,7 +156,7 @@ pub async fn register(call: Call) -> Reply {
     let decide = move |state: &_| {
         rules::register::register(state, &app.settings(state, Some(&name)), &name, &request, normalize)
     };
-    let version = call.app.log.write(decide).await?;
+    let version = call.write(Some(subject.clone()), decide).await?;
 
     // A client must learn of metadata and rules, to which the registry may have added.
     if !call.accepts_unknown && version.content.metadata.is_none() && version.content.rule_set.is_none() {
@@ -196,9 +196,7 @@ pub async fn delete(call: Call) -> Reply {
     let is_permanent = call.flag("permanent");
     reply(
         &call
-            .app
-            .log
-            .write(move |state| {
+            .write(Some(subject.clone()), move |state| {
                 delete::subject(state, &app.settings(state, Some(&subject)), &subject, is_permanent)
             })
             .await?,
@@ -212,9 +210,7 @@ pub async fn delete_version(call: Call) -> Reply {
     let is_permanent = call.flag("permanent");
     reply(
         &call
-            .app
-            .log
-            .write(move |state| {
+            .write(Some(subject.clone()), move |state| {
                 delete::one_version(state, &app.settings(state, Some(&subject)), &subject, id, is_permanent)
             })
             .await?,

@@ -90,3 +90,34 @@ fn a_document_without_signing_keys_is_an_error() {
         assert!(KeySet::parse(document.as_bytes()).unwrap_err().contains(expected));
     }
 }
+
+#[test]
+fn a_service_account_needs_its_own_listener_and_the_issuer_of_the_key_set() {
+    use ServiceAccountNames::{Refused, Required, Unreserved};
+    const POD: &str = "system:serviceaccount:store:web";
+
+    let key = new_key();
+    let [x, y] = [1..33, 33..65].map(|range| URL_SAFE_NO_PAD.encode(&key.public_key().as_ref()[range]));
+    let validate = |service_accounts, issuer: Option<&str>, subject: &str| {
+        let document = json!({"issuer": issuer, "keys": [{"kty": "EC", "crv": "P-256", "x": x, "y": y}]});
+        let keys = KeySet::parse(document.to_string().as_bytes()).unwrap();
+        let token = token(&key, &json!({"alg": "ES256"}), &json!({"sub": subject}));
+
+        let validator = Validator { service_accounts, issuer: None, ..validator() };
+        validator.validate(&token, &keys, NOW).map_err(|error| error.to_string())
+    };
+
+    assert_eq!(validate(Required, Some("idp"), POD).unwrap().subject, POD);
+    assert_eq!(validate(Unreserved, Some("other"), POD).unwrap().subject, POD);
+    assert_eq!(validate(Refused, None, "app").unwrap().subject, "app");
+
+    for (result, expected) in [
+        (validate(Required, Some("other"), POD), "has the issuer"),
+        (validate(Required, None, POD), "names no issuer"),
+        (validate(Required, Some("idp"), "admin"), "not that of a ServiceAccount"),
+        (validate(Refused, None, POD), "is reserved"),
+        (validate(Refused, None, &format!(" {POD}")), "is reserved"),
+    ] {
+        assert!(result.unwrap_err().contains(expected), "{expected}");
+    }
+}

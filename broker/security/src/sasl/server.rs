@@ -231,6 +231,14 @@ impl ServerExchange {
         self.claimed_user.as_deref()
     }
 
+    /// The failure that the last challenge has announced. The client may disconnect instead of acknowledging it.
+    pub fn announced_failure(&self) -> Option<&LoginError> {
+        match &self.state {
+            State::AwaitsAcknowledgement(failure) => Some(failure),
+            _ => None,
+        }
+    }
+
     /// Evaluates the client's next token.
     pub fn step(&mut self, token: &[u8], context: &mut ServerContext<'_>) -> ServerStep {
         let state = std::mem::replace(&mut self.state, State::Ended);

@@ -8,9 +8,11 @@ use super::*;
 use crate::delegation::{TokenKey, TokenLookup, encode_hmac};
 use crate::oauth::{self, KeySet};
 use crate::scram::Credential;
+use crate::service_account::ServiceAccountNames;
 
 const SHA256: ScramMechanism = ScramMechanism::Sha256;
 const NOW: TimestampMs = TimestampMs(1_000_000);
+const SERVICE_ACCOUNT: &str = "system:serviceaccount:store:web";
 /// The example of RFC 7677.
 const SALT: &str = "W22ZaJ0SNY7soEsUEjb6gQ==";
 
@@ -22,6 +24,7 @@ fn find_token(mechanism: ScramMechanism, id: &str) -> TokenLookup {
     let (owner, expires_at) = match id {
         "valid" => ("User:shop", NOW),
         "expired" => ("User:shop", TimestampMs(NOW.0 - 1)),
+        "of-pod" => ("User:system:serviceaccount:store:web", NOW),
         "of-node" => ("Ottla:node", NOW),
         "no-key" => return TokenLookup::Disabled,
         _ => return TokenLookup::Unknown,
@@ -35,12 +38,13 @@ fn step(exchange: &mut ServerExchange, token: impl AsRef<[u8]>) -> ServerStep {
         mechanisms: Mechanism::ALL.into(),
         plain_users: [("admin".to_owned(), "secret".into())].into(),
         plain_uses_scram: true,
+        service_accounts: ServiceAccountNames::Refused,
         oauth: Some(oauth::Validator { is_unsecured: true, ..oauth::tests::validator() }),
         ..Default::default()
     };
 
     let credential = |mechanism, user: &str| {
-        let known = ["user", "a,b=ü"].contains(&user);
+        let known = ["user", "a,b=ü", SERVICE_ACCOUNT].contains(&user);
         known.then(|| Credential::new(mechanism, &salted(mechanism), &STANDARD.decode(SALT).unwrap(), 4096))
     };
     let keys = KeySet::default();
@@ -230,4 +234,36 @@ fn a_bearer_token_gives_its_subject_and_expiry_and_a_bad_one_is_reported_as_a_ch
     assert_eq!((login.user.as_str(), login.expires_at), ("app", Some(TimestampMs(1_060_000))));
     let (result, count) = run(Mechanism::OAuthBearer, ClientExchange::bearer(&"a.b.c".into(), &extensions));
     assert_eq!((result.unwrap_err().message.as_str(), count), (r#"{"status":"invalid_token"}"#, 2));
+}
+
+#[test]
+fn no_password_or_delegation_token_logs_in_as_a_service_account() {
+    let hmac = encode_hmac(&TokenKey::new("key").unwrap().hmac("of-pod"));
+    let with_token = ClientExchange::delegation_token(SHA256, "of-pod", &hmac, || 1);
+
+    for login in [
+        scram(SHA256, SERVICE_ACCOUNT, "pencil").0,
+        plain(SERVICE_ACCOUNT, "pencil"),
+        run(Mechanism::Scram(SHA256), with_token).0,
+    ] {
+        assert!(login.unwrap_err().message.contains("is reserved for a ServiceAccount"));
+    }
+}
+
+#[test]
+fn the_claimed_user_outlasts_a_failure_and_is_never_an_unknown_token_id() {
+    for (mechanism, first, expected) in [
+        (Mechanism::Plain, "\0shop\0wrong", Some("shop")),
+        (Mechanism::Plain, "shop wrong", None),
+        (Mechanism::Scram(SHA256), "n,a=other,n=shop,r=a", Some("shop")),
+        (Mechanism::Scram(SHA256), "n,,n=valid,r=a,tokenauth=true", Some("valid")),
+        (Mechanism::Scram(SHA256), "n,,n=an-hmac,r=a,tokenauth=true", None),
+        (Mechanism::OAuthBearer, "n,a=shop,\x01auth=Bearer a.b.c\x01\x01", None),
+    ] {
+        let mut exchange = ServerExchange::new(mechanism);
+        step(&mut exchange, first);
+
+        assert!(matches!(step(&mut exchange, "wrong"), ServerStep::LoginError(_)));
+        assert_eq!(exchange.claimed_user(), expected, "{first:?}");
+    }
 }

@@ -62,6 +62,25 @@ pub const OWN_KEYS: &[OwnKey] = &[
               the server is disabled.",
     },
     OwnKey {
+        name: security::audit::EVENTS_KEY,
+        is_per_listener: false,
+        default: "Changes",
+        doc: "What the audit log records: some of `Changes`, `Logins`, `Denials` and `Access`, separated by commas, \
+              or `None`.",
+    },
+    OwnKey {
+        name: security::audit::EXCLUDED_PRINCIPALS_KEY,
+        is_per_listener: false,
+        default: "",
+        doc: "Principals whose successful logins and accesses the audit log leaves out, separated by semicolons.",
+    },
+    OwnKey {
+        name: security::audit::FILE_KEY,
+        is_per_listener: false,
+        default: "",
+        doc: "The file that the audit log is appended to. If empty, it goes to standard output.",
+    },
+    OwnKey {
         name: RELOAD_ADVERTISED,
         is_per_listener: false,
         default: "false",

@@ -156,6 +156,7 @@ impl MemoryBudget {
             node.remote.as_ref().map_or(0, |remote| remote.memory_bytes),
             node.memory.fetch_session_bytes,
             node.memory.share_group_bytes,
+            node.memory.audit_bytes,
             node.memory.node_request_bytes,
             node.memory.login_request_bytes,
             node.memory.response_building_bytes,
@@ -218,8 +219,10 @@ pub(super) fn node_limits(entries: &Entries<'_>, budget: Option<MemoryBudget>) -
         unsent_response_bytes: budget.share(16).min(unlimited.unsent_response_bytes),
         fetch_session_bytes: budget.share(32).min(unlimited.fetch_session_bytes),
         share_group_bytes: budget.share(64).min(unlimited.share_group_bytes),
-        // Like metadata and groups, producers use what the other pools leave free, and grow with the cluster.
+        audit_bytes: budget.share(128).min(unlimited.audit_bytes),
+        // Like metadata and groups, these two use what the other pools leave free, and grow with the cluster.
         producer_state_bytes: budget.share(8),
+        client_topic_bytes: budget.share(64).min(unlimited.client_topic_bytes),
         replica_response_bytes_max,
         replica_responses_bytes_max: unless_given(REPLICA_RESPONSE, budget.share(32)),
         logs: LogMemory::new(budget.decompression_bytes(), budget.scan_count()),

@@ -202,6 +202,7 @@ fn view() -> NodeView {
         unapplied_record_count: 0,
         policy_violations: Some(Ok([("store".to_owned(), 2)].into())),
         policy_verdicts: BTreeMap::new(),
+        dropped_audit_event_count: 0,
     }
 }
 

@@ -121,8 +121,13 @@ impl<E: Env> Groups<E> {
         request: GroupRequest,
     ) -> Result<(), ErrorCode> {
         let topic_filter = &|| -> TopicFilter { Box::new(|_| true) };
-        let caller =
-            Caller { version: COMMIT_VERSION, client_id: "", client_host: String::new(), topic_filter };
+        let caller = Caller {
+            version: COMMIT_VERSION,
+            client_id: "",
+            client_host: String::new(),
+            topic_filter,
+            before_decision: &|_| {},
+        };
         let codes: Vec<i16> =
             match self.handle_at(shard, &caller, request, &self.metadata.image(), || ()).await {
                 GroupResponse::OffsetCommit(it) => {

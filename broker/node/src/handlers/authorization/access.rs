@@ -16,6 +16,7 @@ use security::{Principal, Requester};
 use wire::ApiKey;
 use wire::frame::Listener;
 
+use crate::handlers::audit::{Denial, DenialEvents};
 use crate::metrics::Metrics;
 
 /// The authorizer of a node, kept in step with the metadata.
@@ -101,6 +102,8 @@ pub(crate) struct Access {
     pub(crate) listener: Listener,
     pub(crate) api: ApiKey,
     pub(crate) version: i16,
+    /// `None` unless the audit log records denials.
+    pub(crate) denial_events: Option<DenialEvents>,
 }
 
 impl Access {
@@ -135,6 +138,11 @@ impl Access {
             enforced = is_enforced,
             "authorization denied"
         );
+
+        if let Some(events) = &self.denial_events {
+            let code = self.denial(operation, resource_type).code;
+            events.record(self, &Denial { operation, resource_type, name, code, reason, is_enforced });
+        }
         !is_enforced
     }
 

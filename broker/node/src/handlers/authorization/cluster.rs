@@ -76,6 +76,27 @@ on_cluster!(UnregisterControllerRequest: Alter, error_message);
 on_cluster!(UpdateFeaturesRequest: Alter, error_message);
 on_cluster!(ListConfigResourcesRequest: DescribeConfigs);
 
+/// DESCRIBE on the cluster, and on each topic of the filter. The handler hides other topics before it fills a page.
+impl RequiredRights for wire::DescribeClientsRequest {
+    fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
+        let denied_type = if !access.check_cluster(Describe) {
+            ResourceType::Cluster
+        } else if !self
+            .topics
+            .iter()
+            .flatten()
+            .all(|topic| access.check(Describe, ResourceType::Topic, topic))
+        {
+            ResourceType::Topic
+        } else {
+            return Verdict::Allow;
+        };
+
+        let (error_code, error_message) = access.denial(Describe, denied_type).fields();
+        Verdict::Deny(wire::DescribeClientsResponse { error_code, error_message, ..Default::default() })
+    }
+}
+
 /// The schema registry needs no right for it, so that it has none on the cluster.
 impl RequiredRights for wire::DescribeAccessRequest {
     fn authorize(&mut self, access: &Access) -> Verdict<Self::Response> {
@@ -185,7 +206,7 @@ macro_rules! needs_no_rights {
     )*};
 }
 
-needs_no_rights!(ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest);
+needs_no_rights!(ApiVersionsRequest, DescribeSessionRequest, SaslHandshakeRequest, SaslAuthenticateRequest);
 // A principal needs none for its own tokens. The handlers check those for the tokens of others.
 needs_no_rights!(
     CreateDelegationTokenRequest,

@@ -16,6 +16,7 @@ use wire::{
 };
 
 use super::EncodedResponse;
+use super::login_events::{self, LoginAttempt};
 use super::session::{ActiveLogin, Admission, Session};
 use crate::config::ListenerSecurity;
 use crate::network::{SocketServer, dispatch};
@@ -66,7 +67,12 @@ impl Session {
         if matches!(stage, Stage::AwaitsHandshake { .. }) {
             self.credentials_version = server.credentials.version();
         }
-        self.next_step(server, stage, frame).unwrap_or_else(Admission::Close)
+
+        let admission = self.next_step(server, stage, frame).unwrap_or_else(Admission::Close);
+        if let Admission::Fail(_, reason) | Admission::Close(reason) = &admission {
+            self.attempt.record_failure(&server.node.audit, &self.peer, &self.requester, reason);
+        }
+        admission
     }
 
     fn next_step<E: Env>(
@@ -90,6 +96,8 @@ impl Session {
 
         let (head, body) = frame::decode_request(frame.clone())
             .map_err(|error| format!("before the SASL login: {error}"))?;
+        self.peer.activity.lock().set_client_id(&head);
+
         match (stage, head.api_key) {
             (Stage::AwaitsHandshake { has_api_versions: false }, ApiKey::ApiVersions) => {
                 self.stage = Some(Stage::AwaitsHandshake {
@@ -210,6 +218,12 @@ impl Session {
                 nearest_credential: &|mechanism, user| server.credentials.nearest(mechanism, user),
             },
         );
+
+        self.attempt.observe(&exchange);
+        if let Some(failure) = exchange.announced_failure() {
+            self.attempt.record_failure(&server.node.audit, &self.peer, &self.requester, &failure.reason);
+        }
+
         if matches!(step, ServerStep::UnknownKey(_)) {
             security.unknown_signing_key.notify_one();
         }
@@ -254,8 +268,10 @@ impl Session {
         ];
         let lifetime = limits.into_iter().flatten().min();
         let now = server.node.env.now();
-        let requester = Requester::new(principal, self.requester.address());
-        self.requester = Arc::new(requester.with_token_login(login.delegation_token.is_some()));
+        let requester = Requester::new(principal, self.requester.address())
+            .with_token_login(login.delegation_token.is_some())
+            .with_token_id(login.delegation_token.clone());
+        self.requester = Arc::new(requester);
         self.login = Some(ActiveLogin {
             mechanism,
             expires_at: lifetime.map(|lifetime| now + lifetime),
@@ -264,7 +280,10 @@ impl Session {
             token: login.delegation_token.map(|id| (id, self.credentials_version)),
         });
         self.stage = None;
+        self.attempt = LoginAttempt::default();
+
         server.node.metrics.successful_authentications.add(1);
+        login_events::record_success(&server.node.audit, &self.peer, &self.requester, mechanism.name());
         Ok(lifetime)
     }
 }

@@ -18,9 +18,10 @@ use tokio::sync::watch;
 use wire::ApiKey;
 
 use super::login::Stage;
+use super::login_events::{self, LoginAttempt};
 use super::{EncodedResponse, Peer};
 use crate::config::ListenerSecurity;
-use crate::network::SocketServer;
+use crate::network::{Identity, SocketServer};
 
 /// What happens to a frame.
 pub(super) enum Admission<E: Env> {
@@ -35,6 +36,7 @@ pub(super) enum Admission<E: Env> {
 }
 
 pub(super) struct Session {
+    pub(super) peer: Arc<Peer>,
     pub(super) requester: Arc<Requester>,
     /// `None` on a PLAINTEXT listener.
     pub(super) security: Option<Arc<ListenerSecurity>>,
@@ -42,6 +44,8 @@ pub(super) struct Session {
     /// `None` while no SASL exchange is due.
     pub(super) stage: Option<Stage>,
     pub(super) login: Option<ActiveLogin>,
+    /// The login in progress, for its audit event.
+    pub(super) attempt: LoginAttempt,
     /// The version of the credentials at the latest handshake.
     pub(super) credentials_version: u64,
 }
@@ -64,7 +68,7 @@ impl Session {
     /// The session of a connection whose TLS handshake, if any, is complete.
     pub(super) fn new<E: Env>(
         server: &SocketServer<E>,
-        peer: &Peer,
+        peer: &Arc<Peer>,
         certificate: Option<&[u8]>,
     ) -> Result<Self, String> {
         let security = server.node.config.security.listeners.get(&peer.listener.name).cloned();
@@ -85,10 +89,35 @@ impl Session {
 
         let requester = Arc::new(Requester::new(principal, peer.address.ip()));
         let stage = has_sasl.then_some(Stage::AwaitsHandshake { has_api_versions: false });
-        let mut session =
-            Self { requester, security, certificate: serial, stage, login: None, credentials_version: 0 };
+        let mut session = Self {
+            peer: Arc::clone(peer),
+            attempt: LoginAttempt::default(),
+            requester,
+            security,
+            certificate: serial,
+            stage,
+            login: None,
+            credentials_version: 0,
+        };
         session.check_certificate()?;
+
+        if session.certificate.is_some() && !has_sasl {
+            login_events::record_success(
+                &server.node.audit,
+                peer,
+                &session.requester,
+                login_events::CERTIFICATE,
+            );
+        }
         Ok(session)
+    }
+
+    pub(super) fn identity(&self) -> Identity {
+        Identity {
+            requester: Arc::clone(&self.requester),
+            mechanism: self.login.as_ref().map(|login| login.mechanism),
+            expires_at: self.login.as_ref().and_then(|login| login.expires_at),
+        }
     }
 
     /// Whether the first login is done, or none is needed.

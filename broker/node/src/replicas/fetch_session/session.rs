@@ -68,6 +68,12 @@ impl Session {
         self.by_position.is_empty()
     }
 
+    pub(super) fn topics(&self) -> Vec<TopicKey> {
+        let mut topics: Vec<_> = self.positions.keys().map(|(topic, _)| topic).collect();
+        topics.dedup();
+        topics.into_iter().cloned().collect()
+    }
+
     pub(super) fn fetch_at(&self, position: u64) -> &PartitionFetch {
         &self.by_position[&position].fetch
     }

@@ -262,3 +262,29 @@ fn a_jaas_file_counts_only_where_sasl_has_no_entry() {
     assert_eq!(users("invalid", "SCRAM-SHA-512").unwrap(), "");
     assert!(users("invalid", "PLAIN").unwrap_err().contains("line 1"));
 }
+
+#[test]
+fn a_listener_for_service_accounts_reserves_their_names_and_warns_unless_acls_restrict_it() {
+    let lines = format!(
+        "{STORES}{OAUTH}listeners=PLAINTEXT://a:1,CONTROLLER://a:2,APPS://a:3,PODS://a:4\n\
+         listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT,APPS:SASL_SSL,PODS:SASL_SSL\n\
+         inter.broker.listener.name=PLAINTEXT\nsasl.oauthbearer.expected.audience=kafka\n\
+         listener.name.apps.sasl.oauthbearer.expected.issuer=idp\n\
+         listener.name.pods.ottla.sasl.oauthbearer.service.accounts=true\n"
+    );
+
+    let listeners = read("SASL_SSL", &lines).unwrap().node.security.listeners;
+    let for_tokens = |name: &str| listeners[name].sasl.oauth.as_ref().unwrap().service_accounts;
+    assert_eq!(for_tokens("PODS"), ServiceAccountNames::Required);
+    assert_eq!(for_tokens("APPS"), ServiceAccountNames::Refused);
+    assert_eq!(listeners["PLAINTEXT"].sasl.service_accounts, ServiceAccountNames::Refused);
+
+    let warns = |more: &str| {
+        let settings = read("SASL_SSL", &format!("{lines}authorizer.class.name={AUTHORIZER}\n{more}")).unwrap();
+        format!("{:?}", settings.remarks).contains("every pod can log in at listener PODS")
+    };
+    assert!(!warns(""));
+    for open in ["authorizer.class.name=", "allow.everyone.if.no.acl.found=true", "ottla.authorizer.enforce=false"] {
+        assert!(warns(open), "{open}");
+    }
+}

@@ -1,0 +1,149 @@
+//! The changes of whole topics: their creation, growth, deletion and restore, and their mirror marks.
+
+use std::collections::BTreeMap;
+
+use image::{ConfigResourceType, MetadataImage};
+use model::{ErrorCode, Uuid};
+use security::audit::{Activity, Resource, Value};
+use wire::create_topics_response::CreatableTopicResult;
+
+use super::configs::recorded_value;
+use super::{Change, ChangeRequest, Facts, Sender, partition_key, results_by_key};
+
+impl ChangeRequest for wire::CreateTopicsRequest {
+    /// A broker records its automatic creations itself, with their clients.
+    fn is_change(&self, sender: &dyn Sender) -> bool {
+        !self.validate_only && !sender.is_node()
+    }
+
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+        let results: BTreeMap<_, _> = response.topics.iter().map(|result| (&result.name, result)).collect();
+
+        let changes = self.topics.iter().map(|topic| {
+            let mut change = creation(&topic.name, results.get(&topic.name).copied());
+            for config in &topic.configs {
+                set_initial_config(&mut change.resource, &config.name, config.value.as_deref());
+            }
+            change
+        });
+        changes.collect()
+    }
+}
+
+/// Nothing if another client's request has created the topic first.
+pub(super) fn automatic_creation(name: &str, response: &wire::CreateTopicsResponse) -> Vec<Change> {
+    let change = creation(name, response.topics.first());
+    if change.error_code == Some(ErrorCode::TopicAlreadyExists.code()) { Vec::new() } else { vec![change] }
+}
+
+fn creation(name: &str, result: Option<&CreatableTopicResult>) -> Change {
+    let mut resource = Resource::new("topic", name);
+    if let Some(created) = result.filter(|result| result.error_code == ErrorCode::None.code()) {
+        resource.set_fact("topic_id", created.topic_id);
+        resource.set("partitions", Value::changed(None, Some(created.num_partitions)));
+        resource.set("replication_factor", Value::changed(None, Some(created.replication_factor)));
+    }
+    Change { activity: Activity::Create, resource, error_code: result.map(|result| result.error_code) }
+}
+
+fn set_initial_config(topic: &mut Resource, key: &str, value: Option<&str>) {
+    topic.set(key, Value::Changed { from: None, to: recorded_value(ConfigResourceType::Topic, key, value) });
+}
+
+impl ChangeRequest for wire::DeleteTopicsRequest {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+        let results = results_by_key(response.responses.iter().map(|result| {
+            (facts.topic_name(result.name.as_deref().unwrap_or_default(), result.topic_id), result.error_code)
+        }));
+
+        let by_name_or_id = self
+            .topics
+            .iter()
+            .map(|topic| facts.topic_name(topic.name.as_deref().unwrap_or_default(), topic.topic_id));
+        let changes = self.topic_names.iter().cloned().chain(by_name_or_id).map(|name| {
+            let mut resource = Resource::new("topic", &name);
+            let error_code = results.get(&name).copied();
+            if let Some(topic) = facts.before.image.topic(&name) {
+                resource.set_fact("topic_id", topic.id);
+                resource.set("partitions", Value::changed(Some(topic.partitions.len()), None));
+            }
+            Change { activity: Activity::Delete, resource, error_code }
+        });
+        changes.collect()
+    }
+}
+
+impl ChangeRequest for wire::CreatePartitionsRequest {
+    fn is_change(&self, _: &dyn Sender) -> bool {
+        !self.validate_only
+    }
+
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+        let results = results_by_key(response.results.iter().map(|result| (&result.name, result.error_code)));
+
+        let changes = self.topics.iter().map(|topic| {
+            let mut resource = Resource::new("topic", &topic.name);
+            resource.set(
+                "partitions",
+                Value::changed(partition_count(facts.before.image, &topic.name), Some(topic.count)),
+            );
+            Change { activity: Activity::Update, resource, error_code: results.get(&topic.name).copied() }
+        });
+        changes.collect()
+    }
+}
+
+impl ChangeRequest for wire::AlterMirrorTopicsRequest {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+        let results = results_by_key(response.topics.iter().map(|result| (&result.name, result.error_code)));
+        let if_set = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+
+        let changes = self.topics.iter().map(|topic| {
+            let mut resource = Resource::new("topic", &topic.name);
+            let mark = facts.before.image.mirror_mark(&topic.name);
+            resource.set(wire::MIRROR_LINK_CONFIG, Value::changed(if_set(mark.link), if_set(&topic.link)));
+            resource.set(wire::MIRROR_INFO_CONFIG, Value::changed(if_set(mark.info), if_set(&topic.info)));
+
+            if topic.partition_count >= 0 {
+                let from = partition_count(facts.before.image, &topic.name);
+                resource.set("partitions", Value::changed(from, Some(topic.partition_count)));
+            }
+            for truncation in topic.cuts.iter().flatten() {
+                let key = partition_key(&topic.name, truncation.index);
+                resource.set_fact(&key, format_args!("truncated at offset {}", truncation.offset));
+            }
+            Change { activity: Activity::Update, resource, error_code: results.get(&topic.name).copied() }
+        });
+        changes.collect()
+    }
+}
+
+impl ChangeRequest for wire::RestoreTopicRequest {
+    fn is_change(&self, _: &dyn Sender) -> bool {
+        !self.validate_only
+    }
+
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+        let mut resource = Resource::new("topic", &self.topic);
+        for config in &self.configs {
+            set_initial_config(&mut resource, &config.name, Some(&config.value));
+        }
+
+        // The plan has resolved names such as `latest`.
+        let plan = response.plan.as_ref();
+        resource.set_fact("source", plan.map_or(&self.source, |plan| &plan.source));
+        resource.set_fact("recovery_point", plan.map_or(&self.point, |plan| &plan.point));
+        resource.set_fact("groups", plan.map_or(&self.groups, |plan| &plan.groups).join(","));
+        if !self.until.is_empty() {
+            resource.set_fact("until", &self.until);
+        }
+        if response.topic_id != Uuid::ZERO {
+            resource.set_fact("topic_id", response.topic_id);
+        }
+        vec![Change { activity: Activity::Create, resource, error_code: Some(response.error_code) }]
+    }
+}
+
+fn partition_count(image: &MetadataImage, topic: &str) -> Option<i32> {
+    image.topic(topic).map(|topic| topic.partitions.len() as i32)
+}

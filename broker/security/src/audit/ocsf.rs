@@ -1,0 +1,196 @@
+//! Events in the Open Cybersecurity Schema Framework, as one JSON object a line.
+//!
+//! A line stays below [`LINE_BYTES_MAX`]. A resource with more data continues in further lines, so that a change cannot be
+//! hidden behind others.
+
+use model::TimestampMs;
+use serde_json::{Map, Value as Json, json};
+
+use super::repeats::Occurrences;
+use super::{Action, AuditPolicy, Event, Lifecycle, Origin, Resource, Status, Value, text};
+
+/// Container runtimes split longer lines.
+pub const LINE_BYTES_MAX: usize = 16 << 10;
+/// The part of a line for a resource's data. Any one entry fits into it.
+const DATA_BYTES_MAX: usize = 10 << 10;
+/// The punctuation of an entry, and its words `from`, `to` and `null`.
+const ENTRY_SYNTAX_BYTES: usize = 32;
+
+const VERSION: &str = "1.5.0";
+const AUTHENTICATION: u32 = 3002;
+const APPLICATION_LIFECYCLE: u32 = 6002;
+const API_ACTIVITY: u32 = 6003;
+const LOGON: u32 = 1;
+const INFORMATIONAL: u32 = 1;
+/// The id of an authentication protocol that OCSF does not list.
+const OTHER_PROTOCOL: u32 = 99;
+/// The user of a failed login that names none. Every principal has a colon, so none has this name.
+const UNKNOWN_USER: &str = "unknown";
+
+/// The objects of one event, or of the summary of its repeats.
+pub(super) fn objects(event: &Event, repeats: Option<Occurrences>) -> Vec<Json> {
+    let mut object = action_fields(&event.action);
+    object["metadata"]["log_name"] = json!(event.class.name());
+    add_actor(&mut object, event);
+    add_status(&mut object, &event.status);
+
+    if let Some(Occurrences { count, first, last }) = repeats {
+        object["count"] = json!(count);
+        object["start_time"] = json!(first.0);
+        object["end_time"] = json!(last.0);
+    }
+
+    match &event.action {
+        Action::Request { resource, .. } => with_data(object, resource, &event.status),
+        Action::Login { .. } => vec![object],
+    }
+}
+
+/// The object for the start or stop of a program. It names the policy, because a restart is how that changes.
+pub(super) fn lifecycle(step: Lifecycle, origin: &Origin, policy: &AuditPolicy) -> Json {
+    let mut object = classified(APPLICATION_LIFECYCLE, step as u32);
+    object["metadata"]["log_name"] = json!("Lifecycle");
+    object["app"] =
+        json!({"name": origin.program, "vendor_name": "Ottla", "version": env!("CARGO_PKG_VERSION")});
+    add_status(&mut object, &Status::Success);
+
+    let classes: Vec<_> = policy.classes.iter().map(|class| class.name()).collect();
+    let excluded = Vec::from_iter(policy.excluded_principals.iter().map(String::as_str)).join(";");
+    object["unmapped"]["events"] = json!(classes);
+    object["unmapped"]["excluded_principals"] = json!(text::shortened(&excluded, DATA_BYTES_MAX));
+    object
+}
+
+/// Adds the fields that every line has, and encodes the object without a line break.
+pub(super) fn line(mut object: Json, origin: &Origin, sequence: u64, now: TimestampMs) -> String {
+    object["time"] = json!(now.0);
+    object["metadata"]["version"] = json!(VERSION);
+    object["metadata"]["product"] = json!({"name": "Ottla", "vendor_name": "Ottla"});
+    object["metadata"]["sequence"] = json!(sequence);
+
+    if let Some((cluster_id, node_id)) = &origin.node {
+        object["unmapped"]["cluster_id"] = json!(cluster_id);
+        object["unmapped"]["node_id"] = json!(node_id.0);
+    }
+    text::escape_remaining_controls(object.to_string())
+}
+
+/// The most bytes that an entry of a resource's data takes in a line.
+pub(super) fn entry_bytes(key: &str, value: &Value) -> usize {
+    let optional_bytes = |value: &Option<String>| value.as_deref().map_or(0, text::size_bytes);
+    let value_bytes = match value {
+        Value::Fact(value) => text::size_bytes(value),
+        Value::Requested(to) => optional_bytes(to),
+        Value::Changed { from, to } => optional_bytes(from) + optional_bytes(to),
+    };
+    ENTRY_SYNTAX_BYTES + text::size_bytes(key) + value_bytes
+}
+
+fn classified(class_uid: u32, activity_id: u32) -> Json {
+    json!({
+        "category_uid": class_uid / 1000,
+        "class_uid": class_uid,
+        "activity_id": activity_id,
+        "type_uid": class_uid * 100 + activity_id,
+        "severity_id": INFORMATIONAL,
+    })
+}
+
+fn action_fields(action: &Action) -> Json {
+    match action {
+        Action::Request { operation, activity, resource, metadata_offset } => {
+            let mut object = classified(API_ACTIVITY, *activity as u32);
+            object["api"] = json!({"operation": operation});
+            object["resources"] = json!([{"type": resource.kind, "name": resource.name}]);
+            if let Some(offset) = metadata_offset {
+                object["unmapped"]["metadata_offset"] = json!(offset.0);
+            }
+            object
+        }
+        Action::Login { user, mechanism, listener, reason } => {
+            let mut object = classified(AUTHENTICATION, LOGON);
+            object["user"] = json!({"name": user.as_deref().unwrap_or(UNKNOWN_USER)});
+            object["service"] = json!({"name": listener});
+            object["auth_protocol"] = json!(mechanism);
+            object["auth_protocol_id"] = json!(OTHER_PROTOCOL);
+            if let Some(reason) = reason {
+                object["status_detail"] = json!(reason);
+            }
+            object
+        }
+    }
+}
+
+fn add_actor(object: &mut Json, Event { actor, .. }: &Event) {
+    object["actor"]["user"]["name"] = json!(actor.principal);
+    object["src_endpoint"]["ip"] = json!(actor.address.to_string());
+
+    if let Some(client_id) = &actor.client_id {
+        object["actor"]["app_name"] = json!(client_id);
+    }
+    if let Some(token_id) = &actor.token_id {
+        object["actor"]["session"]["credential_uid"] = json!(token_id);
+    }
+}
+
+fn add_status(object: &mut Json, status: &Status) {
+    let (status_id, status_code) = match status {
+        Status::Unknown(code) => (0, code.as_str()),
+        Status::Success => (1, "NONE"),
+        Status::Failure(code) => (2, code.as_str()),
+    };
+    object["status_id"] = json!(status_id);
+    object["status_code"] = json!(status_code);
+}
+
+/// A copy of the object for each part of the resource's data.
+fn with_data(mut object: Json, resource: &Resource, status: &Status) -> Vec<Json> {
+    let mut parts = split_data(resource);
+    if parts.is_empty() {
+        return vec![object];
+    }
+
+    // Nothing has validated the data of a failed request, so it could fill the log.
+    if matches!(status, Status::Failure(_)) && parts.len() > 1 {
+        parts.truncate(1);
+        object["unmapped"]["omitted_entries"] = json!(resource.data.len() - parts[0].len());
+    }
+
+    let part_count = parts.len();
+    let mut objects = vec![object; part_count];
+    for (index, (object, data)) in objects.iter_mut().zip(parts).enumerate() {
+        object["resources"][0]["data"] = Json::Object(data);
+        if part_count > 1 {
+            object["unmapped"]["part"] = json!(index + 1);
+            object["unmapped"]["parts"] = json!(part_count);
+        }
+    }
+    objects
+}
+
+fn split_data(resource: &Resource) -> Vec<Map<String, Json>> {
+    let mut parts = Vec::new();
+    let mut part = Map::new();
+    let mut part_bytes = 0;
+    for (key, value) in &resource.data {
+        let size_bytes = entry_bytes(key, value);
+        assert!(size_bytes <= DATA_BYTES_MAX, "a resource shortens its keys and values");
+        if part_bytes + size_bytes > DATA_BYTES_MAX {
+            parts.push(std::mem::take(&mut part));
+            part_bytes = 0;
+        }
+
+        let value = match value {
+            Value::Fact(value) => json!(value),
+            Value::Requested(to) => json!({"to": to}),
+            Value::Changed { from, to } => json!({"from": from, "to": to}),
+        };
+        part.insert(key.clone(), value);
+        part_bytes += size_bytes;
+    }
+
+    if !part.is_empty() {
+        parts.push(part);
+    }
+    parts
+}
