@@ -561,6 +561,17 @@ CertificateExpiration:
     'ottla_operator_certificate_expiration_timestamp_seconds{$resource}': 20000000x16
     'ottla_operator_listener_certificate_expiration_timestamp_seconds{$resource, listener="apps"}': 2592000x16
 
+SigningKeysStale:
+- name: the operator may no longer read the keys
+  at: 12m
+  fires: '$cluster'
+  series:
+    'ottla_operator_cluster_signing_keys_stale{$resource}': 0 1x11
+- name: the API server restarts
+  at: 12m
+  series:
+    'ottla_operator_cluster_signing_keys_stale{$resource}': 0x9 1 1 1
+
 KafkaConnectorNotRunning:
 - name: a task fails again after each restart
   at: 10m

@@ -1,4 +1,4 @@
-# refused: spec.listener: only SCRAM and tls users have
+# refused: spec.listener: only SCRAM, tls and service-account users have
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaUser
 metadata: {name: app}

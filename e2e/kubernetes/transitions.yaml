@@ -59,6 +59,7 @@
   - userName: NAME-other
   - authentication: {type: tls}
   - authentication: {type: tls-external}
+  - authentication: {type: service-account, serviceAccountName: NAME}
   - authentication: {type: scram-sha-512}
 
 - kind: KafkaGroup

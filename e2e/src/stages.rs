@@ -86,6 +86,8 @@ mod scenarios;
 mod scripts;
 mod secure;
 mod security;
+mod service_accounts;
+mod service_accounts_kubernetes;
 mod share_groups;
 mod shared_rules;
 mod sim;

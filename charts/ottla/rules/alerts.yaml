@@ -399,6 +399,17 @@ groups:
       summary: A certificate was not renewed.
       description: 'The certificate of {{ with $labels.listener }}listener {{ . }}{{ else }}the nodes{{ end }} of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} expires in {{ $value | humanizeDuration }}.'
       runbook_url: docs/runbooks/alerts.md#certificateexpiration
+  - alert: SigningKeysStale
+    expr: |-
+      max by (namespace, kafka_cluster) (label_replace(label_replace(
+        ottla_operator_cluster_signing_keys_stale == 1,
+      "namespace", "$1", "cluster_namespace", "(.*)"), "kafka_cluster", "$1", "cluster", "(.*)"))
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: The signing keys of ServiceAccounts are not refreshed.
+      description: 'The brokers of {{ $labels.namespace }}/{{ $labels.kafka_cluster }} will refuse tokens that the API server signs with a new key.'
+      runbook_url: docs/runbooks/alerts.md#signingkeysstale
   - alert: KafkaResourcesNotReady
     expr: |-
       sum by (namespace, kind) (

@@ -33,7 +33,10 @@ fuzz_target!(init: seeds::authentication(), |input: &[u8]| {
                 assert_eq!(written.expect("what was written can be read").option("a"), Some(value.expose()));
             }
         }
-        6 => drop(MappingRules::parse(first).map(|rules| rules.apply(second))),
+        6 => {
+            let _ = MappingRules::parse(first).map(|rules| rules.apply(second));
+            let _ = plan::service_accounts::key_file(first, second);
+        }
         7 => drop((CertificateIdentity::parse(input), Serial::parse_list(&text), text.parse::<model::Subnet>())),
         _ => {
             // An empty store password skips the checksum of JKS, so that mutated keys reach the decryption.

@@ -38,6 +38,7 @@ use super::context::Context;
 use super::process::{self, Output};
 use super::require;
 
+pub use self::pki::KeyRotation;
 pub use self::tools::{helm, kubectl};
 pub use self::version::Version;
 
@@ -260,6 +261,12 @@ impl Kubernetes {
     /// Loads an image into every node, from a `docker save` or OCI tar.
     pub fn load_image(&self, tar: &Path) -> Result<()> {
         self.send(&Request::Load { image: tar.canonicalize()? })
+    }
+
+    /// Takes a step of a rotation of the ServiceAccounts' signing key, and restarts the API server.
+    pub fn rotate_token_key(&self, step: KeyRotation) -> Result<()> {
+        pki::rotate_token_key(&self.instance, step)?;
+        self.send(&Request::RestartApiServer)
     }
 
     /// `node-1`, `node-2`, …

@@ -28,6 +28,8 @@ pub enum Manifest {
     SeparateControllers,
     /// TLS, ACLs, a SCRAM user and a certificate user
     Secure,
+    /// Pods that log in with their ServiceAccounts
+    ServiceAccounts,
     /// Rules for topics, and limits for a team
     TopicPolicies,
     /// A Kerberos listener and delegation tokens; needs a keytab
@@ -66,6 +68,7 @@ impl Manifest {
             Manifest::ThreeBrokers => include_str!("../../../examples/three-brokers.yaml"),
             Manifest::SeparateControllers => include_str!("../../../examples/separate-controllers.yaml"),
             Manifest::Secure => include_str!("../../../examples/secure.yaml"),
+            Manifest::ServiceAccounts => include_str!("../../../examples/service-accounts.yaml"),
             Manifest::TopicPolicies => include_str!("../../../examples/topic-policies.yaml"),
             Manifest::Kerberos => include_str!("../../../examples/kerberos.yaml"),
             Manifest::Tiered => include_str!("../../../examples/tiered.yaml"),

@@ -63,3 +63,37 @@ pub fn wildcard_warning(acls: &BTreeSet<Acl>) -> Option<String> {
         acls.len()
     ))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DISCOVERY: &str = r#"{"issuer": "https://issuer.example"}"#;
+
+    fn key_set(ids: &[&str]) -> String {
+        let keys: Vec<Value> =
+            ids.iter().map(|id| json!({"kty": "RSA", "kid": id, "n": "AQAB", "e": "AQAB"})).collect();
+        json!({"keys": keys}).to_string()
+    }
+
+    #[test]
+    fn the_file_names_the_issuer_and_ignores_the_order_of_the_keys() {
+        let file = key_file(DISCOVERY, &key_set(&["a", "b"])).unwrap();
+
+        assert!(file.contains(r#""issuer":"https://issuer.example""#), "{file}");
+        assert_eq!(key_file(DISCOVERY, &key_set(&["b", "a"])).unwrap(), file);
+    }
+
+    #[test]
+    fn documents_that_would_lock_every_pod_out_give_no_file() {
+        for (discovery, keys, expected) in [
+            ("<html>", key_set(&["a"]), "is not JSON"),
+            ("[]", key_set(&["a"]), "names no issuer"),
+            (DISCOVERY, key_set(&[]), "has no RSA"),
+            (DISCOVERY, "7".to_owned(), "has no RSA"),
+            (DISCOVERY, key_set(&["a"; 2000]), "bytes of keys"),
+        ] {
+            assert!(key_file(discovery, &keys).unwrap_err().contains(expected), "{expected}");
+        }
+    }
+}

@@ -37,3 +37,23 @@ impl NodeAudit {
         [("ottla.audit.events", events), ("ottla.audit.exclude.principals", excluded.join(";"))]
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_list_is_not_the_default() {
+        for (audit, expected) in [
+            ("{}", ["Changes", ""]),
+            ("{events: []}", ["None", ""]),
+            (
+                "{events: [Access, Logins], excludePrincipals: ['User:b', 'User:CN=a,O=c']}",
+                ["Logins,Access", "User:CN=a,O=c;User:b"],
+            ),
+        ] {
+            let entries = NodeAudit::from_audit(&api::from_yaml(audit).unwrap()).entries();
+            assert_eq!(entries.map(|(_, value)| value), expected);
+        }
+    }
+}

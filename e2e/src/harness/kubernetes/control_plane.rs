@@ -57,18 +57,25 @@ impl ControlPlane<'_> {
                 ("unsafe-no-fsync", "true"),
             ],
         )?;
+        Ok(vec![etcd_process, self.api_server()?])
+    }
+
+    /// Starts the API server alone.
+    pub fn api_server(&self) -> Result<Process> {
+        let slot = self.instance.record.slot;
+        let host = slot.host().to_string();
+        let etcd = format!("http://{host}:2379");
 
         let mut services = format!("{}/17", slot.services());
         if self.instance.record.network.is_dual_stack {
             services += &format!(",{}/112", ipv6(slot.services()));
         }
 
-        let host = host.to_string();
         let toleration = TOLERATION_SECONDS.to_string();
         let policy = self.instance.dir().join("audit-policy.yaml");
         std::fs::write(&policy, AUDIT_POLICY)?;
 
-        let api_server = self.start_kube(
+        self.start_kube(
             "kube-apiserver",
             &[
                 ("etcd-servers", etcd.as_str()),
@@ -93,8 +100,7 @@ impl ControlPlane<'_> {
                 ("default-not-ready-toleration-seconds", &toleration),
                 ("default-unreachable-toleration-seconds", &toleration),
             ],
-        )?;
-        Ok(vec![etcd_process, api_server])
+        )
     }
 
     /// Waits until the API server is ready.

@@ -81,6 +81,38 @@ pub fn create(instance: &Instance) -> Result<()> {
     Ok(())
 }
 
+/// The steps, in order, that replace the key which signs the tokens of ServiceAccounts.
+#[derive(Clone, Copy, Debug)]
+pub enum KeyRotation {
+    /// A new key verifies tokens, and signs none yet.
+    Publish,
+    /// The new key signs.
+    Sign,
+    /// The old key no longer verifies.
+    Retire,
+}
+
+/// Changes the files that the API server reads when it starts.
+pub fn rotate_token_key(instance: &Instance, step: KeyRotation) -> Result<()> {
+    let dir = instance.dir().join("pki");
+    let published = dir.join("tokens.pub");
+    let next_private = dir.join("next-tokens.key");
+    let next_public = dir.join("next-tokens.pub");
+
+    match step {
+        KeyRotation::Publish => {
+            // The first key has an elliptic curve. Most platforms use RSA.
+            let next = KeyPair::generate_for(&rcgen::PKCS_RSA_SHA256)?;
+            fs::write(next_private, next.serialize_pem())?;
+            fs::write(next_public, next.public_key_pem())?;
+            fs::write(&published, fs::read_to_string(&published)? + &next.public_key_pem())?;
+        }
+        KeyRotation::Sign => fs::rename(next_private, dir.join("tokens.key"))?,
+        KeyRotation::Retire => fs::rename(next_public, published)?,
+    }
+    Ok(())
+}
+
 fn issue(dir: &Path, issuer: &Issuer<'_, KeyPair>, server: &str, subject: &Subject<'_>) -> Result<()> {
     let mut params = CertificateParams::default();
     params.distinguished_name.push(DnType::CommonName, subject.common_name);

@@ -47,6 +47,7 @@ const EVENTS_MAX: usize = 64;
 pub enum Request {
     Node { node: String, act: NodeAction },
     Load { image: PathBuf },
+    RestartApiServer,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -268,7 +269,19 @@ impl Supervisor {
                 }
             }
             Request::Load { image } => in_parallel(&mut self.nodes, |node| node.load_image(image)),
+            Request::RestartApiServer => self.restart_api_server(),
         }
+    }
+
+    fn restart_api_server(&mut self) -> Result<()> {
+        let log = self.instance.log_of("kube-apiserver");
+        let server = self.processes.iter_mut().find(|process| process.log() == log);
+        let server = server.context("the API server is not running")?;
+        server.kill()?;
+
+        let plane = ControlPlane { instance: &self.instance, cgroup: &self.cgroup.child("control") };
+        *server = plane.api_server()?;
+        plane.wait_api(&mut || check_running(&mut self.processes))
     }
 
     fn reconcile(&mut self) {

@@ -4,6 +4,7 @@ mod connect;
 mod defaults;
 mod notes;
 mod selectors;
+mod service_accounts;
 
 use api::{AnyResource, FileError, ManifestFile, Violation, read_documents};
 use ottla_import::{Checks, FieldOutcome, Import, Scope, Support, strimzi};

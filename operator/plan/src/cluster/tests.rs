@@ -1,5 +1,6 @@
 //! Scenario tests: plan from a cluster's facts, apply the plan to a simulated namespace, and repeat.
 
+mod audit;
 mod authorities;
 mod backups;
 mod budgets;
@@ -27,6 +28,7 @@ mod rolls;
 mod scaling;
 mod security;
 mod served;
+mod service_accounts;
 mod texts;
 mod topic_policies;
 mod upgrades;
@@ -96,6 +98,7 @@ impl World {
             operator_namespace: "ottla".to_owned(),
             node_labels: BTreeMap::new(),
             exposure: Exposure::default(),
+            service_accounts: ServiceAccountFacts::default(),
             namespace_policy: NamespacePolicy::default(),
             objects: Objects::new(),
             new_cluster_id: "AAAAAAAAAAAAAAAAAAAAAA".to_owned(),

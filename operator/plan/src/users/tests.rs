@@ -7,6 +7,7 @@ mod passwords;
 mod registry;
 mod restores;
 mod rights;
+mod service_accounts;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -82,3 +82,47 @@ fn a_grant_of_all_topics_or_for_links_is_access() {
         &["access"],
     );
 }
+
+/// The messages of the lines with this reason.
+fn messages(plan: &ottla_review::Plan, reason: &str) -> String {
+    let changes = plan.changes.iter().filter(|change| change.reason == reason);
+    Vec::from_iter(changes.map(|change| change.message.as_str())).join("; ")
+}
+
+#[test]
+fn a_listener_for_service_accounts_names_whom_it_admits_and_locks_out() {
+    let web = "{cluster: main, authentication: {type: service-account, serviceAccountName: web}}";
+    let old = shop();
+    let new = old.set("main", "spec/listeners/1/authentication/type", "service-account").with(
+        "KafkaUser",
+        "pod",
+        web,
+    );
+    assert!(messages(&old.plan(&new), "AuthenticationChanged").contains("every pod can log in"));
+
+    let removal = new.plan(&new.without_item("main", "spec/listeners", 1));
+    assert!(messages(&removal, "ListenerRemoved").contains("lose access: system:serviceaccount:shop:web"));
+
+    let twice = new.plan(&new.with("KafkaUser", "second", web));
+    assert!(messages(&twice, "UserTaken").contains("system:serviceaccount:shop:web"));
+
+    let with_workers = new.plan(&new.with("KafkaConnect", "more", "{cluster: main, user: pod}"));
+    assert!(messages(&with_workers, "InvalidSpec").contains("whose token the workers do not mount"));
+}
+
+#[test]
+fn what_the_audit_log_loses_is_called_out() {
+    for (old, new, expected) in [
+        ("null", "{events: []}", "the audit log no longer records Changes"),
+        ("{events: [Changes, Access]}", "null", "the audit log no longer records Access"),
+        (
+            "null",
+            "{excludePrincipals: ['User:a']}",
+            "the audit log leaves out the logins and accesses of User:a",
+        ),
+        ("{excludePrincipals: ['User:a']}", "{events: [Changes, Logins]}", ""),
+    ] {
+        let [old, new] = [old, new].map(|audit| shop().set("main", "spec/audit", audit));
+        assert_eq!(messages(&old.plan(&new), "AuditReduced"), expected);
+    }
+}

@@ -280,11 +280,14 @@ fn a_listener_for_service_accounts_reserves_their_names_and_warns_unless_acls_re
     assert_eq!(listeners["PLAINTEXT"].sasl.service_accounts, ServiceAccountNames::Refused);
 
     let warns = |more: &str| {
-        let settings = read("SASL_SSL", &format!("{lines}authorizer.class.name={AUTHORIZER}\n{more}")).unwrap();
+        let settings =
+            read("SASL_SSL", &format!("{lines}authorizer.class.name={AUTHORIZER}\n{more}")).unwrap();
         format!("{:?}", settings.remarks).contains("every pod can log in at listener PODS")
     };
     assert!(!warns(""));
-    for open in ["authorizer.class.name=", "allow.everyone.if.no.acl.found=true", "ottla.authorizer.enforce=false"] {
+    for open in
+        ["authorizer.class.name=", "allow.everyone.if.no.acl.found=true", "ottla.authorizer.enforce=false"]
+    {
         assert!(warns(open), "{open}");
     }
 }

@@ -7,7 +7,9 @@ use api::Condition;
 use render::ListenerFile;
 use security::acl::Acl;
 
+use super::configuration::running_spec;
 use super::listeners::Files;
+use super::pods;
 use crate::Reason;
 use crate::cluster::Facts;
 use crate::service_accounts::wildcard_warning;
@@ -79,9 +81,12 @@ fn permissions_verdict(facts: &Facts) -> Option<(Reason, String)> {
         return None;
     }
 
-    if !spec.authorization.as_ref()?.enforce {
+    let mut running = pods::all(facts).filter_map(|(id, _)| running_spec(facts, &id.name));
+    let all_enforce =
+        running.all(|node| node.security.authorization.is_some_and(|authorization| authorization.enforce));
+    if !spec.authorization.as_ref()?.enforce || !all_enforce {
         let message = "every pod can log in with its ServiceAccount, and may do everything: set \
-                       spec.authorization.enforce to true";
+                       spec.authorization.enforce to true, and wait for the rolling restart";
         return Some((Reason::OpenToAllPods, message.to_owned()));
     }
 

@@ -44,6 +44,14 @@ impl World {
         self.facts.configs.as_mut().unwrap().known_keys.insert("ottla.internal.listeners".to_owned(), None);
     }
 
+    /// Starts the pod with a broker of release 0.4.0, and reconciles.
+    pub(super) fn start_pod_of_0_4(&mut self) {
+        self.start_secured_pod();
+        let known_keys = &mut self.facts.configs.as_mut().unwrap().known_keys;
+        known_keys.insert("errors.deadletterqueue.topic.name.prefix".to_owned(), None);
+        self.settle();
+    }
+
     /// One reconciliation, with the certificates of the listeners.
     pub(super) fn settle(&mut self) -> Plan {
         for _ in 0..12 {
