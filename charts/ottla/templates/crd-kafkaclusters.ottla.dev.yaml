@@ -54,6 +54,46 @@ spec:
           spec:
             description: Desired state of a Kafka cluster.
             properties:
+              audit:
+                description: |-
+                  What the nodes and the schema registry write to the audit log on their standard output. A change triggers a
+                  rolling restart. If not set, they record `Changes`.
+                properties:
+                  events:
+                    description: The classes of events to record. `[]` turns the audit log off. Defaults to `[Changes]`.
+                    items:
+                      description: |-
+                        A class of audit events.
+                        Changes: Changes of topics, configs, ACLs, users, groups, schemas and the cluster.
+                        Logins: Successful and failed logins.
+                        Denials: Operations that the ACLs do not allow.
+                        Access: The first read or write of a topic on a connection.
+                      enum:
+                      - Changes
+                      - Logins
+                      - Denials
+                      - Access
+                      type: string
+                    maxItems: 4
+                    type: array
+                    x-kubernetes-list-type: set
+                  excludePrincipals:
+                    description: |-
+                      Principals such as `User:lag-exporter` that are left out of `Logins` and `Access`. Their changes and denials
+                      are still recorded.
+                    items:
+                      maxLength: 400
+                      minLength: 1
+                      type: string
+                    maxItems: 100
+                    type: array
+                    x-kubernetes-list-type: set
+                type: object
+                x-kubernetes-validations:
+                - fieldPath: .excludePrincipals
+                  message: write one principal with its type in each entry, such as User:lag-exporter, without ';', control characters, or white space around the name
+                  reason: FieldValueForbidden
+                  rule: "!has(self.excludePrincipals) || self.excludePrincipals.all(principal, principal.matches('^[A-Za-z]+:\\\\PZ') && !principal.matches('[;\\\\p{Cc}]|\\\\pZ$|,User:'))"
               authorization:
                 description: Enables authorization with ACLs. If not set, every client that can connect has every right.
                 properties:
@@ -343,13 +383,15 @@ spec:
                             includes the tokens that the issuer made for other services.
                           type: boolean
                         audience:
-                          description: "For `oauth`: a value that a token's `aud` claim must contain."
+                          description: |-
+                            For `oauth`: a value that a token's `aud` claim must contain. For `service-account` it defaults to
+                            `ottla.dev/<namespace>/<cluster>`.
                           maxLength: 1024
                           minLength: 1
                           type: string
                         ca:
                           description: |-
-                            For `oauth`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
+                            With `jwksUrl`: the CA certificates that verify the JWKS endpoint, instead of the public roots. For
                             `tls`: CA certificates whose client certificates are accepted in addition to those of the cluster's
                             clients CA. An entry that is not a CA certificate matches only itself.
                           properties:
@@ -376,12 +418,16 @@ spec:
                             reason: FieldValueForbidden
                             rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
                         issuer:
-                          description: "For `oauth`: the value that a token's `iss` claim must have."
+                          description: |-
+                            For `oauth`: the value that a token's `iss` claim must have. For `service-account` it defaults to the
+                            API server's issuer.
                           maxLength: 1024
                           minLength: 1
                           type: string
                         jwksUrl:
-                          description: "For `oauth`: URL of the identity provider's JSON Web Key Set (JWKS)."
+                          description: |-
+                            For `oauth`: URL of the identity provider's JSON Web Key Set (JWKS). For `service-account`: a URL from
+                            which the brokers fetch the keys, instead of the operator from the API server.
                           maxLength: 1024
                           minLength: 1
                           type: string
@@ -443,6 +489,7 @@ spec:
                             tls: A client certificate (mutual TLS).
                             oauth: SASL OAUTHBEARER, with signed JSON Web Tokens.
                             kerberos: SASL GSSAPI, with Kerberos tickets.
+                            service-account: SASL OAUTHBEARER, with the projected tokens of Kubernetes ServiceAccounts.
                           enum:
                           - scram-sha-512
                           - scram-sha-256
@@ -450,6 +497,7 @@ spec:
                           - tls
                           - oauth
                           - kerberos
+                          - service-account
                           type: string
                         userNameClaim:
                           description: "For `oauth`: the claim that holds the user name. Defaults to `sub`."
@@ -471,9 +519,9 @@ spec:
                         message: "a listener either verifies the audience or does not: remove audience or allowUnverifiedAudience"
                         reason: FieldValueForbidden
                         rule: "!has(self.audience) || !has(self.allowUnverifiedAudience) || !self.allowUnverifiedAudience"
-                      - message: "jwksUrl, issuer, audience and userNameClaim apply only to type oauth: remove them"
+                      - message: "jwksUrl, issuer, audience and userNameClaim apply only to type oauth, and the first three to service-account: remove them"
                         reason: FieldValueForbidden
-                        rule: self.type == 'oauth' || !(has(self.jwksUrl) || has(self.issuer) || has(self.audience) || has(self.userNameClaim))
+                        rule: self.type in ['oauth', 'service-account'] || !(has(self.jwksUrl) || has(self.issuer) || has(self.audience) || has(self.userNameClaim))
                       - fieldPath: .jwksUrl
                         message: use an https:// or http:// URL without spaces or credentials
                         reason: FieldValueForbidden
@@ -491,9 +539,9 @@ spec:
                         reason: FieldValueForbidden
                         rule: "!has(self.userNameClaim) || self.userNameClaim.matches('^[!-~]+$')"
                       - fieldPath: .ca
-                        message: "ca applies only to the types oauth and tls: remove it"
+                        message: "ca applies only to the types oauth and tls, and to service-account with jwksUrl: remove it"
                         reason: FieldValueForbidden
-                        rule: "!has(self.ca) || self.type in ['oauth', 'tls']"
+                        rule: "!has(self.ca) || self.type in ['oauth', 'tls'] || self.type == 'service-account' && has(self.jwksUrl)"
                       - message: "type kerberos needs realm and keytab, as in {type: kerberos, realm: EXAMPLE.COM, keytab: {secretName: kafka-keytab}}"
                         reason: FieldValueForbidden
                         rule: self.type != 'kerberos' || (has(self.realm) && has(self.keytab))
@@ -516,6 +564,18 @@ spec:
                         message: write one rule in each entry, DEFAULT or RULE:[n:format](regex)s/from/to/, without a comma
                         reason: FieldValueForbidden
                         rule: "!has(self.principalToLocalRules) || self.principalToLocalRules.all(rule, rule == 'DEFAULT' || (rule.startsWith('RULE:') && !rule.contains(',')))"
+                      - fieldPath: .jwksUrl
+                        message: "keys from a URL do not name their issuer: set issuer too, or remove jwksUrl to use the keys of this Kubernetes cluster"
+                        reason: FieldValueForbidden
+                        rule: self.type != 'service-account' || !has(self.jwksUrl) || has(self.issuer)
+                      - fieldPath: .userNameClaim
+                        message: "the user name of a ServiceAccount is always the subject of its token: remove the field"
+                        reason: FieldValueForbidden
+                        rule: self.type != 'service-account' || !has(self.userNameClaim)
+                      - fieldPath: .audience
+                        message: "this is the API server's audience, so the brokers would get tokens that also work there: remove the field, or choose a name such as kafka.example.com"
+                        reason: FieldValueForbidden
+                        rule: self.type != 'service-account' || !has(self.audience) || !(self.audience.startsWith('https://kubernetes.default') || has(self.issuer) && self.audience == self.issuer)
                     bootstrap:
                       description: The bootstrap address and its Service.
                       properties:
@@ -1157,6 +1217,10 @@ spec:
                     message: "client certificates need TLS: set tls: true"
                     reason: FieldValueForbidden
                     rule: self.tls || !has(self.authentication) || self.authentication.type != 'tls'
+                  - fieldPath: .tls
+                    message: "whoever reads a ServiceAccount's token can log in with it: set tls: true"
+                    reason: FieldValueForbidden
+                    rule: self.tls || !has(self.authentication) || self.authentication.type != 'service-account'
                   - fieldPath: .gateway
                     message: "type gateway needs gateway.parentRefs, and no other type uses them: change the type or the field"
                     reason: FieldValueForbidden
@@ -2861,11 +2925,15 @@ spec:
             - fieldPath: .delegationTokens
               message: "tokens log in through SASL: add a listener whose authentication.type is kerberos, oauth, plain, scram-sha-512 or scram-sha-256"
               reason: FieldValueForbidden
-              rule: "!has(self.delegationTokens) || (has(self.delegationTokens.enabled) && !self.delegationTokens.enabled) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != 'tls')"
+              rule: "!has(self.delegationTokens) || (has(self.delegationTokens.enabled) && !self.delegationTokens.enabled) || self.listeners.exists(it, has(it.authentication) && !(it.authentication.type in ['tls', 'service-account']))"
             - fieldPath: .schemaRegistry
               message: "the schema registry takes no Kerberos tickets, so no client could log in: add a listener with another authentication, such as {name: scram, port: 9096, type: internal, tls: true, authentication: {type: scram-sha-512}}"
               reason: FieldValueForbidden
               rule: "!has(self.schemaRegistry) || !self.schemaRegistry.enabled || self.listeners.all(it, !has(it.authentication)) || self.listeners.exists(it, has(it.authentication) && it.authentication.type != 'kerberos')"
+            - fieldPath: .listeners
+              message: "every pod can log in at a listener with the authentication service-account, so the cluster needs ACLs: set spec.authorization: {type: simple}"
+              reason: FieldValueForbidden
+              rule: has(self.authorization) || self.listeners.all(listener, !has(listener.authentication) || listener.authentication.type != 'service-account')
             - fieldPath: .restore
               message: a restore needs spec.remoteStorage with the bucket and prefix of the original cluster
               reason: FieldValueForbidden
@@ -3193,6 +3261,9 @@ spec:
                 items:
                   description: What clients need to connect to a listener.
                   properties:
+                    audience:
+                      description: "For `service-account`: the `audience` of the `serviceAccountToken` that pods must mount."
+                      type: string
                     bootstrap:
                       description: "Value for the clients' `bootstrap.servers`: a comma-separated list of `host:port`."
                       type: string

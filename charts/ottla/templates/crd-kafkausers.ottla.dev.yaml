@@ -104,6 +104,13 @@ spec:
                     maximum: 3649
                     minimum: 1
                     type: integer
+                  serviceAccountName:
+                    description: |-
+                      For `service-account`: a ServiceAccount in this resource's namespace. The principal is
+                      `User:system:serviceaccount:<namespace>:<name>`. Immutable once the user exists.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
                   type:
                     description: |-
                       The type of credentials.
@@ -111,11 +118,13 @@ spec:
                       scram-sha-256: A password for SASL SCRAM-SHA-256 and PLAIN.
                       tls: A client certificate that the operator issues from the cluster's clients CA.
                       tls-external: A client certificate that is issued elsewhere. The operator writes no Secret.
+                      service-account: The projected token of a pod's ServiceAccount. The Secret has the address and the CA, and no credential.
                     enum:
                     - scram-sha-512
                     - scram-sha-256
                     - tls
                     - tls-external
+                    - service-account
                     type: string
                   validityDays:
                     description: |-
@@ -132,6 +141,13 @@ spec:
                   message: "only scram-sha-512 and scram-sha-256 have a password: remove the field"
                   reason: FieldValueForbidden
                   rule: "!has(self.password) || self.type in ['scram-sha-512', 'scram-sha-256']"
+                - message: "the type service-account needs serviceAccountName, and no other type has it: set both or neither"
+                  reason: FieldValueForbidden
+                  rule: (self.type == 'service-account') == has(self.serviceAccountName)
+                - fieldPath: .serviceAccountName
+                  message: "use the name of a ServiceAccount in this namespace: lower-case letters, digits, '-' and '.'"
+                  reason: FieldValueForbidden
+                  rule: "!has(self.serviceAccountName) || self.serviceAccountName.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')"
                 - fieldPath: .validityDays
                   message: "only the type tls has validityDays and renewalDays: remove them"
                   reason: FieldValueForbidden
@@ -383,8 +399,12 @@ spec:
               message: use letters, digits, '.', '_', '@' and '-' in a common name; for any other subject, remove spec.authentication and write the whole subject here
               reason: FieldValueForbidden
               rule: "!has(self.userName) || !has(self.authentication) || !(self.authentication.type in ['tls', 'tls-external']) || self.userName.matches('^[a-zA-Z0-9._@-]*$')"
+            - fieldPath: .userName
+              message: "the name of this user follows from its namespace and serviceAccountName: remove the field"
+              reason: FieldValueForbidden
+              rule: "!has(self.userName) || !has(self.authentication) || self.authentication.type != 'service-account'"
             - fieldPath: .listener
-              message: "the listener is for the Secret, which only SCRAM and tls users have: remove the field"
+              message: "the listener is for the Secret, which only SCRAM, tls and service-account users have: remove the field"
               reason: FieldValueForbidden
               rule: "!has(self.listener) || has(self.authentication) && self.authentication.type != 'tls-external'"
           status:
@@ -513,6 +533,10 @@ spec:
           message: "a change to or from tls and tls-external changes the user's principal: create another KafkaUser"
           reason: FieldValueForbidden
           rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.authentication) && self.spec.authentication.type in ['tls', 'tls-external']) == (has(oldSelf.spec.authentication) && oldSelf.spec.authentication.type in ['tls', 'tls-external'])"
+        - fieldPath: .spec.authentication
+          message: "a change to, from or of serviceAccountName changes the user's principal: create another KafkaUser"
+          reason: FieldValueForbidden
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.authentication) && has(self.spec.authentication.serviceAccountName) ? self.spec.authentication.serviceAccountName : '') == (has(oldSelf.spec.authentication) && has(oldSelf.spec.authentication.serviceAccountName) ? oldSelf.spec.authentication.serviceAccountName : '')"
     selectableFields:
     - jsonPath: .spec.cluster
     served: true
