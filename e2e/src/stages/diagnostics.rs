@@ -32,7 +32,7 @@ spec:
   listeners: [{name: scram, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}]
   authorization: {type: simple, superUsers: [admin], allowSuperUserResources: true}
   schemaRegistry: {enabled: true}
-  config: {vendor.licence: MARKED-config, log.retention.hours: 77}
+  config: {rsm.config.licence: MARKED-config, log.retention.hours: 77}
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
@@ -230,7 +230,7 @@ fn reports_directory(site: &Site) -> Result<()> {
 
     report.hides(fs::read_to_string(site.main().join("users/admin/password"))?.trim())?;
     report.has("main/node-0/broker.log.old", "refused [hidden], [hidden] and https://[hidden]@host")?;
-    report.has("main/resources.json", "\"vendor.licence\": \"[hidden]\"")?;
+    report.has("main/resources.json", "\"rsm.config.licence\": \"[hidden]\"")?;
     report.has("main/kafka/broker-1.json", "\"log.retention.hours\": \"77\"")?;
     report.has("main/kafka/topics.json", "123456789")?;
     report.has("standby/kafka/status.txt", "1 active broker")?;

@@ -33,7 +33,7 @@ spec:
     template:
       metadata: {annotations: {example.com/note: MARKED-annotation}}
       spec: {containers: [{name: broker, env: [{name: LICENCE, value: MARKED-variable}]}]}
-  listeners: [{name: external, port: 9094, type: nodeport}]
+  listeners: [{name: plain, port: 9092, type: internal}, {name: external, port: 9094, type: nodeport}]
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
@@ -48,9 +48,9 @@ apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
 metadata: {name: broken}
 spec:
-  pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}, nodeSelector: {disk: none}}]
+  pools: [{name: nodes, roles: [broker, controller], replicas: 1, storage: {size: 1Gi}, template: {spec: {nodeSelector: {disk: none}}}}]
   listeners: [{name: plain, port: 9092, type: internal}]
-  config: {vendor.licence: MARKED-config}
+  config: {rsm.config.licence: MARKED-config}
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaTopic
@@ -110,7 +110,7 @@ fn complete(lab: &Lab) -> Result<()> {
     let report = report(lab, &lab.kubernetes.kubeconfig())?;
     for (file, expected) in [
         ("kubernetes/version.txt", "Server Version"),
-        ("resources/kafkaclusters.json", "\"vendor.licence\": \"[hidden]\""),
+        ("resources/kafkaclusters.json", "\"rsm.config.licence\": \"[hidden]\""),
         ("resources/kafkaconnectors.json", "\"topics\": \"orders\""),
         ("kubernetes/events.json", "refused [hidden] and [hidden]"),
         ("kubernetes/events.json", "FailedScheduling"),

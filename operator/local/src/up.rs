@@ -373,7 +373,8 @@ async fn prepare(
 }
 
 /// Reconciles each cluster with the manifest and starts its registry, then starts the links. `nodes` are those of all
-/// clusters in order. Restores come first, and the returned limit is longer by their time.
+/// clusters in order. Restores come first, and the returned limit is longer by their time and that of the
+/// reconciliations.
 async fn reconcile(
     env: &Machine,
     clusters: &[LocalCluster],
@@ -394,7 +395,6 @@ async fn reconcile(
     times.limit += env.now().saturating_since(times.started);
     let mut all = Vec::new();
     let mut workers = Vec::new();
-    let deadline = times.started + times.limit;
 
     // A source gets its schemas before its links start, and a target after they have failed over.
     #[cfg(feature = "schemas")]
@@ -403,12 +403,15 @@ async fn reconcile(
     for (cluster, data_dir) in clusters.iter().zip(data_dirs) {
         let emit = with_cluster_prefix(cluster.name().to_owned(), clusters.len(), emit);
         let nodes = nodes.drain(..cluster.nodes.len()).collect();
+        let began = env.now();
         let mut ready = cluster.reconcile(env, data_dir, times, nodes, links, &emit).await?;
+        // Each topic and user takes its own requests, so thousands would leave no time for the following steps.
+        times.limit += env.now().saturating_since(began);
 
         // The credentials of a link are not for clients.
         let of_links = || links.iter().flat_map(|link| &link.users);
         ready.users.retain(|user| !of_links().any(|for_link| for_link.metadata.name == user.name));
-        if let Some((registry, worker)) = registry::start(env, cluster, deadline).await? {
+        if let Some((registry, worker)) = registry::start(env, cluster, times.started + times.limit).await? {
             ready.schema_registry = Some(registry);
             workers.push(worker);
         }
@@ -421,7 +424,7 @@ async fn reconcile(
     }
 
     let note = |text| emit(Event::Note(text));
-    let (started, of_links) = links::start(env, links, clusters, deadline, note).await?;
+    let (started, of_links) = links::start(env, links, clusters, times.started + times.limit, note).await?;
     workers.extend(of_links);
     #[cfg(feature = "schemas")]
     for (cluster, ready) in clusters.iter().zip(&mut all).filter(|(cluster, _)| is_target(cluster)) {

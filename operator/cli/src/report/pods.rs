@@ -21,6 +21,8 @@ const CONCURRENCY: usize = 6;
 const ATTEMPTS_MAX: usize = 2;
 /// A description takes several calls in a row, each of which may time out.
 const CALLS_PER_DESCRIPTION: u32 = 6;
+/// The agent writes this file in every broker's pod. It names the replication listener and the node's certificate.
+const NODE_LOGIN: &str = "--command-config=/run/ottla/client.properties";
 const METRICS_PORTS: [&str; 3] = ["ottla-metrics", "ottla-agent", "http"];
 
 /// One file to get from a container.
@@ -99,10 +101,17 @@ pub async fn describe_clusters(kubectl: &Kubectl, pods: &[Value], collection: &m
 async fn describe_in(kubectl: &Kubectl, pod: &Value) -> Result<Value, String> {
     let name = text(&pod["metadata"]["name"]);
     let timeout = format!("--request-timeout={}ms", kubectl.request_timeout.as_millis());
-    let mut arguments =
-        vec!["exec", name, "--container=broker", "--", "ottla", "report", "--print-description", &timeout];
-    let bootstrap = unsecured_port(pod).map(|port| format!("--bootstrap-server=127.0.0.1:{port}"));
-    arguments.extend(bootstrap.as_deref());
+    let arguments = [
+        "exec",
+        name,
+        "--container=broker",
+        "--",
+        "ottla",
+        "report",
+        "--print-description",
+        NODE_LOGIN,
+        &timeout,
+    ];
 
     let patient = Kubectl {
         request_timeout: kubectl.request_timeout.saturating_mul(CALLS_PER_DESCRIPTION),
@@ -115,16 +124,6 @@ async fn describe_in(kubectl: &Kubectl, pod: &Value) -> Result<Value, String> {
         )
     })?;
     serde_json::from_str(&output).map_err(|error| format!("ottla in pod {name} did not print JSON: {error}"))
-}
-
-/// The replication port of a broker whose container has no client properties. A client listener may advertise addresses
-/// that the pod cannot reach.
-fn unsecured_port(pod: &Value) -> Option<u64> {
-    let broker = named(&pod["spec"]["containers"], "broker")?;
-    if named(&broker["env"], "OTTLA_COMMAND_CONFIG").is_some() {
-        return None;
-    }
-    named(&broker["ports"], "replication")?["containerPort"].as_u64()
 }
 
 fn downloads<'a>(pod: &'a Value, collection: &mut Collection) -> Vec<Download<'a>> {
