@@ -4,6 +4,7 @@
 //! retriable error are retried, so a retry does not repeat a change that was reported as successful.
 
 mod acls;
+mod attributed_topics;
 mod backup;
 mod clients;
 mod cluster;
@@ -32,6 +33,7 @@ mod traffic;
 mod transactions;
 mod users;
 
+pub use attributed_topics::AttributedTopic;
 pub use backup::{BackupState, NamedPoint, Recovery, RestoreState};
 pub use clients::{ClientConnection, ClientFilter, ConnectedClients, TopicUse};
 pub use cluster::{DescribedCluster, LogDir, LogDirReplica};

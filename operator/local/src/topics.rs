@@ -9,8 +9,8 @@ use std::slice::from_ref;
 use api::FileError;
 use api::kafka_mirror_link::Side;
 use client::{
-    AlterConfig, AlterConfigOp, Client, ClientError, ConfigResource, CreateTopic, NewPartitions,
-    call_separately, first_error,
+    AlterConfig, AlterConfigOp, AttributedTopic, Client, ClientError, ConfigResource, CreateTopic,
+    NewPartitions, call_separately, first_error,
 };
 use env::machine::Machine;
 use model::{ErrorCode, NodeId, TopicPartition};
@@ -278,14 +278,14 @@ impl TopicsPlan {
     }
 }
 
-/// Applies a plan. Each topic has its own requests, whose client id names its resource for the audit log. A change that
+/// Applies a plan. The client id of each request names its resource for the audit log. A change that
 /// the broker rejects becomes an error at the field that requested it.
 async fn apply(
     client: &Client<Machine>,
     desired: &BTreeMap<String, Topic>,
     plan: &TopicsPlan,
 ) -> Result<(), UpError> {
-    let mut failed: Vec<(String, ClientError)> = Vec::new();
+    let mut failed = Vec::from_iter(create(client, desired, &plan.creations).await);
     let mut record = |names: Vec<&String>, outcomes: Vec<Result<(), ClientError>>| {
         failed.extend(
             names
@@ -297,12 +297,6 @@ async fn apply(
     let client_for = |name: &str| {
         desired.get(name).map_or_else(|| client.clone(), |topic| client.on_behalf_of(&topic.attribution))
     };
-
-    let creations = plan.creations.iter().map(|topic| async {
-        first_error(client_for(&topic.name).create_topics(from_ref(topic), /* validate_only */ false).await)
-    });
-    let outcomes = call_separately(creations.collect()).await;
-    record(plan.creations.iter().map(|topic| &topic.name).collect(), outcomes);
 
     let growths = plan.growths.iter().map(|growth| async {
         first_error(
@@ -348,6 +342,23 @@ async fn apply(
     }
 
     if errors.is_empty() { Ok(()) } else { Err(UpError::File(errors)) }
+}
+
+/// Creates topics of `desired`, and returns the failures.
+async fn create(
+    client: &Client<Machine>,
+    desired: &BTreeMap<String, Topic>,
+    topics: &[CreateTopic],
+) -> BTreeMap<String, ClientError> {
+    let uses_default = topics.iter().any(|topic| topic.partition_count.is_none());
+    let default_count = if uses_default { gate::default_partition_count(client).await } else { 1 };
+
+    let attribute = |topic: &CreateTopic| AttributedTopic {
+        subject: desired[&topic.name].attribution.clone(),
+        topic: topic.clone(),
+    };
+    let topics: Vec<AttributedTopic> = topics.iter().map(attribute).collect();
+    client.create_attributed_topics(&topics, default_count).await
 }
 
 /// The reassignments that change these topics' replication factors, by topic.

@@ -405,7 +405,7 @@ async fn reconcile(
         let nodes = nodes.drain(..cluster.nodes.len()).collect();
         let began = env.now();
         let mut ready = cluster.reconcile(env, data_dir, times, nodes, links, &emit).await?;
-        // Each topic and user takes its own requests, so thousands would leave no time for the following steps.
+        // Each changed topic and user takes its own requests, so thousands would leave no time for the later steps.
         times.limit += env.now().saturating_since(began);
 
         // The credentials of a link are not for clients.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use admin::clients::Clients;
-use client::{Client, ClientError, call_separately};
+use client::{AttributedTopic, Client, ClientError, call_separately};
 use env::Env;
 use plan::managed::{ResourceEvent, Verdict};
 use plan::topics::policies::Policies;
@@ -293,12 +293,14 @@ async fn execute<E: Env>(
     brokers: Brokers<'_>,
     reports: &mut Vec<Report>,
 ) -> Vec<Task> {
-    let outcomes = call_separately(tasks.iter().map(|task| task.execute(client)).collect()).await;
+    let missing: Vec<AttributedTopic> = tasks.iter().filter_map(Task::creation).collect();
+    let mut not_created = kafka::create(client, &missing).await;
+    let outcomes = call_separately(tasks.iter().map(|task| task.change(client)).collect()).await;
 
     let mut failures = BTreeMap::new();
-    for (task, outcome) in tasks.iter().zip(outcomes) {
-        if let Err(error) = outcome {
-            let (name, topic) = task.desired();
+    for (task, changed) in tasks.iter().zip(outcomes) {
+        let (name, topic) = task.desired();
+        if let Some(error) = not_created.remove(name).or(changed.err()) {
             failures.insert(name.to_owned(), TopicError::new(&error, topic));
         }
     }
@@ -338,12 +340,19 @@ impl Task {
         })
     }
 
-    async fn execute<E: Env>(&self, client: &Client<E>) -> Result<(), ClientError> {
+    /// The topic to create, if it is missing.
+    fn creation(&self) -> Option<AttributedTopic> {
+        self.changes.is_none().then(|| AttributedTopic {
+            subject: self.resource.attribution(),
+            topic: kafka::creation(self.desired()),
+        })
+    }
+
+    /// Changes the topic, if it existed.
+    async fn change<E: Env>(&self, client: &Client<E>) -> Result<(), ClientError> {
+        let Some((_, changes)) = &self.changes else { return Ok(()) };
         let client = client.on_behalf_of(&self.resource.attribution());
-        match &self.changes {
-            None => kafka::create(&client, self.desired()).await,
-            Some((_, changes)) => kafka::change(&client, self.resource.object.topic_name(), changes).await,
-        }
+        kafka::change(&client, self.resource.object.topic_name(), changes).await
     }
 }
 

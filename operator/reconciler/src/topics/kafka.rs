@@ -1,13 +1,13 @@
-//! The requests that describe, create, change and delete topics. Reads and validations are batched. Each change has its
-//! own request, whose client id names the resource for the audit log.
+//! The requests that describe, create, change and delete topics. Each change and deletion has its own request, whose
+//! client id names the resource for the audit log.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::Violation;
 use client::{
-    AlterConfig, AlterConfigOp, Client, ClientError, ConfigEntry, ConfigResource, CreateTopic, NewPartitions,
-    RetryClass, first_error,
+    AlterConfig, AlterConfigOp, AttributedTopic, Client, ClientError, ConfigEntry, ConfigResource,
+    CreateTopic, NewPartitions, RetryClass, first_error,
 };
 use env::Env;
 use model::{ErrorCode, NodeId};
@@ -211,12 +211,17 @@ pub(super) async fn validate<E: Env>(
     failures
 }
 
-/// Creates a topic.
-pub(super) async fn create<E: Env>(client: &Client<E>, desired: DesiredTopic<'_>) -> Result<(), ClientError> {
-    first_error(client.create_topics(&[creation(desired)], /* validate_only */ false).await)
+/// Creates topics. Returns the failures.
+pub(super) async fn create<E: Env>(
+    client: &Client<E>,
+    topics: &[AttributedTopic],
+) -> BTreeMap<String, ClientError> {
+    let uses_default = topics.iter().any(|entry| entry.topic.partition_count.is_none());
+    let default_count = if uses_default { gate::default_partition_count(client).await } else { 1 };
+    client.create_attributed_topics(topics, default_count).await
 }
 
-fn creation((name, topic): DesiredTopic<'_>) -> CreateTopic {
+pub(super) fn creation((name, topic): DesiredTopic<'_>) -> CreateTopic {
     CreateTopic {
         name: name.to_owned(),
         partition_count: topic.requested_partitions(),
