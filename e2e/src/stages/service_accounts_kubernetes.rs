@@ -50,7 +50,10 @@ pub fn run(context: &Context) -> Result<Tally> {
 
         for (name, step) in steps {
             let started = Instant::now();
-            checks.check(name, step(lab, &pod));
+            // A step continues from the state that the previous one left.
+            if !checks.check(name, step(lab, &pod)) {
+                anyhow::bail!("the later steps did not run");
+            }
             println!("  {:5.1} s  {name}", started.elapsed().as_secs_f64());
         }
 

@@ -49,6 +49,7 @@ pub fn summarize(cluster: &Value, objects: &Objects) -> Value {
             "bootstrap",
             "securityProtocol",
             "saslMechanism",
+            "audience",
             "certificateNotAfter",
             "missingNames",
             "missingPrincipals",

@@ -90,7 +90,7 @@ fn rotate(lab: &Lab) -> Result<()> {
     lab.kubernetes.rotate_token_key(KeyRotation::Publish)?;
     eventually("the broker to load both keys", || {
         let log = lab.kubectl(&["logs", NODES[0]])?;
-        let has_both = |line: &str| line.contains("external-jwks.json") && line.contains("count=2");
+        let has_both = |line: &str| line.contains("external-jwks.json") && line.contains(r#""count":2,"#);
         ensure!(log.lines().any(has_both), "its log ends with {}", process::tail(&log, 5));
         Ok(())
     })?;

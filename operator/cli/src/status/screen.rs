@@ -236,6 +236,7 @@ fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {
         let fields = ["name", "bootstrap", "securityProtocol", "saslMechanism"];
         let mut parts: Vec<String> =
             fields.iter().filter_map(|key| Some(listener[key].as_str()?.to_owned())).collect();
+        parts.extend(listener["audience"].as_str().map(|audience| format!("audience {audience}")));
         parts
             .extend(listener["certificateNotAfter"].as_str().map(|time| format!("certificate until {time}")));
         if let names @ [_, ..] = items(&listener["missingNames"]) {

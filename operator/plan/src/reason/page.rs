@@ -29,6 +29,10 @@ whose retention is held. |
 | `TopicPoliciesReady` | clusters | Present with `topicPolicies`; `True` when the brokers enforce them. |
 | `TopicsCompliant` | clusters | Present with `topicPolicies`, except while nodes start or partitions are reassigned; \
 `False` if existing topics violate them. Only a warning. |
+| `SigningKeysCurrent` | clusters | Present with a listener for ServiceAccounts without `jwksUrl`; `True` when the \
+brokers' Secret has the API server's present keys. |
+| `ServiceAccountsRestricted` | clusters | Present with a listener for ServiceAccounts once its ACLs are known; `True` \
+when they are enforced and none allows anything to `User:*`. |
 | `KeytabsComplete` | clusters | Present with a Kerberos listener; `True` when its keytab has a key for \
 every advertised host. |
 | `SchemaRegistryReady` | clusters | Present while the schema registry is enabled; `True` when all its pods \

@@ -49,7 +49,7 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
 fn check_service_accounts(spec: &KafkaClusterSpec, findings: &mut Findings<'_>) {
     let only_logs_denials = spec.authorization.as_ref().is_some_and(|authorization| !authorization.enforce);
     if spec.accepts_service_accounts() && only_logs_denials {
-        let message = "every pod can log in with its ServiceAccount, and may do everything: set it to true";
+        let message = "every pod can log in with its ServiceAccount, and may do everything: set spec.authorization.enforce to true";
         findings.warning(Reason::OpenToAllPods, "spec.authorization.enforce", message.to_owned());
     }
 }
