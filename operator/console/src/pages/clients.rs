@@ -51,6 +51,6 @@ fn row(client: &ConnectedClient) -> Value {
         |names: Vec<&str>| json!({"names": names[..names.len().min(TOPICS_SHOWN_MAX)], "count": names.len()});
     let mut row = client.to_json();
     row["topics"] = json!({"written": cell(client.written()), "read": cell(client.read())});
-    row["connections"] = json!(client.connections.len());
+    row["connections"].take();
     row
 }

@@ -1,7 +1,7 @@
 // The connected clients of the cluster, or of one topic.
 
 import { h, listed } from "../lib/dom.js";
-import { bytes, counted, duration, UNKNOWN } from "../lib/format.js";
+import { bytes, duration, UNKNOWN } from "../lib/format.js";
 import { searchBox } from "../lib/forms.js";
 import { pagedTable } from "../lib/tables.js";
 import { empty, heading, muted, notice } from "../lib/widgets.js";
@@ -17,7 +17,6 @@ import { empty, heading, muted, notice } from "../lib/widgets.js";
  * @property {string} listener
  * @property {string | null} clientId
  * @property {string | null} software
- * @property {number} connections
  * @property {number} ageMs
  * @property {number} bytesIn
  * @property {number} bytesOut
@@ -45,7 +44,7 @@ function columns(view) {
   return [
     { title: "Principal", style: "name", sort: "", cell: (client) => client.principal },
     { title: "Client", style: "name", cell: (client) => twoLines(client.clientId || UNKNOWN, client.software ?? "unknown software") },
-    { title: "Address", cell: (client) => twoLines(client.host, `${client.listener}, ${counted(client.connections, "connection")}`) },
+    { title: "Address", cell: (client) => twoLines(client.host, client.listener) },
     { title: "Writes", style: "name", cell: (client) => topics(client, client.topics.written) },
     { title: "Reads", style: "name", cell: (client) => topics(client, client.topics.read) },
     { title: "Age", style: "number minor", cell: (client) => duration(client.ageMs / 1000) },
