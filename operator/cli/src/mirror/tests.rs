@@ -53,6 +53,7 @@ Clusters:    a -> b
 Workers:     2, last report 2 s ago
 Group sync:  4 s ago
 Promotion:   safe, with 250 records left to copy
+On source:   the clients are unknown (the workers have not listed them yet, or are older than 0.4.0)
 
 TOPIC    STATE       PARTITIONS   LAG   LAG-SECONDS   PROGRESS
 orders   Mirroring   3            250   1.5           [###############.....]  75%

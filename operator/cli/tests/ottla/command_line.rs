@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 74] = [
+const COMMANDS: [&str; 77] = [
     "",
     "topics",
     "topics create",
@@ -80,6 +80,9 @@ const COMMANDS: [&str; 74] = [
     "up",
     "example",
     "status",
+    "report",
+    "clients",
+    "whoami",
     "completion",
 ];
 
