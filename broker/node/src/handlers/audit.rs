@@ -48,7 +48,10 @@ pub(crate) struct Declaration<'a, Response> {
     repeats_for_group: Option<&'a str>,
 }
 
-type Describe<Response> = Box<dyn Fn(&Response, &Facts<'_>) -> Vec<Change> + Send + Sync>;
+type Describe<Response> = Box<dyn Fn(&Response, &Facts<'_>, Emit<'_>) + Send + Sync>;
+
+/// Records one change. A request can have so many that a list of them would exceed the memory reserved for it.
+type Emit<'a> = &'a mut dyn FnMut(Change);
 
 /// A request of an API that changes something.
 pub(crate) trait ChangeRequest: Request + Send + Sync + 'static {
@@ -62,8 +65,8 @@ pub(crate) trait ChangeRequest: Request + Send + Sync + 'static {
         None
     }
 
-    /// One change for each resource. If the request was abandoned, the response is the default one.
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change>;
+    /// Emits one change for each resource. If the request was abandoned, the response is the default one.
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>);
 }
 
 impl<R: ChangeRequest> DeclaredChanges for R {
@@ -74,7 +77,7 @@ impl<R: ChangeRequest> DeclaredChanges for R {
 
         let request = self.clone();
         let describe: Describe<R::Response> =
-            Box::new(move |response, facts| request.changes(response, facts));
+            Box::new(move |response, facts, emit| request.changes(response, facts, emit));
         Some(Declaration { describe, repeats_for_group: self.repeats_for_group() })
     }
 }

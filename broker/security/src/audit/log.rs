@@ -163,9 +163,7 @@ impl AuditLog {
         let priority =
             if may_have_changed && repeats.is_none() { LinePriority::High } else { LinePriority::Normal };
 
-        for object in ocsf::objects(event, repeats) {
-            self.write(object, priority);
-        }
+        ocsf::for_each_object(event, repeats, &|object| self.write(object, priority));
     }
 
     fn write(&self, object: serde_json::Value, priority: LinePriority) {

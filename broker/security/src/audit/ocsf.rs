@@ -4,7 +4,7 @@
 //! hidden behind others.
 
 use model::TimestampMs;
-use serde_json::{Map, Value as Json, json};
+use serde_json::{Value as Json, json};
 
 use super::repeats::Occurrences;
 use super::{Action, AuditPolicy, Event, Lifecycle, Origin, Resource, Status, Value, text};
@@ -27,8 +27,8 @@ const OTHER_PROTOCOL: u32 = 99;
 /// The user of a failed login that names none. Every principal has a colon, so none has this name.
 const UNKNOWN_USER: &str = "unknown";
 
-/// The objects of one event, or of the summary of its repeats.
-pub(super) fn objects(event: &Event, repeats: Option<Occurrences>) -> Vec<Json> {
+/// Builds the objects of one event, or of the summary of its repeats, one at a time.
+pub(super) fn for_each_object(event: &Event, repeats: Option<Occurrences>, write: &dyn Fn(Json)) {
     let mut object = action_fields(&event.action);
     object["metadata"]["log_name"] = json!(event.class.name());
     add_actor(&mut object, event);
@@ -41,8 +41,10 @@ pub(super) fn objects(event: &Event, repeats: Option<Occurrences>) -> Vec<Json> 
     }
 
     match &event.action {
-        Action::Request { resource, .. } => with_data(object, resource, &event.status),
-        Action::Login { .. } => vec![object],
+        Action::Request { resource, .. } if !resource.data.is_empty() => {
+            write_parts(object, resource, &event.status, write)
+        }
+        Action::Request { .. } | Action::Login { .. } => write(object),
     }
 }
 
@@ -143,54 +145,51 @@ fn add_status(object: &mut Json, status: &Status) {
     object["status_code"] = json!(status_code);
 }
 
-/// A copy of the object for each part of the resource's data.
-fn with_data(mut object: Json, resource: &Resource, status: &Status) -> Vec<Json> {
-    let mut parts = split_data(resource);
-    if parts.is_empty() {
-        return vec![object];
-    }
+/// Writes a copy of the object for each part of the resource's data.
+fn write_parts(mut object: Json, resource: &Resource, status: &Status, write: &dyn Fn(Json)) {
+    let mut entry_counts = entries_per_part(resource);
 
     // Nothing has validated the data of a failed request, so it could fill the log.
-    if matches!(status, Status::Failure(_)) && parts.len() > 1 {
-        parts.truncate(1);
-        object["unmapped"]["omitted_entries"] = json!(resource.data.len() - parts[0].len());
+    if matches!(status, Status::Failure(_)) && entry_counts.len() > 1 {
+        entry_counts.truncate(1);
+        object["unmapped"]["omitted_entries"] = json!(resource.data.len() - entry_counts[0]);
     }
 
-    let part_count = parts.len();
-    let mut objects = vec![object; part_count];
-    for (index, (object, data)) in objects.iter_mut().zip(parts).enumerate() {
-        object["resources"][0]["data"] = Json::Object(data);
-        if part_count > 1 {
-            object["unmapped"]["part"] = json!(index + 1);
-            object["unmapped"]["parts"] = json!(part_count);
+    let mut entries = resource.data.iter().map(|(key, value)| (key.clone(), entry_value(value)));
+    for (index, &entry_count) in entry_counts.iter().enumerate() {
+        let mut part = object.clone();
+        part["resources"][0]["data"] = entries.by_ref().take(entry_count).collect();
+        if entry_counts.len() > 1 {
+            part["unmapped"]["part"] = json!(index + 1);
+            part["unmapped"]["parts"] = json!(entry_counts.len());
         }
+        write(part);
     }
-    objects
 }
 
-fn split_data(resource: &Resource) -> Vec<Map<String, Json>> {
-    let mut parts = Vec::new();
-    let mut part = Map::new();
-    let mut part_bytes = 0;
+fn entries_per_part(resource: &Resource) -> Vec<usize> {
+    let mut entry_counts = Vec::new();
+    let mut free_bytes = 0;
     for (key, value) in &resource.data {
         let size_bytes = entry_bytes(key, value);
         assert!(size_bytes <= DATA_BYTES_MAX, "a resource shortens its keys and values");
-        if part_bytes + size_bytes > DATA_BYTES_MAX {
-            parts.push(std::mem::take(&mut part));
-            part_bytes = 0;
+
+        match entry_counts.last_mut() {
+            Some(entry_count) if size_bytes <= free_bytes => *entry_count += 1,
+            _ => {
+                entry_counts.push(1);
+                free_bytes = DATA_BYTES_MAX;
+            }
         }
-
-        let value = match value {
-            Value::Fact(value) => json!(value),
-            Value::Requested(to) => json!({"to": to}),
-            Value::Changed { from, to } => json!({"from": from, "to": to}),
-        };
-        part.insert(key.clone(), value);
-        part_bytes += size_bytes;
+        free_bytes -= size_bytes;
     }
+    entry_counts
+}
 
-    if !part.is_empty() {
-        parts.push(part);
+fn entry_value(value: &Value) -> Json {
+    match value {
+        Value::Fact(value) => json!(value),
+        Value::Requested(to) => json!({"to": to}),
+        Value::Changed { from, to } => json!({"from": from, "to": to}),
     }
-    parts
 }

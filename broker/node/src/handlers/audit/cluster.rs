@@ -3,14 +3,14 @@
 use security::acl::CLUSTER_NAME;
 use security::audit::{Activity, Resource, Value};
 
-use super::{Change, ChangeRequest, Facts, Sender, joined, results_by_key, top_level_error_or};
+use super::{Change, ChangeRequest, Emit, Facts, Sender, joined, results_by_key, top_level_error_or};
 
 impl ChangeRequest for wire::UpdateFeaturesRequest {
     fn is_change(&self, _: &dyn Sender) -> bool {
         !self.validate_only
     }
 
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let results =
             results_by_key(response.results.iter().map(|result| (&result.feature, result.error_code)));
 
@@ -35,12 +35,12 @@ impl ChangeRequest for wire::UpdateFeaturesRequest {
                 error_code: top_level_error_or(response.error_code, Some(own_result)),
             }
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
 impl ChangeRequest for wire::AddRaftVoterRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let endpoints = self
             .listeners
             .iter()
@@ -48,35 +48,35 @@ impl ChangeRequest for wire::AddRaftVoterRequest {
         let mut voter = Resource::new("voter", &self.voter_id.to_string());
         voter.set_fact("directory_id", self.voter_directory_id);
         voter.set_fact("endpoints", joined(endpoints));
-        only_change(Activity::Create, voter, response.error_code)
+        emit(only_change(Activity::Create, voter, response.error_code));
     }
 }
 
 impl ChangeRequest for wire::RemoveRaftVoterRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let mut voter = Resource::new("voter", &self.voter_id.to_string());
         voter.set_fact("directory_id", self.voter_directory_id);
-        only_change(Activity::Delete, voter, response.error_code)
+        emit(only_change(Activity::Delete, voter, response.error_code));
     }
 }
 
 impl ChangeRequest for wire::UnregisterBrokerRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
-        only_change(
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
+        emit(only_change(
             Activity::Delete,
             Resource::new("broker", &self.broker_id.to_string()),
             response.error_code,
-        )
+        ));
     }
 }
 
 impl ChangeRequest for wire::UnregisterControllerRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
-        only_change(
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
+        emit(only_change(
             Activity::Delete,
             Resource::new("controller", &self.controller_id.to_string()),
             response.error_code,
-        )
+        ));
     }
 }
 
@@ -85,7 +85,7 @@ impl ChangeRequest for wire::ManageBackupRequest {
         self.action != "CheckDelete"
     }
 
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let activity = match self.action.as_str() {
             "Create" => Activity::Create,
             "Delete" | "CancelRestore" => Activity::Delete,
@@ -106,20 +106,20 @@ impl ChangeRequest for wire::ManageBackupRequest {
         for (key, value) in fields.into_iter().filter(|(_, value)| !value.is_empty()) {
             backup.set_fact(key, value);
         }
-        only_change(activity, backup, response.error_code)
+        emit(only_change(activity, backup, response.error_code));
     }
 }
 
 impl ChangeRequest for wire::AlterResourceOwnersRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let mut owners = Resource::new("resource-owners", CLUSTER_NAME);
         for altered in &self.owners {
             owners.set(&altered.key, Value::Requested(altered.owner.clone()));
         }
-        only_change(Activity::Update, owners, response.error_code)
+        emit(only_change(Activity::Update, owners, response.error_code));
     }
 }
 
-fn only_change(activity: Activity, resource: Resource, error_code: i16) -> Vec<Change> {
-    vec![Change { activity, resource, error_code: Some(error_code) }]
+fn only_change(activity: Activity, resource: Resource, error_code: i16) -> Change {
+    Change { activity, resource, error_code: Some(error_code) }
 }

@@ -8,7 +8,7 @@ use controller::config::{
 use image::{ConfigResource, ConfigResourceType};
 use security::audit::{Activity, Resource, Value};
 
-use super::{Change, ChangeRequest, Facts, Sender, is_success};
+use super::{Change, ChangeRequest, Emit, Facts, Sender, is_success};
 
 const HIDDEN: &str = "[hidden]";
 /// The operation of IncrementalAlterConfigs whose value means nothing.
@@ -19,7 +19,7 @@ impl ChangeRequest for wire::AlterConfigsRequest {
         !self.validate_only
     }
 
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let changes = self.resources.iter().enumerate().map(|(index, altered)| {
             let target = ConfigResource::new(
                 ConfigResourceType::from_id(altered.resource_type),
@@ -30,7 +30,7 @@ impl ChangeRequest for wire::AlterConfigsRequest {
             let error_code = response.responses.get(index).map(|result| result.error_code);
             config_change(&target, requested.collect(), error_code, facts)
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
@@ -39,7 +39,7 @@ impl ChangeRequest for wire::IncrementalAlterConfigsRequest {
         !self.validate_only
     }
 
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let changes = self.resources.iter().enumerate().map(|(index, altered)| {
             let target = ConfigResource::new(
                 ConfigResourceType::from_id(altered.resource_type),
@@ -52,7 +52,7 @@ impl ChangeRequest for wire::IncrementalAlterConfigsRequest {
             let error_code = response.responses.get(index).map(|result| result.error_code);
             config_change(&target, requested.collect(), error_code, facts)
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 

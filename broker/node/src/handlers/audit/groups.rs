@@ -3,10 +3,10 @@
 use security::audit::{Activity, Resource, Value};
 
 use super::partitions::ChangesByResult;
-use super::{Change, ChangeRequest, Facts, Sender, partition_key, results_by_key, top_level_error_or};
+use super::{Change, ChangeRequest, Emit, Facts, Sender, partition_key, results_by_key, top_level_error_or};
 
 impl ChangeRequest for wire::DeleteGroupsRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let results =
             results_by_key(response.results.iter().map(|result| (&result.group_id, result.error_code)));
 
@@ -15,7 +15,7 @@ impl ChangeRequest for wire::DeleteGroupsRequest {
             resource: Resource::new("group", group_id),
             error_code: results.get(group_id).copied(),
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
@@ -30,13 +30,14 @@ impl ChangeRequest for wire::OffsetCommitRequest {
         Some(&self.group_id)
     }
 
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
-        let mut changes = ChangesByResult::new("group", Activity::Update);
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
+        let mut changes = ChangesByResult::new("group", Activity::Update, emit);
         if facts.is_repeat && !facts.is_in_doubt {
             for result in response.topics.iter().flat_map(|topic| &topic.partitions) {
                 changes.resource(&self.group_id, Some(result.error_code));
             }
-            return changes.into_changes();
+            changes.finish();
+            return;
         }
 
         let results = results_by_key(response.topics.iter().flat_map(|topic| {
@@ -55,17 +56,17 @@ impl ChangeRequest for wire::OffsetCommitRequest {
                 changes.resource(&self.group_id, results.get(&key).copied()).set(&key, value);
             }
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 
 impl ChangeRequest for wire::OffsetDeleteRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let results = results_by_key(response.topics.iter().flat_map(|topic| {
             topic.partitions.iter().map(|result| ((&topic.name, result.partition_index), result.error_code))
         }));
 
-        let mut changes = ChangesByResult::new("group", Activity::Delete);
+        let mut changes = ChangesByResult::new("group", Activity::Delete, emit);
         for topic in &self.topics {
             for index in topic.partitions.iter().map(|partition| partition.partition_index) {
                 let error_code =
@@ -74,7 +75,7 @@ impl ChangeRequest for wire::OffsetDeleteRequest {
                 changes.resource(&self.group_id, error_code).set(&key, facts.replaced(&key, None));
             }
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 
@@ -84,8 +85,8 @@ impl ChangeRequest for wire::LeaveGroupRequest {
         !sender.is_group_member()
     }
 
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
-        let mut changes = ChangesByResult::new("group", Activity::Update);
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
+        let mut changes = ChangesByResult::new("group", Activity::Update, emit);
 
         // Up to version 2, a request has one member and no list.
         if !self.member_id.is_empty() {
@@ -97,12 +98,12 @@ impl ChangeRequest for wire::LeaveGroupRequest {
             let group = changes.resource(&self.group_id, top_level_error_or(response.error_code, own_result));
             group.set_fact(member.group_instance_id.as_ref().unwrap_or(&member.member_id), "removed");
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 
 impl ChangeRequest for wire::AlterShareGroupOffsetsRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let results = results_by_key(response.responses.iter().flat_map(|topic| {
             topic
                 .partitions
@@ -110,7 +111,7 @@ impl ChangeRequest for wire::AlterShareGroupOffsetsRequest {
                 .map(|result| ((&topic.topic_name, result.partition_index), result.error_code))
         }));
 
-        let mut changes = ChangesByResult::new("group", Activity::Update);
+        let mut changes = ChangesByResult::new("group", Activity::Update, emit);
         for topic in &self.topics {
             for partition in &topic.partitions {
                 let own_result = results.get(&(&topic.topic_name, partition.partition_index)).copied();
@@ -121,20 +122,20 @@ impl ChangeRequest for wire::AlterShareGroupOffsetsRequest {
                 group.set(&key, Value::Requested(Some(partition.start_offset.to_string())));
             }
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 
 impl ChangeRequest for wire::DeleteShareGroupOffsetsRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let results =
             results_by_key(response.responses.iter().map(|result| (&result.topic_name, result.error_code)));
 
-        let mut changes = ChangesByResult::new("group", Activity::Delete);
+        let mut changes = ChangesByResult::new("group", Activity::Delete, emit);
         for topic in &self.topics {
             let error_code = top_level_error_or(response.error_code, results.get(&topic.topic_name).copied());
             changes.resource(&self.group_id, error_code).set(&topic.topic_name, Value::Requested(None));
         }
-        changes.into_changes()
+        changes.finish();
     }
 }

@@ -9,7 +9,7 @@ use model::{ErrorCode, PartitionIndex};
 use security::acl::CLUSTER_NAME;
 use security::audit::{Activity, Resource, Value};
 
-use super::{Change, ChangeRequest, Facts, Sender, joined, results_by_key, top_level_error_or};
+use super::{Change, ChangeRequest, Emit, Facts, Sender, joined, results_by_key, top_level_error_or};
 
 /// The election type that may lose records.
 const UNCLEAN_ELECTION: i8 = 1;
@@ -19,43 +19,47 @@ pub(crate) fn partition_key(topic: &str, partition: i32) -> String {
     format!("{topic}-{partition}")
 }
 
-/// Collects entries into one change for each resource and result.
+/// Collects the consecutive entries of a resource into one change for each result.
 pub(super) struct ChangesByResult<'a> {
     kind: &'static str,
     activity: Activity,
-    resources: BTreeMap<(&'a str, Option<i16>), Resource>,
+    emit: Emit<'a>,
+    /// The current resource.
+    name: &'a str,
+    by_result: BTreeMap<Option<i16>, Resource>,
 }
 
 impl<'a> ChangesByResult<'a> {
-    pub(super) fn new(kind: &'static str, activity: Activity) -> Self {
-        Self { kind, activity, resources: BTreeMap::new() }
+    pub(super) fn new(kind: &'static str, activity: Activity, emit: Emit<'a>) -> Self {
+        Self { kind, activity, emit, name: "", by_result: BTreeMap::new() }
     }
 
     pub(super) fn resource(&mut self, name: &'a str, error_code: Option<i16>) -> &mut Resource {
-        self.resources.entry((name, error_code)).or_insert_with(|| Resource::new(self.kind, name))
+        if name != self.name {
+            self.finish();
+            self.name = name;
+        }
+        self.by_result.entry(error_code).or_insert_with(|| Resource::new(self.kind, name))
     }
 
-    pub(super) fn into_changes(self) -> Vec<Change> {
-        let activity = self.activity;
-        self.resources
-            .into_iter()
-            .map(|((_, error_code), resource)| Change { activity, resource, error_code })
-            .collect()
+    /// Emits the changes of the current resource.
+    pub(super) fn finish(&mut self) {
+        for (error_code, resource) in std::mem::take(&mut self.by_result) {
+            (self.emit)(Change { activity: self.activity, resource, error_code });
+        }
     }
 }
 
 impl ChangeRequest for wire::AlterPartitionReassignmentsRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
-        let results = results_by_key(response.responses.iter().flat_map(|topic| {
-            topic.partitions.iter().map(|result| ((&topic.name, result.partition_index), result.error_code))
-        }));
-
-        let mut changes = ChangesByResult::new("topic", Activity::Update);
+    /// Without a top-level error, the response has a result for each entry of the request, in order.
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
+        let mut results = response.responses.iter().flat_map(|topic| &topic.partitions);
+        let mut changes = ChangesByResult::new("topic", Activity::Update, emit);
         for topic in &self.topics {
             for partition in &topic.partitions {
                 let index = partition.partition_index;
                 let error_code =
-                    top_level_error_or(response.error_code, results.get(&(&topic.name, index)).copied());
+                    top_level_error_or(response.error_code, results.next().map(|result| result.error_code));
                 let replicas_in = |image| Some(joined(&registration(image, &topic.name, index)?.replicas));
 
                 // A request without replicas cancels a reassignment.
@@ -67,12 +71,12 @@ impl ChangeRequest for wire::AlterPartitionReassignmentsRequest {
                 changes.resource(&topic.name, error_code).set(&partition_key(&topic.name, index), value);
             }
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 
 impl ChangeRequest for wire::ElectLeadersRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let election_type = if self.election_type == UNCLEAN_ELECTION { "UNCLEAN" } else { "PREFERRED" };
 
         // Only the response lists the partitions of a request for all of them.
@@ -80,14 +84,11 @@ impl ChangeRequest for wire::ElectLeadersRequest {
         if has_failed && response.replica_election_results.is_empty() {
             let mut resource = Resource::new("cluster", CLUSTER_NAME);
             resource.set_fact("election_type", election_type);
-            return vec![Change {
-                activity: Activity::Update,
-                resource,
-                error_code: Some(response.error_code),
-            }];
+            emit(Change { activity: Activity::Update, resource, error_code: Some(response.error_code) });
+            return;
         }
 
-        let mut changes = ChangesByResult::new("topic", Activity::Update);
+        let mut changes = ChangesByResult::new("topic", Activity::Update, emit);
         for topic in &response.replica_election_results {
             let needed = topic
                 .partition_result
@@ -106,12 +107,12 @@ impl ChangeRequest for wire::ElectLeadersRequest {
                 resource.set(&partition_key(&topic.topic, result.partition_id), value);
             }
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 
 impl ChangeRequest for wire::AlterReplicaLogDirsRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let results = results_by_key(response.results.iter().flat_map(|topic| {
             topic
                 .partitions
@@ -119,7 +120,7 @@ impl ChangeRequest for wire::AlterReplicaLogDirsRequest {
                 .map(|result| ((&topic.topic_name, result.partition_index), result.error_code))
         }));
 
-        let mut changes = ChangesByResult::new("topic", Activity::Update);
+        let mut changes = ChangesByResult::new("topic", Activity::Update, emit);
         for dir in &self.dirs {
             for topic in &dir.topics {
                 for &index in &topic.partitions {
@@ -129,14 +130,14 @@ impl ChangeRequest for wire::AlterReplicaLogDirsRequest {
                 }
             }
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 
 impl ChangeRequest for wire::DeleteRecordsRequest {
     /// The response has a result for each entry of the request, in order.
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
-        let mut changes = ChangesByResult::new("topic", Activity::Delete);
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
+        let mut changes = ChangesByResult::new("topic", Activity::Delete, emit);
         let mut results = response.topics.iter().flat_map(|topic| &topic.partitions);
         for topic in &self.topics {
             for partition in &topic.partitions {
@@ -150,7 +151,7 @@ impl ChangeRequest for wire::DeleteRecordsRequest {
                 resource.set(&key, facts.replaced(&key, Some(start.to_string())));
             }
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 
@@ -160,7 +161,7 @@ impl ChangeRequest for wire::WriteTxnMarkersRequest {
         !sender.is_node()
     }
 
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let mut results = Vec::new();
         for marker in &response.markers {
             for topic in &marker.topics {
@@ -172,7 +173,7 @@ impl ChangeRequest for wire::WriteTxnMarkersRequest {
         }
         let results = results_by_key(results);
 
-        let mut changes = ChangesByResult::new("topic", Activity::Update);
+        let mut changes = ChangesByResult::new("topic", Activity::Update, emit);
         for marker in &self.markers {
             let marker_type = if marker.transaction_result { "COMMIT" } else { "ABORT" };
             for topic in &marker.topics {
@@ -184,7 +185,7 @@ impl ChangeRequest for wire::WriteTxnMarkersRequest {
                 }
             }
         }
-        changes.into_changes()
+        changes.finish();
     }
 }
 

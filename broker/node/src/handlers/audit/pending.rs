@@ -15,7 +15,7 @@ use security::audit::{Action, Actor, Event, EventClass, Status};
 use wire::{ApiKey, CreateTopicsResponse};
 
 use super::trail::{Notes, Progress};
-use super::{Change, DeclaredChanges, Describe, Facts, Sender, Trail, topics};
+use super::{Change, DeclaredChanges, Describe, Emit, Facts, Sender, Trail, topics};
 use crate::config::ListenerRole;
 use crate::context::NodeContext;
 use crate::handlers::Call;
@@ -94,7 +94,7 @@ impl<Response: Default, E: Env> PendingChanges<Response, E> {
 
     fn record_once(&mut self, response: &Response, ending: Ending) {
         if let Some(recorder) = self.recorder.take() {
-            recorder.record(&|facts| (self.describe)(response, facts), ending);
+            recorder.record(&|facts, emit| (self.describe)(response, facts, emit), ending);
         }
     }
 }
@@ -104,7 +104,8 @@ impl<E: Env> PendingChanges<CreateTopicsResponse, E> {
     pub(crate) fn for_automatic_creation(call: &Call<E>, topic: &str) -> Option<Self> {
         let recorder = Recorder::new(call, RequestKind::AutomaticCreation)?;
         let topic = topic.to_owned();
-        let describe: Describe<_> = Box::new(move |response, _| topics::automatic_creation(&topic, response));
+        let describe: Describe<_> =
+            Box::new(move |response, _, emit| topics::automatic_creation(&topic, response, emit));
         Some(Self { describe, recorder: Some(recorder) })
     }
 }
@@ -134,7 +135,7 @@ impl<E: Env> Recorder<E> {
         }))
     }
 
-    fn record(self, describe: &dyn Fn(&Facts<'_>) -> Vec<Change>, ending: Ending) {
+    fn record(self, describe: &dyn Fn(&Facts<'_>, Emit<'_>), ending: Ending) {
         let pending_count = self.peer.unrecorded_change_count.fetch_sub(1, Ordering::Relaxed);
         assert!(pending_count > 0, "every recorder is counted");
 
@@ -152,11 +153,12 @@ impl<E: Env> Recorder<E> {
         };
         let first_offset = change.as_ref().and_then(|change| change.first_offset);
 
-        for (index, Change { activity, resource, error_code }) in describe(&facts).into_iter().enumerate() {
-            let is_local = is_local.get(index) == Some(&true);
+        let mut is_local = is_local.into_iter();
+        describe(&facts, &mut |Change { activity, resource, error_code }| {
+            let is_local = is_local.next() == Some(true);
             let progress = if is_local { Progress::Settled } else { progress };
             if progress == Progress::RecordedByController {
-                continue;
+                return;
             }
 
             let status = status(error_code, progress, ending);
@@ -169,7 +171,7 @@ impl<E: Env> Recorder<E> {
                 metadata_offset,
             };
             self.write(Event { class: EventClass::Changes, actor: self.actor.clone(), action, status });
-        }
+        });
     }
 
     fn write(&self, event: Event) {

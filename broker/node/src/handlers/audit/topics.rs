@@ -8,7 +8,7 @@ use security::audit::{Activity, Resource, Value};
 use wire::create_topics_response::CreatableTopicResult;
 
 use super::configs::recorded_value;
-use super::{Change, ChangeRequest, Facts, Sender, partition_key, results_by_key};
+use super::{Change, ChangeRequest, Emit, Facts, Sender, partition_key, results_by_key};
 
 impl ChangeRequest for wire::CreateTopicsRequest {
     /// A broker records its automatic creations itself, with their clients.
@@ -16,7 +16,7 @@ impl ChangeRequest for wire::CreateTopicsRequest {
         !self.validate_only && !sender.is_node()
     }
 
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let results: BTreeMap<_, _> = response.topics.iter().map(|result| (&result.name, result)).collect();
 
         let changes = self.topics.iter().map(|topic| {
@@ -26,14 +26,16 @@ impl ChangeRequest for wire::CreateTopicsRequest {
             }
             change
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
 /// Nothing if another client's request has created the topic first.
-pub(super) fn automatic_creation(name: &str, response: &wire::CreateTopicsResponse) -> Vec<Change> {
+pub(super) fn automatic_creation(name: &str, response: &wire::CreateTopicsResponse, emit: Emit<'_>) {
     let change = creation(name, response.topics.first());
-    if change.error_code == Some(ErrorCode::TopicAlreadyExists.code()) { Vec::new() } else { vec![change] }
+    if change.error_code != Some(ErrorCode::TopicAlreadyExists.code()) {
+        emit(change);
+    }
 }
 
 fn creation(name: &str, result: Option<&CreatableTopicResult>) -> Change {
@@ -51,7 +53,7 @@ fn set_initial_config(topic: &mut Resource, key: &str, value: Option<&str>) {
 }
 
 impl ChangeRequest for wire::DeleteTopicsRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let results = results_by_key(response.responses.iter().map(|result| {
             (facts.topic_name(result.name.as_deref().unwrap_or_default(), result.topic_id), result.error_code)
         }));
@@ -69,7 +71,7 @@ impl ChangeRequest for wire::DeleteTopicsRequest {
             }
             Change { activity: Activity::Delete, resource, error_code }
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
@@ -78,7 +80,7 @@ impl ChangeRequest for wire::CreatePartitionsRequest {
         !self.validate_only
     }
 
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let results = results_by_key(response.results.iter().map(|result| (&result.name, result.error_code)));
 
         let changes = self.topics.iter().map(|topic| {
@@ -89,12 +91,12 @@ impl ChangeRequest for wire::CreatePartitionsRequest {
             );
             Change { activity: Activity::Update, resource, error_code: results.get(&topic.name).copied() }
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
 impl ChangeRequest for wire::AlterMirrorTopicsRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let results = results_by_key(response.topics.iter().map(|result| (&result.name, result.error_code)));
         let if_set = |text: &str| (!text.is_empty()).then(|| text.to_owned());
 
@@ -114,7 +116,7 @@ impl ChangeRequest for wire::AlterMirrorTopicsRequest {
             }
             Change { activity: Activity::Update, resource, error_code: results.get(&topic.name).copied() }
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
@@ -123,7 +125,7 @@ impl ChangeRequest for wire::RestoreTopicRequest {
         !self.validate_only
     }
 
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let mut resource = Resource::new("topic", &self.topic);
         for config in &self.configs {
             set_initial_config(&mut resource, &config.name, Some(&config.value));
@@ -140,7 +142,7 @@ impl ChangeRequest for wire::RestoreTopicRequest {
         if response.topic_id != Uuid::ZERO {
             resource.set_fact("topic_id", response.topic_id);
         }
-        vec![Change { activity: Activity::Create, resource, error_code: Some(response.error_code) }]
+        emit(Change { activity: Activity::Create, resource, error_code: Some(response.error_code) });
     }
 }
 

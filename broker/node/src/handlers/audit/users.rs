@@ -11,13 +11,13 @@ use security::audit::{Activity, Resource, Value};
 use security::scram::ScramMechanism;
 use wire::delete_acls_request::DeleteAclsFilter;
 
-use super::{Change, ChangeRequest, Facts, Sender, is_success, joined, results_by_key};
+use super::{Change, ChangeRequest, Emit, Facts, Sender, is_success, joined, results_by_key};
 
 /// The text of a filter's field that matches everything.
 const ANY: &str = "<any>";
 
 impl ChangeRequest for wire::CreateAclsRequest {
-    fn changes(&self, response: &Self::Response, _: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
         let changes = self.creations.iter().enumerate().map(|(index, creation)| {
             let acl = Acl {
                 resource_type: ResourceType::from_code(creation.resource_type),
@@ -31,14 +31,13 @@ impl ChangeRequest for wire::CreateAclsRequest {
             let error_code = response.results.get(index).map(|result| result.error_code);
             Change { activity: Activity::Create, resource: acl_resource("acl", &acl), error_code }
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
 impl ChangeRequest for wire::DeleteAclsRequest {
     /// Each ACL that the filters have matched, and each filter that has failed.
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
-        let mut changes = Vec::new();
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let result_of_filter =
             |index: usize| response.filter_results.get(index).map(|result| result.error_code);
 
@@ -46,21 +45,16 @@ impl ChangeRequest for wire::DeleteAclsRequest {
         for difference in facts.after.iter().flat_map(|after| facts.before.image.acls.diff(&after.acls)) {
             if let DiffItem::Remove(_, entry) = difference {
                 let resource = acl_resource("acl", &controller::acl_of(entry));
-                changes.push(Change { activity: Activity::Delete, resource, error_code });
+                emit(Change { activity: Activity::Delete, resource, error_code });
             }
         }
 
         for (index, filter) in self.filters.iter().enumerate() {
             let error_code = result_of_filter(index);
             if !is_success(error_code) {
-                changes.push(Change {
-                    activity: Activity::Delete,
-                    resource: filter_resource(filter),
-                    error_code,
-                });
+                emit(Change { activity: Activity::Delete, resource: filter_resource(filter), error_code });
             }
         }
-        changes
     }
 }
 
@@ -95,7 +89,7 @@ impl ChangeRequest for wire::AlterClientQuotasRequest {
         !self.validate_only
     }
 
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let results = results_by_key(response.entries.iter().map(|result| {
             let parts = result.entity.iter().map(|part| (part.entity_type.clone(), part.entity_name.clone()));
             (ClientQuotaEntity(parts.collect()), result.error_code)
@@ -127,12 +121,12 @@ impl ChangeRequest for wire::AlterClientQuotasRequest {
             }
             Change { activity: Activity::Update, resource, error_code }
         });
-        changes.collect()
+        changes.for_each(emit);
     }
 }
 
 impl ChangeRequest for wire::AlterUserScramCredentialsRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let results =
             results_by_key(response.results.iter().map(|result| (result.user.as_str(), result.error_code)));
 
@@ -157,26 +151,26 @@ impl ChangeRequest for wire::AlterUserScramCredentialsRequest {
         let deleted = self.deletions.iter().map(|deletion| change(&deletion.name, deletion.mechanism, None));
         let upserted =
             self.upsertions.iter().map(|new| change(&new.name, new.mechanism, Some(new.iterations)));
-        deleted.chain(upserted).collect()
+        deleted.chain(upserted).for_each(emit);
     }
 }
 
 impl ChangeRequest for wire::CreateDelegationTokenRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
-        vec![token_change(Activity::Create, response.error_code, facts)]
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
+        emit(token_change(Activity::Create, response.error_code, facts));
     }
 }
 
 impl ChangeRequest for wire::RenewDelegationTokenRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
-        vec![token_change(Activity::Update, response.error_code, facts)]
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
+        emit(token_change(Activity::Update, response.error_code, facts));
     }
 }
 
 impl ChangeRequest for wire::ExpireDelegationTokenRequest {
-    fn changes(&self, response: &Self::Response, facts: &Facts<'_>) -> Vec<Change> {
+    fn changes(&self, response: &Self::Response, facts: &Facts<'_>, emit: Emit<'_>) {
         let activity = if self.expiry_time_period_ms < 0 { Activity::Delete } else { Activity::Update };
-        vec![token_change(activity, response.error_code, facts)]
+        emit(token_change(activity, response.error_code, facts));
     }
 }
 

@@ -8,12 +8,14 @@ mod schema;
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use client::{CreateTopic, OffsetCommit};
 use model::{Offset, PartitionIndex, TopicPartition, Uuid};
 use ottla_node::{MemoryConfig, NodeConfig};
 use security::acl::{Acl, AuthorizerConfig, Operation, PatternType, Permission, ResourceType};
+use security::audit::{AuditSink, LINE_BYTES_MAX, LinePriority};
 use sim::{SimEnv, World};
 use wire::metadata_request::MetadataRequestTopic;
 use wire::offset_fetch_request::OffsetFetchRequestTopic;
@@ -35,6 +37,20 @@ const RESPONSE_BYTES_MAX: usize = 4 * MIB;
 /// What a request may take besides: simulated sockets and files, and state that is sent at most twice.
 const OTHER_BYTES: usize = 3 * MIB / 2;
 
+/// Makes a node build its audit events, which takes a request's memory too.
+#[derive(Debug)]
+struct DiscardedLines;
+
+impl AuditSink for DiscardedLines {
+    fn write(&self, line: String, _: LinePriority) {
+        assert!(line.len() < LINE_BYTES_MAX);
+    }
+
+    fn dropped_count(&self) -> u64 {
+        0
+    }
+}
+
 /// A node with a topic, a group whose offsets have large metadata, and a large ACL.
 struct Fixture {
     world: World,
@@ -52,6 +68,7 @@ impl Fixture {
             NodeConfig { memory, auto_create_topics: false, offsets_topic_partition_count: 1, ..config() };
         config.security.authorizer =
             Some(AuthorizerConfig { allows_resources_without_acls: !denies, ..Default::default() });
+        config.audit.sink = Some(Arc::new(DiscardedLines));
 
         let topic_id = world.block_on(async {
             format(&host).await;
