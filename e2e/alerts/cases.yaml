@@ -262,6 +262,17 @@ KafkaCorruptSegments:
   series:
     'ottla_log_corrupt_segments{$broker0}': 1x3 0x12
 
+KafkaAuditEventsDropped:
+- name: nobody reads the output
+  at: 3m
+  fires: '$pod0'
+  series:
+    'ottla_audit_dropped_events_total{$broker0}': 0 0 40 90
+- name: nothing new is lost
+  at: 3m
+  series:
+    'ottla_audit_dropped_events_total{$broker0}': 90x3
+
 KafkaDeadLetterQueueBlocked:
 - name: the topic is missing
   at: 6m

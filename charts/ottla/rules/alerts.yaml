@@ -170,6 +170,13 @@ groups:
       summary: A log is not being compacted.
       description: 'A log of pod {{ $labels.namespace }}/{{ $labels.pod }} has been due for compaction for {{ $value | humanizeDuration }}.'
       runbook_url: docs/runbooks/alerts.md#kafkacompactionoverdue
+  - alert: KafkaAuditEventsDropped
+    expr: sum by (namespace, kafka_cluster, pod) (increase(ottla_audit_dropped_events_total[15m])) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: The audit log has lost events.
+      description: 'Pod {{ $labels.namespace }}/{{ $labels.pod }} has dropped about {{ $value | humanize }} lines of its audit log in 15 minutes.'
+      runbook_url: docs/runbooks/alerts.md#kafkaauditeventsdropped
   - alert: KafkaDeadLetterQueueBlocked
     expr: max by (namespace, kafka_cluster, pod) (ottla_dead_letter_blocked_partitions) > 0
     for: 5m
