@@ -1,6 +1,7 @@
 //! What stages and benchmarks share: processes, brokers, clusters, a Kubernetes, clients, and the counting of checks.
 
 pub mod archive;
+pub mod audit;
 pub mod batch;
 pub mod broker;
 pub mod cache;
@@ -32,6 +33,7 @@ pub mod probe;
 pub mod process;
 pub mod programs;
 pub mod prometheus;
+pub mod python;
 pub mod report;
 pub mod require;
 pub mod samba;

@@ -9,6 +9,7 @@ mod agent;
 mod alerts;
 mod all_features;
 mod answers_oracle;
+mod audit;
 mod backup;
 mod backup_kubernetes;
 mod balancing;

@@ -216,6 +216,15 @@ pub const CASES: &[Case] = &[
         },
     },
     Case {
+        number: "27a",
+        name: "audit",
+        about: "One broker with an authorizer: the requests of case 5 with all classes of audit events and with none. Only Ottla runs.",
+        run: |context, kind, scale| match kind {
+            Kind::Kafka => Ok(Vec::new()),
+            Kind::Ottla => security::audit(context, scale),
+        },
+    },
+    Case {
         number: "28",
         name: "mirror",
         about: "A mirror link in each mode, and MirrorMaker 2 in the column of Apache Kafka, between the same two Ottla brokers. CPU and throughput: backlogs of 2 GB in total, 16 partitions, 128 KiB batches of uncompressed 1,024-byte records. Delay: 1,000 records per second.",

@@ -59,6 +59,7 @@ const PARTS: [(&str, &[&str]); 8] = [
             "offsets-load",
             "connections",
             "acls",
+            "audit",
             "workers",
             "mirror",
             "switches",

@@ -1,10 +1,12 @@
-//! What TLS and authorization cost a broker.
+//! What TLS, authorization and the audit log cost a broker.
 //!
 //! For ACLs, two brokers run at once, one without an authorizer and one with the ACLs. The producer logs in to both
 //! with SASL PLAIN and is not a super user. The load alternates between the brokers in eight turns of 30,000 requests
 //! each, because the machine's speed drifts by more than the difference that is measured. The ACLs belong to about
 //! 10,000 users and mix literal, prefixed and wildcard patterns with allow and deny. Most of their names begin with the
 //! topic's name, and 300 ACLs of other users apply to the topic itself.
+//!
+//! The audit log is measured in the same way. Both brokers have an authorizer, and one records all classes of events.
 
 use std::time::Duration;
 
@@ -105,10 +107,44 @@ pub fn acls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
         brokers.push((broker, listeners));
     }
 
+    let [without, with] = cpu_per_request(brokers, scale, TURNS)?;
+    Ok(vec![
+        reading("broker CPU per request, no authorizer", "µs", without),
+        reading("broker CPU per request, with ACLs", "µs", with),
+        reading("extra CPU with ACLs", "%", (with / without - 1.0) * 100.0),
+    ])
+}
+
+/// The load of case 5 on a broker without an audit log, and on one that records all classes.
+pub fn audit(context: &Context, scale: Scale) -> Result<Vec<Reading>> {
+    let mut brokers = Vec::new();
+    for events in ["None", "Changes,Logins,Denials,Access"] {
+        let mut listeners = Listeners::reserve(&[("SASL", "SASL_PLAINTEXT")])?;
+        listeners.enable_passwords("SASL", &[USER]);
+        let settings = [&AUTHORIZER[..], &[("ottla.audit.events", events)]].concat();
+
+        let broker = start(context, Kind::Ottla, Volume::new(context, &[])?, &listeners, &settings)?;
+        broker.probe()?.create_acls(&[Acl::allow(USER, Acl::WRITE, Acl::TOPIC, TOPIC)])?;
+        broker.create_topic(TOPIC, 1, &[])?;
+        brokers.push((broker, listeners));
+    }
+
+    // The target is near the noise of a few turns.
+    let turn_count = (8 * TURNS / scale.divisor).max(2);
+    let [without, with] = cpu_per_request(brokers, scale, turn_count)?;
+    Ok(vec![
+        reading("broker CPU per request, no audit log", "µs", without),
+        reading("broker CPU per request, all audit events", "µs", with),
+        reading("extra CPU with all audit events", "%", (with / without - 1.0) * 100.0),
+    ])
+}
+
+/// Alternates the load between two brokers, stops them, and returns the microseconds of each.
+fn cpu_per_request(brokers: Vec<(Broker, Listeners)>, scale: Scale, turn_count: u64) -> Result<[f64; 2]> {
     let records = (30_000 / scale.divisor).max(300);
     let mut used = [Duration::ZERO; 2];
     // Turn 0 is a warm-up.
-    for turn in 0..=TURNS {
+    for turn in 0..=turn_count {
         for index in if turn.is_multiple_of(2) { [0, 1] } else { [1, 0] } {
             let (broker, listeners) = &brokers[index];
             let mut load = load(broker, listeners, "SASL", records);
@@ -126,12 +162,7 @@ pub fn acls(context: &Context, kind: Kind, scale: Scale) -> Result<Vec<Reading>>
         broker.stop(&[])?.0.remove()?;
     }
 
-    let [without, with] = used.map(|cpu| cpu.as_secs_f64() * 1e6 / (TURNS * records) as f64);
-    Ok(vec![
-        reading("broker CPU per request, no authorizer", "µs", without),
-        reading("broker CPU per request, with ACLs", "µs", with),
-        reading("extra CPU with ACLs", "%", (with / without - 1.0) * 100.0),
-    ])
+    Ok(used.map(|cpu| cpu.as_secs_f64() * 1e6 / (turn_count * records) as f64))
 }
 
 fn start(

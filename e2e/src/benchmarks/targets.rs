@@ -69,6 +69,7 @@ pub const TARGETS: &[(&str, &str, Target)] = &[
     ("26", "throughput", AtLeastKafka(1.0)),
     ("26a", "broker CPU per GB produced", TimesKafka(0.25)),
     ("27", "extra CPU with ACLs", Is(5.0)),
+    ("27a", "extra CPU with all audit events", Is(2.0)),
     ("28", mirror::CPU[0], TimesKafka(0.2)),
     ("28", mirror::CPU[1], TimesKafka(0.2)),
     ("28", mirror::THROUGHPUT[0], AtLeastKafka(1.0)),

@@ -362,7 +362,10 @@ fn warnings<'a>(kind: Kind, log: &'a str, expected: &[&str]) -> Vec<&'a str> {
     if kind == Kind::Kafka {
         return Vec::new();
     }
+
+    // The file also has the audit log, whose events have no level but can name one.
     log.lines()
+        .filter(|line| !super::audit::is_event(line))
         .filter(|line| {
             ["WARN", "ERROR", "panicked"].iter().any(|level| line.contains(level))
                 && !expected.iter().any(|text| line.contains(text))

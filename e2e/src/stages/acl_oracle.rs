@@ -8,6 +8,7 @@ mod users;
 use anyhow::Result;
 
 use super::answers_oracle::{self, Addresses, Request};
+use crate::harness::audit;
 use crate::harness::broker::{Broker, Kind, Volume};
 use crate::harness::context::Context;
 use crate::harness::listeners::{AUTHORIZER, Listeners};
@@ -59,6 +60,14 @@ pub fn run(context: &Context) -> Result<Tally> {
     println!("  {} users with {} ACLs send {count} requests", users.len(), acls.len());
     requests.extend(matrix);
     answers_oracle::check(context, &requests, addresses(), &mut checks)?;
+
+    if kind == Kind::Ottla {
+        let events = audit::events(&other.broker.log()?)?;
+        checks.check(
+            "the audit log has every change",
+            audit::check_against_metadata(context, other.broker.volume(), &events),
+        );
+    }
 
     let of_kafka = kafka.stop()?;
     let of_other = other.stop()?;

@@ -37,6 +37,7 @@ pub const STAGES: &[Stage] = &[
     Stage::gate("storage-oracle", 186, "Apache Kafka reads our files, and we read its files", &[Java], super::storage_oracle::run),
     Stage::gate("answers-oracle", 52, "responses to admin requests against Apache Kafka's", &[Java], super::answers_oracle::run),
     Stage::gate("acl-oracle", 64, "authorization, SASL errors and the security admin APIs against Apache Kafka's", &[Java], super::acl_oracle::run),
+    Stage::gate("audit", 40, "the audit log: Kafka's tools, the metadata log, OCSF's schemas, the registry and a blocked pipe", &[Java, Python], super::audit::run),
     Stage::gate("topic-policies", 30, "topic policies with the Java and Python clients, against Apache Kafka's; with --full also Streams, Connect and Debezium", &[Java, Python], super::topic_policies::run),
     Stage::gate("scripts", 19, "ottla, called as Kafka's scripts, against Apache Kafka's tools", &[Java], super::scripts::run),
     Stage::extra("tools-oracle", 80, "the output of Kafka's tools for three nodes of each broker, and of Ottla's scripts", &[Java, Root], super::tools_oracle::run),

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use rustix::process::Signal;
 
 use super::cli;
@@ -14,7 +14,7 @@ use crate::harness::context::Context;
 use crate::harness::steps::Step;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::up::Up;
-use crate::harness::{cache, go, process, require};
+use crate::harness::{go, process, python};
 
 const LIMIT: Duration = Duration::from_secs(600);
 
@@ -58,8 +58,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 struct Suite<'a> {
     context: &'a Context,
     sources: PathBuf,
-    /// Python's virtual environment.
-    environment: PathBuf,
+    interpreter: PathBuf,
 }
 
 impl<'a> Suite<'a> {
@@ -67,19 +66,12 @@ impl<'a> Suite<'a> {
         // Beside `ottla`, where `up` finds them.
         context.programs_named(&["ottla-broker", "ottla-registry", "ottla-mirror"])?;
         let sources = context.root().join("e2e/registry");
-        let file = sources.join("requirements.txt");
-        let requirements = std::fs::read_to_string(&file).with_context(|| file.display().to_string())?;
-        let environment = cache::product("registry-clients", &[&requirements], |dir| {
-            require::python()?;
-            finish("venv", Command::new("python3").args(["-m", "venv"]).arg(dir))?;
-            let install = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r"];
-            finish("pip", Command::new(dir.join("bin/python")).args(install).arg(&file))
-        })?;
-        Ok(Suite { context, sources, environment })
+        let interpreter = python::interpreter("registry-clients", &sources)?;
+        Ok(Suite { context, sources, interpreter })
     }
 
     fn python(&self) -> Command {
-        let mut python = Command::new(self.environment.join("bin/python"));
+        let mut python = Command::new(&self.interpreter);
         python.current_dir(&self.sources).env("PYTHONDONTWRITEBYTECODE", "1");
         python
     }

@@ -1,7 +1,9 @@
 //! A dedicated controller and two brokers that log in to each other, with an authorizer.
 
 mod access;
+mod audit;
 mod authorization;
+mod clients;
 mod dead_letters;
 mod delegation_tokens;
 mod kerberos;

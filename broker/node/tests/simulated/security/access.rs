@@ -56,3 +56,25 @@ fn describe_access_reports_another_users_rights_and_grants_none() {
         },
     );
 }
+
+#[test]
+fn each_wrong_password_has_the_delay_of_a_login_also_when_pipelined() {
+    with_cluster(
+        |config| config.security.failed_authentication_delay = SECOND,
+        async |cluster| {
+            let admin = cluster.connect(Some(scram("admin"))).await.unwrap();
+            for (password, expected_seconds) in [("shop", 0), ("guess", 4)] {
+                let request = DescribeAccessRequest {
+                    user: Some("shop".to_owned()),
+                    password: Some(password.to_owned()),
+                    ..Default::default()
+                };
+                let started = cluster.world.now();
+                for response in [(); 4].map(|()| admin.send(&request, 0).unwrap()) {
+                    response.wait().await.unwrap();
+                }
+                assert_eq!(cluster.world.now().saturating_since(started).as_secs(), expected_seconds);
+            }
+        },
+    );
+}
