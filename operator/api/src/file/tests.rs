@@ -141,7 +141,7 @@ fn errors_use_manifest_terms_and_not_parser_terms() {
         "type: internal}",
         "type: internal, authentication: {type: scram}}",
         "f.yaml:9: spec.listeners[0].authentication.type: unknown value 'scram': use one of scram-sha-512, scram-sha-256, plain, \
-         tls, oauth, kerberos",
+         tls, oauth, kerberos, service-account",
     );
 }
 
