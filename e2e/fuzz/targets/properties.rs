@@ -18,4 +18,5 @@ fuzz_target!(init: seeds::properties(), |file: &[u8]| {
     assert!(Directories::read(&entries).ok().is_none_or(|directories| !directories.all.is_empty()));
     let _ = node_properties::roles(&entries);
     let _ = node_properties::endpoints(&entries, "listeners");
+    let _ = security::audit::AuditPolicy::read(&|_| entries.values().next().map(|entry| entry.value.clone()));
 });

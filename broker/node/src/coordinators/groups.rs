@@ -46,7 +46,7 @@ pub(crate) struct Caller<'a> {
     /// Builds the filter of the topics that the client may describe, which its regular expression may match.
     pub(crate) topic_filter: &'a (dyn Fn() -> TopicFilter + Sync),
     /// Sees the state on which the request is decided.
-    pub(crate) before_decision: &'a (dyn Fn(&GroupCoordinator) + Sync),
+    pub(crate) before_decision: &'a (dyn Fn(&GroupCoordinator, &GroupRequest) + Sync),
 }
 
 /// Says whether a client may see a topic.
@@ -97,7 +97,7 @@ impl<E: Env> Groups<E> {
             let cluster = &self.cluster(image);
             let context =
                 RequestContext { token, version: *version, client_id, client_host, random, cluster };
-            (caller.before_decision)(coordinator);
+            (caller.before_decision)(coordinator, &request);
             let mut decision = coordinator.decide(&context, &request, now, &ImageTopics(image));
             jobs = decision.take_jobs();
             change = decision.take_state_change();

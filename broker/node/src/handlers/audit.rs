@@ -17,6 +17,7 @@ mod denials;
 mod groups;
 mod partitions;
 mod pending;
+mod replaced_offsets;
 mod topics;
 mod trail;
 mod unchanged;
@@ -33,6 +34,7 @@ use wire::Request;
 pub(super) use denials::{Denial, DenialEvents};
 pub(super) use partitions::partition_key;
 pub(super) use pending::PendingChanges;
+pub(super) use replaced_offsets::note_replaced_offsets;
 pub(super) use trail::Trail;
 
 /// Says whether a request changes something that the audit log records.
@@ -60,7 +62,7 @@ pub(crate) trait ChangeRequest: Request + Send + Sync + 'static {
         true
     }
 
-    /// The group for which a client may send this request continuously. All but the first are then only counted.
+    /// The group for which a client may send this request continuously. Repeats that only advance are counted.
     fn repeats_for_group(&self) -> Option<&str> {
         None
     }

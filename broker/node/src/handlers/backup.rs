@@ -103,6 +103,7 @@ pub(crate) async fn manage<E: Env>(
 
 pub(crate) async fn restore_topic<E: Env>(
     parts: BrokerParts<E>,
+    call: Call<E>,
     request: RestoreTopicRequest,
 ) -> RestoreTopicResponse {
     let Some(backup) = parts.backup else {
@@ -114,6 +115,13 @@ pub(crate) async fn restore_topic<E: Env>(
     };
 
     let handled = Box::pin(backup.restore_topic(&request)).await;
+    if let Ok(response) = &handled
+        && let Some(restore) = parts.replicas.metadata.image().topic_restore(response.topic_id)
+    {
+        call.trail.note_detail("recovery_point", restore.points.first().cloned().unwrap_or_default());
+        call.trail.note_detail("groups", restore.groups.join(","));
+    }
+
     handled.unwrap_or_else(|error| failed!(RestoreTopicResponse, error.code, error.message))
 }
 

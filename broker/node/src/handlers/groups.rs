@@ -15,10 +15,10 @@ use wire::{
 };
 
 use super::Call;
-use super::audit::partition_key;
+use super::audit::note_replaced_offsets;
 use super::metadata::NO_OPERATIONS;
 use super::response_size::{GroupReads, REPEAT_COUNT_MAX, at_most};
-use crate::coordinators::{Caller, Coordinators, ImageTopics, TopicFilter};
+use crate::coordinators::{Caller, Coordinators, TopicFilter};
 use crate::network::RequestMemoryShare;
 
 /// The operations on a group (KIP-430), as bits: read, delete, describe, describe configs, alter configs.
@@ -50,10 +50,9 @@ async fn send_and_release<E: Env>(
                 .is_none_or(|access| access.reveals(Operation::Describe, ResourceType::Topic, topic))
         })
     };
-    let changes_offsets = matches!(request, GroupRequest::OffsetCommit(_) | GroupRequest::OffsetDelete(_));
-    let before_decision = |coordinator: &GroupCoordinator| {
-        if changes_offsets && call.trail.is_kept() {
-            note_committed_offsets(call, coordinator, group_id);
+    let before_decision = |coordinator: &GroupCoordinator, request: &GroupRequest| {
+        if call.trail.is_kept() {
+            note_replaced_offsets(&call.trail, coordinator, request, &call.image());
         }
     };
 
@@ -66,16 +65,6 @@ async fn send_and_release<E: Env>(
         before_decision: &before_decision,
     };
     coordinators.groups.handle(group_id, &caller, request, &call.image(), || memory.release()).await
-}
-
-/// Gives the audit log the offsets that a request may replace.
-fn note_committed_offsets<E: Env>(call: &Call<E>, coordinator: &GroupCoordinator, group_id: &str) {
-    let image = call.image();
-    let topics = ImageTopics(&image);
-    let offsets = coordinator.offsets_after((group_id, "", -1), &topics);
-    for ((_, topic, partition), committed) in offsets.take_while(|((group, ..), _)| *group == group_id) {
-        call.trail.note_previous(&partition_key(topic, partition), committed.offset);
-    }
 }
 
 macro_rules! group_handler {

@@ -181,7 +181,7 @@ impl<E: Env> BrokerParts<E> {
                 respond(call, body, |_, request| h::backup::manage(self.clone(), request))
             }
             ApiKey::RestoreTopic => {
-                respond(call, body, |_, request| h::backup::restore_topic(self.clone(), request))
+                respond(call, body, |call, request| h::backup::restore_topic(self.clone(), call, request))
             }
             ApiKey::ListRecoveryPoints => {
                 respond(call, body, |_, request| h::backup::list_points(self.clone(), request))

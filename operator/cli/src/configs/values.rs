@@ -65,6 +65,11 @@ pub fn why_ignored(kind: ConfigResourceType, name: &str) -> Option<&'static str>
     const NO_EFFECT: &str = "has no effect in this version of Ottla; it is only stored";
     const ONLY_STATIC: &str = "has no effect as a dynamic config in Ottla; set it in server.properties or spec.config, which needs a restart";
     let has_effect = match (kind, key(kind, name)) {
+        (ConfigResourceType::Broker, None) if name.starts_with("ottla.audit.") => {
+            return Some(
+                "has no effect as a dynamic config; set it in server.properties or spec.audit, which needs a restart",
+            );
+        }
         (ConfigResourceType::Broker, None) => {
             return Some("is not a broker config that Ottla knows, and has no effect; check its spelling");
         }

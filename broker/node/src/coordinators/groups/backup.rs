@@ -126,7 +126,7 @@ impl<E: Env> Groups<E> {
             client_id: "",
             client_host: String::new(),
             topic_filter,
-            before_decision: &|_| {},
+            before_decision: &|_, _| {},
         };
         let codes: Vec<i16> =
             match self.handle_at(shard, &caller, request, &self.metadata.image(), || ()).await {

@@ -58,7 +58,9 @@ impl ChangeRequest for wire::IncrementalAlterConfigsRequest {
 
 /// The text that an event may have for a config's value.
 pub(super) fn recorded_value(kind: ConfigResourceType, key: &str, value: Option<&str>) -> Option<String> {
-    let is_public = definition(kind, key).is_some_and(|definition| !definition.is_sensitive());
+    let is_mirror_mark = [wire::MIRROR_LINK_CONFIG, wire::MIRROR_INFO_CONFIG].contains(&key);
+    let is_public =
+        is_mirror_mark || definition(kind, key).is_some_and(|definition| !definition.is_sensitive());
     value.map(|value| if is_public { value } else { HIDDEN }.to_owned())
 }
 

@@ -11,7 +11,7 @@ use std::sync::atomic::Ordering;
 use env::Env;
 use image::MetadataImage;
 use model::{ErrorCode, Instant};
-use security::audit::{Action, Actor, Event, EventClass, Status};
+use security::audit::{Action, Actor, Event, EventClass, Resource, Status};
 use wire::{ApiKey, CreateTopicsResponse};
 
 use super::trail::{Notes, Progress};
@@ -23,6 +23,8 @@ use crate::network::Peer;
 
 /// The status code of a change that got no result.
 const ABANDONED: &str = "ABANDONED";
+/// The commits of a connection with more groups than this share one summary.
+const SUMMARISED_GROUP_COUNT_MAX: usize = 4;
 /// The errors that a leader or coordinator may also return after it has begun to write.
 const INCONCLUSIVE_ERRORS: [ErrorCode; 7] = [
     ErrorCode::RequestTimedOut,
@@ -130,18 +132,22 @@ impl<E: Env> Recorder<E> {
             api: call.head.api_key,
             received: call.received,
             image: call.image(),
-            trail: if kind.is_repeat() { Trail::default() } else { Trail::new() },
+            trail: Trail::new(),
             kind,
         }))
     }
 
-    fn record(self, describe: &dyn Fn(&Facts<'_>, Emit<'_>), ending: Ending) {
+    fn record(mut self, describe: &dyn Fn(&Facts<'_>, Emit<'_>), ending: Ending) {
         let pending_count = self.peer.unrecorded_change_count.fetch_sub(1, Ordering::Relaxed);
         assert!(pending_count > 0, "every recorder is counted");
 
-        let Notes { progress, change, is_local, previous } = self.trail.take();
+        let Notes { progress, change, is_local, previous, is_reset, details } = self.trail.take();
         if progress == Progress::RecordedByController && !is_local.contains(&true) {
             return;
+        }
+
+        if is_reset && let RequestKind::Commit { is_repeat, .. } = &mut self.kind {
+            *is_repeat = false;
         }
 
         let facts = Facts {
@@ -154,11 +160,15 @@ impl<E: Env> Recorder<E> {
         let first_offset = change.as_ref().and_then(|change| change.first_offset);
 
         let mut is_local = is_local.into_iter();
-        describe(&facts, &mut |Change { activity, resource, error_code }| {
+        describe(&facts, &mut |Change { activity, mut resource, error_code }| {
             let is_local = is_local.next() == Some(true);
             let progress = if is_local { Progress::Settled } else { progress };
             if progress == Progress::RecordedByController {
                 return;
+            }
+
+            for (key, value) in &details {
+                resource.set_fact(key, value);
             }
 
             let status = status(error_code, progress, ending);
@@ -174,6 +184,15 @@ impl<E: Env> Recorder<E> {
         });
     }
 
+    /// A mirror link commits for thousands of groups, which would have a summary each.
+    fn summary_of_commit(&self, mut event: Event) -> Event {
+        let has_many_groups = self.peer.activity.lock().committed_group_count() > SUMMARISED_GROUP_COUNT_MAX;
+        if has_many_groups && let Action::Request { resource, .. } = &mut event.action {
+            *resource = Resource::new("group", "<several>");
+        }
+        event
+    }
+
     fn write(&self, event: Event) {
         let is_success = event.status == Status::Success;
         if is_success && let RequestKind::Commit { group_hash, .. } = self.kind {
@@ -182,7 +201,7 @@ impl<E: Env> Recorder<E> {
 
         let log = &self.node.audit;
         match self.kind {
-            RequestKind::Commit { is_repeat: true, .. } => log.record_repeat(event),
+            RequestKind::Commit { is_repeat: true, .. } => log.record_repeat(self.summary_of_commit(event)),
             RequestKind::AutomaticCreation if !is_success => log.record_merged(event),
             RequestKind::Explicit | RequestKind::AutomaticCreation | RequestKind::Commit { .. } => {
                 log.record(event)

@@ -131,13 +131,10 @@ impl ChangeRequest for wire::RestoreTopicRequest {
             set_initial_config(&mut resource, &config.name, Some(&config.value));
         }
 
-        // The plan has resolved names such as `latest`.
-        let plan = response.plan.as_ref();
-        resource.set_fact("source", plan.map_or(&self.source, |plan| &plan.source));
-        resource.set_fact("recovery_point", plan.map_or(&self.point, |plan| &plan.point));
-        resource.set_fact("groups", plan.map_or(&self.groups, |plan| &plan.groups).join(","));
-        if !self.until.is_empty() {
-            resource.set_fact("until", &self.until);
+        // After a success, the handler adds the point and the groups that it has selected.
+        let fields = [("source", &self.source), ("recovery_point", &self.point), ("until", &self.until)];
+        for (key, value) in fields.into_iter().filter(|(_, value)| !value.is_empty()) {
+            resource.set_fact(key, value);
         }
         if response.topic_id != Uuid::ZERO {
             resource.set_fact("topic_id", response.topic_id);

@@ -18,6 +18,10 @@ pub(super) struct Notes {
     /// For each resource of the request, whether this node has handled it without the controller. Empty if it has none.
     pub(super) is_local: Vec<bool>,
     pub(super) previous: BTreeMap<String, String>,
+    /// Whether a commit moves an offset back, or is the group's first for a partition.
+    pub(super) is_reset: bool,
+    /// Entries for the data of the request's events.
+    pub(super) details: Vec<(&'static str, String)>,
 }
 
 /// How far a request has come on its way to the metadata log.
@@ -73,6 +77,15 @@ impl Trail {
         self.note(|notes| {
             notes.previous.entry(key.to_owned()).or_insert_with(|| value.to_string());
         });
+    }
+
+    /// Adds something that neither the request nor its response says to the data of its events.
+    pub(crate) fn note_detail(&self, key: &'static str, value: String) {
+        self.note(|notes| notes.details.push((key, value)));
+    }
+
+    pub(super) fn note_reset(&self) {
+        self.note(|notes| notes.is_reset = true);
     }
 
     pub(super) fn take(&self) -> Notes {

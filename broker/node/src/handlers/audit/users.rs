@@ -18,7 +18,8 @@ const ANY: &str = "<any>";
 
 impl ChangeRequest for wire::CreateAclsRequest {
     fn changes(&self, response: &Self::Response, _: &Facts<'_>, emit: Emit<'_>) {
-        let changes = self.creations.iter().enumerate().map(|(index, creation)| {
+        let mut created = BTreeSet::new();
+        for (index, creation) in self.creations.iter().enumerate() {
             let acl = Acl {
                 resource_type: ResourceType::from_code(creation.resource_type),
                 resource_name: creation.resource_name.clone(),
@@ -29,9 +30,13 @@ impl ChangeRequest for wire::CreateAclsRequest {
                 permission: Permission::from_code(creation.permission_type),
             };
             let error_code = response.results.get(index).map(|result| result.error_code);
-            Change { activity: Activity::Create, resource: acl_resource("acl", &acl), error_code }
-        });
-        changes.for_each(emit);
+
+            // An ACL that is listed twice succeeds twice, and is created once.
+            let is_repeated = is_success(error_code) && !created.insert(acl.clone());
+            if !is_repeated {
+                emit(Change { activity: Activity::Create, resource: acl_resource("acl", &acl), error_code });
+            }
+        }
     }
 }
 

@@ -163,6 +163,10 @@ impl ClientActivity {
         self.commits.entries().get(&group_hash).is_some_and(|time| is_recent(*time, now))
     }
 
+    pub(crate) fn committed_group_count(&self) -> usize {
+        self.commits.entries().len()
+    }
+
     /// Notes a successful commit from outside a group.
     pub(crate) fn note_commit(&mut self, group_hash: u64, now: Instant) {
         if let Some(time) = self.commits.entry(group_hash, |_, time| !is_recent(*time, now)) {

@@ -121,7 +121,7 @@ fn a_reassignment_and_an_election_have_the_old_replicas_and_leader() {
 }
 
 #[test]
-fn continuous_commits_are_counted_and_a_later_reset_has_its_offsets() {
+fn continuous_commits_are_counted_and_resets_have_their_offsets() {
     with_events(async |cluster, events| {
         let commit = async |offset| {
             let offsets = [(TopicPartition::new(TOPIC, PartitionIndex(0)), Offset(offset).into())].into();
@@ -133,13 +133,33 @@ fn continuous_commits_are_counted_and_a_later_reset_has_its_offsets() {
         for offset in 1..=10 {
             commit(offset).await;
         }
-        cluster.world.sleep(2 * SUMMARY_INTERVAL).await;
         commit(0).await;
+        cluster.world.sleep(2 * SUMMARY_INTERVAL).await;
+        commit(50).await;
 
-        let [first, summary, reset] = events.take_exactly(EventClass::Changes);
+        let [first, reset, summary, skip] = events.take_exactly(EventClass::Changes);
         assert_eq!(*data(&first), json!({"numbers-0": {"to": "1"}}));
         assert_eq!(summary["count"], 9);
         assert_eq!(*data(&reset), json!({"numbers-0": {"from": "10", "to": "0"}}));
+        assert_eq!(*data(&skip), json!({"numbers-0": {"from": "0", "to": "50"}}));
+    });
+}
+
+#[test]
+fn the_commits_for_many_groups_share_a_summary() {
+    let one_coordinator = |config: &mut NodeConfig| config.offsets_topic_partition_count = 1;
+    with_changed_events(one_coordinator, async |cluster, events| {
+        for offset in [1, 2] {
+            events.0.lock().clear();
+            for group in 0..20 {
+                let offsets = [(TopicPartition::new(TOPIC, PartitionIndex(0)), Offset(offset).into())].into();
+                cluster.admin.commit_offsets(&group.to_string(), &offsets).await.remove(0).1.unwrap();
+            }
+        }
+        cluster.world.sleep(SUMMARY_INTERVAL).await;
+
+        let [summary] = events.take_exactly(EventClass::Changes);
+        assert_eq!(summary["count"], 20);
     });
 }
 
