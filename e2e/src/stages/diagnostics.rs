@@ -193,6 +193,16 @@ fn before_promotion(site: &Site, up: &Up) -> Result<()> {
 }
 
 fn deletes(site: &Site) -> Result<()> {
+    site.shows(
+        "admin",
+        "topics delete unused orders --if-unused",
+        1,
+        &["topic orders is in use", "User:shop"],
+    )?;
+    site.shows("shop", "topics delete unused --if-unused", 1, &["topic unused may be in use"])?;
+    site.shows("admin", "topics create spare", 0, &[])?;
+    site.shows("admin", "topics delete spare --if-unused", 0, &["topic spare deleted"])?;
+
     site.shows("shop", "topics delete unused", 0, &["topic unused deleted; the clients are unknown"])?;
     site.shows(
         "admin",

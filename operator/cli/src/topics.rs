@@ -151,7 +151,10 @@ pub struct Delete {
     /// Do nothing if the topic does not exist
     #[arg(long)]
     if_exists: bool,
-    /// Do not ask on a terminal before deleting a topic that connected clients use, or an internal one
+    /// Delete nothing if connected clients use a topic, or if that is unknown
+    #[arg(long)]
+    if_unused: bool,
+    /// Do not ask on a terminal before deleting an internal topic, such as __consumer_offsets
     #[arg(long)]
     yes: bool,
 }
@@ -524,8 +527,13 @@ async fn delete(client: Client<Machine>, args: Delete) -> CommandResult {
 
     let holds_state = internal::warn_of_deletion(&client, names.iter().map(String::as_str)).await;
     let clients = Clients::before_deletion(&client, &names).await;
-    let is_used = warn_of_clients(&clients, &names);
-    if (holds_state || is_used) && !args.yes && is_declined(&format!("Delete {}?", names.join(", "))) {
+    warn_of_clients(&clients, &names);
+    if args.if_unused {
+        require_unused(&clients, &names)?;
+    }
+
+    // Clients are no reason to ask: a script that runs on a terminal would stop at the question.
+    if holds_state && !args.yes && is_declined(&format!("Delete {}?", names.join(", "))) {
         return Err(CommandError::new(
             "no topic was deleted",
             format!("ottla topics delete {} --yes", shell::join(&names)),
@@ -546,10 +554,21 @@ async fn delete(client: Client<Machine>, args: Delete) -> CommandResult {
     )
 }
 
-/// Names the connected clients of topics, and returns whether any is known.
-fn warn_of_clients(clients: &Clients, names: &[String]) -> bool {
+fn warn_of_clients(clients: &Clients, names: &[String]) {
     for name in names.iter().filter(|name| clients.is_used(name)) {
         note(&format!("warning: topic {name} is {}", clients.describe_use(name).unwrap_or_default()));
     }
-    names.iter().any(|name| clients.is_used(name))
+}
+
+fn require_unused(clients: &Clients, names: &[String]) -> Result<(), CommandError> {
+    for name in names {
+        let cause = match clients.describe_use(name) {
+            None => continue,
+            Some(_) if clients.is_used(name) => format!("topic {name} is in use"),
+            Some(unknown) => format!("topic {name} may be in use: {unknown}"),
+        };
+        let command = format!("ottla clients --topic {}", shell::join(std::slice::from_ref(name)));
+        return Err(CommandError::new(format!("no topic was deleted, because {cause}"), command));
+    }
+    Ok(())
 }

@@ -11,14 +11,14 @@ use super::collection::Collection;
 use crate::kubectl::Kubectl;
 
 const RESOURCES: [&str; 8] = [
-    "kafkaclusters",
-    "kafkaconnectors",
-    "kafkaconnects",
-    "kafkagroups",
-    "kafkamirrorlinks",
-    "kafkaschemas",
-    "kafkatopics",
-    "kafkausers",
+    "kafkaclusters.ottla.dev",
+    "kafkaconnectors.ottla.dev",
+    "kafkaconnects.ottla.dev",
+    "kafkagroups.ottla.dev",
+    "kafkamirrorlinks.ottla.dev",
+    "kafkaschemas.ottla.dev",
+    "kafkatopics.ottla.dev",
+    "kafkausers.ottla.dev",
 ];
 const WORKLOADS: [&str; 7] = [
     "deployments",
@@ -41,11 +41,11 @@ pub async fn collect(
     operator_namespace: Option<&str>,
     collection: &mut Collection,
 ) -> Vec<Value> {
-    let resources =
-        join_all(RESOURCES.map(async |kind| list(kubectl, &[&format!("{kind}.ottla.dev")]).await));
+    let resources = join_all(RESOURCES.map(async |kind| list(kubectl, &[kind]).await));
     let (version, resources) = tokio::join!(kubectl.run(&["version"]), resources);
     collection.add_text("kubernetes/version.txt", version.map_err(|failure| failure.message));
     for (kind, listed) in RESOURCES.into_iter().zip(resources) {
+        let kind = kind.trim_end_matches(".ottla.dev");
         collection.add_json(&format!("resources/{kind}.json"), listed.map(Value::Array));
     }
 
