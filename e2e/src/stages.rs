@@ -89,6 +89,7 @@ mod secure;
 mod security;
 mod service_accounts;
 mod service_accounts_kubernetes;
+mod service_accounts_lint;
 mod share_groups;
 mod shared_rules;
 mod sim;

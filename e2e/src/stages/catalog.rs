@@ -67,6 +67,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("streams", 180, "a Kafka Streams word count stays exact with both group protocols, while its instances and the brokers are killed", &[Java, Root], super::streams::run),
     Stage::extra("connect", 90, "an exactly-once source of Kafka Connect, while its workers and the brokers are killed", &[Java, Root], super::connect::run),
     Stage::extra("connectors", 200, "KafkaConnect under ottla up, and ottla connectors: failures, Secrets, ownership, offsets", &[Java, Curl], super::connectors::run),
+    Stage::gate("service-accounts-lint", 10, "the example clients under Checkstyle, ruff, mypy and go vet", &[Java, Go, Python], super::service_accounts_lint::run),
     Stage::gate("pipeline-lint", 89, "the example pipeline under javac's warnings, Checkstyle and ShellCheck", &[Java, ShellCheck], super::pipeline_lint::run),
     Stage::extra("pipeline", 160, "the example pipeline with OpenSearch: run.sh, Flink SQL, and a kill of each part", &[Java, Curl], super::pipeline::run),
     Stage::extra("migration", 300, "clusters of Apache Kafka 4.4 and 4.3 migrate in place under load, and back", &[Java, Root], super::migration::run),
