@@ -10,6 +10,7 @@ use crate::rule::validations;
 use crate::{ConfigValue, ExtraMetadata, PodTemplate, Quantity};
 
 mod audit;
+mod bootstrap_service;
 mod config_rules;
 mod durability;
 mod kerberos;
@@ -27,6 +28,7 @@ mod storage;
 mod topic_policy;
 
 pub use audit::{Audit, AuditClass};
+pub use bootstrap_service::{BootstrapService, BootstrapServiceState};
 pub use durability::Durability;
 pub(crate) use kerberos::NOT_A_SERVICE_NAME;
 pub use kerberos::{DEFAULT_SERVICE_NAME, DelegationTokens, KeytabSource};
@@ -35,14 +37,16 @@ pub use log_level::LogLevel;
 pub use remote_storage::{BucketCredentials, BucketCredentialsType, BucketProxy, RemoteStorage};
 pub use restore::Restore;
 pub use schema_registry::{RegistryIngress, RegistryService, SchemaRegistry, ServiceType};
+pub(crate) use security_rules::check_grants;
 pub use storage::*;
+pub(crate) use topic_policy::check_policies;
 pub use topic_policy::{ConfigLimit, CountRange, PolicyAction, TopicPolicy, TopicTotals};
 
 pub(crate) use rules::{CLUSTER, SCHEMA, check_resources, is_label_key, transition_violations, violations};
 pub use security::{
-    CaSource, CertificateAuthorities, CertificateSubject, ClusterAuthorization, ClusterAuthorizationType,
-    IssuerRef, ListenerAuthentication, ListenerAuthenticationType, ListenerCertificate, MirrorAccess,
-    MirrorNamespace, TlsVersion, UserNamespace, security_protocol,
+    CaKeySource, CaSource, CertificateAuthorities, CertificateSubject, ClusterAuthorization,
+    ClusterAuthorizationType, ImportedCa, IssuerRef, ListenerAuthentication, ListenerAuthenticationType,
+    ListenerCertificate, MirrorAccess, MirrorNamespace, TlsVersion, UserNamespace, security_protocol,
 };
 
 /// Desired state of a Kafka cluster.
@@ -60,6 +64,11 @@ pub struct KafkaClusterSpec {
     #[schemars(length(min = 1, max = 16))]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub listeners: Vec<Listener>,
+    /// Further bootstrap Services, such as those of the cluster that this one replaces. A change restarts no pod.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 16))]
+    #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
+    pub bootstrap_services: Vec<BootstrapService>,
     /// Enables authorization with ACLs. If not set, every client that can connect has every right.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authorization: Option<ClusterAuthorization>,
@@ -71,7 +80,7 @@ pub struct KafkaClusterSpec {
     /// key and keeps it in the Secret `<name>-delegation-tokens`. Their lifetimes are keys of `config`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delegation_tokens: Option<DelegationTokens>,
-    /// Settings of the CAs that the operator creates for listeners and client certificates.
+    /// Settings of the CAs that the operator creates or imports for listeners and client certificates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificate_authorities: Option<CertificateAuthorities>,
     /// Runs a schema registry with Confluent's REST API. In a secured cluster it serves HTTPS, and with

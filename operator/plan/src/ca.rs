@@ -8,6 +8,8 @@
 //!
 //! Each delay starts only when the previous step has been stored everywhere.
 
+mod import;
+
 use std::collections::BTreeMap;
 
 use api::{CaStatus, KafkaCluster, Listener, ListenerAuthenticationType};
@@ -15,6 +17,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::pki::{CertificateInfo, CertifiedKey, PkiError};
 use crate::security_names::{self, CA_CERTIFICATE, CA_KEY};
+pub(crate) use import::Origin;
 
 const VALID_DAYS: u32 = 3650;
 /// A replacement starts this long before the CA expires: longer than the longest overlap.
@@ -29,6 +32,8 @@ const NEXT_KEY: &str = "next-ca.key";
 const PREVIOUS_CERTIFICATE: &str = "previous-ca.crt";
 const STEP_TIME: &str = "step-time";
 const REQUEST: &str = "request";
+const IMPORTED_FROM: &str = "imported-from";
+const IMPORTED_CERTIFICATE: &str = "imported-ca.crt";
 
 /// What a CA signs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -101,6 +106,8 @@ pub struct Ca {
     since: Option<Timestamp>,
     /// The last value of [`CaRole::annotation`] that was acted on.
     request: Option<String>,
+    /// The last import that was acted on.
+    origin: Option<Origin>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -129,7 +136,7 @@ impl Ca {
         request: Option<String>,
     ) -> Result<Self, PkiError> {
         let not_after = CertificateInfo::parse(&signer.certificate)?.not_after;
-        Ok(Self { role, signer, not_after, phase, since: None, request })
+        Ok(Self { role, signer, not_after, phase, since: None, request, origin: None })
     }
 
     /// Reads what [`Self::to_entries`] wrote.
@@ -145,7 +152,11 @@ impl Ca {
         };
         let signer = CertifiedKey::parse(text(CA_CERTIFICATE), text(CA_KEY))?;
         let ca = Self::with_signer(role, signer, phase, entries.get(REQUEST).cloned())?;
-        Ok(Self { since: text(STEP_TIME).parse().ok(), ..ca })
+        let origin = entries.get(IMPORTED_FROM).map(|source| Origin {
+            source: source.clone(),
+            certificate: text(IMPORTED_CERTIFICATE).to_owned(),
+        });
+        Ok(Self { since: text(STEP_TIME).parse().ok(), origin, ..ca })
     }
 
     /// The whole state, including the private keys, as the entries of a Secret.
@@ -157,6 +168,10 @@ impl Ca {
                 entries.extend([(NEXT_CERTIFICATE, &next.certificate), (NEXT_KEY, &next.key)])
             }
             Phase::Retiring(previous) => entries.push((PREVIOUS_CERTIFICATE, previous)),
+        }
+
+        if let Some(origin) = &self.origin {
+            entries.extend([(IMPORTED_FROM, &origin.source), (IMPORTED_CERTIFICATE, &origin.certificate)]);
         }
 
         let since = self.since.map(|since| since.to_string());
@@ -194,15 +209,16 @@ impl Ca {
         let left = self.not_after.duration_since(now);
         let is_due = self.next_step(cluster).is_some_and(|time| now >= time);
         let with_phase = |phase| Self { phase, since: None, ..self.clone() };
+        let with_origin = |ca| Self { origin: self.origin.clone(), ..ca };
         match &self.phase {
             Phase::Publishing(next) if (is_stored && is_due) || left <= SWITCHED_BEFORE => {
                 let phase = Phase::Retiring(self.signer.certificate.clone());
-                Self::with_signer(self.role, next.clone(), phase, self.request.clone())
+                Self::with_signer(self.role, next.clone(), phase, self.request.clone()).map(with_origin)
             }
-            _ if !left.is_positive() => Self::new(self.role, cluster, now),
+            _ if !left.is_positive() => Self::new(self.role, cluster, now).map(with_origin),
             Phase::Steady => {
                 let request = cluster.metadata.annotations.get(self.role.annotation());
-                if left > REPLACED_BEFORE
+                if left > self.replaced_before()
                     && request.is_none_or(|request| Some(request) == self.request.as_ref())
                 {
                     return Ok(self.clone());

@@ -273,6 +273,12 @@ pub(crate) fn controller_reference(kind: &str, name: &str, uid: &str) -> OwnerRe
     }
 }
 
+/// The command that keeps an object from being deleted with its owners.
+pub(crate) fn remove_owners_command(kind: &str, namespace: &str, name: &str) -> String {
+    let patch = json!({"metadata": {"ownerReferences": null}});
+    format!("kubectl patch -n {namespace} {kind} {name} --type merge -p '{patch}'")
+}
+
 /// The `data` of a Secret.
 pub(crate) fn secret_data(
     entries: impl IntoIterator<Item = (impl Into<String>, impl AsRef<[u8]>)>,

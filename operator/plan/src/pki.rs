@@ -2,6 +2,10 @@
 //!
 //! Keys and salts are random, so callers keep what is returned here and pass it to a plan as a fact. All texts are PEM.
 
+mod issuer;
+#[cfg(test)]
+pub(crate) mod strimzi;
+
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
@@ -12,10 +16,12 @@ use base64::prelude::BASE64_STANDARD;
 use jiff::{SignedDuration, Timestamp};
 use p12_keystore::{KeyStore, KeyStoreEntry, PrivateKey, PrivateKeyChain};
 use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
-    KeyPair, KeyUsagePurpose, date_time_ymd,
+    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
+    KeyUsagePurpose, date_time_ymd,
 };
 use x509_parser::extensions::{GeneralName, ParsedExtension};
+
+pub(crate) use issuer::is_signed_by;
 
 /// A certificate is valid from this long before it is issued, for clocks that are behind.
 const CLOCK_SKEW: SignedDuration = SignedDuration::from_hours(24);
@@ -104,8 +110,8 @@ impl CertifiedKey {
         Ok(Self { certificate, key })
     }
 
-    /// Issues a certificate with the subject `CN=common_name` and a new PKCS#8 key from this CA, which
-    /// [`Self::new_ca`] made. The certificate expires no later than the CA.
+    /// Issues a certificate with the subject `CN=common_name` and a new PKCS#8 key from this CA.
+    /// The certificate expires no later than the CA.
     ///
     /// # Errors
     /// If the CA cannot be read, or a DNS name is not ASCII.
@@ -117,8 +123,7 @@ impl CertifiedKey {
         valid_days: u32,
     ) -> Result<Self, PkiError> {
         let ca = CertificateInfo::parse(&self.certificate)?;
-        let ca_key = KeyPair::from_pem(&self.key).map_err(failed("the CA's private key cannot be used"))?;
-        let issuer = Issuer::new(params(ca_subject(&ca.common_name), now, now), ca_key);
+        let issuer = self.issuer()?;
 
         let mut subject = DistinguishedName::new();
         subject.push(DnType::CommonName, common_name);
@@ -139,7 +144,13 @@ impl CertifiedKey {
         let key = KeyPair::generate().map_err(failed("failed to generate a key"))?;
         let certificate =
             params.signed_by(&key, &issuer).map_err(failed("failed to sign the certificate"))?;
-        Ok(Self { certificate: certificate.pem(), key: key.serialize_pem() })
+
+        // A peer may trust only the root above an intermediate CA.
+        let mut chain = certificate.pem();
+        if ca.subject != ca.issuer {
+            chain += &self.certificate;
+        }
+        Ok(Self { certificate: chain, key: key.serialize_pem() })
     }
 
     /// A PKCS#12 key store with the PKCS#8 key and its chain under `alias`.
@@ -210,6 +221,8 @@ pub struct CertificateInfo {
     /// The DNS names and IP addresses among the subject alternative names.
     pub names: Vec<String>,
     public_key: Vec<u8>,
+    subject: Vec<u8>,
+    issuer: Vec<u8>,
     key_id: Option<Vec<u8>>,
     issuer_key_id: Option<Vec<u8>>,
 }
@@ -237,6 +250,8 @@ impl CertificateInfo {
             not_after: time(certificate.validity().not_after.timestamp()),
             names: Vec::new(),
             public_key: certificate.public_key().subject_public_key.data.to_vec(),
+            subject: certificate.subject().as_raw().to_vec(),
+            issuer: certificate.issuer().as_raw().to_vec(),
             key_id: None,
             issuer_key_id: None,
         };
@@ -261,6 +276,11 @@ impl CertificateInfo {
         ca.key_id.is_some() && self.issuer_key_id == ca.key_id
     }
 
+    /// Whether both certificates have the same subject and key, as after a renewal.
+    pub(crate) fn has_identity_of(&self, other: &CertificateInfo) -> bool {
+        self.subject == other.subject && self.public_key == other.public_key
+    }
+
     /// Whether a client that dials `host`, a DNS name or an IP address, accepts the certificate's names.
     pub fn covers(&self, host: &str) -> bool {
         if let Ok(address) = host.parse::<IpAddr>() {
@@ -272,21 +292,6 @@ impl CertificateInfo {
             None => name.eq_ignore_ascii_case(host),
         })
     }
-}
-
-/// Whether the first certificate of `text` has a valid signature of a CA that [`CertifiedKey::new_ca`] made.
-pub(crate) fn is_signed_by(text: &str, ca: &CertifiedKey) -> bool {
-    use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1, UnparsedPublicKey};
-    let verified = || {
-        let der = blocks(text, CERTIFICATE).ok()?.into_iter().next()?;
-        let (_, certificate) = x509_parser::parse_x509_certificate(&der).ok()?;
-        let key = UnparsedPublicKey::new(
-            &ECDSA_P256_SHA256_ASN1,
-            CertificateInfo::parse(&ca.certificate).ok()?.public_key,
-        );
-        key.verify(certificate.tbs_certificate.as_ref(), &certificate.signature_value.data).ok()
-    };
-    verified().is_some()
 }
 
 fn host(name: &GeneralName<'_>) -> Option<String> {
@@ -338,7 +343,8 @@ pub fn ca_bundle(secret: &BTreeMap<String, String>, key: &str) -> Result<String,
     Ok(found.concat())
 }
 
-fn entry<'a>(secret: &'a BTreeMap<String, String>, key: &str) -> Result<&'a str, PkiError> {
+/// An entry of a Secret, if it is small enough to be copied.
+pub(crate) fn entry<'a>(secret: &'a BTreeMap<String, String>, key: &str) -> Result<&'a str, PkiError> {
     match secret.get(key) {
         Some(text) if text.len() <= ENTRY_BYTES_MAX => Ok(text),
         Some(_) => Err(PkiError(format!("{key} is larger than {} KiB", ENTRY_BYTES_MAX >> 10))),

@@ -261,6 +261,9 @@ reasons! {
         /// An object with a name that the cluster needs exists and has another owner. See [Existing
         /// PVCs](../concepts/volumes.md#existing-pvcs).
         NameTaken,
+        /// An `Active` entry of `spec.bootstrapServices` [cannot be
+        /// switched](../migrate/keep-clients.md#the-address) to this cluster yet. The Service is unchanged.
+        ServiceNotAdopted,
         /// Reconciliation does not converge. This is a bug in the operator; please report it.
         NoEnd,
         /// The pod's image does not support `spec.fencedBroker`.
@@ -402,6 +405,34 @@ reasons! {
         /// A new cluster with a backup [does not own its bucket yet](../start/gitops.md#rebuilding-from-git). Its other
         /// resources wait with this reason.
         WaitingForBucket,
+    }
+
+    "External clusters" {
+        /// The address of a `KafkaExternalCluster` leads to another Kafka cluster than before, or to a `KafkaCluster`.
+        ClusterIdChanged,
+        /// A `KafkaCluster` has the name of a `KafkaExternalCluster`.
+        ClusterNameTaken,
+        /// The brokers of a `KafkaExternalCluster` do not respond. The operator retries.
+        ConnectionFails,
+        /// Something stays in Kafka, because [`allowDeletion`](../concepts/external-clusters.md#deletion) does not list
+        /// it. For a config, `Ready` stays `True`.
+        DeletionNotAllowed,
+        /// The TLS handshake or the login at a `KafkaExternalCluster` failed.
+        LoginFailed,
+        /// [Another tool](../concepts/external-clusters.md#another-manager) keeps changing the topic.
+        ManagerConflict,
+        /// The resource [moves](../concepts/external-clusters.md#move-to-a-kafkacluster) once its new cluster has its data.
+        MovePending,
+        /// The spec uses a feature that needs a `KafkaCluster`.
+        NeedsOttla,
+        /// The resource needs a change in a cluster whose `mode` is `Observe`.
+        ObserveOnly,
+        /// Adopting the user would replace a password that its clients use. Give it that password.
+        PasswordUnknown,
+        /// The operator's login lacks [a permission](../concepts/external-clusters.md#permissions).
+        PermissionDenied,
+        /// The registry has a subject that the resource has neither created nor adopted.
+        SubjectExists,
     }
 
     "Topics" {

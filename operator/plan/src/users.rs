@@ -5,8 +5,11 @@
 //! New passwords and keys are random; everything else follows from the facts.
 
 mod account;
+mod adoption;
 mod cluster;
 mod credentials;
+pub mod existing;
+mod external;
 mod grants;
 mod limits;
 mod plan;

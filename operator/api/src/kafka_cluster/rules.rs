@@ -295,13 +295,14 @@ pub(crate) fn violations(cluster: &KafkaCluster) -> Vec<Violation> {
 
     listener_rules::check_listeners(cluster, violations);
     security_rules::check_spec(spec, violations);
+    super::bootstrap_service::check_spec(spec, violations);
     kerberos::check_spec(spec, violations);
     super::service_accounts::check_spec(spec, violations);
     super::audit::check_spec(spec, violations);
     super::remote_storage::check_spec(spec, violations);
     super::restore::check_spec(spec, violations);
     schema_registry::check_spec(spec, violations);
-    super::topic_policy::check_spec(spec, violations);
+    super::check_policies(&spec.topic_policies, violations);
     found
 }
 
@@ -360,6 +361,7 @@ pub(super) fn spec_validations() -> Vec<Value> {
         validations(kerberos::SPEC, &[]),
         validations(super::service_accounts::SPEC, &[]),
         validations(super::restore::SPEC, &[]),
+        validations(super::bootstrap_service::SPEC, &[]),
     ]
     .concat()
 }

@@ -322,9 +322,44 @@ pub enum MirrorAccess {
 pub struct CertificateAuthorities {
     /// The time that clients have to follow the replacement of a CA, for example `30m` or `168h`. A new
     /// listener CA is published for this long before it is used, and a replaced CA is trusted for this long
-    /// afterwards. Without `certificateAuthorities` it is `720h`.
+    /// afterwards.
+    #[serde(default = "default_overlap")]
     #[schemars(length(min = 2, max = 5))]
     pub overlap: String,
+    /// An existing CA to use as the listener CA, so that clients keep their trust stores.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub listener: Option<Box<ImportedCa>>,
+    /// An existing CA to use as the clients CA, so that clients keep their certificates.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub clients: Option<Box<ImportedCa>>,
+}
+
+fn default_overlap() -> String {
+    "720h".to_owned()
+}
+
+/// A CA that the operator copies. It never changes the originals, and follows their renewals while they exist.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ImportedCa {
+    /// The CA's certificate, followed by those of its issuers, if any.
+    pub ca: CaSource,
+    /// The CA's private key.
+    pub private_key: CaKeySource,
+}
+
+/// An unencrypted private key in PEM format, in a Secret in the cluster's namespace.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(extend("x-kubernetes-validations" = validations(rules::CA_SOURCE, &[])))]
+pub struct CaKeySource {
+    /// Name of the Secret.
+    #[schemars(length(min = 1, max = 253))]
+    pub secret_name: String,
+    /// Key in the Secret. Defaults to `ca.key`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 253))]
+    pub key: Option<String>,
 }
 
 impl CertificateAuthorities {

@@ -2,8 +2,9 @@
 
 use super::rules::is_label;
 use super::{
-    CaSource, CertificateAuthorities, ClusterAuthorization, KafkaClusterSpec, ListenerAuthentication,
-    ListenerAuthenticationType as Type, ListenerCertificate, MirrorNamespace, UserNamespace,
+    CaKeySource, CaSource, CertificateAuthorities, ClusterAuthorization, KafkaClusterSpec,
+    ListenerAuthentication, ListenerAuthenticationType as Type, ListenerCertificate, MirrorNamespace,
+    UserNamespace,
 };
 use crate::Violation;
 use crate::rule::{Rule, check};
@@ -242,22 +243,18 @@ pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation
     if let Some(authorization) = &spec.authorization {
         check(AUTHORIZATION, "spec.authorization", authorization, violations);
     }
-    for (index, grant) in spec.user_namespaces.iter().enumerate() {
-        check(USER_NAMESPACE, &format!("spec.userNamespaces[{index}]"), grant, violations);
-        if let Some(quotas) = &grant.max_quotas {
-            check(
-                crate::kafka_user::QUOTAS,
-                &format!("spec.userNamespaces[{index}].maxQuotas"),
-                quotas,
-                violations,
-            );
-        }
-    }
-    for (index, grant) in spec.mirror_namespaces.iter().enumerate() {
-        check(MIRROR_NAMESPACE, &format!("spec.mirrorNamespaces[{index}]"), grant, violations);
-    }
+    check_grants(&spec.user_namespaces, &spec.mirror_namespaces, violations);
     if let Some(authorities) = &spec.certificate_authorities {
         check(CERTIFICATE_AUTHORITIES, "spec.certificateAuthorities", authorities, violations);
+
+        for (role, imported) in [("listener", &authorities.listener), ("clients", &authorities.clients)] {
+            let Some(imported) = imported else { continue };
+            let path = format!("spec.certificateAuthorities.{role}");
+            check(CA_SOURCE, &format!("{path}.ca"), &imported.ca, violations);
+
+            let CaKeySource { secret_name, key } = imported.private_key.clone();
+            check(CA_SOURCE, &format!("{path}.privateKey"), &CaSource { secret_name, key }, violations);
+        }
     }
 }
 
@@ -271,4 +268,26 @@ pub(super) fn is_object_name(name: &str) -> bool {
 
 fn is_graphic(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_graphic())
+}
+
+/// Adds the violations of `spec.userNamespaces` and `spec.mirrorNamespaces`.
+pub(crate) fn check_grants(
+    users: &[UserNamespace],
+    mirrors: &[MirrorNamespace],
+    violations: &mut Vec<Violation>,
+) {
+    for (index, grant) in users.iter().enumerate() {
+        check(USER_NAMESPACE, &format!("spec.userNamespaces[{index}]"), grant, violations);
+        if let Some(quotas) = &grant.max_quotas {
+            check(
+                crate::kafka_user::QUOTAS,
+                &format!("spec.userNamespaces[{index}].maxQuotas"),
+                quotas,
+                violations,
+            );
+        }
+    }
+    for (index, grant) in mirrors.iter().enumerate() {
+        check(MIRROR_NAMESPACE, &format!("spec.mirrorNamespaces[{index}]"), grant, violations);
+    }
 }

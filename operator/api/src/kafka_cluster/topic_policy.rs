@@ -5,7 +5,6 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::KafkaClusterSpec;
 use super::rules::is_label;
 use crate::rule::{Rule, check, validations};
 use crate::{ConfigValue, Violation};
@@ -157,8 +156,8 @@ const CONFIG: &[Rule<ConfigLimit>] = &[
 ];
 
 /// Adds the violations of `spec.topicPolicies`.
-pub(super) fn check_spec(spec: &KafkaClusterSpec, violations: &mut Vec<Violation>) {
-    for (index, policy) in spec.topic_policies.iter().enumerate() {
+pub(crate) fn check_policies(policies: &[TopicPolicy], violations: &mut Vec<Violation>) {
+    for (index, policy) in policies.iter().enumerate() {
         let path = format!("spec.topicPolicies[{index}]");
         check(POLICY, &path, policy, violations);
 

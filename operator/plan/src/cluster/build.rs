@@ -1,5 +1,6 @@
 //! The second step of a plan: the desired objects, and what they would change in the running cluster.
 
+pub(super) mod bootstrap_services;
 pub(super) mod budgets;
 pub(super) mod configuration;
 pub(super) mod exposure;
@@ -24,7 +25,7 @@ use super::change::ObjectChange;
 use super::live::{certificates, identity};
 use super::validate::Valid;
 use super::validate::conflicts::Conflicts;
-use super::{Facts, Identity, Restart, stopped_sets};
+use super::{Facts, Identity, Problem, Restart, stopped_sets};
 use crate::object::Object;
 use configuration::ConfigChange;
 use exposure::{placement, policy};
@@ -40,6 +41,8 @@ pub struct Held {
     pub certificates: Vec<String>,
     /// Descriptions of changed advertised addresses.
     pub addresses: Vec<String>,
+    /// Switches of existing bootstrap Services to this cluster.
+    pub services: Vec<ObjectChange>,
     /// Whether the cluster would be stopped.
     pub stops: bool,
     /// Nodes that would be removed.
@@ -58,6 +61,8 @@ pub(super) struct Desired {
     pub(super) changes: Held,
     /// The patches that record whose data a PVC holds. They never wait.
     pub(super) marks: Vec<ObjectChange>,
+    /// Why a bootstrap Service is not switched.
+    pub(super) service_problems: Vec<Problem>,
 }
 
 /// An invalid spec asks for nothing.
@@ -66,7 +71,12 @@ pub(super) fn build(facts: &Facts, valid: Option<&Valid>) -> (Desired, upkeep::U
 }
 
 fn from_spec(facts: &Facts, valid: &Valid) -> Desired {
-    let objects = objects(facts, valid.identity.as_ref(), &valid.conflicts);
+    let bootstrap = bootstrap_services::desired(facts);
+    let mut objects = objects(facts, valid.identity.as_ref(), &valid.conflicts);
+    objects.extend(bootstrap.created.into_iter().map(Object::from));
+    extra_metadata::apply(&facts.cluster, &mut objects);
+    service_account::avoid_conflict(facts, &mut objects);
+
     let (volumes, marks) =
         pvcs::changes(facts, valid.identity.as_ref()).into_iter().partition(pvcs::changes_volume);
     let changes = Held {
@@ -74,6 +84,7 @@ fn from_spec(facts: &Facts, valid: &Valid) -> Desired {
         volumes,
         certificates: listeners::pending_sources(facts),
         addresses: placement::pending(facts),
+        services: bootstrap.switches,
         stops: !stopped_sets(facts).is_empty(),
         leaving: facts.leaving.clone(),
     };
@@ -84,6 +95,7 @@ fn from_spec(facts: &Facts, valid: &Valid) -> Desired {
         registry: registry::desired(facts),
         changes,
         marks,
+        service_problems: bootstrap.problems,
     }
 }
 
@@ -105,8 +117,5 @@ fn objects(facts: &Facts, identity: Option<&Identity>, conflicts: &Conflicts) ->
         let sets = pools.filter_map(|pool| stateful_set::stateful_set(facts, pool, identity, conflicts));
         objects.extend(sets.map(Object::from));
     }
-
-    extra_metadata::apply(cluster, &mut objects);
-    service_account::avoid_conflict(facts, &mut objects);
     objects
 }

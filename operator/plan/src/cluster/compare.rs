@@ -31,7 +31,7 @@ use crate::{Kind, ObjectId};
 pub struct Plan {
     /// The Kafka cluster ID, once it is known.
     pub cluster_id: Option<String>,
-    /// Patches of PVCs and pods.
+    /// Patches of PVCs, pods and bootstrap Services.
     pub changes: Vec<ObjectChange>,
     /// Dynamic config changes.
     pub configs: Vec<ConfigChange>,
@@ -88,7 +88,7 @@ fn add_topic_policies(facts: &Facts, plan: &mut Plan) {
 /// Problems are added in the order of their importance.
 fn from_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -> Plan {
     let (listed, refusals) = restarts::listed(facts, &desired, allowed.restarts);
-    let Desired { objects, registry: for_registry, restarts, changes, marks } = desired;
+    let Desired { objects, registry: for_registry, restarts, changes, marks, service_problems } = desired;
     let mut plan = Plan {
         cluster_id: valid.identity.map(|it| it.cluster_id).filter(|id| id != render::UNKNOWN_CLUSTER_ID),
         changes: marks,
@@ -108,6 +108,7 @@ fn from_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -
     if allowed.changes_online {
         plan.configs = changes.configs;
         plan.changes.extend(changes.volumes);
+        plan.changes.extend(changes.services);
     } else if allowed.defers {
         plan.problems.extend(approval::hold(facts));
         plan.held = Some(changes);
@@ -135,6 +136,7 @@ fn from_spec(facts: &Facts, valid: Valid, desired: Desired, allowed: &Allowed) -
     // This does not wait for approval: the pods that both PDBs select cannot be evicted.
     plan.deletions.extend(budgets::obsolete(facts));
     add_corrections(facts, &mut plan, !allowed.updates);
+    plan.problems.extend(service_problems);
     plan
 }
 

@@ -3,6 +3,7 @@
 mod audit;
 mod authorities;
 mod backups;
+mod bootstrap_services;
 mod budgets;
 mod configs;
 mod conflicts;
@@ -11,6 +12,7 @@ mod durability;
 mod expansions;
 mod gitops;
 mod health;
+mod imported_cas;
 mod interleavings;
 mod json;
 mod kerberos;

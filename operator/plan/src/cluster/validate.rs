@@ -8,11 +8,12 @@ mod remote;
 pub(super) mod security;
 pub(super) mod templates;
 
-use api::AnyResource;
+use api::{AnyResource, Violation};
 
 use super::live::{identity, windows};
+use super::names::{Names, object_ids};
 use super::{Concern, Facts, Identity, Problem};
-use crate::Reason;
+use crate::{Kind, ObjectId, Reason};
 use conflicts::Conflicts;
 
 /// A spec from which objects can be built.
@@ -43,6 +44,7 @@ pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     let mut violations = AnyResource::KafkaCluster(facts.desired_cluster()).violations();
     violations.extend(crate::kerberos::rule_violations(&facts.cluster.spec));
     violations.extend(remote::violation(facts));
+    violations.extend(bootstrap_name_violation(facts));
     violations.extend(templates::for_pools(facts));
     violations.extend(templates::for_registry(facts));
     if !violations.is_empty() {
@@ -72,6 +74,21 @@ pub(super) fn validate(facts: &Facts) -> Result<Valid, Problem> {
     settings_problems.extend(too_old.or_else(|| security::requested_image_too_old(facts)));
     settings_problems.extend(missing_files);
     Ok(Valid { identity, conflicts, identity_problems, settings_problems, config, can_start_pods })
+}
+
+/// A further bootstrap Service must not have the name of one that the cluster has anyway.
+fn bootstrap_name_violation(facts: &Facts) -> Option<Violation> {
+    let cluster = &facts.cluster;
+    let index = cluster.spec.bootstrap_services.iter().position(|service| {
+        service.name == Names(cluster).registry()
+            || object_ids(cluster).contains(&ObjectId::new(Kind::Service, &service.name))
+    })?;
+
+    Some(Violation {
+        path: format!("spec.bootstrapServices[{index}].name"),
+        message: "the cluster generates a Service of this name: remove the entry, or rename the cluster"
+            .to_owned(),
+    })
 }
 
 fn config(facts: &Facts, problems: &mut Vec<Problem>) -> Config {

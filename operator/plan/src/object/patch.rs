@@ -1,13 +1,15 @@
-//! Changes to objects that the operator does not apply as a whole: the PVCs and pods of its StatefulSets.
+//! Changes to objects that the operator does not apply as a whole: the PVCs and pods of its StatefulSets, and the
+//! bootstrap Services that it has found.
 
 use std::collections::BTreeMap;
 
+use k8s_openapi::api::core::v1::ServicePort;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use serde_json::{Value, json};
 
 use super::string_map;
 
-/// A change to a PVC or a pod.
+/// A change to a PVC, a pod or a Service.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Patch {
     /// Sets labels and annotations, and keeps the others.
@@ -32,6 +34,13 @@ pub enum Patch {
     Storage(String),
     /// Sets the VolumeAttributesClass of a PVC.
     AttributesClass(String),
+    /// Makes a Service lead to other pods.
+    Backends {
+        /// The labels of its selector to set or remove.
+        selector: BTreeMap<String, Option<String>>,
+        /// All its ports.
+        ports: Vec<ServicePort>,
+    },
 }
 
 impl Patch {
@@ -55,6 +64,7 @@ impl Patch {
             Patch::Owners(owners) => {
                 json!({"metadata": {"ownerReferences": Some(owners).filter(|owners| !owners.is_empty())}})
             }
+            Patch::Backends { selector, ports } => json!({"spec": {"selector": selector, "ports": ports}}),
             Patch::Storage(size) => json!({"spec": {"resources": {"requests": {"storage": size}}}}),
             Patch::AttributesClass(name) => json!({"spec": {"volumeAttributesClassName": name}}),
         }

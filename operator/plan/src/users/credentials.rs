@@ -3,6 +3,7 @@
 use api::{IssuedCertificate, SecretKeyRef, UserAuthenticationType};
 use jiff::{SignedDuration, Timestamp};
 
+use super::adoption::STRIMZI_LABELS;
 use super::secret::{self, Secret};
 use super::{Facts, KafkaUser, RENEW_CREDENTIALS, UserListener, account};
 use crate::Reason;
@@ -49,11 +50,25 @@ impl KafkaUser {
     ) -> Result<Credentials, Verdict> {
         let live = facts.secret.filter(|secret| secret.owners.iter().any(|uid| uid == facts.uid));
         let live = live.or_else(|| self.restored_secret(facts));
+        let adoption = if live.is_none() { self.adoption(facts)? } else { None };
+        let live = live.or(adoption.as_ref().map(|adoption| adoption.secret));
+
         let inherited = facts.grants.workloads.inherited_in(&self.namespace, self.cluster_namespace());
         let mut desired = Secret::blank(self, live, inherited.metadata());
         if live.is_some_and(|live| live.owners.is_empty()) {
             desired.owners.push(facts.uid.to_owned());
         }
+        if let Some(adoption) = adoption {
+            desired.labels.retain(|label, _| !label.starts_with(STRIMZI_LABELS));
+
+            // An interrupted adoption has already recorded the certificate.
+            let is_new = |adopted: &IssuedCertificate| {
+                certificates.iter().all(|known| known.serial_number != adopted.serial_number)
+            };
+            let adopted = adoption.certificate.filter(is_new);
+            certificates.extend(adopted);
+        }
+
         if !self.has_credentials() {
             // The operator may not delete Secrets, so one that is left from another type of authentication is emptied.
             revoke(&mut certificates);
@@ -205,7 +220,7 @@ impl KafkaUser {
         }
     }
 
-    fn clients_ca<'a>(
+    pub(super) fn clients_ca<'a>(
         &self,
         facts: &Facts<'a>,
         listener: Option<&UserListener>,
@@ -244,7 +259,7 @@ impl KafkaUser {
         });
 
         // Anyone who can edit the Secret can put another user's certificate there, so only the status is trusted,
-        // and the certificate that a restored user was verified to have.
+        // and the certificate that a restored or adopted user was verified to have.
         let current = live.and_then(|live| {
             let key = CertifiedKey::parse(live.text(secret::USER_CERTIFICATE)?, live.text(secret::USER_KEY)?)
                 .ok()?;
@@ -262,7 +277,10 @@ impl KafkaUser {
             Some((_, info)) if facts.refused.contains(&info.serial) => {
                 ("the previous one is on the list of refused certificates", false)
             }
-            Some((_, info)) if !info.is_issued_by(&ca_info) => ("the clients CA has changed", false),
+            // An adopted certificate may not name the key of its issuer.
+            Some((key, info)) if !info.is_issued_by(&ca_info) && !pki::is_signed_by(&key.certificate, ca) => {
+                ("the clients CA has changed", false)
+            }
             // A certificate that expires with its CA cannot be extended.
             Some((_, info)) if days_left(&info) <= days(renewal) && info.not_after < ca_info.not_after => {
                 ("the previous one is due for renewal", false)
@@ -330,7 +348,7 @@ fn failed(error: PkiError) -> Verdict {
 }
 
 /// PLAIN separates its fields with NUL.
-fn is_usable(password: &str) -> bool {
+pub(super) fn is_usable(password: &str) -> bool {
     password.len() <= PASSWORD_BYTES_MAX && !password.contains('\0')
 }
 

@@ -80,7 +80,7 @@ impl KafkaUser {
         parts.into_iter().filter_map(|(part, differs)| differs.then_some(part)).collect()
     }
 
-    fn common_name(&self) -> &str {
+    pub(super) fn common_name(&self) -> &str {
         self.spec.user_name.as_ref().unwrap_or(&self.name)
     }
 }

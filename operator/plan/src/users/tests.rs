@@ -1,5 +1,6 @@
 //! Executes plans on a model of Kafka and of a namespace's Secrets.
 
+mod adoption;
 mod certificates;
 mod limits;
 mod ownership;

@@ -39,7 +39,9 @@ pub(super) async fn own<E: Env>(context: &Context<E>, resource: &Resource) -> ku
 
     // A restored Secret has the operator's label, and no owner.
     let may_use = |secret: &Secret| {
-        secret.owners.contains(&resource.uid) || is_generated(secret) && !belongs_to_cluster(secret)
+        secret.owners.contains(&resource.uid)
+            || user.may_adopt(secret)
+            || is_generated(secret) && !belongs_to_cluster(secret)
     };
     get_if(context, &user.namespace, &user.name, may_use).await
 }
@@ -51,7 +53,11 @@ pub(super) async fn password<E: Env>(
     resource: &Resource,
 ) -> kube::Result<(SecretRules, Option<Secret>)> {
     let namespace = &resource.key.namespace;
-    let Some(source) = resource.object.spec.password_ref() else {
+    let user = &resource.object;
+    let Some(source) = user.spec.password_ref() else {
+        if user.adopts_secret() && user.status.secret.is_none() {
+            return Ok((batch_rules.get(context, namespace).await?, None));
+        }
         return Ok((secret_access::cluster_rules(context, namespace), None));
     };
 

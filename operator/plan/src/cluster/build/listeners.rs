@@ -9,6 +9,7 @@
 mod cert_manager;
 mod files;
 mod hosts;
+mod imported_cas;
 mod keytabs;
 mod secrets;
 mod token_key;
@@ -18,6 +19,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Secret;
 use render::ListenerFile;
 
+use super::bootstrap_services;
 use super::exposure::{self, addresses};
 use crate::ca::{Ca, CaRole};
 use crate::cluster::live::listeners::{self, Files, entries, secret_id};
@@ -49,6 +51,7 @@ pub fn certificate_ids(facts: &Facts) -> Vec<ObjectId> {
     let mut ids = cert_manager::requested_before(facts);
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(cluster)) {
         ids.extend([role.private_secret(name), role.public_secret(name)].map(secret_id));
+        ids.extend(imported_cas::ids(facts, role));
     }
 
     for listener in &cluster.spec.listeners {
@@ -63,6 +66,7 @@ pub fn certificate_ids(facts: &Facts) -> Vec<ObjectId> {
         ids.extend(listener.keytab().map(|keytab| secret_id(&keytab.secret_name)));
     }
 
+    ids.extend(cluster.spec.bootstrap_services.iter().map(bootstrap_services::id));
     ids.extend(token_key::id(facts));
     ids.sort();
     ids.dedup();
@@ -85,7 +89,7 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
     }
 
     for role in CaRole::ALL.into_iter().filter(|role| role.is_needed(&facts.cluster)) {
-        match ca_secrets(facts, role, now, &stored) {
+        match ca_secrets(facts, role, now, &stored, &mut step.problems) {
             Ok(secrets) => objects.extend(secrets.into_iter().map(Object::from)),
             Err(problem) => step.problems.push(problem),
         }
@@ -103,8 +107,15 @@ pub fn certificate_step(facts: &Facts) -> CertificateStep {
     step
 }
 
-/// The public Secret of the stored CA, and the private Secret with the CA's next state.
-fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Result<Vec<Secret>, Problem> {
+/// The public Secret of the stored CA, and the private Secret with the CA's next state. An import that fails is added
+/// to `problems`, and does not keep a stored CA from being maintained.
+fn ca_secrets(
+    facts: &Facts,
+    role: CaRole,
+    now: Timestamp,
+    files: &Files,
+    problems: &mut Vec<Problem>,
+) -> Result<Vec<Secret>, Problem> {
     let cluster = &facts.cluster;
     let name = &facts.cluster.metadata.name;
     let private_id = secret_id(role.private_secret(name));
@@ -115,7 +126,10 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
         Problem::transient(Reason::IssuingFailed, format!("{private_id}: {error}; retrying"))
     };
     let Some(private) = private else {
-        let ca = Ca::new(role, cluster, now).map_err(failed)?;
+        let ca = match imported_cas::pending(facts, role, None, now)? {
+            Some(imported) => imported,
+            None => Ca::new(role, cluster, now).map_err(failed)?,
+        };
         return Ok(vec![secret(facts, &private_id, ca.to_entries())]);
     };
     let ca = Ca::from_entries(role, &entries(private)).map_err(|error| {
@@ -144,7 +158,15 @@ fn ca_secrets(facts: &Facts, role: CaRole, now: Timestamp, files: &Files) -> Res
         (CA_STORE, store),
         (CA_STORE_PASSWORD, password.into_bytes()),
     ];
-    let next = ca.advanced(cluster, now, is_stored).map_err(failed)?;
+
+    let imported = imported_cas::pending(facts, role, ca.origin(), now).unwrap_or_else(|problem| {
+        problems.push(problem);
+        None
+    });
+    let next = match imported.and_then(|imported| ca.with_import(imported, now)) {
+        Some(next) => next,
+        None => ca.advanced(cluster, now, is_stored).map_err(failed)?,
+    };
     Ok(vec![secret(facts, &public_id, data), secret(facts, &private_id, next.to_entries())])
 }
 
@@ -168,6 +190,8 @@ pub fn needs_polling(facts: &Facts) -> bool {
             || listener.authentication.as_ref().is_some_and(|it| it.ca.is_some() || it.keytab.is_some())
     };
     facts.cluster.spec.listeners.iter().any(has_source)
+        || !facts.cluster.spec.bootstrap_services.is_empty()
+        || CaRole::ALL.iter().any(|role| role.import(&facts.cluster).is_some())
         || exposure::needs_polling(facts)
         || ca_statuses(facts).iter().any(|ca| ca.next_step.is_some())
 }

@@ -105,6 +105,7 @@ fn without_restart(facts: &Facts, held: &Held) -> impl Iterator<Item = String> {
         .map(ToString::to_string)
         .chain(held.volumes.iter().filter_map(volume))
         .chain(held.certificates.iter().chain(&held.addresses).cloned())
+        .chain(held.services.iter().map(|switch| format!("{} is switched to this cluster", switch.id)))
         .chain(leaving)
         .chain(last_point)
         .chain(stops)

@@ -14,11 +14,11 @@ fn trusts(bundle: &str, certificate: &CertificateInfo) -> bool {
 }
 
 impl World {
-    fn published(&self) -> String {
+    pub(super) fn published(&self) -> String {
         self.entry("demo-cluster-ca-cert", "ca.crt")
     }
 
-    fn phases(&self) -> Vec<&str> {
+    pub(super) fn phases(&self) -> Vec<&str> {
         self.facts.status.certificate_authorities.iter().map(|ca| ca.phase.as_str()).collect()
     }
 }

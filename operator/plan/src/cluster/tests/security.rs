@@ -97,7 +97,7 @@ impl World {
     }
 
     /// Creates a Secret that the cluster does not own.
-    fn give(&mut self, name: &str, entries: &[(&str, &str)]) {
+    pub(super) fn give(&mut self, name: &str, entries: &[(&str, &str)]) {
         let data = entries.iter().map(|(key, text)| (*key, BASE64_STANDARD.encode(text)));
         self.put(Kind::Secret, name, json!({"metadata": {"name": name}, "data": BTreeMap::from_iter(data)}));
     }

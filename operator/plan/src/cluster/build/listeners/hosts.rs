@@ -7,6 +7,7 @@ use api::{Listener, ListenerType};
 use render::Address;
 
 use crate::cluster::Facts;
+use crate::cluster::build::bootstrap_services;
 use crate::cluster::build::exposure::{addresses, placement, registry};
 use crate::cluster::live::{listeners, pods};
 use crate::cluster::names::Names;
@@ -78,10 +79,12 @@ pub(super) fn desired(facts: &Facts, listener: &Listener, former: &[String]) -> 
     if matches!(listener.kind, ListenerType::NodePort | ListenerType::ClusterIp) || hosts.is_empty() {
         hosts.extend(for_service(names, names.external_bootstrap(listener)));
     }
+
+    hosts.extend(for_bootstrap_services(facts, listener));
     hosts.into_iter().collect()
 }
 
-/// The same for the schema registry.
+/// The subject alternative names of the schema registry.
 pub(super) fn for_registry(facts: &Facts, former: &[String]) -> Vec<String> {
     let names = Names(&facts.cluster);
     let mut hosts = BTreeSet::from_iter(for_service(names, names.registry()));
@@ -91,6 +94,26 @@ pub(super) fn for_registry(facts: &Facts, former: &[String]) -> Vec<String> {
         hosts.extend(former.iter().filter(|name| is_address(name)).take(FORMER_ADDRESSES_MAX).cloned());
     }
     hosts.into_iter().collect()
+}
+
+/// The hosts of `spec.bootstrapServices`. Another issuer is asked only for the kinds of names that it already signs.
+fn for_bootstrap_services(facts: &Facts, listener: &Listener) -> Vec<String> {
+    let names = Names(&facts.cluster);
+    let has_service_names =
+        matches!(listener.kind, ListenerType::Internal | ListenerType::NodePort | ListenerType::ClusterIp);
+    let domain = listener.advertised.as_ref().and_then(|advertised| advertised.cluster_domain.as_ref());
+
+    let mut hosts = Vec::new();
+    for service in facts.cluster.spec.bootstrap_services.iter().filter(|service| service.leads_to(listener)) {
+        if has_service_names || listener.uses_listener_ca() {
+            hosts.extend(for_service(names, service.name.clone()));
+            hosts.extend(domain.map(|domain| format!("{}.{}.svc.{domain}", service.name, names.namespace())));
+        }
+        if listener.uses_listener_ca() {
+            hosts.extend(bootstrap_services::balancer_hosts(facts, service));
+        }
+    }
+    hosts
 }
 
 /// The names of a Service in the cluster's namespace.
