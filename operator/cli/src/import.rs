@@ -25,6 +25,7 @@ pub enum Import {
 Examples:
   ottla import strimzi -f kafka.yaml -f topics.yaml > ottla.yaml
   ottla import strimzi -R -f manifests/ > ottla.yaml
+  ottla import strimzi -f kafka.yaml --successor main > ottla.yaml
   kubectl kustomize overlays/production | ottla import strimzi -f - > ottla.yaml"
     )]
     Strimzi {
@@ -34,10 +35,13 @@ Examples:
         /// Also read the subdirectories of a directory
         #[arg(short = 'R', long)]
         recursive: bool,
+        /// Name the cluster NAME, to run beside Strimzi's and keep its clients' address, CAs and credentials
+        #[arg(long, value_name = "NAME")]
+        successor: Option<String>,
     },
 }
 
-pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> CommandResult {
+pub fn run(Import::Strimzi { file: paths, recursive, successor }: &Import) -> CommandResult {
     let input = files::Input::read(paths, *recursive)?;
     for line in &input.notes {
         note(&import::one_line(line));
@@ -51,8 +55,11 @@ pub fn run(Import::Strimzi { file: paths, recursive }: &Import) -> CommandResult
         return Err(CommandError::new(message, next));
     }
 
-    let import = import::strimzi(&input.files, &checks::Ottla)
-        .map_err(|errors| file_failure(&errors, "ottla import strimzi --help"))?;
+    let import = match successor {
+        Some(name) => import::strimzi_successor(&input.files, name, &checks::Ottla),
+        None => import::strimzi(&input.files, &checks::Ottla),
+    };
+    let import = import.map_err(|errors| file_failure(&errors, "ottla import strimzi --help"))?;
     output::write(&import.manifest)?;
     for line in &import.notes {
         note(&line.to_string());

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use crate::checks::{Checks, Scope};
-use crate::field::{Field, Source, object};
+use crate::field::{Field, Source, merged, object};
 use crate::inventory::Inventory;
 use crate::selector::Context;
-use crate::{client_certificates, config, defaults, listeners, metadata, pools};
+use crate::{client_certificates, config, defaults, listeners, metadata, pools, successor};
 
 /// The `KafkaCluster` for a `Kafka` and its node pools.
 pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, checks: &dyn Checks) -> Value {
@@ -18,14 +18,19 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
     metadata::annotation(source, "strimzi.io/kraft").mark();
     metadata::annotation(source, "strimzi.io/node-pools").mark();
 
-    let is_paused = metadata::annotation(source, "strimzi.io/pause-reconciliation").flag();
+    let name = inventory.cluster_name(source.name());
     let context = Context { inventory, namespace: source.namespace(), own: None };
     let rack = rack(&kafka.get("rack"));
     let pools = pools::convert(source, inventory.pools_of(source), context, rack["topologyKey"].as_str());
-    let listeners = listeners::convert(&kafka, &pools.node_ids, context);
-    note_identity(source, &listeners);
-    crate::tiered_storage::note(&kafka.get("tieredStorage"), source.name());
-    client_certificates::note_cluster(source, inventory);
+    let mut listeners = listeners::convert(&kafka, &pools.node_ids, context);
+    let for_clients = if let Some(succession) = inventory.succession {
+        succession.keep_clients(source, &mut listeners)
+    } else {
+        note_identity(source, &listeners);
+        client_certificates::note_cluster(source, inventory);
+        Value::Null
+    };
+    crate::tiered_storage::note(&kafka.get("tieredStorage"), name);
     note_disruption_budget(&kafka.get("template").get("podDisruptionBudget"));
 
     let is_before_kafka_4 = match kafka.get("version").peek().as_str() {
@@ -50,22 +55,32 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>, chec
         ("topicNamespaces", entity_operator(source)),
         ("logLevel", log_level(&kafka.get("logging"))),
         ("serviceAccount", metadata::from_template(&kafka.get("template").get("serviceAccount"))),
-        ("paused", is_paused.filter(|paused| *paused).into()),
+        ("paused", paused(source, inventory)),
     ]);
-    metadata::resource(source, "KafkaCluster", source.name(), spec)
+    metadata::resource(source, "KafkaCluster", name, merged([spec, for_clients]))
+}
+
+fn paused(source: &Source, inventory: &Inventory<'_>) -> Value {
+    let annotation = metadata::annotation(source, "strimzi.io/pause-reconciliation");
+
+    // Pausing Strimzi is a step towards a successor.
+    if annotation.flag() != Some(true) || inventory.succession.is_some() {
+        return Value::Null;
+    }
+    annotation.needs_edit("a paused KafkaCluster creates no pods: remove spec.paused when it should start");
+    true.into()
 }
 
 /// Notes the names and the CAs by which clients know the cluster.
 fn note_identity(source: &Source, listeners: &Value) {
     let listeners = listeners.as_array().map_or(&[][..], Vec::as_slice);
-    let uses_cluster_ca =
-        listeners.iter().any(|it| it["tls"] == true && it["certificate"]["secretName"].is_null());
-    let uses_clients_ca = listeners.iter().any(|it| it["authentication"]["type"] == "tls");
+    let uses_cluster_ca = listeners.iter().any(successor::uses_cluster_ca);
+    let uses_clients_ca = listeners.iter().any(successor::uses_clients_ca);
     let name = source.name();
     let trust = if uses_cluster_ca { ", and must trust a new CA" } else { "" };
     source.root().get("metadata").get("name").changed(format!(
         "clients connect to {name}-bootstrap instead of {name}-kafka-bootstrap{trust}; pods and Secrets get the same \
-         names as Strimzi's, so while those exist, use another namespace or cluster name"
+         names as Strimzi's, so while those exist, use another namespace or cluster name; --successor keeps the clients' settings"
     ));
 
     let cas = [

@@ -79,7 +79,12 @@ pub(crate) fn convert<'a>(source: &'a Source, inventory: &'a Inventory<'a>) -> V
         ("resources", pod::resources(&spec.get("resources"))),
         ("template", template),
     ]);
-    metadata::resource(source, "KafkaConnect", source.name(), merged([cluster(source), names, rest]))
+    metadata::resource(
+        source,
+        "KafkaConnect",
+        source.name(),
+        merged([cluster(source, inventory), names, rest]),
+    )
 }
 
 fn metrics(config: &Field<'_>) -> Value {
@@ -92,7 +97,7 @@ fn metrics(config: &Field<'_>) -> Value {
 }
 
 /// `cluster` and `clusterNamespace`, from the name of a Service of Strimzi.
-fn cluster(source: &Source) -> Value {
+fn cluster(source: &Source, inventory: &Inventory<'_>) -> Value {
     let servers = source.root().get("spec").get("bootstrapServers");
     let first = servers.text().and_then(|all| all.split(',').next()?.rsplit("://").next()?.split(':').next());
     let mut labels = first.unwrap_or_default().trim().split('.');
@@ -100,6 +105,7 @@ fn cluster(source: &Source) -> Value {
         let service = label.strip_suffix("-bootstrap").or(label.strip_suffix("-brokers"))?;
         service.strip_suffix("-kafka").or_else(|| Some(service.rsplit_once("-kafka-")?.0))
     });
+    let name = name.map(|name| inventory.cluster_name(name));
     let namespace = labels.next().filter(|it| *it != source.namespace());
 
     if name.is_none() || labels.next().is_some_and(|it| it != "svc") {

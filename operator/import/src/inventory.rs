@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 
 use crate::field::Source;
+use crate::successor::Succession;
 use crate::{metadata, mirror};
 
 pub(crate) type Labels = BTreeMap<String, String>;
@@ -35,6 +36,8 @@ pub(crate) struct Pods {
 /// The resources of the input.
 #[derive(Default)]
 pub(crate) struct Inventory<'a> {
+    /// Set if the new cluster takes over the clients of Strimzi's.
+    pub(crate) succession: Option<Succession<'a>>,
     pub(crate) pods: Vec<Pods>,
     /// The labels of the pods that have no successor, such as the Entity Operator's.
     pub(crate) removed: Vec<Labels>,
@@ -97,8 +100,8 @@ fn strimzi_labels(owner: &Source, suffix: &str, component: &str) -> Labels {
 }
 
 impl<'a> Inventory<'a> {
-    pub(crate) fn new(sources: &'a [Source]) -> Self {
-        let mut inventory = Self::default();
+    pub(crate) fn new(sources: &'a [Source], succession: Option<Succession<'a>>) -> Self {
+        let mut inventory = Self { succession, ..Self::default() };
         for pool in sources.iter().filter(|source| source.strimzi_kind() == Some("KafkaNodePool")) {
             let key = (pool.namespace(), metadata::cluster_label(pool));
             inventory.node_pools.entry(key).or_default().push(pool);
@@ -120,6 +123,14 @@ impl<'a> Inventory<'a> {
         inventory
     }
 
+    /// The name of the `KafkaCluster` for Strimzi's cluster of this name.
+    pub(crate) fn cluster_name(&self, name: &'a str) -> &'a str {
+        match self.succession {
+            Some(Succession { from, to }) if from == name => to,
+            _ => name,
+        }
+    }
+
     pub(crate) fn pools_of(&self, kafka: &'a Source) -> &[&'a Source] {
         self.node_pools.get(&(kafka.namespace(), Some(kafka.name()))).map_or(&[], Vec::as_slice)
     }
@@ -137,8 +148,8 @@ impl<'a> Inventory<'a> {
         let spec = &kafka.root().peek()["spec"];
         let shared = &spec["kafka"]["template"]["pod"];
         let node_pools = self.pools_of(kafka).to_vec();
+        let name = self.cluster_name(kafka.name());
         let own = |pool: &str, is_broker: bool| {
-            let name = kafka.name();
             let all = [(APP_NAME, "ottla"), (INSTANCE, name), (CLUSTER, name), (POOL, pool)];
             labels(all.into_iter().chain(is_broker.then_some((SERVES_CLIENTS, "true"))))
         };

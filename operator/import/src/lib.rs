@@ -20,6 +20,7 @@ mod pod;
 mod pools;
 mod selector;
 mod service_accounts;
+mod successor;
 mod tiered_storage;
 mod topic;
 mod user;
@@ -34,6 +35,7 @@ use serde_json::Value;
 pub use checks::{Checks, Scope, Support};
 use field::Source;
 use inventory::Inventory;
+use successor::Succession;
 pub use yaml::one_line;
 
 /// What became of a field.
@@ -84,6 +86,26 @@ pub struct Import {
 /// # Errors
 /// A file is not valid YAML, a resource is there twice, or no file has a resource of Strimzi.
 pub fn strimzi(files: &[ManifestFile], checks: &dyn Checks) -> Result<Import, Vec<FileError>> {
+    convert(files, None, checks)
+}
+
+/// Like [`strimzi`], for a cluster named `successor` that keeps the address, CAs and credentials of Strimzi's clients.
+///
+/// # Errors
+/// Also if the input does not have exactly one cluster, or that has the same name.
+pub fn strimzi_successor(
+    files: &[ManifestFile],
+    successor: &str,
+    checks: &dyn Checks,
+) -> Result<Import, Vec<FileError>> {
+    convert(files, Some(successor), checks)
+}
+
+fn convert(
+    files: &[ManifestFile],
+    successor: Option<&str>,
+    checks: &dyn Checks,
+) -> Result<Import, Vec<FileError>> {
     let mut sources = Vec::new();
     for file in files {
         for place in file.objects()? {
@@ -91,7 +113,10 @@ pub fn strimzi(files: &[ManifestFile], checks: &dyn Checks) -> Result<Import, Ve
         }
     }
     check_input(files, &sources).map_err(|error| vec![error])?;
-    let inventory = Inventory::new(&sources);
+    let succession =
+        successor.map(|name| Succession::new(&sources, name)).transpose().map_err(|error| vec![error])?;
+
+    let inventory = Inventory::new(&sources, succession);
     let mut orphans = inventory.node_pools.clone();
     let mut converted = Vec::new();
     for source in &sources {

@@ -40,7 +40,7 @@ pub(crate) fn cluster(source: &Source, inventory: &Inventory<'_>, operator: &str
         }
     }
 
-    object([("cluster", name.into()), ("clusterNamespace", namespace.into())])
+    object([("cluster", inventory.cluster_name(name).into()), ("clusterNamespace", namespace.into())])
 }
 
 pub(crate) fn annotation<'a>(source: &'a Source, name: &str) -> Field<'a> {

@@ -105,7 +105,8 @@ pub(crate) fn convert(
             program: pod::Program::Broker,
         };
 
-        let own = context.inventory.find(kafka.namespace(), &[(CLUSTER, kafka.name()), (POOL, pool.name)]);
+        let cluster = context.inventory.cluster_name(kafka.name());
+        let own = context.inventory.find(kafka.namespace(), &[(CLUSTER, cluster), (POOL, pool.name)]);
         result.pools.push(object([
             ("name", pool.name.into()),
             ("roles", pool.roles.clone()),

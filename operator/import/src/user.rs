@@ -8,7 +8,11 @@ use crate::{client_certificates, metadata};
 
 pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     let spec = source.root().get("spec");
-    client_certificates::note_user(source, inventory);
+    if inventory.succession.is_none() {
+        client_certificates::note_user(source, inventory);
+    }
+    note_credentials(&spec.get("authentication"), inventory);
+
     let authorization = spec.get("authorization");
     let acls = authorization.get("acls").items().iter().map(acl).collect();
     let quotas = ["producerByteRate", "consumerByteRate", "requestPercentage", "controllerMutationRate"];
@@ -25,18 +29,24 @@ pub(crate) fn convert(source: &Source, inventory: &Inventory<'_>) -> Value {
     metadata::resource(source, "KafkaUser", source.name(), spec)
 }
 
-fn authentication(field: &Field<'_>) -> Value {
-    let reference = field.get("password").get("valueFrom").get("secretKeyRef").copy(&["name", "key"]);
+fn note_credentials(field: &Field<'_>, inventory: &Inventory<'_>) {
     match field.get("type").peek().as_str() {
+        Some("tls" | "scram-sha-512") if inventory.succession.is_some() => field.changed(
+            "the user adopts Strimzi's Secret with its credentials, once you have stopped the entity operator and removed \
+             the Secret's owner reference",
+        ),
         Some("tls") => field.changed(
             "the user gets a new certificate, from the new cluster's clients CA, and the old one stops working: give \
              its clients the new Secret",
         ),
-        Some("scram-sha-512") if reference.is_null() => field
+        Some("scram-sha-512") if !field.get("password").exists() => field
             .changed("the user gets a new password: to keep the old one, see docs/operations/adopt-users.md"),
         _ => {}
     }
+}
 
+fn authentication(field: &Field<'_>) -> Value {
+    let reference = field.get("password").get("valueFrom").get("secretKeyRef").copy(&["name", "key"]);
     let password = object([("valueFrom", object([("secretKeyRef", reference)]))]);
     merged([field.copy(&["type", "validityDays", "renewalDays"]), object([("password", password)])])
 }

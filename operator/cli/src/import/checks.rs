@@ -1,8 +1,8 @@
-//! Runs converted resources through the validation of the operator and of the mirror worker.
+//! Runs converted resources through the validation of the operator, of the mirror worker and of `ottla check`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use api::{AnyResource, KafkaCluster, Violation};
+use api::{AnyResource, FileError, KafkaCluster, ManifestFile, Violation};
 use import::{Checks, Scope, Support};
 use plan::cluster::forecast::spec_problem;
 use plan::connect::KafkaConnect;
@@ -13,7 +13,9 @@ use plan::topics::{Change, KafkaTopic};
 use plan::users::{ClusterFacts, KafkaUser};
 use plan::{Health, Reason};
 use review::brokers::startup_violations;
-use review::check::{at_field, facts_for_users, link_stalls, user_stalls};
+use review::check::{Severity, at_field, facts_for_users, link_stalls, user_stalls};
+use review::{Manifests, Role};
+use serde_json::{Value, json};
 
 use super::broker_configs;
 
@@ -69,6 +71,8 @@ impl Checks for Ottla {
                 AnyResource::KafkaConnect(connect) => {
                     for_connect(&Managed::declared(connect), &resources[..index])
                 }
+                // No import writes one.
+                AnyResource::KafkaExternalCluster(_) => Vec::new(),
                 // Only the registry and the workers know more than the API server.
                 AnyResource::KafkaGroup(_) | AnyResource::KafkaSchema(_) | AnyResource::KafkaConnector(_) => {
                     Vec::new()
@@ -76,8 +80,37 @@ impl Checks for Ottla {
             };
             refusals.extend(violations.into_iter().map(|violation| (index, violation)));
         }
+
+        // `ottla check` would repeat a refusal in other words.
+        let refused: BTreeSet<usize> = refusals.iter().map(|(index, _)| *index).collect();
+        refusals.extend(check_errors(resources).filter(|(index, _)| !refused.contains(index)));
         refusals
     }
+}
+
+/// The errors that `ottla check` finds in the result, each with the index of its resource.
+fn check_errors(resources: &[AnyResource]) -> impl Iterator<Item = (usize, Violation)> {
+    let objects: Vec<Value> = resources.iter().map(|resource| json!(resource)).collect();
+    let to_file = |(index, object): (usize, &Value)| ManifestFile {
+        name: index.to_string(),
+        bytes: object.to_string().into_bytes(),
+    };
+    let files: Vec<ManifestFile> = objects.iter().enumerate().map(to_file).collect();
+
+    // A resource without a namespace is taken to be beside the others.
+    let namespace = objects.iter().find_map(|object| object["metadata"]["namespace"].as_str());
+    let manifests = Manifests::read(&files, namespace.unwrap_or("default"), Role::Reviewed);
+    let mut findings = review::check::check(&manifests, &Manifests::default());
+
+    // What a resource refers to may be converted in another run.
+    let missing = [Reason::ClusterNotFound, Reason::ConnectNotFound].map(Reason::as_str);
+    findings.retain(|finding| finding.severity == Severity::Error && !missing.contains(&finding.reason));
+
+    findings.into_iter().map(|finding| {
+        let FileError { file, field, message, .. } = finding.at_line;
+        let index = file.parse().expect("each file is named after its index");
+        (index, Violation { path: field.unwrap_or_default(), message })
+    })
 }
 
 impl<'a> Cluster<'a> {

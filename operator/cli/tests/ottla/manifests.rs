@@ -129,6 +129,10 @@ fn an_import_that_ottla_would_refuse_exits_with_3() {
             "is larger than",
         ),
         (beside("KafkaTopic", "topicName: a_b") + &strimzi("KafkaTopic", "a.b", ""), "the same topic name"),
+        (
+            beside("KafkaTopic", "config: {remote.storage.enable: true}"),
+            "config.remote.storage.enable: needs an edit",
+        ),
         (beside("KafkaUser", acls), "ACLs are not stored"),
         (beside("KafkaUser", "authentication: {type: tls}"), "accepts no client certificates"),
         (link("", "topicsPattern: '(?!a).*'", ""), "spec.topics.include[0]"),

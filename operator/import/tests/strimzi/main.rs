@@ -5,6 +5,7 @@ mod defaults;
 mod notes;
 mod selectors;
 mod service_accounts;
+mod successor;
 
 use api::{AnyResource, FileError, ManifestFile, Violation, read_documents};
 use ottla_import::{Checks, FieldOutcome, Import, Scope, Support, strimzi};
