@@ -1,161 +1,144 @@
-//! `ottla topics export`: prints existing topics as `KafkaTopic` resources.
+//! `ottla export`: prints the topics, users and groups of any Kafka as resources.
+//!
+//! It only reads, and only with Kafka's own APIs. Applying the output changes nothing in that cluster: what a resource
+//! cannot describe exactly is not declared at all, and is named instead.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod groups;
+pub mod manifest;
+#[cfg(test)]
+mod tests;
+pub mod topics;
+mod users;
 
+use admin::terminal::printable;
 use clap::{Args, ValueEnum};
-use client::{Client, ConfigResource};
+use client::ClientError;
 use env::machine::Machine;
-use serde_json::{Value, json};
 
 use crate::connect::Connect;
-use crate::failure::{CommandError, CommandResult};
-use crate::output;
+use crate::failure::{self, CommandError, CommandResult, note};
+use crate::output::{self, counted};
+use manifest::{Manifest, ManifestFormat, resource_names};
 
-/// Print topics as KafkaTopic resources. Applying them adopts the topics unchanged.
+/// Print the topics, ACLs, quotas and group configs of any Kafka as resources. Applying them changes nothing.
+///
+/// Needs Describe and DescribeConfigs on the cluster, its topics and its groups. Passwords cannot be exported. What is
+/// left out is named on standard error, and in comments of the YAML.
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:
-  ottla topics export --cluster orders > topics.yaml
-  ottla topics export invoices --cluster orders --as json")]
+#[command(after_help = "Exit code 3: something could not be read, or with --strict was left out.
+
+Examples:
+  ottla export --cluster legacy --command-config admin.properties > kafka.yaml
+  ottla export --cluster legacy --only users --exclude-user broker")]
 pub struct Export {
     #[command(flatten)]
-    pub connect: Connect,
-    /// Names of the topics; defaults to all non-internal topics
-    names: Vec<String>,
-    /// The KafkaCluster that they belong to
+    connect: Connect,
+    /// The KafkaExternalCluster or KafkaCluster that the resources belong to
     #[arg(long, value_name = "NAME")]
     cluster: String,
+    /// What to export, separated by commas
+    #[arg(
+        long,
+        value_enum,
+        value_delimiter = ',',
+        value_name = "KINDS",
+        default_value = "topics,users,groups"
+    )]
+    only: Vec<Part>,
+    /// A user to leave out, such as that of the brokers or of the operator; may be repeated
+    #[arg(long, value_name = "NAME")]
+    exclude_user: Vec<String>,
+    /// Exit with 3 also if the cluster has something that no resource can express
+    #[arg(long)]
+    strict: bool,
     /// Output format
     #[arg(long = "as", value_enum, default_value_t)]
     format: ManifestFormat,
 }
 
-#[derive(Clone, Copy, Debug, Default, ValueEnum)]
-enum ManifestFormat {
-    /// One YAML document per topic
-    #[default]
-    Yaml,
-    /// One JSON object per line
-    Json,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Part {
+    Topics,
+    Users,
+    Groups,
 }
 
-pub async fn run(client: Client<Machine>, args: Export) -> CommandResult {
-    let metadata = client.all_topics().await?;
-    if let Some(unknown) = args.names.iter().find(|name| !metadata.topics.contains_key(*name)) {
-        return Err(CommandError::new(format!("there is no topic {unknown}"), "ottla topics list"));
+/// What the output lacks.
+#[derive(Debug, Default)]
+struct Omissions {
+    /// What the cluster did not reveal.
+    unread: Vec<String>,
+    /// What no resource can express.
+    left_out: Vec<String>,
+    /// What is left out by design.
+    notes: Vec<String>,
+}
+
+pub async fn run(env: Machine, args: Export) -> CommandResult {
+    if !manifest::is_resource_name(&args.cluster) {
+        let message = "--cluster is the name of a resource: use lower-case letters, digits, '-' and '.'";
+        return Err(CommandError::usage(message, "ottla export --help"));
     }
+    let client = args.connect.client(env)?;
+    client.refresh().await?;
 
-    let is_needed = |name: &String, is_internal: bool| {
-        if args.names.is_empty() { !is_internal } else { args.names.contains(name) }
-    };
-    let topics: Vec<_> =
-        metadata.topics.values().filter(|topic| is_needed(&topic.name, topic.is_internal)).collect();
-    let resources: Vec<ConfigResource> =
-        topics.iter().map(|topic| ConfigResource::topic(&topic.name)).collect();
-    let configs = client.describe_configs(&resources, None, /* with_documentation */ false).await;
-    let mut configs: BTreeMap<String, _> =
-        configs.into_iter().map(|(resource, outcome)| (resource.name, outcome)).collect();
-    let reassignments = client.list_partition_reassignments().await?;
-
-    let mut taken = BTreeSet::new();
-    for topic in topics {
-        let own = match configs.remove(&topic.name) {
-            Some(outcome) => outcome?.into_iter().filter(|config| config.source.is_own()).collect(),
-            None => Vec::new(),
+    let mut omissions = Omissions::default();
+    let mut documents = String::new();
+    let mut counts = Vec::new();
+    for part in Part::value_variants().iter().filter(|part| args.only.contains(part)) {
+        let (noun, manifests) = match part {
+            Part::Topics => ("topic", topics::read(&client, &mut omissions).await?),
+            Part::Users => ("user", users::read(&client, &args.exclude_user, &mut omissions).await),
+            Part::Groups => ("group", groups::read(&client, &mut omissions).await),
         };
-
-        // Skip the throttles of an ongoing reassignment.
-        let permanent =
-            own.into_iter().filter(|config| !config.name.ends_with(".replication.throttled.replicas"));
-        let config: BTreeMap<String, String> =
-            permanent.map(|config| (config.name, config.value.unwrap_or_default())).collect();
-        let partitions = topic.partitions.iter().map(|one| (one.index, one.replicas.as_slice()));
-        let resource = Resource {
-            name: resource_name(&topic.name, &mut taken),
-            cluster: &args.cluster,
-            topic: &topic.name,
-            partitions: topic.partitions.len(),
-            replicas: gate::replication_factor(&topic.name, partitions, &reassignments),
-            config,
-        };
-        output::write(&match args.format {
-            ManifestFormat::Json => format!("{}\n", resource.json()),
-            ManifestFormat::Yaml => resource.yaml(),
-        })?;
-    }
-    Ok(0)
-}
-
-struct Resource<'a> {
-    name: String,
-    cluster: &'a str,
-    topic: &'a str,
-    partitions: usize,
-    /// `None` while the replication factor is changing, or if it differs between partitions.
-    replicas: Option<i16>,
-    config: BTreeMap<String, String>,
-}
-
-impl Resource<'_> {
-    fn json(&self) -> Value {
-        let mut spec = json!({"cluster": self.cluster, "partitions": self.partitions, "adopt": true});
-        if let Some(replicas) = self.replicas {
-            spec["replicas"] = json!(replicas);
+        for (manifest, name) in manifests.iter().zip(resource_names(&manifests, noun)) {
+            documents += &manifest.print(&name, &args.cluster, args.format);
         }
-        if self.name != self.topic {
-            spec["topicName"] = json!(self.topic);
-        }
-        if !self.config.is_empty() {
-            spec["config"] = json!(self.config);
-        }
-        json!({"apiVersion": api::API_VERSION, "kind": "KafkaTopic", "metadata": {"name": self.name}, "spec": spec})
+        counts.push(counted(manifests.len(), noun));
     }
 
-    /// Quotes every string, because some YAML parsers read `on` as true and `2024_01` as a number.
-    fn yaml(&self) -> String {
-        let resource = self.json();
-        let mut text = format!(
-            "---\napiVersion: {}\nkind: KafkaTopic\nmetadata: {{name: {}}}\nspec:\n",
-            api::API_VERSION,
-            resource["metadata"]["name"]
-        );
+    let lines = omissions.lines();
+    if args.format == ManifestFormat::Yaml {
+        output::write(&String::from_iter(lines.iter().flat_map(|line| ["# ", line, "\n"])))?;
+    }
+    output::write(&documents)?;
+    lines.iter().for_each(|line| note(line));
+    note(&format!("exported {}", counts.join(", ")));
 
-        for (field, value) in resource["spec"].as_object().into_iter().flatten() {
-            match value.as_object() {
-                None => text += &format!("  {field}: {value}\n"),
-                Some(entries) => {
-                    text += &format!("  {field}:\n");
-                    entries.iter().for_each(|(key, value)| text += &format!("    {key}: {value}\n"));
-                }
+    let is_incomplete = !omissions.unread.is_empty() || (args.strict && !omissions.left_out.is_empty());
+    Ok(if is_incomplete { failure::DIFFERENT } else { 0 })
+}
+
+impl Omissions {
+    /// The result of a request for `subject`. A failure is recorded, and a denial with the `permission` that it needs.
+    fn read<T>(&mut self, subject: &str, permission: &str, result: Result<T, ClientError>) -> Option<T> {
+        match &result {
+            Err(error) if error.is_denied() => {
+                self.unread.push(format!("{subject}: this login needs {permission}"))
+            }
+            Err(error) => self.unread.push(format!("{subject}: {error}")),
+            Ok(_) => {}
+        }
+        result.ok()
+    }
+
+    /// The manifest, unless Kubernetes would refuse it.
+    fn accept(&mut self, subject: &str, manifest: Manifest) -> Option<Manifest> {
+        let Some(refusal) = manifest.refusal() else { return Some(manifest) };
+        self.left_out.push(format!("{subject}: its resource would be refused ({refusal})"));
+        None
+    }
+
+    /// One line for each omission, which is safe in a terminal and in a comment.
+    fn lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for (label, messages) in
+            [("not read", &self.unread), ("left out", &self.left_out), ("note", &self.notes)]
+        {
+            for message in messages {
+                lines.push(format!("{label}: {}", printable(message).replace(manifest::NOT_IN_YAML, " ")));
             }
         }
-        text
-    }
-}
-
-/// A valid Kubernetes resource name for `topic` that is not yet in `taken`.
-fn resource_name(topic: &str, taken: &mut BTreeSet<String>) -> String {
-    let allowed = |c: char| if c.is_ascii_alphanumeric() || c == '.' { c.to_ascii_lowercase() } else { '-' };
-    let name: String = topic.chars().map(allowed).collect();
-    // Each part between dots has to begin and end with a letter or a digit.
-    let parts = name.split('.').map(|part| part.trim_matches('-')).filter(|part| !part.is_empty());
-    let name = parts.collect::<Vec<_>>().join(".");
-    let name = if name.is_empty() { "topic".to_owned() } else { name };
-    let others = (2..).map(|number| format!("{name}-{number}"));
-    let free = std::iter::once(name.clone()).chain(others).find(|name| !taken.contains(name));
-    let free = free.unwrap_or_default();
-    taken.insert(free.clone());
-    free
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn resource_names_are_valid_and_unique() {
-        let mut taken = BTreeSet::new();
-        let names = ["orders", "Orders", "a_b.c", "-x-._", "...", "orders-2"];
-        let names = names.map(|topic| resource_name(topic, &mut taken));
-        assert_eq!(names, ["orders", "orders-2", "a-b.c", "x", "topic", "orders-2-2"]);
+        lines
     }
 }

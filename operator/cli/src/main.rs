@@ -171,6 +171,7 @@ enum Command {
     #[command(subcommand)]
     #[cfg(feature = "import")]
     Import(import::Import),
+    Export(export::Export),
     InstallScripts(scripts::install::InstallScripts),
     Completion(Completion),
 }
@@ -269,6 +270,7 @@ async fn run(env: Machine, command: Command) -> CommandResult {
         Command::Restart(command) => restart::run(command).await,
         #[cfg(feature = "import")]
         Command::Import(command) => import::run(&command),
+        Command::Export(command) => export::run(env, command).await,
         Command::InstallScripts(command) => scripts::install::run(&command),
         Command::Completion(Completion { shell }) => {
             let mut script = Vec::new();

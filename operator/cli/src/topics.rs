@@ -1,6 +1,7 @@
 //! `ottla topics`: create, list, describe, alter, delete; and [`export`](crate::export).
 
 mod delete_records;
+mod export;
 pub mod internal;
 mod offsets;
 pub mod risks;
@@ -22,7 +23,6 @@ use serde_json::{Value, json};
 use crate::configs::{self, values};
 use crate::confirm::is_declined;
 use crate::connect::Connect;
-use crate::export::{self, Export};
 use crate::failure::{self, CommandError, CommandResult, note};
 use crate::output::{self, Format, OutputArgs, Row, View, counted, join};
 use crate::partition_health::HealthFilter;
@@ -41,7 +41,7 @@ pub enum Topics {
     Delete(Delete),
     Offsets(offsets::Offsets),
     DeleteRecords(delete_records::DeleteRecords),
-    Export(Export),
+    Export(export::Export),
 }
 
 /// Create topics.

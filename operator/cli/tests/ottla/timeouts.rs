@@ -4,13 +4,14 @@ use std::net::TcpListener;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Child, Command, Stdio};
 
-const COMMANDS: [&str; 26] = [
+const COMMANDS: [&str; 27] = [
     "topics create a b",
     "topics list",
     "topics describe a",
     "topics alter a --partitions 2 --config retention.ms=1",
     "topics delete a b",
     "topics export --cluster c",
+    "export --cluster c",
     "produce a",
     "consume a",
     "consume a --group g",

@@ -1,0 +1,120 @@
+//! The names and texts of exported resources, and what is left out. The stage `external-clusters` applies them.
+
+use std::collections::BTreeSet;
+
+use client::{ConfigEntry, ConfigSource};
+use security::acl::{Acl, Operation, PatternType, Permission, ResourceType};
+use serde_json::{Value, json};
+
+use super::manifest::{free_name, is_resource_name};
+use super::users::User;
+use super::*;
+
+fn read_acl(topic: &str) -> Acl {
+    Acl {
+        resource_type: ResourceType::Topic,
+        resource_name: topic.to_owned(),
+        pattern_type: PatternType::Literal,
+        principal: "User:app".to_owned(),
+        host: "*".to_owned(),
+        operation: Operation::Read,
+        permission: Permission::Allow,
+    }
+}
+
+/// The spec as it is read back from the YAML, and the omissions.
+fn export_user(name: &str, acls: Vec<Acl>, request_percentage: f64) -> (Value, String) {
+    let user = User {
+        acls: acls.into_iter().collect(),
+        quotas: [("request_percentage".to_owned(), request_percentage)].into(),
+    };
+    let mut omissions = Omissions::default();
+    let manifest = users::manifest(name, &user, &mut omissions);
+
+    let text =
+        manifest.map(|manifest| manifest.print("app", "legacy", ManifestFormat::Yaml)).unwrap_or_default();
+    assert!(!text.replace('\n', "").contains(admin::terminal::is_unsafe), "{text:?}");
+    (api::from_yaml::<Value>(&text).unwrap()["spec"].take(), omissions.lines().join("\n"))
+}
+
+#[test]
+fn resource_names_are_valid_and_unique() {
+    let mut taken = BTreeSet::new();
+    let names = ["orders", "Orders", "a_b.c", "-x-._", "...", "orders-2"];
+    let names = names.map(|topic| free_name(topic, "topic", &mut taken));
+    assert_eq!(names, ["orders", "orders-2", "a-b.c", "x", "topic", "orders-2-2"]);
+
+    for _ in 0..11 {
+        assert!(is_resource_name(&free_name(&"a.".repeat(500), "group", &mut taken)));
+    }
+}
+
+#[test]
+fn a_valid_name_is_not_taken_by_a_changed_one() {
+    let manifests = ["Orders", "orders", "orders-2"].map(|name| Manifest::topic(name, json!({})));
+    assert_eq!(resource_names(&manifests, "topic"), ["orders-3", "orders", "orders-2"]);
+}
+
+#[test]
+fn any_name_in_an_acl_is_read_back_unchanged() {
+    for name in ["on", "2024_01", "*", "a\n---\nb: \"c\" #", "\u{1b}[2J\u{85}\u{202e}\u{ffff}", "é🙂"] {
+        let acls = vec![read_acl(name), Acl { operation: Operation::Write, ..read_acl(name) }];
+        let (spec, omissions) = export_user("app", acls, 10.0);
+
+        assert_eq!(omissions, "");
+        assert_eq!(spec["authorization"]["acls"][0]["resource"]["name"], name);
+        assert_eq!(spec["authorization"]["acls"][0]["operations"], json!(["Read", "Write"]));
+    }
+}
+
+#[test]
+fn acls_are_declared_completely_or_not_at_all() {
+    let from_host = |host: &str| vec![read_acl("a"), Acl { host: host.to_owned(), ..read_acl("b") }];
+    let too_many = (0..1001).map(|number| read_acl(&number.to_string())).collect();
+
+    // The operator would store the IPv6 address in another spelling.
+    for acls in [from_host("client.example.com"), from_host("::1"), too_many] {
+        let (spec, omissions) = export_user("app", acls, 10.0);
+        assert_eq!(spec, json!({"adopt": true, "cluster": "legacy", "quotas": {"requestPercentage": 10}}));
+        assert!(omissions.starts_with("left out: all ACLs of User:app: "), "{omissions}");
+    }
+}
+
+#[test]
+fn a_quota_is_never_rounded() {
+    let (spec, omissions) = export_user("app", Vec::new(), 12.5);
+    assert_eq!(spec, Value::Null);
+    assert!(omissions.ends_with("cannot express request_percentage=12.5"), "{omissions}");
+}
+
+#[test]
+fn a_user_keeps_its_principal_or_is_named_on_one_line() {
+    for name in ["app", "App", "CN=app", "CN=app,O=Shop", "CN="] {
+        let spec: api::KafkaUserSpec = serde_json::from_value(export_user(name, Vec::new(), 1.0).0).unwrap();
+        assert_eq!(spec.principal_name("app"), name);
+    }
+
+    let (spec, omissions) = export_user("a\nkind: Secret", Vec::new(), 1.0);
+    assert_eq!(spec, Value::Null);
+    assert!(omissions.starts_with("left out: User:a kind: Secret: "), "{omissions}");
+}
+
+#[test]
+fn a_hidden_config_is_ignored_instead_of_emptied() {
+    let hidden = ConfigEntry {
+        name: "vendor.key".to_owned(),
+        value: None,
+        source: ConfigSource::Topic,
+        kind: None,
+        is_read_only: false,
+        is_sensitive: true,
+        synonyms: Vec::new(),
+        documentation: None,
+    };
+    let mut omissions = Omissions::default();
+    let (declared, ignored) = topics::declarable("topic a", vec![hidden], &mut omissions);
+
+    assert!(declared.is_empty());
+    assert_eq!(ignored, ["vendor.key"]);
+    assert_eq!(omissions.lines(), ["left out: config vendor.key of topic a: Kafka hides its value"]);
+}
