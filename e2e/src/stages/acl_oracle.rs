@@ -14,7 +14,8 @@ use crate::harness::context::Context;
 use crate::harness::listeners::{AUTHORIZER, Listeners};
 use crate::harness::tally::{Checks, Tally};
 
-const SETTINGS: [(&str, &str); 9] = [
+const SETTINGS: [(&str, &str); 10] = [
+    answers_oracle::NO_RETENTION_CHECK,
     ("share.coordinator.state.topic.num.partitions", "1"),
     ("offsets.topic.num.partitions", "1"),
     ("transaction.state.log.num.partitions", "1"),

@@ -18,8 +18,12 @@ use crate::harness::tally::{Checks, Tally};
 use crate::harness::yaml;
 
 const LIMIT: Duration = Duration::from_secs(1800);
+/// The requests' records have fixed, old timestamps. Apache Kafka's first retention check would delete them 30 s after its
+/// start, between any two requests.
+pub const NO_RETENTION_CHECK: (&str, &str) = ("log.initial.task.delay.ms", "86400000");
 /// Fewer partitions than by default, because each broker creates these topics while a request waits.
-const SETTINGS: [(&str, &str); 3] = [
+const SETTINGS: [(&str, &str); 4] = [
+    NO_RETENTION_CHECK,
     ("share.coordinator.state.topic.num.partitions", "1"),
     ("offsets.topic.num.partitions", "4"),
     ("transaction.state.log.num.partitions", "2"),
