@@ -16,7 +16,8 @@ pub const PLUGIN: &str = "docker.io/ottla.local/mock-connectors:1";
 const PLUGIN_JAR: &str = "connect-test-plugins";
 /// Among the [`jars`], but in no image: the workers download it.
 pub const EXPORTER: &str = "jmx_prometheus_javaagent-1.0.1.jar";
-const MODULES: &str = "java.se,jdk.crypto.ec,jdk.httpserver,jdk.management,jdk.unsupported";
+/// The modules of the Java runtime.
+pub const MODULES: &str = "java.se,jdk.crypto.ec,jdk.httpserver,jdk.management,jdk.unsupported";
 /// Uses the same variables as Kafka's script, and also leaves out the file connectors.
 const SCRIPT: &str = r#"#!/usr/bin/sh
 jars=$CLASSPATH
@@ -45,12 +46,6 @@ pub fn load(lab: &Lab, jars: &Path) -> Result<()> {
 }
 
 fn build(lab: &Lab, jars: &Path, of_agent: &[PathBuf], dir: &Path) -> Result<()> {
-    let java = lab.context.scratch("java")?.join("java");
-    let mut jlink = Command::new("jlink");
-    jlink.args(["--add-modules", MODULES, "--no-header-files", "--no-man-pages", "--output"]).arg(&java);
-    process::run("jlink", &mut jlink, LIMIT)?.success("jlink")?;
-    process::run("java", Command::new(java.join("bin/java")).arg("-Xshare:dump"), LIMIT)?.success("java")?;
-
     let jars = files(jars, "opt/kafka/libs")?
         .into_iter()
         .filter(|(name, _)| name.ends_with(".jar") && !name.ends_with(EXPORTER));
@@ -65,24 +60,42 @@ fn build(lab: &Lab, jars: &Path, of_agent: &[PathBuf], dir: &Path) -> Result<()>
     };
     image.write_with(&plugin, &dir.join("plugin.tar"))?;
 
-    kafka.extend(files(&java, "opt/java")?);
     kafka.push(("opt/kafka/bin/connect-distributed.sh".to_owned(), SCRIPT.into()));
-    let programs = [PathBuf::from("/bin/sh")];
-    let mut shared = of_agent.to_vec();
-    for file in [&programs[0], &java.join("bin/java"), &java.join("lib/server/libjvm.so")] {
+    let reference = &format!("docker.io/apache/kafka:{VERSION}");
+    write_with_java(
+        lab,
+        &Image { reference, programs: &["/bin/sh".into()], ..image },
+        kafka,
+        &dir.join("kafka.tar"),
+    )
+}
+
+/// Writes an image with `content`, a Java runtime in `/opt/java`, and the shared libraries of its programs.
+pub fn write_with_java(
+    lab: &Lab,
+    image: &Image<'_>,
+    mut content: Vec<(String, Vec<u8>)>,
+    to: &Path,
+) -> Result<()> {
+    let java = lab.context.scratch("java")?.join("java");
+    let mut jlink = Command::new("jlink");
+    jlink.args(["--add-modules", MODULES, "--no-header-files", "--no-man-pages", "--output"]).arg(&java);
+    process::run("jlink", &mut jlink, LIMIT)?.success("jlink")?;
+    process::run("java", Command::new(java.join("bin/java")).arg("-Xshare:dump"), LIMIT)?.success("java")?;
+    content.extend(files(&java, "opt/java")?);
+
+    let mut shared = image.libraries.to_vec();
+    for file in image.programs.iter().chain(&[java.join("bin/java"), java.join("lib/server/libjvm.so")]) {
         shared.extend(loaded_by(file)?);
     }
     shared.retain(|library| !library.starts_with(&java));
     shared.sort();
     shared.dedup();
-    let reference = &format!("docker.io/apache/kafka:{VERSION}");
-    Image { reference, programs: &programs, libraries: &shared, ..image }
-        .write_with(&kafka, &dir.join("kafka.tar"))
-        .map(drop)
+    Image { libraries: &shared, ..*image }.write_with(&content, to).map(drop)
 }
 
 /// The files below `dir`, with names below `prefix`.
-fn files(dir: &Path, prefix: &str) -> Result<Vec<(String, Vec<u8>)>> {
+pub fn files(dir: &Path, prefix: &str) -> Result<Vec<(String, Vec<u8>)>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir)? {
         let entry = entry?;

@@ -62,7 +62,8 @@ pub fn runbook_section(lab: &Lab, page: &str, section: &str) -> Result<String> {
     Ok(script)
 }
 
-fn shell_blocks(text: &str) -> String {
+/// The shell blocks of a text, one after the other.
+pub fn shell_blocks(text: &str) -> String {
     text.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect()
 }
 
