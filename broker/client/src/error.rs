@@ -187,6 +187,12 @@ impl ClientError {
         )
     }
 
+    /// Whether the cluster does not offer the request, or has rejected it with an error that a retry does not change.
+    pub fn is_refusal(&self) -> bool {
+        matches!(self, ClientError::Unsupported { .. } | ClientError::Broker(_))
+            && self.retry_class() == RetryClass::Never
+    }
+
     /// Whether and how the call can be retried.
     pub fn retry_class(&self) -> RetryClass {
         match self {

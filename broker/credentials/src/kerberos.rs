@@ -28,11 +28,11 @@ const KDCS_OPTION: &str = "ottla.kdcs";
 
 /// A login with a keytab that needs no `krb5.conf`.
 #[derive(Clone, Debug)]
-pub struct KerberosSettings {
+pub struct KerberosSettings<K = PathBuf> {
     /// With its realm.
     pub principal: String,
-    /// It is read again for each login at the KDC.
-    pub keytab: PathBuf,
+    /// The keys, or their file, which is read again for each login at the KDC.
+    pub keytab: K,
     /// The first component of the brokers' principals.
     pub service_name: String,
     /// The KDCs of the principal's realm, as `host` or `host:port`.
@@ -43,7 +43,22 @@ pub struct KerberosSettings {
     pub service_kdcs: Vec<String>,
 }
 
-impl KerberosSettings {
+/// Where the keys of a login are.
+#[derive(Debug)]
+pub enum KeytabSource {
+    /// In a file.
+    File(PathBuf),
+    /// In memory.
+    Keys(Keytab),
+}
+
+impl From<PathBuf> for KeytabSource {
+    fn from(path: PathBuf) -> Self {
+        Self::File(path)
+    }
+}
+
+impl<K: Into<KeytabSource>> KerberosSettings<K> {
     /// Clones of the result share their tickets, and no other login does.
     ///
     /// # Errors
@@ -56,7 +71,7 @@ impl KerberosSettings {
             conf.realm_of_other_hosts = Some(realm);
         }
 
-        let identity = Identity::Keytab { principal, path: self.keytab };
+        let identity = Identity::Keytab { principal, source: self.keytab.into() };
         Ok(Sasl::Gssapi(Arc::new(Tickets::new(vec![identity], self.service_name, conf))))
     }
 }
@@ -184,7 +199,8 @@ pub(crate) fn client_login(entry: &JaasEntry, lookup: Lookup<'_>) -> Result<Opti
         cache => cache.transpose()?,
     };
     let cache = cache.map(|path| Identity::Cache { principal: options.principal.clone(), path });
-    let keytab = keytab.map(|(principal, path)| Identity::Keytab { principal, path });
+    let keytab =
+        keytab.map(|(principal, path)| Identity::Keytab { principal, source: KeytabSource::File(path) });
     let identities: Vec<_> = cache.into_iter().chain(keytab).collect();
     if identities.is_empty() {
         return Ok(None);

@@ -23,7 +23,7 @@ pub use endpoint::Endpoint;
 pub use file::read as read_small_file;
 pub use jaas_file::JaasFile;
 pub use jwks::JwksSettings;
-pub use kerberos::{KerberosSettings, ListenerKeytab};
+pub use kerberos::{KerberosSettings, KeytabSource, ListenerKeytab};
 pub use login::{client_login, jaas_entry};
 pub use password::{PASSWORD_BYTES_MAX, password_in};
 pub use serials::RefusedSerials;

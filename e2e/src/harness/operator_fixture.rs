@@ -142,6 +142,15 @@ impl Fixture {
         )
     }
 
+    /// Makes the cluster adopt the id with which its broker is already formatted.
+    pub fn preset_cluster_id(&self) -> Result<()> {
+        let labels = json!({"app.kubernetes.io/managed-by": "ottla-operator", "ottla.dev/cluster": CLUSTER});
+        let metadata =
+            json!({"name": format!("{CLUSTER}-identity"), "namespace": NAMESPACE, "labels": labels});
+        let identity = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"clusterId": super::broker::CLUSTER_ID}});
+        self.kubernetes.apply(&identity.to_string())
+    }
+
     /// Waits for the cluster's pod, and marks it as running and ready.
     pub fn start_pod(&self) -> Result<()> {
         self.start_pod_of(CLUSTER)

@@ -7,7 +7,6 @@ use anyhow::{Context as _, Result, ensure};
 use client::{Client, ClientConfig, ConfigResource};
 use serde_json::{Value, json};
 
-use crate::harness::broker::CLUSTER_ID;
 use crate::harness::context::Context;
 use crate::harness::operator_fixture::{CLUSTER, Fixture, NAMESPACE, Setup, condition};
 use crate::harness::process;
@@ -35,12 +34,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 }
 
 fn create_cluster(fixture: &Fixture) -> Result<()> {
-    // The broker is already formatted, so the cluster must adopt its id.
-    let labels = json!({"app.kubernetes.io/managed-by": "ottla-operator", "ottla.dev/cluster": CLUSTER});
-    let metadata = json!({"name": format!("{CLUSTER}-identity"), "namespace": NAMESPACE, "labels": labels});
-    let identity = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": {"clusterId": CLUSTER_ID}});
-    fixture.kubernetes().apply(&identity.to_string())?;
-
+    fixture.preset_cluster_id()?;
     kubectl(fixture, &["create", "namespace", TENANT])?;
     apply_cluster(fixture, 1)?;
     fixture.start_pod()?;

@@ -7,7 +7,7 @@ mod connect;
 
 pub use connect::missing_connect_rights;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::UserPart;
 use client::{Client, ClientError, QuotaEntity, ScramChange, ScramCredentials, first_error};
@@ -20,8 +20,8 @@ use security::scram::ScramMechanism;
 
 /// The SCRAM credentials and quotas of all users at one moment. ACLs can be many, and are read for each user.
 pub struct Catalog {
-    credentials: BTreeMap<String, ScramCredentials>,
-    quotas: BTreeMap<QuotaEntity, BTreeMap<String, f64>>,
+    credentials: Result<BTreeMap<String, ScramCredentials>, ClientError>,
+    quotas: Result<BTreeMap<QuotaEntity, BTreeMap<String, f64>>, ClientError>,
 }
 
 impl Catalog {
@@ -31,24 +31,58 @@ impl Catalog {
     /// A request failed.
     pub async fn read<E: Env>(client: &Client<E>) -> Result<Self, ClientError> {
         let credentials = client.describe_scram_credentials().await?;
-        Ok(Self { credentials, quotas: client.describe_client_quotas().await? })
+        Ok(Self { credentials: Ok(credentials), quotas: Ok(client.describe_client_quotas().await?) })
+    }
+
+    /// Reads what the cluster offers. A refused request fails only the accounts that need it.
+    pub async fn read_available<E: Env>(client: &Client<E>) -> Self {
+        let credentials = client.describe_scram_credentials().await;
+        Self { credentials, quotas: client.describe_client_quotas().await }
     }
 
     /// Everything that Kafka stores for one principal.
     ///
     /// # Errors
-    /// Its ACLs cannot be read.
+    /// A part cannot be read.
     pub async fn account<E: Env>(&self, client: &Client<E>, name: &str) -> Result<Account, ClientError> {
-        let acls = match client.describe_acls(&acls_of(name)).await {
-            Err(error) if lacks_authorizer(&error) => None,
-            acls => Some(acls?),
+        self.partial_account(client, name, &UserPart::ALL.into()).await
+    }
+
+    /// Like [`Self::account`], but leaves out a part that the cluster refuses to describe, unless it is `required`.
+    ///
+    /// # Errors
+    /// Any other part cannot be read.
+    pub async fn partial_account<E: Env>(
+        &self,
+        client: &Client<E>,
+        name: &str,
+        required: &BTreeSet<UserPart>,
+    ) -> Result<Account, ClientError> {
+        let leave_out = |part: UserPart, error: &ClientError| {
+            if error.is_refusal() && !required.contains(&part) { Ok(()) } else { Err(error.clone()) }
         };
-        let quotas = self.quotas.get(&QuotaEntity::user(name)).into_iter().flatten();
-        Ok(Account {
-            credentials: self.credentials.get(name).cloned().unwrap_or_default(),
-            acls,
-            quotas: quotas.filter_map(|(key, rate)| Some((QuotaKind::from_key(key)?, *rate))).collect(),
-        })
+        let mut account = Account::default();
+
+        match &self.credentials {
+            Ok(all) => account.credentials = all.get(name).cloned().unwrap_or_default(),
+            Err(error) => leave_out(UserPart::Credentials, error)?,
+        }
+
+        match &self.quotas {
+            Ok(all) => {
+                let quotas = all.get(&QuotaEntity::user(name)).into_iter().flatten();
+                account.quotas =
+                    quotas.filter_map(|(key, rate)| Some((QuotaKind::from_key(key)?, *rate))).collect();
+            }
+            Err(error) => leave_out(UserPart::Quotas, error)?,
+        }
+
+        match client.describe_acls(&acls_of(name)).await {
+            Ok(acls) => account.acls = Some(acls),
+            Err(error) if lacks_authorizer(&error) => {}
+            Err(error) => leave_out(UserPart::Acls, &error)?,
+        }
+        Ok(account)
     }
 }
 

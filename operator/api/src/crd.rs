@@ -9,13 +9,14 @@ use crate::rule::validations;
 use crate::schema::schema_of;
 use crate::{
     KafkaClusterSpec, KafkaClusterStatus, KafkaConnectSpec, KafkaConnectStatus, KafkaConnectorSpec,
-    KafkaConnectorStatus, KafkaGroupSpec, KafkaGroupStatus, KafkaSchemaSpec, KafkaSchemaStatus,
-    KafkaTopicSpec, KafkaTopicStatus, KafkaUserSpec, KafkaUserStatus, kafka_cluster, kafka_connect,
-    kafka_connector, kafka_group, kafka_schema, kafka_topic, kafka_user,
+    KafkaConnectorStatus, KafkaExternalClusterSpec, KafkaExternalClusterStatus, KafkaGroupSpec,
+    KafkaGroupStatus, KafkaSchemaSpec, KafkaSchemaStatus, KafkaTopicSpec, KafkaTopicStatus, KafkaUserSpec,
+    KafkaUserStatus, kafka_cluster, kafka_connect, kafka_connector, kafka_group, kafka_schema, kafka_topic,
+    kafka_user,
 };
 
 /// The CustomResourceDefinitions of all kinds.
-pub fn crds() -> [Value; 8] {
+pub fn crds() -> [Value; 9] {
     [
         kafka_cluster(),
         kafka_topic(),
@@ -25,6 +26,7 @@ pub fn crds() -> [Value; 8] {
         kafka_connect(),
         kafka_connector(),
         kafka_group(),
+        kafka_external_cluster(),
     ]
 }
 
@@ -41,6 +43,22 @@ fn kafka_cluster() -> Value {
     schema["x-kubernetes-validations"] =
         validations(kafka_cluster::CLUSTER, kafka_cluster::BOUND_STORAGE_CHANGES).into();
     crd("KafkaCluster", "okc", schema, columns)
+}
+
+fn kafka_external_cluster() -> Value {
+    let columns = json!([
+        column("Mode", "string", ".spec.mode", 0),
+        column("Brokers", "integer", ".status.brokers", 0),
+        condition("Ready", "status", 0),
+        condition("Reason", "reason", 0),
+        column("Bootstrap", "string", ".spec.bootstrapServers", 1),
+        column("Age", "date", ".metadata.creationTimestamp", 0),
+    ]);
+
+    let schema = resource::<KafkaExternalClusterSpec, KafkaExternalClusterStatus>(
+        "A Kafka cluster that Ottla does not run.",
+    );
+    crd("KafkaExternalCluster", "okec", schema, columns)
 }
 
 fn kafka_topic() -> Value {

@@ -18,7 +18,8 @@ use crate::{Condition, ConfigValue, KafkaGroup, Violation};
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(SPEC, &[])))]
 pub struct KafkaGroupSpec {
-    /// Name of the group's `KafkaCluster`. Immutable once the configs are applied.
+    /// Name of the group's `KafkaCluster` or `KafkaExternalCluster`. Immutable once the configs are applied in a
+    /// `KafkaCluster`.
     #[schemars(length(min = 1, max = 253))]
     pub cluster: String,
     /// Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must allow this
@@ -52,6 +53,9 @@ pub struct KafkaGroupStatus {
     /// The group, once this resource has applied its configs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub group_id: Option<String>,
+    /// The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_cluster: Option<Box<crate::ExternalBinding>>,
 }
 
 const MOVED: &str =
@@ -62,18 +66,25 @@ pub(crate) const CHANGES: &[Transition<KafkaGroup>] = &[
     Transition {
         field: "spec.cluster",
         message: MOVED,
-        cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.groupId)",
-        holds: |change| change.new.spec.cluster == change.old.spec.cluster || !change.status_has("groupId"),
+        cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.groupId) || \
+              has(oldSelf.status.externalCluster)",
+        holds: |change| {
+            change.new.spec.cluster == change.old.spec.cluster
+                || !change.status_has("groupId")
+                || change.is_external()
+        },
     },
     Transition {
         field: "spec.clusterNamespace",
         message: MOVED,
         cel: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || \
-              !has(oldSelf.status) || !has(oldSelf.status.groupId)",
+              !has(oldSelf.status) || !has(oldSelf.status.groupId) || \
+              has(oldSelf.status.externalCluster)",
         holds: |change| {
             change.new.spec.cluster_namespace == change.old.spec.cluster_namespace
                 || !change.status_has("groupId")
+                || change.is_external()
         },
     },
     Transition {

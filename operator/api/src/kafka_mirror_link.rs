@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::rule::validations;
 use crate::{Quantity, Resources, SecretKeyRef};
-pub(crate) use rules::{LINK, SCHEMA, SPEC_CHANGES, violations};
+pub(crate) use rules::{AUTHENTICATION, LINK, SCHEMA, SPEC_CHANGES, is_address, violations};
 pub use settings::{
     AclSync, ConfigSync, GroupSelection, LinkSettings, LinkState, MirrorMaker2, MirrorMode, Naming,
     OffsetSyncs, OnGap, StartFrom, TakeOver, TopicOverride, TopicSelection,
@@ -47,7 +47,7 @@ pub struct KafkaMirrorLinkSpec {
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::SIDE, &[])))]
 pub struct LinkSide {
-    /// Name of a `KafkaCluster`. The operator provides the credentials.
+    /// Name of a `KafkaCluster`, or for a source also of a `KafkaExternalCluster`. The operator provides the credentials.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 253))]
     pub cluster: Option<String>,

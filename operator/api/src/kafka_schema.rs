@@ -15,8 +15,8 @@ pub(crate) use rules::{CHANGES, SCHEMA, violations};
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::SPEC, &[])))]
 pub struct KafkaSchemaSpec {
-    /// Name of the `KafkaCluster` whose schema registry has the subject. Immutable once the schema is
-    /// registered.
+    /// Name of the `KafkaCluster` or `KafkaExternalCluster` whose schema registry has the subject. Immutable once
+    /// the schema is registered in a `KafkaCluster`.
     #[schemars(length(min = 1, max = 253))]
     pub cluster: String,
     /// Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must allow this
@@ -169,4 +169,7 @@ pub struct KafkaSchemaStatus {
     /// or `spec.acceptLostId` names it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_id: Option<i32>,
+    /// The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_cluster: Option<Box<crate::ExternalBinding>>,
 }

@@ -22,7 +22,8 @@ pub use restore::TopicRestore;
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(SPEC, &[])))]
 pub struct KafkaTopicSpec {
-    /// Name of the `KafkaCluster` that the topic belongs to. Immutable once the topic exists.
+    /// Name of the `KafkaCluster` or `KafkaExternalCluster` that the topic belongs to. Immutable once the topic
+    /// exists in a `KafkaCluster`.
     #[schemars(length(min = 1, max = 253))]
     pub cluster: String,
     /// Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must allow this
@@ -135,18 +136,25 @@ pub(crate) const TOPIC_CHANGES: &[Transition<KafkaTopic>] = &[
     Transition {
         field: "spec.cluster",
         message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic",
-        cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.topicId)",
-        holds: |change| change.new.spec.cluster == change.old.spec.cluster || !change.status_has("topicId"),
+        cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.topicId) || \
+              has(oldSelf.status.externalCluster)",
+        holds: |change| {
+            change.new.spec.cluster == change.old.spec.cluster
+                || !change.status_has("topicId")
+                || change.is_external()
+        },
     },
     Transition {
         field: "spec.clusterNamespace",
         message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic",
         cel: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || \
-              !has(oldSelf.status) || !has(oldSelf.status.topicId)",
+              !has(oldSelf.status) || !has(oldSelf.status.topicId) || \
+              has(oldSelf.status.externalCluster)",
         holds: |change| {
             change.new.spec.cluster_namespace == change.old.spec.cluster_namespace
                 || !change.status_has("topicId")
+                || change.is_external()
         },
     },
     Transition {

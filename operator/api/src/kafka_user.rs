@@ -25,7 +25,8 @@ pub use status::{IssuedCertificate, KafkaUserStatus, UserPart};
 #[serde(rename_all = "camelCase")]
 #[schemars(extend("x-kubernetes-validations" = validations(rules::SPEC, &[])))]
 pub struct KafkaUserSpec {
-    /// Name of the `KafkaCluster` that the user belongs to. Immutable once the user exists.
+    /// Name of the `KafkaCluster` or `KafkaExternalCluster` that the user belongs to. Immutable once the user
+    /// exists in a `KafkaCluster`.
     #[schemars(length(min = 1, max = 253))]
     pub cluster: String,
     /// Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must grant this

@@ -10,6 +10,7 @@ mod file;
 mod kafka_cluster;
 mod kafka_connect;
 mod kafka_connector;
+mod kafka_external_cluster;
 mod kafka_group;
 pub mod kafka_mirror_link;
 mod kafka_schema;
@@ -40,6 +41,10 @@ pub use kafka_connect::{
     KafkaConnectStatus, MAVEN_CENTRAL, derived_connect_key, is_connection_key,
 };
 pub use kafka_connector::{ConnectorState, ConnectorTask, KafkaConnectorSpec, KafkaConnectorStatus};
+pub use kafka_external_cluster::{
+    Deletable, ExternalBinding, ExternalMode, ExternalRegistry, KafkaExternalCluster,
+    KafkaExternalClusterSpec, KafkaExternalClusterStatus,
+};
 pub use kafka_group::{KafkaGroupSpec, KafkaGroupStatus};
 pub use kafka_schema::{Compatibility, KafkaSchemaSpec, KafkaSchemaStatus, SchemaReference, SchemaType};
 pub use kafka_topic::{Drift, DriftMode, KafkaTopicSpec, TopicRestore};

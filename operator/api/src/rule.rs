@@ -59,6 +59,11 @@ impl<'a, T> Change<'a, T> {
         self.status.is_none_or(|status| !status[field].is_null())
     }
 
+    /// Whether the stored status is about a `KafkaExternalCluster`, which a resource may leave.
+    pub(crate) fn is_external(&self) -> bool {
+        self.status.is_some_and(|status| !status["externalCluster"].is_null())
+    }
+
     /// A string of the stored status.
     pub(crate) fn status_text(&self, field: &str) -> Option<&'a str> {
         self.status?[field].as_str()

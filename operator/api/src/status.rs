@@ -438,7 +438,7 @@ pub struct KafkaTopicStatus {
     /// The restore that creates or has created the topic. The condition `Ready` names its problem.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Box<TopicRestoreStatus>>,
-    /// The config keys that keep their restored values, or those that a topic with state needs, until
+    /// The config keys that keep their restored or moved values, or those that a topic with state needs, until
     /// `spec.config` sets them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
@@ -446,6 +446,13 @@ pub struct KafkaTopicStatus {
     /// The recovery point for which the deletion of the topic waits.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_before_deletion: Option<Box<PointRequestStatus>>,
+    /// The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_cluster: Option<Box<crate::ExternalBinding>>,
+    /// In an external cluster: the last times at which another client's change was reverted, in RFC 3339 format.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
+    pub reverted_at: Vec<String>,
 }
 
 pub(crate) const fn not_observed() -> i64 {

@@ -25,7 +25,7 @@ pub const GONE: u16 = 410;
 const INVALID: u16 = 422;
 const TOO_MANY_REQUESTS: u16 = 429;
 
-static CRDS: LazyLock<[Value; 8]> = LazyLock::new(api::crds);
+static CRDS: LazyLock<[Value; 9]> = LazyLock::new(api::crds);
 
 /// A watch event.
 #[derive(Clone)]

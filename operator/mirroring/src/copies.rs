@@ -48,6 +48,8 @@ impl Traces {
 
         let marks = match client.describe_mirror_topics().await {
             Err(ClientError::Unsupported { .. }) => Vec::new(),
+            // The login of an external cluster needs no permission on the cluster.
+            Err(error) if error.is_denied() => Vec::new(),
             marks => marks?,
         };
         let marks = marks.into_iter().filter(|topic| names.contains(topic.name.as_str()));

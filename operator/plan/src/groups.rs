@@ -4,6 +4,7 @@
 //! dead-letter queue or its `share.auto.offset.reset` skips records.
 
 mod dead_letters;
+mod external;
 mod ownership;
 #[cfg(test)]
 mod tests;
@@ -47,6 +48,10 @@ impl ManagedStatus for KafkaGroupStatus {
     fn conditions(&self) -> &[Condition] {
         &self.conditions
     }
+
+    fn external_cluster(&self) -> Option<&api::ExternalBinding> {
+        self.external_cluster.as_deref()
+    }
 }
 
 impl KafkaGroup {
@@ -76,11 +81,7 @@ impl KafkaGroup {
             return None;
         }
 
-        let described = changes.iter().map(|(key, value)| match value {
-            Some(value) => format!("set {key}={value}"),
-            None => format!("reset {key}"),
-        });
-        let note = format!("group '{}': {}", self.group_id(), Vec::from_iter(described).join(", "));
+        let note = format!("group '{}': {}", self.group_id(), describe(changes).join(", "));
         Some(ResourceEvent { is_warning: false, reason: Reason::GroupConfigured, note })
     }
 
@@ -99,8 +100,17 @@ impl KafkaGroup {
             observed_generation: self.generation,
             conditions: verdict.conditions(&self.status.conditions, self.generation, now),
             group_id: is_owner.then(|| self.group_id().to_owned()),
+            external_cluster: self.status.external_cluster.clone(),
         }
     }
+}
+
+fn describe(changes: &ConfigChanges) -> Vec<String> {
+    let described = changes.iter().map(|(key, value)| match value {
+        Some(value) => format!("set {key}={value}"),
+        None => format!("reset {key}"),
+    });
+    described.collect()
 }
 
 /// Brokers describe a value as they have parsed it.

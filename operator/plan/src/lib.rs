@@ -10,6 +10,7 @@ pub mod cluster;
 mod conditions;
 pub mod connect;
 pub mod connectors;
+pub mod external;
 pub mod groups;
 pub mod interruption;
 pub mod kerberos;

@@ -60,6 +60,10 @@ pub trait ManagedStatus {
     fn observed_generation(&self) -> i64;
     /// `status.conditions`.
     fn conditions(&self) -> &[Condition];
+    /// `status.externalCluster`, if the kind has that field.
+    fn external_cluster(&self) -> Option<&api::ExternalBinding> {
+        None
+    }
 }
 
 /// The state of a resource's cluster, as far as it is known.
@@ -82,6 +86,8 @@ pub enum ClusterAvailability {
 /// Which resources a cluster's spec accepts, and from which namespaces.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Grants {
+    /// Set if the cluster is a `KafkaExternalCluster`.
+    pub external: Option<crate::external::External>,
     /// Whether `spec.state` is `Stopped`.
     pub is_stopped: bool,
     /// The number of brokers in the spec, which limits the replicas of a topic.
@@ -116,6 +122,7 @@ impl From<&KafkaClusterSpec> for Grants {
             spec.authorization.iter().flat_map(|authorization| authorization.super_user_names());
         let broker_pools = spec.pools.iter().filter(|pool| pool.roles.contains(&Role::Broker));
         Self {
+            external: None,
             is_stopped: spec.state == ClusterState::Stopped,
             broker_count: broker_pools.map(|pool| pool.replicas as usize).sum(),
             workloads: crate::workload::Settings::for_cluster(spec),
@@ -137,6 +144,11 @@ impl From<&KafkaClusterSpec> for Grants {
 }
 
 impl Grants {
+    /// The kind of the cluster, for messages.
+    pub fn kind(&self) -> &'static str {
+        if self.external.is_some() { crate::external::KIND } else { "KafkaCluster" }
+    }
+
     /// Whether another namespace than the cluster's may have resources of any kind.
     pub fn includes(&self, namespace: &str) -> bool {
         let has_topics = self.topic_namespaces.iter().any(|granted| granted == "*" || granted == namespace);
@@ -259,6 +271,11 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
         self.status.observed_generation() == self.generation && self.has_condition("Ready")
     }
 
+    /// The kind of the cluster that its status is about, for messages.
+    pub(crate) fn cluster_kind(&self) -> &'static str {
+        if self.status.external_cluster().is_some() { crate::external::KIND } else { "KafkaCluster" }
+    }
+
     /// The namespace of its cluster, worded for messages.
     pub(crate) fn cluster_location(&self) -> String {
         match self.spec.cluster_namespace() {
@@ -289,6 +306,7 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
     /// The approach for a resource that depends only on the availability of its cluster.
     pub(crate) fn approach_cluster(&self, cluster: ClusterAvailability) -> Approach {
         let name = self.spec.cluster();
+        let kind = self.cluster_kind();
         match cluster {
             ClusterAvailability::Reachable => Approach::Reconcile,
             ClusterAvailability::Unknown => Approach::Skip,
@@ -296,20 +314,20 @@ impl<Spec: ManagedSpec, Status: ManagedStatus> Managed<Spec, Status> {
             ClusterAvailability::Unreachable if self.is_ready() => Approach::Skip,
             ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotReady,
-                format!("waiting for the brokers of KafkaCluster '{name}' to respond"),
+                format!("waiting for the brokers of {kind} '{name}' to respond"),
             )),
             ClusterAvailability::Stopped => Approach::Report(self.stopped()),
             ClusterAvailability::Missing => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotFound,
                 format!(
-                    "there is no KafkaCluster '{name}' in {}: create it, or correct spec.cluster",
+                    "there is no {kind} '{name}' in {}: create it, or correct spec.cluster",
                     self.cluster_location()
                 ),
             )),
             ClusterAvailability::Deleting => Approach::Report(Verdict::reconciling(
                 Reason::ClusterDeleted,
                 format!(
-                    "KafkaCluster '{name}' is being deleted: this resource has no effect until it is created again"
+                    "{kind} '{name}' is being deleted: this resource has no effect until it is created again"
                 ),
             )),
         }

@@ -423,6 +423,8 @@ reasons! {
         ManagerConflict,
         /// The resource [moves](../concepts/external-clusters.md#move-to-a-kafkacluster) once its new cluster has its data.
         MovePending,
+        /// An event: the resource has left an external cluster, and has deleted nothing there.
+        Moved,
         /// The spec uses a feature that needs a `KafkaCluster`.
         NeedsOttla,
         /// The resource needs a change in a cluster whose `mode` is `Observe`.

@@ -4,6 +4,7 @@
 //! resource with `deletionPolicy: Delete` gets the [`FINALIZER`], and only once the subject has its text: if the
 //! operator is killed in between, the subject is kept.
 
+mod external;
 mod failure;
 mod lost_id;
 mod order;
@@ -46,6 +47,10 @@ impl ManagedStatus for KafkaSchemaStatus {
 
     fn conditions(&self) -> &[Condition] {
         &self.conditions
+    }
+
+    fn external_cluster(&self) -> Option<&api::ExternalBinding> {
+        self.external_cluster.as_deref()
     }
 }
 
@@ -95,6 +100,7 @@ impl KafkaSchema {
             owns_compatibility: registered.map_or(self.owns_level(), |_| self.spec.compatibility.is_some()),
             checksum: before.checksum.clone(),
             lost_id: before.lost_id,
+            external_cluster: before.external_cluster.clone(),
         }
     }
 }

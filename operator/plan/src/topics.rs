@@ -5,6 +5,8 @@
 //! may have set.
 
 mod copy;
+mod external;
+pub mod external_policies;
 pub mod last_point;
 pub mod policies;
 mod resource;

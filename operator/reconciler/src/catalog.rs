@@ -6,6 +6,7 @@ use std::sync::Arc;
 use client::Client;
 use env::Env;
 use plan::cluster::Outage;
+use plan::external::{SecretValues, Target};
 use plan::managed::Grants;
 use plan::users::ClusterFacts;
 use tokio::sync::watch;
@@ -19,7 +20,7 @@ pub(crate) struct Key {
     pub(crate) name: String,
 }
 
-/// A `KafkaCluster` that exists.
+/// A `KafkaCluster` or `KafkaExternalCluster` that exists.
 #[derive(Clone)]
 pub(crate) struct ClusterEntry<E: Env> {
     /// The Kafka cluster id, once it is generated.
@@ -41,6 +42,22 @@ impl<E: Env> ClusterEntry<E> {
     pub(crate) fn is_stopped(&self) -> bool {
         self.grants.is_stopped && self.client.is_none()
     }
+
+    /// The cluster, as far as the status of a resource depends on it.
+    pub(crate) fn target(&self) -> Target<'_> {
+        match self.grants.external {
+            Some(_) => Target::External { cluster_id: self.cluster_id.as_deref() },
+            None => Target::Own,
+        }
+    }
+}
+
+/// A `KafkaExternalCluster` that exists.
+#[derive(Clone)]
+pub(crate) struct ExternalEntry<E: Env> {
+    pub(crate) cluster: Arc<ClusterEntry<E>>,
+    /// The values that its client was made with; `None` if they cannot be read.
+    pub(crate) values: Option<Arc<SecretValues>>,
 }
 
 /// A snapshot of all clusters.
@@ -50,8 +67,12 @@ pub(crate) struct CatalogSnapshot<E: Env> {
     pub(crate) is_complete: bool,
     /// The watched namespaces whose clusters have not been listed, or not all been reconciled since.
     pub(crate) unlisted: BTreeSet<String>,
-    /// The clusters.
+    /// The `KafkaCluster` resources.
     pub(crate) clusters: BTreeMap<Key, Arc<ClusterEntry<E>>>,
+    /// The `KafkaExternalCluster` resources.
+    pub(crate) external: BTreeMap<Key, ExternalEntry<E>>,
+    /// Whether `external` has all that could be listed at the start.
+    pub(crate) has_loaded_external: bool,
     /// By cluster, the desired replication factors of the topics that do not have them yet.
     pub(crate) replication_factors: BTreeMap<Key, BTreeMap<String, usize>>,
 }
@@ -62,15 +83,23 @@ impl<E: Env> Default for CatalogSnapshot<E> {
             is_complete: false,
             unlisted: BTreeSet::new(),
             clusters: BTreeMap::new(),
+            external: BTreeMap::new(),
+            has_loaded_external: false,
             replication_factors: BTreeMap::new(),
         }
     }
 }
 
 impl<E: Env> CatalogSnapshot<E> {
+    /// The cluster of either kind. An external one counts only if no `KafkaCluster` has its name.
+    pub(crate) fn get(&self, key: &Key) -> Option<&Arc<ClusterEntry<E>>> {
+        let external = self.external.get(key).filter(|_| self.knows(&key.namespace));
+        self.clusters.get(key).or(external.map(|entry| &entry.cluster))
+    }
+
     /// Whether a cluster of this namespace that is missing here does not exist.
     pub(crate) fn knows(&self, namespace: &str) -> bool {
-        self.is_complete && !self.unlisted.contains(namespace)
+        self.is_complete && self.has_loaded_external && !self.unlisted.contains(namespace)
     }
 
     /// Whether the operator has started without the clusters of this namespace, and still lacks them.
@@ -97,7 +126,30 @@ impl<E: Env> ClusterCatalog<E> {
 
     /// One cluster if it is known.
     pub(crate) fn get(&self, key: &Key) -> Option<Arc<ClusterEntry<E>>> {
-        self.snapshot.borrow().clusters.get(key).cloned()
+        self.snapshot.borrow().get(key).cloned()
+    }
+
+    /// One external cluster, even if a `KafkaCluster` has its name.
+    pub(crate) fn external(&self, key: &Key) -> Option<ExternalEntry<E>> {
+        self.snapshot.borrow().external.get(key).cloned()
+    }
+
+    /// Forgets the external clusters that no longer exist.
+    pub(crate) fn retain_external(&self, exists: impl Fn(&Key) -> bool) {
+        self.snapshot.send_if_modified(|snapshot| {
+            let count = snapshot.external.len();
+            snapshot.external.retain(|key, _| exists(key));
+            snapshot.external.len() < count
+        });
+    }
+
+    /// Whether a `KafkaCluster` has this Kafka cluster id.
+    pub(crate) fn runs(&self, cluster_id: &str) -> bool {
+        self.snapshot
+            .borrow()
+            .clusters
+            .values()
+            .any(|cluster| cluster.cluster_id.as_deref() == Some(cluster_id))
     }
 
     /// The settings of a cluster's objects, or the defaults if it is not known.
@@ -123,7 +175,8 @@ impl<E: Env> ClusterCatalog<E> {
     /// The names of the Secrets of all clusters in a namespace.
     pub(crate) fn secret_names(&self, namespace: &str) -> Vec<String> {
         let snapshot = self.snapshot.borrow();
-        let clusters = snapshot.clusters.iter().filter(|(key, _)| key.namespace == namespace);
+        let external = snapshot.external.iter().map(|(key, entry)| (key, &entry.cluster));
+        let clusters = snapshot.clusters.iter().chain(external).filter(|(key, _)| key.namespace == namespace);
         clusters.flat_map(|(_, cluster)| cluster.users.secret_names.clone()).collect()
     }
 

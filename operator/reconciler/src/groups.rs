@@ -69,6 +69,7 @@ impl Kind for Groups {
 
 impl InKafka for Groups {
     const SURVIVES_BULK_DELETION: bool = true;
+    const DELETES: api::Deletable = api::Deletable::Configs;
 
     fn denial(group: &KafkaGroup, grants: &Grants) -> Option<Verdict> {
         group.denial(grants)
@@ -107,7 +108,18 @@ async fn update<E: Env>(batch: &Batch<'_, E>, resource: &Arc<Resource>) -> Resul
         return Ok(report(refusal, Requeue::Settled));
     }
 
-    let changes = group.changes(&group_configs::read(batch.client, group.group_id()).await?);
+    let live = group_configs::read(batch.client, group.group_id()).await?;
+    let mut changes = group.changes(&live);
+
+    let mut kept_configs = None;
+    if let Some(external) = &batch.cluster.grants.external {
+        let is_used =
+            group.needs_adoption_if_used(external) && batch.client.group_exists(group.group_id()).await?;
+        match group.limit_changes(external, &live, is_used, &mut changes) {
+            Ok(verdict) => kept_configs = verdict,
+            Err(verdict) => return Ok(report(verdict, Requeue::Settled)),
+        }
+    }
     if let Some(refusal) = group.adoption_refusal(&changes, batch.inheritance) {
         return Ok(report(refusal, Requeue::Blocked));
     }
@@ -120,6 +132,7 @@ async fn update<E: Env>(batch: &Batch<'_, E>, resource: &Arc<Resource>) -> Resul
     client.set_configs(ConfigResource::group(group.group_id()), &changes).await?;
 
     let verdict = group.verdict(queue.as_ref());
+    let verdict = kept_configs.filter(|_| verdict.health == Health::Ready).unwrap_or(verdict);
     // No watch reports a new topic or feature level.
     let requeue = match verdict.health {
         Health::Ready => Requeue::Settled,
@@ -130,6 +143,14 @@ async fn update<E: Env>(batch: &Batch<'_, E>, resource: &Arc<Resource>) -> Resul
 }
 
 fn failed(resource: Arc<Resource>, error: &ClientError) -> Report {
+    if let Some(cluster) = &resource.object.status.external_cluster {
+        let subject = "the configs of a group, which need Kafka 4.0";
+        let needs = "Describe, DescribeConfigs and AlterConfigs on the group";
+        if let Some(verdict) = crate::external::refusal(&cluster.name, subject, needs, error) {
+            return Report::with_verdict(resource, verdict, Requeue::Blocked);
+        }
+    }
+
     if error.code().is_some_and(|code| !code.is_retriable()) {
         let verdict = Verdict::stalled(Reason::KafkaRefuses, format!("spec.config: {error}"));
         return Report::with_verdict(resource, verdict, Requeue::Refused);

@@ -14,6 +14,7 @@ mod connectors;
 mod connects;
 mod context;
 mod events;
+mod external;
 mod groups;
 pub mod http;
 mod lease;
@@ -65,6 +66,7 @@ async fn lead<E: Env>(context: &Arc<Context<E>>, lease: &Lease<E>) -> anyhow::Er
         biased;
         error = lease.renew_until_lost(acquired) => error,
         () = cluster::run(Arc::clone(context)) => anyhow::anyhow!("the cluster controller stopped unexpectedly"),
+        () = external::run(Arc::clone(context)) => anyhow::anyhow!("the external cluster controller stopped unexpectedly"),
         () = managed::run::<E, topics::Topics>(Arc::clone(context)) => anyhow::anyhow!("the topic controller stopped unexpectedly"),
         () = managed::run::<E, users::Users>(Arc::clone(context)) => anyhow::anyhow!("the user controller stopped unexpectedly"),
         () = managed::run::<E, groups::Groups>(Arc::clone(context)) => anyhow::anyhow!("the group controller stopped unexpectedly"),

@@ -6,6 +6,7 @@
 //! cluster never run at once.
 
 mod batch;
+mod external;
 mod interrupted;
 mod kind;
 mod list;
@@ -37,7 +38,7 @@ pub(crate) use queue::{INTERVAL, Item, Requeue};
 pub(crate) use report::{Report, publish_event};
 pub(crate) use resource::Resource;
 pub(crate) use scope::visible;
-pub(crate) use write::{add_finalizer, record_namespace, set_status};
+pub(crate) use write::{add_finalizer, record_in_status, record_namespace, set_status};
 
 /// Reconciles all resources of a kind, forever. May be dropped at any moment.
 pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
@@ -51,13 +52,18 @@ pub(crate) async fn run<E: Env, K: Kind>(context: Arc<Context<E>>) {
     let mut recordings = FuturesUnordered::new();
     loop {
         if worker.first_lists.are_settled() {
-            let is_complete = worker.first_lists.unlisted().is_empty();
+            let unlisted = worker.first_lists.unlisted();
+            K::forget_deleted(&context, |key| {
+                worker.queue.contains(key) || unlisted.contains(&key.namespace)
+            });
+
+            let is_complete = unlisted.is_empty();
             let due = schedule.take(&worker.known, &worker.queue, is_complete, context.env.now());
             recordings.extend(due.into_iter().map(|all| owners::run(&context, all)));
         }
 
         while let Some((key, items)) = worker.take_batch() {
-            let cluster = worker.known.clusters.get(&key).cloned();
+            let cluster = worker.known.get(&key).cloned();
             let listed = worker.listed(&key);
             batches.push(reconcile(&context, key, cluster, listed, items));
         }
@@ -199,8 +205,8 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
         let now = self.context.env.now();
         let before = std::mem::replace(&mut self.known, known);
         for cluster in self.queue.clusters() {
-            let old = before.clusters.get(&cluster);
-            let new = self.known.clusters.get(&cluster);
+            let old = before.get(&cluster);
+            let new = self.known.get(&cluster);
             let namespace = &cluster.namespace;
             let is_same = match (old, new) {
                 (Some(old), Some(new)) => Arc::ptr_eq(old, new),

@@ -33,6 +33,7 @@ pub(crate) struct Metrics {
     topics: Family<State, Gauge>,
     users: Family<State, Gauge>,
     links: Family<State, Gauge>,
+    external_clusters: Family<State, Gauge>,
     groups: Family<State, Gauge>,
     schemas: Family<State, Gauge>,
     connects: Family<State, Gauge>,
@@ -126,6 +127,13 @@ impl Default for Metrics {
         let links = Family::<State, Gauge>::default();
         registry.register("mirror_links", "KafkaMirrorLink resources, by state", links.clone());
 
+        let external_clusters = Family::<State, Gauge>::default();
+        registry.register(
+            "external_clusters",
+            "KafkaExternalCluster resources, by state",
+            external_clusters.clone(),
+        );
+
         let groups = Family::<State, Gauge>::default();
         registry.register("groups", "KafkaGroup resources, by state", groups.clone());
         let schemas = Family::<State, Gauge>::default();
@@ -155,6 +163,7 @@ impl Default for Metrics {
             topics,
             users,
             links,
+            external_clusters,
             groups,
             schemas,
             connects,
@@ -247,6 +256,11 @@ impl Metrics {
     /// Sets how many links are in a state.
     pub(crate) fn links(&self, state: &'static str, count: i64) {
         self.links.get_or_create(&State { state }).set(count);
+    }
+
+    /// Sets how many external clusters are in a state.
+    pub(crate) fn external_clusters(&self, state: &'static str, count: i64) {
+        self.external_clusters.get_or_create(&State { state }).set(count);
     }
 
     /// Sets how many groups are in a state.

@@ -73,6 +73,14 @@ impl Kind for Schemas {
 
 impl InKafka for Schemas {
     const SURVIVES_BULK_DELETION: bool = true;
+    const DELETES: api::Deletable = api::Deletable::Schemas;
+
+    async fn moved_statuses<E: Env>(
+        batch: &Batch<'_, E>,
+        resources: &[Arc<Resource<Self>>],
+    ) -> Vec<Result<KafkaSchemaStatus, Verdict>> {
+        batch::moved_statuses(batch, resources).await
+    }
 
     fn denial(schema: &KafkaSchema, grants: &Grants) -> Option<Verdict> {
         schema.denial(grants)

@@ -2,6 +2,8 @@
 
 mod batch;
 mod copies;
+mod external;
+mod external_policies;
 mod kafka;
 mod last_point;
 mod policies;
@@ -63,7 +65,7 @@ impl Kind for Topics {
         mut items: Vec<Item<Self>>,
     ) -> Outcomes<Self> {
         let mut outcomes = Vec::new();
-        if let Some(cluster) = cluster {
+        if let Some(cluster) = cluster.filter(|cluster| cluster.grants.external.is_none()) {
             outcomes = policies::release_retained(context, &cluster.grants.policies, &mut items).await;
         }
         outcomes.extend(managed::act_in_kafka(context, cluster, listed, items).await);
@@ -80,6 +82,18 @@ impl Kind for Topics {
 
 impl InKafka for Topics {
     const SURVIVES_BULK_DELETION: bool = true;
+    const DELETES: api::Deletable = api::Deletable::Topics;
+
+    fn needs_ottla(topic: &KafkaTopic) -> Option<Verdict> {
+        topic.needs_ottla()
+    }
+
+    async fn moved_statuses<E: Env>(
+        batch: &Batch<'_, E>,
+        resources: &[Arc<Resource<Self>>],
+    ) -> Vec<Result<KafkaTopicStatus, Verdict>> {
+        external::moved_statuses(batch, resources).await
+    }
 
     fn denial(topic: &KafkaTopic, grants: &Grants) -> Option<Verdict> {
         topic.denial(grants)
@@ -116,6 +130,11 @@ impl InKafka for Topics {
         let resources = protection::deletable(batch, resources, &mut reports).await;
         let (resources, delayed) = batch.due_for_deletion(resources, KafkaTopic::deletion_delayed);
         reports.extend(delayed);
+
+        if batch.cluster.grants.external.is_some() {
+            reports.extend(external::delete(batch, resources).await);
+            return reports;
+        }
 
         if let Some(first) = resources.first()
             && let Some(verdict) = policies::wait(batch, &first.cluster()).await

@@ -25,6 +25,9 @@ use crate::metrics::Metrics;
 /// The operator may not watch Secrets, so each reconciliation reads one. This bounds the periodic reads of a cluster.
 const USERS_PER_SECOND: u64 = 20;
 
+/// What the login of an external cluster needs.
+const PERMISSIONS: &str = "Describe and Alter on the cluster for credentials and ACLs, and DescribeConfigs and AlterConfigs on it for quotas";
+
 type Resource = managed::Resource<Users>;
 type Report = managed::Report<Users>;
 
@@ -92,6 +95,11 @@ impl Kind for Users {
 
 impl InKafka for Users {
     const SURVIVES_BULK_DELETION: bool = false;
+    const DELETES: api::Deletable = api::Deletable::Users;
+
+    fn needs_ottla(user: &KafkaUser) -> Option<Verdict> {
+        user.needs_ottla()
+    }
 
     fn denial(user: &KafkaUser, grants: &Grants) -> Option<Verdict> {
         user.denial(grants)
@@ -159,6 +167,13 @@ fn kafka_failed<E: Env>(batch: &Batch<'_, E>, resource: Arc<Resource>, error: &C
         let verdict = resource.object.without_authorizer(&batch.cluster.users);
         return Report::with_verdict(resource, verdict, Requeue::Failed);
     }
+    if batch.cluster.grants.external.is_some()
+        && let Some(verdict) =
+            crate::external::refusal(&resource.object.spec.cluster, "the user", PERMISSIONS, error)
+    {
+        return Report::with_verdict(resource, verdict, Requeue::Blocked);
+    }
+
     match error {
         ClientError::Unsupported { .. } => image_too_old(resource, error),
         ClientError::Broker(_) if error.retry_class() == RetryClass::Never => Report::with_verdict(

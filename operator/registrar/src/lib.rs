@@ -7,7 +7,7 @@ mod observe;
 use std::time::Duration;
 
 pub use observe::{Observed, observe};
-use plan::schemas::{KafkaSchema, LevelChange, Registered, SchemaError};
+use plan::schemas::{KafkaSchema, LevelChange, LiveSubject, Registered, SchemaError};
 use plan::users::UserRegistry;
 use registry_client::{Config, Error, Registry, Setting, code};
 
@@ -35,6 +35,30 @@ impl Registrar {
         };
         let registry = Config::read(Some(&registry.url), &lookup, CALL_TIMEOUT).and_then(Registry::new);
         Ok(Self { registry: registry.map_err(failure)?, link })
+    }
+
+    /// The registry of an external cluster. `ca` has the certificates to trust, and `login` is `USER:PASSWORD`.
+    pub fn external(url: &str, ca: Option<&str>, login: Option<&str>) -> Result<Self, SchemaError> {
+        let lookup = |key: &str| match key {
+            "basic.auth.user.info" => login.map(str::to_owned),
+            "schema.registry.ssl.truststore.certificates" => ca.map(str::to_owned),
+            _ => None,
+        };
+        let registry = Config::read(Some(url), &lookup, CALL_TIMEOUT).and_then(Registry::new);
+        Ok(Self { registry: registry.map_err(failure)?, link: None })
+    }
+
+    /// What the registry has of the resource's subject.
+    pub async fn describe(&self, schema: &KafkaSchema) -> Result<LiveSubject, SchemaError> {
+        Ok(observe(&self.registry, schema, &[]).await.map_err(failure)??.live)
+    }
+
+    /// Whether the subject has a version that is not deleted.
+    pub async fn has_versions(&self, subject: &str) -> Result<bool, SchemaError> {
+        match self.registry.versions(subject, /* deleted */ false).await {
+            Err(error) if error.is_not_found() => Ok(false),
+            versions => Ok(!versions.map_err(failure)?.is_empty()),
+        }
     }
 
     /// Names the program and the [resource](plan::attribution) of the following changes, for the audit log.

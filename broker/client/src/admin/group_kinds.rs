@@ -41,6 +41,15 @@ impl<E: Env> Client<E> {
         if is_absent(&streams) { consumer } else { streams }
     }
 
+    /// Whether a group of any kind has members or offsets.
+    pub async fn group_exists(&self, id: &str) -> Result<bool, ClientError> {
+        let described = self.describe_any_group(id).await;
+        if is_absent(&described) {
+            return Ok(false);
+        }
+        described.map(|_| true)
+    }
+
     async fn describe_share_group(&self, id: &str) -> Result<DescribedGroup, ClientError> {
         let build =
             |_| wire::ShareGroupDescribeRequest { group_ids: vec![id.to_owned()], ..Default::default() };

@@ -204,6 +204,21 @@ impl<E: Env> Client<E> {
         .await
     }
 
+    /// Deletes the topic with this id, and never another one that has its name by now. This needs Kafka 2.8.
+    pub async fn delete_topic_by_id(&self, id: Uuid) -> Result<(), ClientError> {
+        let build = |_| DeleteTopicsRequest {
+            topics: vec![DeleteTopicState { name: None, topic_id: id }],
+            timeout_ms: timeout_ms(self.config().deadline),
+            ..Default::default()
+        };
+        let check = |response: &wire::DeleteTopicsResponse| {
+            let missing = || ClientError::Invalid(format!("the response lacks topic {id}"));
+            let topic = response.responses.first().ok_or_else(missing)?;
+            ClientError::check(|| format!("topic {id}"), topic.error_code, topic.error_message.as_deref())
+        };
+        self.call(Route::Controller, i16::MAX, build, check).await.map(drop)
+    }
+
     /// Adds partitions. With `validate_only`, only validates the request.
     pub async fn create_partitions(
         &self,

@@ -14,7 +14,7 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 use tokio::time::Instant;
 
 use super::kdcs::{Kdcs, random};
-use super::read_keytab;
+use super::{KeytabSource, read_keytab};
 use crate::file;
 use crate::tokens::now;
 
@@ -28,7 +28,7 @@ const STALE_AGE_MS: i64 = 3000;
 /// Where the ticket-granting ticket comes from.
 #[derive(Debug)]
 pub(super) enum Identity {
-    Keytab { principal: PrincipalName, path: PathBuf },
+    Keytab { principal: PrincipalName, source: KeytabSource },
     Cache { principal: Option<PrincipalName>, path: PathBuf },
 }
 
@@ -180,7 +180,7 @@ impl Fetcher {
         let mut outcome = Err(KdcError::Refused("there is neither a keytab nor a ticket cache".to_owned()));
         for identity in Arc::clone(&self.identities).iter() {
             outcome = match identity {
-                Identity::Keytab { principal, path } => self.log_in(principal, path).await,
+                Identity::Keytab { principal, source } => self.log_in(principal, source).await,
                 Identity::Cache { principal, path } => {
                     cached(principal.as_ref(), path, grants_tickets).map_err(KdcError::Refused)
                 }
@@ -203,8 +203,13 @@ impl Fetcher {
         }
     }
 
-    async fn log_in(&mut self, principal: &PrincipalName, path: &Path) -> Result<Ticket, KdcError> {
-        let keytab = read_keytab(path).map_err(KdcError::Refused)?;
+    async fn log_in(&mut self, principal: &PrincipalName, source: &KeytabSource) -> Result<Ticket, KdcError> {
+        let (keytab, name) = match source {
+            KeytabSource::File(path) => {
+                (read_keytab(path).map_err(KdcError::Refused)?, path.display().to_string())
+            }
+            KeytabSource::Keys(keytab) => (keytab.clone(), "the keytab".to_owned()),
+        };
         if let Some((rejected, error, until)) = &self.rejected_keytab
             && *rejected == keytab
             && Instant::now() < *until
@@ -213,7 +218,7 @@ impl Fetcher {
         }
 
         let request = KdcRequest::login(principal, &keytab, &mut random)
-            .map_err(|reason| KdcError::Refused(format!("{}: {reason}", path.display())))?;
+            .map_err(|reason| KdcError::Refused(format!("{name}: {reason}")))?;
         let outcome = self.kdcs.ticket(&self.conf, request).await;
         if let Err(error @ KdcError::WrongKey(_)) = &outcome {
             self.rejected_keytab = Some((keytab, error.clone(), Instant::now() + WRONG_KEY_PAUSE));

@@ -142,7 +142,7 @@ pub(super) const SIDE: &[Rule<LinkSide>] = &[
     },
 ];
 
-pub(super) const AUTHENTICATION: &[Rule<LinkAuthentication>] = &[
+pub(crate) const AUTHENTICATION: &[Rule<LinkAuthentication>] = &[
     Rule {
         field: "",
         message: "the type tls takes certificate and key, and neither username nor password",
@@ -272,7 +272,7 @@ fn is_topic_text(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
-fn is_address(address: &str) -> bool {
+pub(crate) fn is_address(address: &str) -> bool {
     let Some((host, port)) = address.trim_matches(' ').rsplit_once(':') else { return false };
     let is_host = match host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
         Some(ip) => {

@@ -16,17 +16,25 @@ pub(crate) const CHANGES: &[Transition<KafkaSchema>] = &[
     Transition {
         field: "spec.cluster",
         message: MOVED,
-        cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.id)",
-        holds: |change| change.new.spec.cluster == change.old.spec.cluster || !change.status_has("id"),
+        cel: "self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.id) || \
+              has(oldSelf.status.externalCluster)",
+        holds: |change| {
+            change.new.spec.cluster == change.old.spec.cluster
+                || !change.status_has("id")
+                || change.is_external()
+        },
     },
     Transition {
         field: "spec.clusterNamespace",
         message: MOVED,
         cel: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
               (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || \
-              !has(oldSelf.status) || !has(oldSelf.status.id)",
+              !has(oldSelf.status) || !has(oldSelf.status.id) || \
+              has(oldSelf.status.externalCluster)",
         holds: |change| {
-            change.new.spec.cluster_namespace == change.old.spec.cluster_namespace || !change.status_has("id")
+            change.new.spec.cluster_namespace == change.old.spec.cluster_namespace
+                || !change.status_has("id")
+                || change.is_external()
         },
     },
     Transition {

@@ -36,18 +36,25 @@ pub(crate) const USER_CHANGES: &[Transition<KafkaUser>] = &[
     Transition {
         field: "spec.cluster",
         message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser",
-        cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster",
-        holds: |change| change.new.spec.cluster == change.old.spec.cluster || !change.status_has("username"),
+        cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster || \
+              has(oldSelf.status.externalCluster)",
+        holds: |change| {
+            change.new.spec.cluster == change.old.spec.cluster
+                || !change.status_has("username")
+                || change.is_external()
+        },
     },
     Transition {
         field: "spec.clusterNamespace",
         message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser",
         cel: "!has(oldSelf.status) || !has(oldSelf.status.username) || \
               (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == \
-              (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '')",
+              (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || \
+              has(oldSelf.status.externalCluster)",
         holds: |change| {
             change.new.spec.cluster_namespace == change.old.spec.cluster_namespace
                 || !change.status_has("username")
+                || change.is_external()
         },
     },
     Transition {

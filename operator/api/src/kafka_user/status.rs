@@ -38,6 +38,9 @@ pub struct KafkaUserStatus {
     /// Outside the cluster's namespace: the operator's signature of `username`, `managed` and `certificates`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seal: Option<String>,
+    /// The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_cluster: Option<Box<crate::ExternalBinding>>,
 }
 
 /// What Kafka stores for a principal.
@@ -50,6 +53,11 @@ pub enum UserPart {
     Acls,
     /// Its quotas.
     Quotas,
+}
+
+impl UserPart {
+    /// Every part.
+    pub const ALL: [Self; 3] = [Self::Credentials, Self::Acls, Self::Quotas];
 }
 
 /// A client certificate that the operator issued.

@@ -11,6 +11,7 @@ use crate::{Reason, state_topics};
 impl KafkaGroup {
     /// Why the cluster does not allow this resource to own its group, if it does not.
     pub fn denial(&self, grants: &Grants) -> Option<Verdict> {
+        let kind = grants.kind();
         if self.is_granted_to(&self.namespace, grants) {
             return None;
         }
@@ -18,13 +19,13 @@ impl KafkaGroup {
         let cluster = &self.spec.cluster;
         let message = match grants.prefixes(&self.namespace) {
             Some(prefixes) => format!(
-                "the group '{}' is outside this namespace's grant in spec.userNamespaces of KafkaCluster \
+                "the group '{}' is outside this namespace's grant in spec.userNamespaces of {kind} \
                  '{cluster}': use a spec.groupId that starts with {}",
                 self.group_id(),
                 quoted(prefixes)
             ),
             None => format!(
-                "KafkaCluster '{cluster}' in {} accepts no groups from this namespace: add it to \
+                "{kind} '{cluster}' in {} accepts no groups from this namespace: add it to \
                  spec.userNamespaces there",
                 self.cluster_location()
             ),
@@ -34,6 +35,7 @@ impl KafkaGroup {
 
     /// Why the spec's configs may not be applied. The resource keeps its group meanwhile.
     pub fn config_refusal(&self, grants: &Grants) -> Option<Verdict> {
+        let kind = grants.kind();
         if let Some(violation) = self.spec.violations().first() {
             return Some(Verdict::refused(Reason::InvalidSpec, violation));
         }
@@ -59,7 +61,7 @@ impl KafkaGroup {
         }
         let message = format!(
             "spec.config.{QUEUE_TOPIC_KEY}: the topic '{topic}' is outside this namespace's grant in \
-             spec.userNamespaces of KafkaCluster '{}', which allows {}: use such a name, or add a prefix there that \
+             spec.userNamespaces of {kind} '{}', which allows {}: use such a name, or add a prefix there that \
              starts with 'dlq.' and covers only this namespace's queues",
             self.spec.cluster,
             quoted(prefixes)

@@ -54,28 +54,37 @@ impl SchemaError {
 impl KafkaSchema {
     /// The verdict on a failure.
     pub fn failed(&self, failure: &SchemaError) -> Verdict {
+        let kind = self.cluster_kind();
         let cluster = &self.spec.cluster;
         let subject = self.subject();
         let waits = Health::Reconciling;
         let stalls = Health::Stalled;
         let (health, reason, message) = match failure {
+            SchemaError::NoRegistry if self.status.external_cluster.is_some() => (
+                stalls,
+                Reason::NoRegistry,
+                format!("{kind} '{cluster}' names no registry: set its spec.schemaRegistry"),
+            ),
+            SchemaError::Unauthorized if self.status.external_cluster.is_some() => (
+                stalls,
+                Reason::LoginFailed,
+                format!("the registry refused the login: correct spec.schemaRegistry of {kind} '{cluster}'"),
+            ),
             SchemaError::NoRegistry => (
                 waits,
                 Reason::NoRegistry,
-                format!(
-                    "KafkaCluster '{cluster}' runs no schema registry: set its spec.schemaRegistry.enabled"
-                ),
+                format!("{kind} '{cluster}' runs no schema registry: set its spec.schemaRegistry.enabled"),
             ),
             SchemaError::Unreachable(error) | SchemaError::Transient(error) => (
                 waits,
                 Reason::RegistryUnavailable,
-                format!("waiting for the schema registry of KafkaCluster '{cluster}': {error}"),
+                format!("waiting for the schema registry of {kind} '{cluster}': {error}"),
             ),
             SchemaError::Unauthorized => (
                 waits,
                 Reason::RegistryUnavailable,
                 format!(
-                    "the schema registry of KafkaCluster '{cluster}' does not accept the node certificate: if its pods \
+                    "the schema registry of {kind} '{cluster}' does not accept the node certificate: if its pods \
                      or the brokers still run Ottla 0.2.0, upgrade and restart the cluster"
                 ),
             ),
@@ -83,7 +92,7 @@ impl KafkaSchema {
                 waits,
                 Reason::RegistryReadOnly,
                 format!(
-                    "KafkaCluster '{cluster}' is a standby: waiting until mirror link '{link}' copies this schema from \
+                    "{kind} '{cluster}' is a standby: waiting until mirror link '{link}' copies this schema from \
                      the active cluster, is promoted or fails over"
                 ),
             ),

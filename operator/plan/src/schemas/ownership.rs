@@ -25,18 +25,19 @@ impl KafkaSchema {
     }
 
     fn denial_in(&self, namespace: &str, field: &str, subject: &str, grants: &Grants) -> Option<Verdict> {
+        let kind = grants.kind();
         let cluster = &self.spec.cluster;
         let message = match grants.prefixes(namespace) {
             _ if namespace == self.cluster_namespace() => return None,
             Some(prefixes) if is_granted(subject, prefixes) => return None,
             Some(prefixes) => format!(
-                "{field}: '{subject}' is outside this namespace's grant in spec.userNamespaces of KafkaCluster \
+                "{field}: '{subject}' is outside this namespace's grant in spec.userNamespaces of {kind} \
                  '{cluster}': use a subject that, without '-key' or '-value', starts with {}",
                 quoted(prefixes)
             ),
             None if grants.topic_namespaces.iter().any(|it| it == "*" || it == namespace) => return None,
             None => format!(
-                "KafkaCluster '{cluster}' in {} accepts no schemas from this namespace: add it to \
+                "{kind} '{cluster}' in {} accepts no schemas from this namespace: add it to \
                  spec.topicNamespaces there",
                 self.cluster_location()
             ),

@@ -26,11 +26,13 @@ pub struct ClusterPolicies {
 
 impl From<&KafkaClusterSpec> for ClusterPolicies {
     fn from(spec: &KafkaClusterSpec) -> Self {
-        Self {
-            declared: spec.topic_policies.clone(),
-            rules: from_spec(spec).unwrap_or_default(),
-            is_pending: false,
-        }
+        Self::new(&spec.topic_policies)
+    }
+}
+
+impl ClusterPolicies {
+    pub(crate) fn new(declared: &[TopicPolicy]) -> Self {
+        Self { declared: declared.to_vec(), rules: compile(declared).unwrap_or_default(), is_pending: false }
     }
 }
 
@@ -39,7 +41,15 @@ impl From<&KafkaClusterSpec> for ClusterPolicies {
 /// # Errors
 /// The first field that is invalid.
 pub fn from_spec(spec: &KafkaClusterSpec) -> Result<Policies, Violation> {
-    let policies = spec.topic_policies.iter().map(policy).collect();
+    compile(&spec.topic_policies)
+}
+
+/// Like [`from_spec`], for the `spec.topicPolicies` of either kind of cluster.
+///
+/// # Errors
+/// The first field that is invalid.
+pub fn compile(declared: &[TopicPolicy]) -> Result<Policies, Violation> {
+    let policies = declared.iter().map(policy).collect();
     Policies::new(policies, /* exempt_topics */ Vec::new()).map_err(at_field)
 }
 

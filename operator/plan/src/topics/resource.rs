@@ -43,6 +43,10 @@ impl ManagedStatus for KafkaTopicStatus {
     fn conditions(&self) -> &[Condition] {
         &self.conditions
     }
+
+    fn external_cluster(&self) -> Option<&api::ExternalBinding> {
+        self.external_cluster.as_deref()
+    }
 }
 
 /// A topic in Kafka.
@@ -98,6 +102,7 @@ impl KafkaTopic {
     }
 
     fn missing_grant(&self, grants: &Grants) -> Option<Verdict> {
+        let kind = grants.kind();
         let is_listed = |granted: &String| granted == "*" || *granted == self.namespace;
         if !self.is_foreign() {
             return None;
@@ -106,7 +111,7 @@ impl KafkaTopic {
         if let Some(prefixes) = grants.prefixes(&self.namespace) {
             return (!has_prefix(self.topic_name(), prefixes)).then(|| {
                 let message = format!(
-                    "the topic '{}' is outside this namespace's grant in spec.userNamespaces of KafkaCluster '{}': \
+                    "the topic '{}' is outside this namespace's grant in spec.userNamespaces of {kind} '{}': \
                      use a name that starts with {}",
                     self.topic_name(),
                     self.spec.cluster,
@@ -121,7 +126,7 @@ impl KafkaTopic {
         }
 
         let message = format!(
-            "KafkaCluster '{}' in {} accepts no topics from this namespace: add it to spec.topicNamespaces there",
+            "{kind} '{}' in {} accepts no topics from this namespace: add it to spec.topicNamespaces there",
             self.spec.cluster,
             self.cluster_location()
         );
@@ -420,7 +425,7 @@ impl KafkaTopic {
     }
 
     /// Describes the differences from the spec that are not ignored.
-    fn drift(&self, desired: &Topic, live: &Topic) -> Option<String> {
+    pub(super) fn drift(&self, desired: &Topic, live: &Topic) -> Option<String> {
         let is_ignored = |key: &str| self.spec.drift.mode_of(key) == DriftMode::Ignore;
         match changes(&desired.with_live_values(live, is_ignored), live) {
             Ok(changes) => (!changes.is_empty()).then(|| describe(&changes)),
@@ -431,7 +436,8 @@ impl KafkaTopic {
     /// The status that reports `verdict`. `live` is the topic, if it was read. `now` is in RFC 3339.
     pub fn status(&self, verdict: &Verdict, live: Option<&LiveTopic>, now: &str) -> KafkaTopicStatus {
         let before = &self.status;
-        let seen = live.filter(|_| self.has_finalizer);
+        let seen = live
+            .filter(|live| self.has_finalizer && (before.external_cluster.is_none() || self.may_own(live)));
         let inherited_config = if verdict.health == Health::Ready {
             self.inherited_keys().map(str::to_owned).collect()
         } else {
@@ -456,11 +462,13 @@ impl KafkaTopic {
             restore: before.restore.clone(),
             inherited_config,
             backup_before_deletion: before.backup_before_deletion.clone(),
+            external_cluster: before.external_cluster.clone(),
+            reverted_at: before.reverted_at.clone(),
         }
     }
 }
 
-fn describe(changes: &[Change]) -> String {
+pub(super) fn describe(changes: &[Change]) -> String {
     let texts: Vec<String> = changes.iter().map(|change| change.describe("the resource")).collect();
     texts.join(", ")
 }

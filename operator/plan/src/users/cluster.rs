@@ -169,6 +169,7 @@ impl ClusterFacts {
     /// # Errors
     /// The listener that the user names does not accept it, or the listener has no address yet.
     pub fn listener_of(&self, user: &KafkaUser) -> Result<Option<&UserListener>, Verdict> {
+        let kind = user.cluster_kind();
         use ListenerAuthenticationType as Listener;
         let mut accepting = self.listeners.iter().filter(|it| accepts(it.spec.authentication_type(), user));
         let cluster = &user.spec.cluster;
@@ -178,7 +179,7 @@ impl ClusterFacts {
             }),
             Some(name) => Some(accepting.find(|listener| listener.spec.name == *name).ok_or_else(|| {
                 let message = format!(
-                    "spec.listener: KafkaCluster '{cluster}' has no listener '{name}' that accepts this user's type of \
+                    "spec.listener: {kind} '{cluster}' has no listener '{name}' that accepts this user's type of \
                      authentication: name another one, or remove the field"
                 );
                 Verdict::stalled(Reason::NoListener, message)
@@ -188,12 +189,12 @@ impl ClusterFacts {
         match found {
             Some(listener) if listener.bootstrap.is_none() => Err(Verdict::reconciling(
                 Reason::ClusterNotReady,
-                format!("waiting for {} of KafkaCluster '{cluster}'", listener.awaited()),
+                format!("waiting for {} of {kind} '{cluster}'", listener.awaited()),
             )),
             None if user.spec.service_account_name().is_some() => Err(Verdict::stalled(
                 Reason::NoListener,
                 format!(
-                    "spec.authentication.type: KafkaCluster '{cluster}' accepts no ServiceAccounts: add a listener with \
+                    "spec.authentication.type: {kind} '{cluster}' accepts no ServiceAccounts: add a listener with \
                      authentication.type service-account"
                 ),
             )),

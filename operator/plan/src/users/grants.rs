@@ -11,6 +11,7 @@ use crate::managed::{Grants, Verdict, has_prefix, quoted};
 impl KafkaUser {
     /// Why the cluster does not allow this user at all, if it does not.
     pub fn denial(&self, grants: &Grants) -> Option<Verdict> {
+        let kind = grants.kind();
         let cluster = &self.spec.cluster;
         if let Some(denial) = crate::links::user_denial(self, grants) {
             return Some(denial);
@@ -21,7 +22,7 @@ impl KafkaUser {
             grants.accepts_service_accounts && self.principal_name().starts_with(service_account::PREFIX);
         if has_reserved_name && !is_service_account {
             let message = format!(
-                "spec.userName: KafkaCluster '{cluster}' has a listener for ServiceAccounts, which reserves the names that \
+                "spec.userName: {kind} '{cluster}' has a listener for ServiceAccounts, which reserves the names that \
                  start with '{}': use another name, or a KafkaUser in the ServiceAccount's namespace with \
                  authentication: {{type: service-account, serviceAccountName: NAME}}",
                 service_account::PREFIX
@@ -32,7 +33,7 @@ impl KafkaUser {
         if self.is_foreign() {
             let Some(prefixes) = grants.prefixes(&self.namespace) else {
                 let message = format!(
-                    "KafkaCluster '{cluster}' in {} accepts no users of this namespace: add it to \
+                    "{kind} '{cluster}' in {} accepts no users of this namespace: add it to \
                      spec.userNamespaces there",
                     self.cluster_location()
                 );
@@ -45,7 +46,7 @@ impl KafkaUser {
             // The principal of a ServiceAccount contains its namespace, and so needs no prefix.
             if !is_granted && !is_service_account {
                 let message = format!(
-                    "the user name '{name}' is outside this namespace's grant in spec.userNamespaces of KafkaCluster \
+                    "the user name '{name}' is outside this namespace's grant in spec.userNamespaces of {kind} \
                      '{cluster}': use a name that starts with {} and has no '='",
                     quoted(prefixes)
                 );
@@ -60,14 +61,19 @@ impl KafkaUser {
             format!("User:{name} is a reserved principal, which no KafkaUser can own: use another name")
         } else if !grants.super_users.contains(&name) || (is_own && grants.allows_super_user_resources) {
             return None;
+        } else if grants.external.is_some() {
+            format!(
+                "User:{name} is the login of {kind} '{cluster}', or in its spec.reservedUsers, so no KafkaUser can \
+                 change it: use another name"
+            )
         } else if is_own {
             format!(
-                "User:{name} is a super user of KafkaCluster '{cluster}': set \
+                "User:{name} is a super user of {kind} '{cluster}': set \
                  spec.authorization.allowSuperUserResources: true there, or use another name"
             )
         } else {
             format!(
-                "User:{name} is a super user of KafkaCluster '{cluster}', which neither a link nor a KafkaUser of \
+                "User:{name} is a super user of {kind} '{cluster}', which neither a link nor a KafkaUser of \
                  another namespace can own: use another name, or remove it from spec.authorization.superUsers and \
                  wait for the rolling restart"
             )
@@ -77,6 +83,7 @@ impl KafkaUser {
 
     /// The rules that the grant allows, and the verdict on the first that it does not.
     pub fn granted_rules(&self, grants: &Grants) -> (Vec<&AclRule>, Option<Verdict>) {
+        let kind = grants.kind();
         let rules = self.spec.authorization.as_ref().map_or(&[][..], |authorization| &authorization.acls);
         if !self.is_foreign() {
             return (rules.iter().collect(), None);
@@ -100,7 +107,7 @@ impl KafkaUser {
             }
             let message = format!(
                 "spec.authorization.acls[{index}].resource: this namespace's grant in spec.userNamespaces of \
-                 KafkaCluster '{}' allows no cluster rights and no wildcard, only names that start with {}: remove or \
+                 {kind} '{}' allows no cluster rights and no wildcard, only names that start with {}: remove or \
                  change the rule",
                 self.spec.cluster,
                 quoted(prefixes)

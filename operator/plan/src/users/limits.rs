@@ -35,7 +35,7 @@ impl UserCounts {
             let count = self.0.get(namespace).copied().unwrap_or_default();
             if count >= *max {
                 let message = format!(
-                    "namespace '{namespace}' has {count} user(s), and its maxUsers in spec.userNamespaces of KafkaCluster \
+                    "namespace '{namespace}' has {count} user(s), and its maxUsers in spec.userNamespaces of cluster \
                      '{}' is {max}: delete a user, or have the limit raised",
                     user.spec.cluster
                 );
@@ -76,7 +76,7 @@ impl KafkaUser {
             let max = maxima.get(field).filter(|max| rate > **max)?;
             let message = format!(
                 "spec.quotas.{field}: {rate} is above {max}, this namespace's maxQuotas in spec.userNamespaces of \
-                 KafkaCluster '{}': lower it, or remove it to get the maximum",
+                 cluster '{}': lower it, or remove it to get the maximum",
                 self.spec.cluster
             );
             Some(Verdict::stalled(Reason::QuotaNotGranted, message))

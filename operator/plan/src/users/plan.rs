@@ -11,8 +11,9 @@ use jiff::Timestamp;
 use super::account::{self, Account, Changes, ITERATIONS};
 use super::credentials::{Credentials, revoke};
 use super::refused::RefusedList;
-use super::{ClusterFacts, KafkaUser, Secret};
+use super::{ClusterFacts, KafkaUser, Secret, external};
 use crate::Reason;
+use crate::external::External;
 use crate::managed::{Grants, ResourceEvent, Verdict};
 use crate::recovery::Inheritance;
 use crate::secret_access::SecretRules;
@@ -112,7 +113,9 @@ impl KafkaUser {
         // A new resource must not inherit permissions either, so even the parts that it does not declare count.
         let mut foreign = &account.parts() - &owned;
         foreign.retain(|part| !(self.is_owner() || inherited.is_some()) || declared.contains(part));
-        let is_restored = inheritance.other_owner(self).is_none() && self.is_restored(facts);
+        let is_restored = inheritance.other_owner(self).is_none()
+            && external::may_be_restored(facts)
+            && self.is_restored(facts);
         let adopts = is_restored || (self.spec.adopt && !self.is_foreign());
         let conflict = (!foreign.is_empty() && !adopts).then(|| self.exists(&foreign));
         let mut taken = if conflict.is_some() { &declared - &foreign } else { declared };
@@ -125,6 +128,7 @@ impl KafkaUser {
             Some(conflict) => Err(conflict.clone()),
             None => self.credentials(facts, certificates.clone()),
         };
+        let credentials = credentials.and_then(|credentials| self.keep_unknown_password(facts, credentials));
         let problem = ungranted.or(conflict).or_else(|| credentials.as_ref().err().cloned());
         if let Some(problem) = problem.as_ref().filter(|_| !self.is_owner()) {
             return Err(problem.clone());
@@ -160,6 +164,17 @@ impl KafkaUser {
         let problem = problem.or_else(|| {
             (account.acls.is_none() && !rules.is_empty()).then(|| self.without_authorizer(facts.cluster))
         });
+
+        if facts.grants.external.as_ref().is_some_and(External::is_observed) {
+            return Err(problem.unwrap_or_else(|| self.observed(account, changes)));
+        }
+        let not_deleted = self.withhold_deletions(facts, &mut changes);
+        if not_deleted.is_some() {
+            // The resource stays the owner, so that it finishes once it may.
+            blocked.extend(&owned - &taken);
+        }
+        let problem = problem.or(not_deleted);
+
         let has_new_password = facts.secret.is_none()
             && self.spec.password_ref().is_none()
             && secret.as_ref().and_then(Secret::password).is_some();
@@ -192,8 +207,9 @@ impl KafkaUser {
         let quota_note = self.quota_note(facts.grants);
         let verdict = problem.unwrap_or_else(|| match account::mechanism(&self.spec) {
             Some(mechanism) if !has_listener => Verdict::ready(format!(
-                "the user matches its spec, but no listener of KafkaCluster '{}' accepts {mechanism}, so the Secret \
+                "the user matches its spec, but no listener of {} '{}' accepts {mechanism}, so the Secret \
                  has no address{quota_note}",
+                facts.grants.kind(),
                 self.spec.cluster
             )),
             _ => Verdict::ready(format!("the user matches its spec{quota_note}")),
@@ -225,6 +241,13 @@ impl KafkaUser {
     /// The verdict on a user whose ACLs the brokers do not accept.
     pub fn without_authorizer(&self, cluster: &ClusterFacts) -> Verdict {
         let name = &self.spec.cluster;
+        if self.status.external_cluster.is_some() {
+            let message = format!(
+                "the user's ACLs are not stored, because the brokers of KafkaExternalCluster '{name}' have no \
+                 authorizer: configure one there, or remove spec.authorization here"
+            );
+            return Verdict::stalled(Reason::AuthorizationDisabled, message);
+        }
         if cluster.has_authorization {
             let message =
                 format!("waiting for the nodes of KafkaCluster '{name}' to restart with authorization");

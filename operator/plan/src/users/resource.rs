@@ -32,6 +32,10 @@ impl ManagedStatus for KafkaUserStatus {
     fn conditions(&self) -> &[Condition] {
         &self.conditions
     }
+
+    fn external_cluster(&self) -> Option<&api::ExternalBinding> {
+        self.external_cluster.as_deref()
+    }
 }
 
 impl KafkaUser {
@@ -142,6 +146,7 @@ impl KafkaUser {
         KafkaUserStatus {
             observed_generation: self.generation,
             conditions: verdict.conditions(&self.status.conditions, self.generation, now),
+            external_cluster: self.status.external_cluster.clone(),
             ..record.unwrap_or(&self.status).clone()
         }
     }

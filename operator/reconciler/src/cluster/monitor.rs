@@ -183,7 +183,8 @@ async fn check<E: Env>(worker: &Worker<E>, key: Key) -> Option<Key> {
 /// Tells the controller of topics about the start, change or end of an outage.
 fn publish<E: Env>(worker: &Worker<E>, key: &Key, outage: Option<&Outage>) {
     let clusters = &worker.context.clusters;
-    if let Some(entry) = clusters.get(key).filter(|entry| entry.outage.as_ref() != outage) {
+    let own = clusters.get(key).filter(|entry| entry.grants.external.is_none());
+    if let Some(entry) = own.filter(|entry| entry.outage.as_ref() != outage) {
         let entry = ClusterEntry { outage: outage.cloned(), ..ClusterEntry::clone(&entry) };
         clusters.update(|known| drop(known.clusters.insert(key.clone(), Arc::new(entry))));
     }

@@ -18,7 +18,7 @@ use plan::users::UserCounts;
 use super::kind::Object;
 use super::queue::{Item, Requeue};
 use super::scope::BatchScope;
-use super::{InKafka, Listed, Outcomes, Report, Resource, add_finalizer, owners, set_status};
+use super::{InKafka, Listed, Outcomes, Report, Resource, add_finalizer, external, owners, set_status};
 use crate::catalog::ClusterEntry;
 use crate::context::Context;
 
@@ -84,6 +84,26 @@ where
         };
         return concurrently(items.into_iter().map(report).collect()).await;
     }
+
+    let (items, reports) = external::admit(context, cluster, items).await;
+    let mut outcomes =
+        concurrently(reports.into_iter().map(|report| report.publish(context)).collect()).await;
+    if !items.is_empty() {
+        outcomes.extend(act_on_admitted(context, cluster, listed, items).await);
+    }
+    outcomes
+}
+
+/// Reconciles resources whose statuses are about this cluster.
+async fn act_on_admitted<E: Env, K: InKafka>(
+    context: &Context<E>,
+    cluster: Option<&ClusterEntry<E>>,
+    listed: &Listed,
+    items: Vec<Item<K>>,
+) -> Outcomes<K>
+where
+    Object<K>: Owning,
+{
     let observed_at = context.timestamp();
     let with_rivals = items.iter().flat_map(|item| item.rivals.iter().chain([&item.resource]));
     let with_rivals: Vec<&Resource<K>> = with_rivals.map(Arc::as_ref).collect();
@@ -220,6 +240,12 @@ where
             Ok(()) => {
                 let user_counts = &listed.user_counts;
                 let batch = Batch { context, cluster, client, inheritance, user_counts, observed_at };
+                let external = cluster.grants.external.as_ref();
+                assert!(
+                    deletions.is_empty()
+                        || external.is_none_or(|external| external.spec.allows_deletion(K::DELETES)),
+                    "an external cluster admits only the deletions that it allows"
+                );
                 reports.extend(K::delete(&batch, deletions).await);
                 reports.extend(K::reconcile(&batch, updates).await);
             }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use env::Env;
 use kube::api::ApiResource;
 use plan::cluster::Outage;
+use plan::external::BoundStatus;
 use plan::managed::{Approach, ClusterAvailability, Grants, Managed, ManagedSpec, ManagedStatus, Verdict};
 use plan::users::UserCounts;
 use serde::Serialize;
@@ -52,6 +53,14 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
     fn api_resource() -> ApiResource {
         crate::resources::own(Self::NAME, Self::PLURAL)
     }
+
+    /// The name of the cluster in whose batches a resource is reconciled.
+    fn cluster_name(object: &Object<Self>) -> &str {
+        object.spec.cluster()
+    }
+
+    /// Drops what is kept in memory for deleted resources. One without a finalizer is deleted without a batch.
+    fn forget_deleted<E: Env>(_context: &Context<E>, _exists: impl Fn(&Key) -> bool) {}
 
     /// The name that only one resource of a cluster can own. Resources with the same claim are rivals.
     fn claim(object: &Object<Self>) -> String;
@@ -102,10 +111,25 @@ pub(crate) trait Kind: Clone + Debug + Send + Sync + 'static {
 
 /// A kind whose resources own something in the Kafka of their cluster, and can do nothing while its brokers are down.
 /// Its [`Kind::act`] is [`super::act_in_kafka`].
-pub(crate) trait InKafka: Kind {
+pub(crate) trait InKafka: Kind<Status: BoundStatus> {
     /// Whether a resource that is deleted with its CRD or its own namespace is treated like one that is deleted with its
     /// cluster, and so leaves what it owns in Kafka.
     const SURVIVES_BULK_DELETION: bool;
+    /// What an external cluster must allow before [`Self::delete`] is called.
+    const DELETES: api::Deletable;
+
+    /// Why a resource cannot work in an external cluster, if it cannot.
+    fn needs_ottla(_object: &Object<Self>) -> Option<Verdict> {
+        None
+    }
+
+    /// For each resource that moves from an external cluster to the batch's: its first status there, or why it waits.
+    async fn moved_statuses<E: Env>(
+        _batch: &Batch<'_, E>,
+        resources: &[Arc<Resource<Self>>],
+    ) -> Vec<Result<Self::Status, Verdict>> {
+        vec![Ok(Self::Status::default()); resources.len()]
+    }
 
     /// Why the cluster does not allow a resource, if it does not.
     fn denial(object: &Object<Self>, grants: &Grants) -> Option<Verdict>;

@@ -266,6 +266,11 @@ impl<K: Kind> WorkQueue<K> {
         }
     }
 
+    /// Whether a resource exists.
+    pub(super) fn contains(&self, key: &Key) -> bool {
+        self.resources.contains_key(key)
+    }
+
     /// The clusters that any resource names.
     pub(super) fn clusters(&self) -> Vec<Key> {
         self.clusters.keys().cloned().collect()

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use plan::managed::{Managed, ManagedSpec};
+use plan::managed::Managed;
 use serde_json::Value;
 
 use super::kind::{Kind, Object};
@@ -66,7 +66,7 @@ impl<K: Kind> Resource<K> {
     pub(crate) fn cluster(&self) -> Key {
         Key {
             namespace: self.object.cluster_namespace().to_owned(),
-            name: self.object.spec.cluster().to_owned(),
+            name: K::cluster_name(&self.object).to_owned(),
         }
     }
 

@@ -11,10 +11,11 @@ use kube::core::ObjectMeta;
 use plan::managed::ClusterAvailability;
 
 use super::queue::Item;
-use super::{InKafka, Resource};
+use super::{InKafka, Kind, Resource};
 use crate::apply::objects;
 use crate::catalog;
 use crate::context::Context;
+use crate::external::ExternalClusters;
 use crate::resources::kafka_clusters;
 
 /// What is observed of a batch's cluster and namespaces.
@@ -103,7 +104,15 @@ pub(super) async fn is_deleted_in_bulk<E: Env, K: InKafka>(
     );
 
     let namespace = visible(namespace)?;
-    let cluster = visible(cluster)?;
+    let mut cluster = visible(cluster)?;
+    if cluster.is_none() {
+        let external = objects(context, &key.namespace, &ExternalClusters::api_resource());
+        cluster = match external.get_metadata(&key.name).await {
+            // Without the CRD, the error has no reason that `get_metadata_opt` would recognize.
+            Err(kube::Error::Api(status)) if matches!(status.code, 403 | 404) => None,
+            found => Some(found?),
+        };
+    }
     // An operator with only namespaced permissions cannot read the CRD.
     let crd = visible(crd)?.filter(|_| K::SURVIVES_BULK_DELETION);
     if crd.is_some_and(|crd| crd.metadata.deletion_timestamp.is_some()) {

@@ -1,5 +1,5 @@
-//! Writes of a resource's finalizer and status. Every write names the version that it is based on, so that no decision
-//! takes effect on a resource that has changed since.
+//! Writes of a resource's finalizer and status. The write of a decision names the version that it is based on, so
+//! that it takes no effect on a resource that has changed since.
 
 use std::sync::Arc;
 
@@ -67,6 +67,25 @@ pub(crate) async fn set_status<E: Env, K: Kind>(
     };
     let outcome = outcome.await;
     written(resource, outcome)
+}
+
+/// Adds a fact about Kafka to the status, even if the resource has changed, because it could not be observed again.
+pub(crate) async fn record_in_status<E: Env, K: Kind>(
+    context: &Context<E>,
+    resource: Arc<Resource<K>>,
+    fields: Value,
+) -> Written<K> {
+    let api = context.namespaced::<RawResource>(&resource.key.namespace, &K::api_resource());
+    let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
+    let body = Patch::Merge(json!({"metadata": {"uid": resource.uid}, "status": fields}));
+
+    let outcome = api.patch_status(&resource.key.name, &params, &body).await;
+    let newest = written(Arc::clone(&resource), outcome)?;
+    if newest.has_same_desired_state(&resource) {
+        Ok(newest)
+    } else {
+        Err(Box::new(Report::unchanged(newest, Requeue::InProgress)))
+    }
 }
 
 fn written<K: Kind>(resource: Arc<Resource<K>>, outcome: kube::Result<RawResource>) -> Written<K> {

@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::KafkaSchemaStatus;
 use env::Env;
 use plan::Health;
+use plan::managed::Verdict;
 use plan::schemas::SchemaError;
 use registrar::Registrar;
 
@@ -42,6 +44,28 @@ pub(super) async fn run<E: Env>(batch: &Batch<'_, E>, resources: Vec<Arc<Resourc
     reports
 }
 
+/// See [`managed::InKafka::moved_statuses`].
+pub(super) async fn moved_statuses<E: Env>(
+    batch: &Batch<'_, E>,
+    resources: &[Arc<Resource>],
+) -> Vec<Result<KafkaSchemaStatus, Verdict>> {
+    let Some(first) = resources.first() else { return Vec::new() };
+    let mut registrar = connect::registrar(batch, &first.cluster()).await;
+
+    let mut statuses = Vec::new();
+    for resource in resources {
+        let live = match &registrar {
+            Ok(registrar) => registrar.describe(&resource.object).await,
+            Err(failure) => Err(failure.clone()),
+        };
+        if let Some(failure) = live.as_ref().err().filter(|failure| failure.affects_all()) {
+            registrar = Err(failure.clone());
+        }
+        statuses.push(resource.object.move_obstacle(live).map_or(Ok(KafkaSchemaStatus::default()), Err));
+    }
+    statuses
+}
+
 async fn delete(registrar: &Registrar, resource: &Arc<Resource>) -> Result<Report, SchemaError> {
     registrar.delete_subject(&resource.object).await?;
     tracing::info!(%resource, subject = resource.object.subject(), "soft-deleted the subject of a KafkaSchema");
@@ -56,6 +80,16 @@ async fn update<E: Env>(
 ) -> Result<Report, SchemaError> {
     if let Some(denial) = resource.object.reference_denial(&batch.cluster.grants) {
         return Ok(Report::with_verdict(Arc::clone(resource), denial, Requeue::Settled));
+    }
+
+    if let Some(external) = &batch.cluster.grants.external
+        && (external.is_observed() || resource.object.status.id.is_none())
+    {
+        let live = registrar.describe(&resource.object).await?;
+        let has_versions = registrar.has_versions(resource.object.subject()).await?;
+        if let Some(verdict) = resource.object.verdict_without_write(external, &live, has_versions) {
+            return Ok(Report::with_verdict(Arc::clone(resource), verdict, Requeue::Settled));
+        }
     }
 
     let status = resource.object.status_before_update();

@@ -19,9 +19,35 @@ use crate::resources::RawResource;
 
 /// The registry of the batch's cluster, which is `key`.
 pub(super) async fn registrar<E: Env>(batch: &Batch<'_, E>, key: &Key) -> Result<Registrar, SchemaError> {
+    if let Some(external) = &batch.cluster.grants.external {
+        let registry = external.spec.schema_registry.as_ref().ok_or(SchemaError::NoRegistry)?;
+        return external_registrar(batch, key, registry);
+    }
+
     let registry = batch.cluster.users.registry.as_ref().ok_or(SchemaError::NoRegistry)?;
     let keystore = if registry.url.starts_with("https:") { Some(keystore(batch, key).await?) } else { None };
     Registrar::new(registry, keystore.as_deref(), standby_link(batch, key).await?)
+}
+
+fn external_registrar<E: Env>(
+    batch: &Batch<'_, E>,
+    key: &Key,
+    registry: &api::ExternalRegistry,
+) -> Result<Registrar, SchemaError> {
+    // The password of a newer spec must not be sent to this one's address.
+    let entry =
+        batch.context.clusters.external(key).filter(|entry| entry.cluster.grants == batch.cluster.grants);
+    let values = entry.and_then(|entry| entry.values);
+    let values =
+        values.ok_or_else(|| SchemaError::Transient("the cluster's spec has just changed".to_owned()))?;
+
+    let mut login = None;
+    if let Some(username) = &registry.username {
+        let password = crate::external::password(&values, "schemaRegistry.password")
+            .map_err(SchemaError::Unreachable)?;
+        login = Some(format!("{username}:{}", password.expose()));
+    }
+    Registrar::external(&registry.url, values.text("schemaRegistry.ca").as_deref(), login.as_deref())
 }
 
 /// The key and the certificate of the cluster's nodes.

@@ -11,8 +11,9 @@ use plan::topics::policies::Policies;
 use plan::topics::{self, Change, LiveTopic, Topic, TopicAction};
 use plan::{Health, Reason};
 
-use super::kafka::{self, Found, TopicError};
-use super::{Topics, copies, policies, protection, restore};
+use super::kafka::{self, Described, Found, TopicError};
+use super::{Topics, copies, external, policies, protection, restore};
+use crate::catalog::Key;
 use crate::context::Context;
 use crate::managed::{self, Batch, Requeue, add_finalizer, concurrently};
 
@@ -22,11 +23,11 @@ type Report = managed::Report<Topics>;
 /// The work for one topic.
 #[derive(Clone, Debug)]
 pub(super) struct Task {
-    resource: Arc<Resource>,
-    desired: Topic,
+    pub(super) resource: Arc<Resource>,
+    pub(super) desired: Topic,
     /// The existing topic and its changes; `None` if it must be created.
-    changes: Option<(LiveTopic, Vec<Change>)>,
-    event: Option<ResourceEvent>,
+    pub(super) changes: Option<(LiveTopic, Vec<Change>)>,
+    pub(super) event: Option<ResourceEvent>,
 }
 
 /// How many brokers are ready, how many the cluster's spec has, and which topics they accept.
@@ -86,7 +87,7 @@ fn deleted(resource: Arc<Resource>, clients: &Clients) -> Report {
 /// Reads the topics from Kafka, and makes them match their resources.
 pub(super) async fn reconcile<E: Env>(
     batch: &Batch<'_, E>,
-    resources: Vec<Arc<Resource>>,
+    mut resources: Vec<Arc<Resource>>,
     reports: &mut Vec<Report>,
 ) {
     let context = batch.context;
@@ -94,10 +95,16 @@ pub(super) async fn reconcile<E: Env>(
     let Some(cluster) = resources.first().map(|resource| resource.cluster()) else { return };
     let names: Vec<String> =
         resources.iter().map(|resource| resource.object.topic_name().to_owned()).collect();
-    let mut found = match kafka::describe(client, &names).await {
-        Ok(found) => found,
+    let Described { mut found, refused } = match kafka::describe(client, &names).await {
+        Ok(described) => described,
         Err(error) => return reports.extend(Report::unreachable(resources, &error)),
     };
+    resources.retain(|resource| {
+        let Some(error) = refused.get(resource.object.topic_name()) else { return true };
+        reports.push(external::failed(Arc::clone(resource), error));
+        false
+    });
+
     // After the configs: a link marks or records a copy before it sets any.
     let existing = found.keys().map(String::as_str).collect();
     let mut copies = match copies::find(batch, &cluster, &existing).await {
@@ -135,17 +142,21 @@ pub(super) async fn reconcile<E: Env>(
         };
 
         let desired = applied.desired(found.as_ref().map(|found| &found.live));
-        let next = applied.next_with(found.as_ref().map(|found| &found.live), batch.inheritance);
+        let live = found.as_ref().map(|found| &found.live);
+        let next = match &batch.cluster.grants.external {
+            Some(external) => applied.next_in(external, live, batch.observed_at),
+            None => applied.next_with(live, batch.inheritance),
+        };
         match (next, found) {
             (TopicAction::Keep(drift), Some(found)) => {
-                let on_copy = resource.object.verdict_on_copy(&found.live);
-                let verdict = match (on_copy, drift) {
+                let unapplied = verdict_on_unapplied(batch, &resource, &found.live);
+                let verdict = match (unapplied, drift) {
                     (Some(mut verdict), Some(drift)) if verdict.reason == Reason::ManagedByLink => {
                         verdict.message += &format!("; not applied because of spec.drift: {drift}");
                         Some(verdict)
                     }
                     (_, Some(drift)) => Some(topics::drifted(&drift)),
-                    (on_copy, None) => on_copy,
+                    (unapplied, None) => unapplied,
                 };
                 reports.push(report_found(batch, resource, found, verdict, None));
             }
@@ -167,23 +178,10 @@ pub(super) async fn reconcile<E: Env>(
         }
     }
 
-    if !tasks.is_empty()
-        && let Some(verdict) = policies::wait(batch, &cluster).await
-    {
-        reports.extend(tasks.drain(..).map(|task| policies::waiting(task.resource, &verdict)));
-    }
-
-    // From the metadata that the batch started with: a broker that registers after a rejection must not make it look
-    // permanent.
-    let brokers = Brokers {
-        ready: client.metadata().brokers.len(),
-        desired: batch.cluster.grants.broker_count,
-        tiering: batch.cluster.grants.tiering,
-        policies: Some(&batch.cluster.grants.policies.rules),
+    let tasks = match batch.cluster.grants.external {
+        Some(_) => external::apply(batch, tasks, reports).await,
+        None => apply(batch, &cluster, tasks, reports).await,
     };
-    let tasks = validate(client, tasks, brokers, reports).await;
-    let tasks = add_finalizers(context, tasks, reports).await;
-    let tasks = execute(client, tasks, brokers, reports).await;
     resize(context, &all, &tasks);
     if tasks.is_empty() {
         return;
@@ -198,7 +196,8 @@ pub(super) async fn reconcile<E: Env>(
     };
     kafka::describe_risk_configs(client, &desired, &mut found).await;
     for task in tasks {
-        let on_copy = task.changes.as_ref().and_then(|(live, _)| task.resource.object.verdict_on_copy(live));
+        let unapplied =
+            task.changes.as_ref().and_then(|(live, _)| verdict_on_unapplied(batch, &task.resource, live));
         let new_replication_factor = task.new_replication_factor();
         let Task { resource, event, .. } = task;
         match (found.remove(resource.object.topic_name()), new_replication_factor) {
@@ -214,10 +213,49 @@ pub(super) async fn reconcile<E: Env>(
                 );
                 reports.push(Report { observed: Some(found.live), event, ..report });
             }
-            (Some(found), None) => reports.push(report_found(batch, resource, found, on_copy, event)),
+            (Some(found), None) => reports.push(report_found(batch, resource, found, unapplied, event)),
             (None, _) => reports.push(Report { event, ..leaderless(resource, None) }),
         }
     }
+}
+
+/// Carries out tasks in a `KafkaCluster`. Returns those that succeeded, and reports the others.
+async fn apply<E: Env>(
+    batch: &Batch<'_, E>,
+    cluster: &Key,
+    mut tasks: Vec<Task>,
+    reports: &mut Vec<Report>,
+) -> Vec<Task> {
+    let Batch { context, client, .. } = *batch;
+    if !tasks.is_empty()
+        && let Some(verdict) = policies::wait(batch, cluster).await
+    {
+        reports.extend(tasks.drain(..).map(|task| policies::waiting(task.resource, &verdict)));
+    }
+
+    // From the metadata that the batch started with: a broker that registers after a rejection must not make it look
+    // permanent.
+    let brokers = Brokers {
+        ready: client.metadata().brokers.len(),
+        desired: batch.cluster.grants.broker_count,
+        tiering: batch.cluster.grants.tiering,
+        policies: Some(&batch.cluster.grants.policies.rules),
+    };
+    let tasks = validate(client, tasks, brokers, reports).await;
+    let tasks = add_finalizers(context, tasks, reports).await;
+    execute(client, tasks, brokers, reports).await
+}
+
+/// The verdict once the changes to `live` are made, if a link or an external cluster keeps some of its settings.
+fn verdict_on_unapplied<E: Env>(
+    batch: &Batch<'_, E>,
+    resource: &Resource,
+    live: &LiveTopic,
+) -> Option<Verdict> {
+    let topic = &resource.object;
+    topic
+        .verdict_on_copy(live)
+        .or_else(|| topic.verdict_on_kept_configs(batch.cluster.grants.external.as_ref()?, live))
 }
 
 /// Passes the replication factor changes in `tasks` to the cluster controller, and cancels those of the other
@@ -327,7 +365,7 @@ fn without_failed(
 }
 
 impl Task {
-    fn desired(&self) -> kafka::DesiredTopic<'_> {
+    pub(super) fn desired(&self) -> kafka::DesiredTopic<'_> {
         (self.resource.object.topic_name(), &self.desired)
     }
 
@@ -349,7 +387,7 @@ impl Task {
     }
 
     /// Changes the topic, if it existed.
-    async fn change<E: Env>(&self, client: &Client<E>) -> Result<(), ClientError> {
+    pub(super) async fn change<E: Env>(&self, client: &Client<E>) -> Result<(), ClientError> {
         let Some((_, changes)) = &self.changes else { return Ok(()) };
         let client = client.on_behalf_of(&self.resource.attribution());
         kafka::change(&client, self.resource.object.topic_name(), changes).await

@@ -32,6 +32,14 @@ pub(super) struct Found {
     pub(super) risk_configs: BTreeMap<String, String>,
 }
 
+/// What is known of some topics. One that is in neither map does not exist.
+#[derive(Default)]
+pub(super) struct Described {
+    pub(super) found: BTreeMap<String, Found>,
+    /// The topics that the cluster refuses to describe.
+    pub(super) refused: BTreeMap<String, ClientError>,
+}
+
 /// Why a request for a topic failed.
 #[derive(Clone, Debug)]
 pub(super) enum TopicError {
@@ -47,11 +55,8 @@ pub(super) enum TopicError {
 pub(super) type DesiredTopic<'a> = (&'a str, &'a Topic);
 
 /// Those of the named topics that exist, with their own configs.
-pub(super) async fn describe<E: Env>(
-    client: &Client<E>,
-    names: &[String],
-) -> Result<BTreeMap<String, Found>, ClientError> {
-    let mut found = partitions(client, names).await?;
+pub(super) async fn describe<E: Env>(client: &Client<E>, names: &[String]) -> Result<Described, ClientError> {
+    let Described { mut found, mut refused } = partitions(client, names).await?;
     let resources: Vec<ConfigResource> = found.keys().map(ConfigResource::topic).collect();
     for resources in resources.chunks(DESCRIBED_MAX) {
         for (resource, outcome) in
@@ -68,11 +73,15 @@ pub(super) async fn describe<E: Env>(
                     }
                 }
                 Err(error) if is_not_found(&error) => drop(found.remove(&resource.name)),
+                Err(error) if error.is_refusal() => {
+                    found.remove(&resource.name);
+                    refused.insert(resource.name, error);
+                }
                 Err(error) => return Err(error),
             }
         }
     }
-    Ok(found)
+    Ok(Described { found, refused })
 }
 
 /// Reads the [`Found::risk_configs`] of topics that were just created or changed. A broker may not know of the change
@@ -106,12 +115,14 @@ fn risk_configs(entries: &[ConfigEntry]) -> BTreeMap<String, String> {
 }
 
 /// Those of the named topics that exist, without their configs.
-async fn partitions<E: Env>(
-    client: &Client<E>,
-    names: &[String],
-) -> Result<BTreeMap<String, Found>, ClientError> {
-    let mut found = BTreeMap::new();
-    let moving = client.list_partition_reassignments().await?;
+async fn partitions<E: Env>(client: &Client<E>, names: &[String]) -> Result<Described, ClientError> {
+    let moving = match client.list_partition_reassignments().await {
+        // A hosted service may hide them. They only refine the replication factor.
+        Err(error) if error.is_refusal() => BTreeMap::new(),
+        moving => moving?,
+    };
+
+    let Described { mut found, mut refused } = Described::default();
     for (name, outcome) in client.describe_topics(names).await {
         match outcome {
             Ok(topic) => {
@@ -129,10 +140,11 @@ async fn partitions<E: Env>(
                 found.insert(name, Found { live, has_leaders, risk_configs: BTreeMap::new() });
             }
             Err(error) if is_not_found(&error) => {}
+            Err(error) if error.is_refusal() => drop(refused.insert(name, error)),
             Err(error) => return Err(error),
         }
     }
-    Ok(found)
+    Ok(Described { found, refused })
 }
 
 /// Whether an error means that the topic does not exist. An invalid name counts too: creating the topic reports it.
@@ -157,7 +169,7 @@ pub(super) async fn wait_for_leaders<E: Env>(
     let mut done = BTreeMap::new();
     while !pending.is_empty() {
         let names: Vec<String> = pending.keys().map(|name| (*name).to_owned()).collect();
-        for (name, found) in partitions(client, &names).await? {
+        for (name, found) in partitions(client, &names).await?.found {
             let count = pending.get(name.as_str()).copied().unwrap_or_default();
             if found.has_leaders && found.live.topic.partition_count >= count {
                 pending.remove(name.as_str());

@@ -72,7 +72,7 @@ pub(super) async fn abandon<E: Env>(
     let names: Vec<String> =
         resources.iter().map(|resource| resource.object.topic_name().to_owned()).collect();
     let found = match kafka::describe(batch.client, &names).await {
-        Ok(found) => found,
+        Ok(described) => described.found,
         Err(error) => return reports.extend(Report::unreachable(resources, &error)),
     };
 

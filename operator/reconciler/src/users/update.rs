@@ -36,7 +36,11 @@ pub(super) async fn reconcile<E: Env>(
     if resources.is_empty() {
         return Vec::new();
     }
-    let catalog = match Catalog::read(batch.client).await {
+    let catalog = match batch.cluster.grants.external {
+        Some(_) => Ok(Catalog::read_available(batch.client).await),
+        None => Catalog::read(batch.client).await,
+    };
+    let catalog = match catalog {
         Ok(catalog) => catalog,
         Err(error) => return catalog_failed(resources, &error),
     };
@@ -107,11 +111,14 @@ impl<E: Env> Shared<'_, E> {
         }
 
         let name = user.principal_name();
-        let account = match self.catalog.account(client, &name).await {
-            Ok(account) => account,
-            Err(_) if user.is_ready() => return Ok(Report::unchanged(resource, Requeue::Failed)),
-            Err(error) => return Ok(kafka_failed(self.batch, resource, &error)),
-        };
+        let account =
+            match self.catalog.partial_account(client, &name, &user.required_parts(&cluster.grants)).await {
+                Ok(account) => account,
+                Err(error) if user.is_ready() && !error.is_refusal() => {
+                    return Ok(Report::unchanged(resource, Requeue::Failed));
+                }
+                Err(error) => return Ok(kafka_failed(self.batch, resource, &error)),
+            };
         let read = futures::try_join!(
             secrets::own(context, &resource),
             secrets::password(context, &self.secret_rules, &resource)

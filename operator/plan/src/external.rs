@@ -1,0 +1,265 @@
+//! A Kafka cluster that Ottla does not run: what its resources may do there, and its own status.
+//!
+//! The cluster is somebody else's production, so the plans of all kinds keep to these rules:
+//!
+//! 1. What exists is changed only by a resource that has created or adopted it.
+//! 2. Nothing is deleted unless `spec.allowDeletion` lists it.
+//! 3. In mode `Observe`, nothing is written.
+//! 4. Ownership is stored only in the resource's status, and counts only for the cluster id that is stored with it.
+//!
+//! [`BindingStep`] decides the last rule for all kinds. Each kind has the others in its module `external`.
+
+mod binding;
+mod secrets;
+#[cfg(test)]
+mod tests;
+
+use api::{Condition, Deletable, ExternalMode, KafkaExternalClusterSpec, KafkaExternalClusterStatus};
+
+use crate::managed::{Grants, Managed, ManagedSpec, ManagedStatus, ResourceEvent, Verdict};
+use crate::topics::Tiering;
+use crate::topics::policies::{self, ClusterPolicies};
+use crate::{Health, Reason};
+pub use binding::{BindingStep, BoundStatus, Target};
+pub use secrets::SecretValues;
+
+/// The `kind` of the resources.
+pub const KIND: &str = "KafkaExternalCluster";
+
+/// The most differences that a message lists.
+const LISTED_MAX: usize = 10;
+
+/// A `KafkaExternalCluster` resource.
+pub type KafkaExternalCluster = Managed<KafkaExternalClusterSpec, KafkaExternalClusterStatus>;
+
+/// What the resources of an external cluster know about it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct External {
+    /// The cluster's spec.
+    pub spec: KafkaExternalClusterSpec,
+    /// Whether the operator has failed to connect, or refuses to.
+    pub is_failing: bool,
+}
+
+/// What the brokers have reported.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LiveCluster {
+    /// The Kafka cluster id.
+    pub id: String,
+    /// The number of brokers.
+    pub broker_count: usize,
+    /// The CA certificates that have verified them.
+    pub certificates: Vec<String>,
+}
+
+impl External {
+    /// Whether nothing may be written.
+    pub fn is_observed(&self) -> bool {
+        self.spec.mode == ExternalMode::Observe
+    }
+
+    /// Why a resource may not delete what it owns. `denial` is set if the cluster no longer accepts the resource.
+    pub fn deletion_refusal(&self, what: Deletable, denial: Option<&Verdict>) -> Option<String> {
+        if denial.is_some_and(|denial| denial.reason == Reason::ReservedName) {
+            return Some("the user is reserved".to_owned());
+        }
+        if self.is_observed() {
+            return Some("the cluster's spec.mode is Observe".to_owned());
+        }
+        (!self.spec.allows_deletion(what)).then(|| format!("the cluster's spec.allowDeletion lacks {what:?}"))
+    }
+}
+
+impl From<&KafkaExternalClusterSpec> for Grants {
+    fn from(spec: &KafkaExternalClusterSpec) -> Self {
+        let mut reserved: Vec<&str> =
+            spec.reserved_users.iter().map(|name| name.strip_prefix("User:").unwrap_or(name)).collect();
+        if let Some(login) = &spec.authentication {
+            reserved.extend(login.username.as_deref());
+            // Kafka's default rule for Kerberos names.
+            reserved.extend(login.principal.as_ref().and_then(|name| name.split(['/', '@']).next()));
+        }
+
+        Self {
+            external: Some(External { spec: spec.clone(), is_failing: false }),
+            has_registry: spec.schema_registry.is_some(),
+            // Only its brokers know whether they have a bucket.
+            tiering: Tiering::Enabled,
+            policies: ClusterPolicies::new(&spec.topic_policies),
+            topic_namespaces: spec.topic_namespaces.clone(),
+            user_namespaces: spec.user_namespaces.clone(),
+            mirror_namespaces: spec.mirror_namespaces.clone(),
+            super_users: reserved.into_iter().map(str::to_owned).collect(),
+            ..Self::default()
+        }
+    }
+}
+
+/// The spec names no other cluster.
+impl ManagedSpec for KafkaExternalClusterSpec {
+    fn cluster(&self) -> &str {
+        ""
+    }
+
+    fn cluster_namespace(&self) -> Option<&str> {
+        None
+    }
+}
+
+impl ManagedStatus for KafkaExternalClusterStatus {
+    fn observed_generation(&self) -> i64 {
+        self.observed_generation
+    }
+
+    fn conditions(&self) -> &[Condition] {
+        &self.conditions
+    }
+}
+
+impl KafkaExternalCluster {
+    /// Checks what the CRD cannot.
+    ///
+    /// # Errors
+    /// The first field that is invalid.
+    pub fn validate(&self) -> Result<(), Verdict> {
+        let mut violations = self.spec.violations();
+        violations.extend(policies::compile(&self.spec.topic_policies).err());
+        violations.first().map_or(Ok(()), |violation| Err(Verdict::refused(Reason::InvalidSpec, violation)))
+    }
+
+    /// Checks which cluster has responded. `is_own` says whether a `KafkaCluster` of this operator has its id.
+    ///
+    /// # Errors
+    /// It is not the cluster whose topics and users the resources own.
+    pub fn check_identity(&self, live: &LiveCluster, is_own: bool) -> Result<(), Verdict> {
+        if is_own {
+            let message = "spec.bootstrapServers leads to a KafkaCluster of this operator: name that cluster in the \
+                           resources' spec.cluster, and delete this resource";
+            return Err(Verdict::stalled(Reason::ClusterIdChanged, message));
+        }
+
+        let Some(known) = self.status.cluster_id.as_ref().filter(|known| **known != live.id) else {
+            return Ok(());
+        };
+        let message = format!(
+            "spec.bootstrapServers leads to the Kafka cluster {}, and no longer to {known}: correct the address, or \
+             delete this resource and create it again to manage the other cluster",
+            live.id
+        );
+        Err(Verdict::stalled(Reason::ClusterIdChanged, message))
+    }
+
+    /// The verdict on a cluster that has accepted the login.
+    pub fn connected(&self) -> Verdict {
+        let deletable: Vec<String> =
+            self.spec.allow_deletion.iter().map(|what| format!("{what:?}")).collect();
+        let effect = match self.spec.mode {
+            ExternalMode::Observe => "writes nothing".to_owned(),
+            ExternalMode::Manage if deletable.is_empty() => "deletes nothing".to_owned(),
+            ExternalMode::Manage => format!("may delete: {}", deletable.join(", ")),
+        };
+        Verdict::ready(format!("the operator is connected, and {effect}"))
+    }
+
+    /// The status that reports `verdict`. `now` is in RFC 3339.
+    pub fn status(
+        &self,
+        verdict: &Verdict,
+        live: Option<&LiveCluster>,
+        now: &str,
+    ) -> KafkaExternalClusterStatus {
+        KafkaExternalClusterStatus {
+            observed_generation: self.generation,
+            conditions: verdict.conditions(&self.status.conditions, self.generation, now),
+            cluster_id: self.status.cluster_id.clone().or_else(|| Some(live?.id.clone())),
+            brokers: live.and_then(|live| live.broker_count.try_into().ok()),
+            certificates: live.map_or(&self.status.certificates, |live| &live.certificates).clone(),
+        }
+    }
+}
+
+/// The verdict on an external cluster, and on its resources, while a `KafkaCluster` has its name.
+pub fn name_taken(cluster: &str) -> Verdict {
+    let message = format!(
+        "a KafkaCluster has the name of {KIND} '{cluster}', whose resources therefore have no effect: give one of the \
+         two another name"
+    );
+    Verdict::stalled(Reason::ClusterNameTaken, message)
+}
+
+/// The verdict on a resource whose cluster cannot be used.
+pub fn not_connected(cluster: &str) -> Verdict {
+    let message = format!("the operator is not connected to {KIND} '{cluster}': see its condition Ready");
+    Verdict::reconciling(Reason::ClusterNotReady, message)
+}
+
+/// The verdict on a request that the login may not send. `needs` names the permissions of the resource's kind.
+pub fn permission_denied(cluster: &str, needs: &str, error: &str) -> Verdict {
+    let message = format!("the login of {KIND} '{cluster}' lacks a permission: allow it {needs} ({error})");
+    Verdict::stalled(Reason::PermissionDenied, message)
+}
+
+/// The verdict on a request that the cluster does not offer or accept. `subject` is what the request was for.
+pub fn request_refused(cluster: &str, subject: &str, error: &str) -> Verdict {
+    let message = format!(
+        "{KIND} '{cluster}' refused a request for {subject}: correct the spec, or remove from it what this cluster does \
+         not offer ({error})"
+    );
+    Verdict::stalled(Reason::KafkaRefuses, message)
+}
+
+/// The event of a deleted resource that leaves behind what it would have deleted in a `KafkaCluster`.
+pub fn kept(cluster: &str, cause: &str) -> ResourceEvent {
+    let note = format!("the resource is deleted, but nothing is deleted in {KIND} '{cluster}': {cause}");
+    ResourceEvent { is_warning: true, reason: Reason::DeletionNotAllowed, note }
+}
+
+/// The event of a resource that starts anew in another cluster.
+pub fn left(former: &api::ExternalBinding) -> ResourceEvent {
+    let note = format!(
+        "the resource has left the Kafka cluster {} of {KIND} '{}', and has deleted nothing there",
+        former.cluster_id, former.name
+    );
+    ResourceEvent { is_warning: false, reason: Reason::Moved, note }
+}
+
+/// The verdict in mode `Observe`, given what mode `Manage` would do.
+pub(crate) fn observed(cluster: &str, changes: &[String]) -> Verdict {
+    if changes.is_empty() {
+        return Verdict::ready(format!("{KIND} '{cluster}' matches the spec, and is only observed"));
+    }
+
+    let message = format!(
+        "{KIND} '{cluster}' differs from the spec, and is only observed: correct the spec, or set the cluster's \
+         spec.mode to Manage; not applied: {}",
+        listed(changes)
+    );
+    Verdict::stalled(Reason::ObserveOnly, message)
+}
+
+/// The verdict on a resource that is applied, except that `extras` remain in Kafka.
+pub(crate) fn not_deleted(cluster: &str, what: Deletable, extras: &[String]) -> Verdict {
+    let message = format!(
+        "Kafka has more than the spec: add it to the spec, delete it in Kafka, or add {what:?} to spec.allowDeletion \
+         of {KIND} '{cluster}'; not deleted: {}",
+        listed(extras)
+    );
+
+    // A permission that was withdrawn in Git must not look revoked.
+    let health = if what == Deletable::Configs { Health::Ready } else { Health::Stalled };
+    Verdict { health, reason: Reason::DeletionNotAllowed, message }
+}
+
+/// The verdict on a field that works only in a `KafkaCluster`.
+pub fn needs_ottla(field: &str, cluster: &str, instead: &str) -> Verdict {
+    let message =
+        format!("{field} needs Ottla's brokers in a KafkaCluster, but '{cluster}' is a {KIND}: {instead}");
+    Verdict::stalled(Reason::NeedsOttla, message)
+}
+
+fn listed(items: &[String]) -> String {
+    match items.split_at_checked(LISTED_MAX) {
+        Some((first, rest)) if !rest.is_empty() => format!("{}, and {} more", first.join(", "), rest.len()),
+        _ => items.join(", "),
+    }
+}

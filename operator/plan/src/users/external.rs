@@ -1,0 +1,102 @@
+//! A `KafkaUser` in an [external cluster](crate::external).
+
+use std::collections::BTreeSet;
+
+use api::{Deletable, UserAuthenticationType, UserPart};
+
+use super::account::{self, Account, Changes, ITERATIONS};
+use super::credentials::Credentials;
+use super::{Facts, KafkaUser, Secret};
+use crate::managed::{Grants, Verdict};
+use crate::{Reason, external};
+
+impl KafkaUser {
+    /// Why the spec cannot work in an external cluster, if it cannot.
+    pub fn needs_ottla(&self) -> Option<Verdict> {
+        let (kind, instead) = match self.spec.authentication_type()? {
+            UserAuthenticationType::Tls => {
+                ("tls", "use tls-external, with a certificate from that cluster's CA")
+            }
+            UserAuthenticationType::ServiceAccount => ("service-account", "use scram-sha-512"),
+            _ => return None,
+        };
+        Some(external::needs_ottla(&format!("spec.authentication.type {kind}"), &self.spec.cluster, instead))
+    }
+
+    /// The parts of the principal that must be read for a plan. A hosted service may offer only some.
+    pub fn required_parts(&self, grants: &Grants) -> BTreeSet<UserPart> {
+        if grants.external.is_none() {
+            return UserPart::ALL.into();
+        }
+
+        let mut parts = account::declared_parts(&self.spec);
+        parts.extend(&self.status.managed);
+        if self.effective_quotas(grants).is_some() {
+            parts.insert(UserPart::Quotas);
+        }
+        // A tenant must not get a password for a principal whose permissions are unknown.
+        if self.is_foreign() && parts.contains(&UserPart::Credentials) {
+            parts.insert(UserPart::Acls);
+        }
+        parts
+    }
+
+    /// Refuses to replace a password that clients use with a generated one.
+    pub(super) fn keep_unknown_password(
+        &self,
+        facts: &Facts<'_>,
+        credentials: Credentials,
+    ) -> Result<Credentials, Verdict> {
+        let is_adopted = facts.grants.external.is_some()
+            && !facts.account.credentials.is_empty()
+            && !self.status.managed.contains(&UserPart::Credentials);
+        let password = credentials.secret.as_ref().and_then(Secret::password);
+        let is_generated = password.is_some()
+            && self.spec.password_ref().is_none()
+            && password != facts.secret.and_then(Secret::password);
+        if !(is_adopted && is_generated) {
+            return Ok(credentials);
+        }
+
+        let message = format!(
+            "User:{} has a password, which Kafka does not reveal, and a new one would lock its clients out: name a Secret \
+             with it in spec.authentication.password.valueFrom, or remove spec.authentication",
+            self.principal_name()
+        );
+        Err(Verdict::stalled(Reason::PasswordUnknown, message))
+    }
+
+    /// The verdict in mode `Observe`.
+    pub(super) fn observed(&self, account: &Account, mut changes: Changes) -> Verdict {
+        changes.set_credential.take_if(|mechanism| account.credentials.contains_key(mechanism));
+
+        let mut verdict = external::observed(&self.spec.cluster, &changes.describe());
+        if account::mechanism(&self.spec).is_some() {
+            verdict.message += "; the password is not compared, and no Secret is written";
+        }
+        verdict
+    }
+
+    /// Removes the deletions that the cluster does not allow, and returns the verdict that names them.
+    pub(super) fn withhold_deletions(&self, facts: &Facts<'_>, changes: &mut Changes) -> Option<Verdict> {
+        if facts.grants.external.as_ref()?.spec.allows_deletion(Deletable::Users) {
+            return None;
+        }
+
+        let mut kept = Vec::new();
+        kept.extend(
+            changes.delete_credentials.drain(..).map(|mechanism| format!("the {mechanism} credential")),
+        );
+        kept.extend(changes.delete_acls.drain(..).map(|acl| format!("the ACL '{acl}'")));
+        let removed_quotas = changes.quotas.extract_if(.., |(_, rate)| rate.is_none());
+        kept.extend(removed_quotas.map(|(kind, _)| format!("the quota {}", kind.key())));
+
+        (!kept.is_empty()).then(|| external::not_deleted(&self.spec.cluster, Deletable::Users, &kept))
+    }
+}
+
+/// Whether a restored resource may take its principal back without `adopt`. A Secret can be left from another cluster, so
+/// in an external one the operator must also have set the password.
+pub(super) fn may_be_restored(facts: &Facts<'_>) -> bool {
+    facts.grants.external.is_none() || facts.account.credentials.values().any(|count| *count == ITERATIONS)
+}
