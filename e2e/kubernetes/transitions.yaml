@@ -42,7 +42,10 @@
 
 - kind: KafkaTopic
   spec: {cluster: main}
-  statuses: [{topicId: AAAAAAAAAAAAAAAAAAAAAQ}, {}]
+  statuses:
+  - {topicId: AAAAAAAAAAAAAAAAAAAAAQ}
+  - {}
+  - {topicId: AAAAAAAAAAAAAAAAAAAAAQ, externalCluster: {name: main, namespace: default, clusterId: old}}
   variants:
   - cluster: other
   - clusterNamespace: other
@@ -51,7 +54,10 @@
 
 - kind: KafkaUser
   spec: {cluster: main}
-  statuses: [{username: NAME}, {}]
+  statuses:
+  - {username: NAME}
+  - {}
+  - {username: NAME, externalCluster: {name: main, namespace: default, clusterId: old}}
   variants:
   - cluster: other
   - clusterNamespace: other
@@ -64,7 +70,10 @@
 
 - kind: KafkaGroup
   spec: {cluster: main}
-  statuses: [{groupId: NAME}, {}]
+  statuses:
+  - {groupId: NAME}
+  - {}
+  - {groupId: NAME, externalCluster: {name: main, namespace: default, clusterId: old}}
   variants:
   - cluster: other
   - clusterNamespace: other
@@ -73,7 +82,10 @@
 
 - kind: KafkaSchema
   spec: {cluster: main, schema: '"string"'}
-  statuses: [{id: 1}, {}]
+  statuses:
+  - {id: 1}
+  - {}
+  - {id: 1, externalCluster: {name: main, namespace: default, clusterId: old}}
   variants:
   - cluster: other
   - clusterNamespace: other
@@ -82,7 +94,10 @@
 
 - kind: KafkaConnect
   spec: {cluster: main}
-  statuses: [{groupId: NAME}, {}]
+  statuses:
+  - {groupId: NAME}
+  - {}
+  - {groupId: NAME, externalCluster: {name: main, namespace: default, clusterId: old}}
   variants:
   - cluster: other
   - clusterNamespace: other

@@ -63,11 +63,14 @@ pub type KafkaConnect = Resource<KafkaConnectSpec>;
 pub type KafkaConnector = Resource<KafkaConnectorSpec>;
 
 /// A resource of any kind.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(untagged)]
 #[expect(clippy::large_enum_variant, reason = "only files are read into it")]
 pub enum AnyResource {
     /// A cluster.
     KafkaCluster(KafkaCluster),
+    /// A cluster that Ottla does not run.
+    KafkaExternalCluster(Box<crate::KafkaExternalCluster>),
     /// A topic.
     KafkaTopic(KafkaTopic),
     /// A user.
@@ -119,6 +122,7 @@ impl AnyResource {
     pub fn violations(&self) -> Vec<Violation> {
         let (metadata, violations) = match self {
             AnyResource::KafkaCluster(cluster) => (&cluster.metadata, cluster.violations()),
+            AnyResource::KafkaExternalCluster(cluster) => (&cluster.metadata, cluster.spec.violations()),
             AnyResource::KafkaTopic(topic) => (&topic.metadata, topic.violations()),
             AnyResource::KafkaUser(user) => (&user.metadata, kafka_user::violations(user)),
             AnyResource::KafkaGroup(group) => (&group.metadata, group.spec.violations()),

@@ -9,7 +9,8 @@ const HEAD: &str = "\
 
 [KafkaCluster](#kafkacluster), [KafkaTopic](#kafkatopic), [KafkaUser](#kafkauser), \
 [KafkaMirrorLink](#kafkamirrorlink), [KafkaSchema](#kafkaschema), \
-[KafkaConnect](#kafkaconnect), [KafkaConnector](#kafkaconnector) and [KafkaGroup](#kafkagroup) \
+[KafkaConnect](#kafkaconnect), [KafkaConnector](#kafkaconnector), [KafkaGroup](#kafkagroup) and \
+[KafkaExternalCluster](#kafkaexternalcluster) \
 have `apiVersion: ottla.dev/v1alpha1`. A default or *required* applies \
 only if the field's parent is present, and a default that the API server does not fill in is in the \
 description. [The CRDs](../../crds) also have the rules that relate fields to \

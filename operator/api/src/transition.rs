@@ -27,6 +27,7 @@ impl AnyResource {
             (Self::KafkaCluster(old), Self::KafkaCluster(new)) => {
                 kafka_cluster::transition_violations(&Change { old, new, status })
             }
+            (Self::KafkaExternalCluster(_), Self::KafkaExternalCluster(_)) => Vec::new(),
             (Self::KafkaTopic(old), Self::KafkaTopic(new)) => {
                 Change { old, new, status }.violations(kafka_topic::TOPIC_CHANGES, "")
             }

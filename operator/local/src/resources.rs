@@ -130,6 +130,11 @@ impl Declared {
                     }
                     clusters.push((cluster, place));
                 }
+                AnyResource::KafkaExternalCluster(_) => {
+                    let message = "ottla up manages only the brokers that it runs, and a KafkaExternalCluster needs the \
+                                   operator: apply it with kubectl, or replace it with a KafkaCluster of that name";
+                    return Err(vec![place.error_at("kind", message)]);
+                }
                 AnyResource::KafkaTopic(topic) => topics.push((topic, place)),
                 AnyResource::KafkaUser(user) => users.push((user, place)),
                 AnyResource::KafkaGroup(group) => groups.push((group, place)),
@@ -329,6 +334,13 @@ impl Resources {
             if pool.resources.is_some() {
                 fields.push(format!("spec.pools[{index}].resources"));
             }
+        }
+
+        if !self.cluster.spec.bootstrap_services.is_empty() {
+            fields.push("spec.bootstrapServices".to_owned());
+        }
+        for role in plan::ca::CaRole::ALL.into_iter().filter(|role| role.import(&self.cluster).is_some()) {
+            fields.push(format!("spec.certificateAuthorities.{}", role.name()));
         }
 
         let listeners = 0..self.cluster.spec.listeners.len();

@@ -123,6 +123,7 @@ reasons! {
     Access {
         UserRevoked: "A user is removed, or loses its grant.",
         PermissionLost: "A user loses an ACL, or gets a DENY.",
+        NotRevoked: "A user or an ACL leaves the manifests, but stays in an external cluster that allows no deletion.",
         PermissionWidened: "A user gets a wildcard, a permission on the cluster or on other users, or loses a DENY.",
         CredentialsChanged: "A password or certificate stops being valid.",
         ListenerRemoved: "A listener or the schema registry is removed.",
@@ -141,13 +142,14 @@ reasons! {
     Disruptive {
         PodsRestart: "Nodes, registry pods, workers or tasks restart.",
         ClusterRemoved: "A cluster is removed, and its PVCs are kept.",
+        Moved: "A resource leaves an external cluster for another cluster. Nothing is deleted on either side.",
         PoolRemoved: "A pool is removed.",
         NodesRemoved: "A pool gets fewer nodes.",
         PartitionsReassigned: "A replication factor changes, or replicas may be rebalanced.",
         AddressesChanged: "Clients need another address or route.",
         FeatureLowered: "A feature level is lowered.",
         RiskIntroduced: "An existing topic gets a setting that the operator warns of.",
-        ProtectionRemoved: "A guard is removed, such as `deletionPolicy: Retain`, an annotation against pruning, or a policy.",
+        ProtectionRemoved: "A guard is removed, such as `deletionPolicy: Retain`, an annotation against pruning, a policy, or the mode `Observe` of an external cluster.",
         Stopped: "A cluster, link, connector or group of workers stops, or copies less.",
     }
     Unknown {

@@ -3,6 +3,7 @@
 pub(crate) mod admission;
 mod clusters;
 mod configs;
+mod external;
 pub(crate) mod schemas;
 mod topics;
 mod users;
@@ -53,7 +54,7 @@ pub fn check(manifests: &Manifests, context: &Manifests) -> Vec<Finding> {
     let fleet = Fleet::new(&Vec::from_iter(context.entries.iter().chain(&manifests.entries)), &existing);
 
     let mut findings = in_fleet(&fleet);
-    findings.extend(duplicates(manifests));
+    findings.extend(duplicates(&fleet, manifests));
     findings.extend(admission::findings(&existing, &fleet));
 
     findings.extend(unknown_references(&fleet, manifests.entries.iter()));
@@ -67,7 +68,8 @@ pub fn check(manifests: &Manifests, context: &Manifests) -> Vec<Finding> {
 
 /// The findings that do not depend on what exists already.
 pub(crate) fn in_fleet(fleet: &Fleet<'_>) -> Vec<Finding> {
-    let secret_owners = fleet.with_kind(Kind::Cluster).chain(fleet.with_kind(Kind::Link));
+    let secret_owners =
+        [Kind::Cluster, Kind::ExternalCluster, Kind::Link].into_iter().flat_map(|kind| fleet.with_kind(kind));
     let secret_owners: Vec<&AnyResource> =
         secret_owners.filter_map(|entry| entry.resource.as_ref()).collect();
 
@@ -78,13 +80,16 @@ pub(crate) fn in_fleet(fleet: &Fleet<'_>) -> Vec<Finding> {
         findings.add_unresolved();
         check_references(fleet, &mut findings);
         check_claim(fleet, &mut findings);
-        configs::check_keys(&mut findings);
+        configs::check_keys(fleet, &mut findings);
 
         if let Some(resource) = &entry.resource {
             findings
                 .stalls(plan::secret_access::check_declared(resource, secret_owners.iter().copied()).err());
             match resource {
                 AnyResource::KafkaCluster(_) => clusters::check(fleet, &mut findings),
+                AnyResource::KafkaExternalCluster(cluster) => {
+                    external::check(fleet, &cluster.spec, &mut findings)
+                }
                 AnyResource::KafkaTopic(_) => topics::check(fleet, &mut findings),
                 AnyResource::KafkaUser(_) => users::check(fleet, &mut findings),
                 AnyResource::KafkaGroup(_) => configs::check_group(fleet, &mut findings),
@@ -100,7 +105,7 @@ pub(crate) fn in_fleet(fleet: &Fleet<'_>) -> Vec<Finding> {
 }
 
 /// The resources that are declared again later, with the mistakes that a fleet no longer sees.
-pub(crate) fn duplicates(manifests: &Manifests) -> Vec<Finding> {
+pub(crate) fn duplicates(fleet: &Fleet<'_>, manifests: &Manifests) -> Vec<Finding> {
     let mut all = Vec::new();
     let mut seen = BTreeMap::new();
     for entry in manifests.entries.iter().filter(|entry| entry.id.kind.is_ottlas()) {
@@ -108,7 +113,7 @@ pub(crate) fn duplicates(manifests: &Manifests) -> Vec<Finding> {
 
         let mut findings = Findings::new(earlier);
         findings.add_invalid_fields();
-        configs::check_keys(&mut findings);
+        configs::check_keys(fleet, &mut findings);
 
         let FileError { file, line, .. } = entry.place.error_at("metadata.name", "");
         let message = format!(
@@ -131,7 +136,7 @@ pub(crate) fn unknown_references<'a>(
     let mut seen = BTreeSet::new();
     for entry in entries {
         for (field, id) in entry.references() {
-            if fleet.get(&id).is_some()
+            if fleet.resolve(&id).is_some()
                 || !seen.insert(id.clone())
                 || alternative(fleet, entry, &id).is_some()
             {
@@ -153,7 +158,7 @@ pub(crate) fn unknown_references<'a>(
 /// A name that the input lacks is a mistake if the input has another one that was probably meant.
 fn check_references(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     for (field, id) in findings.entry.references() {
-        if fleet.get(&id).is_some() {
+        if fleet.resolve(&id).is_some() {
             continue;
         }
         let Some(other) = alternative(fleet, findings.entry, &id) else { continue };
@@ -176,10 +181,13 @@ pub(crate) fn not_found(id: &Id) -> Reason {
 /// A resource of the same kind and namespace as `missing`, which `entry` does not name already.
 fn alternative<'a>(fleet: &Fleet<'a>, entry: &Entry, missing: &Id) -> Option<&'a Id> {
     let named = entry.references();
-    let resolved = fleet.with_kind(missing.kind).filter(|other| !other.is_unresolved("metadata"));
-    resolved
-        .map(|other| &other.id)
-        .find(|id| id.namespace == missing.namespace && named.iter().all(|(_, named)| named != *id))
+    let external =
+        fleet.with_kind(Kind::ExternalCluster).filter(|other| other.id.as_reference().kind == missing.kind);
+    let resolved =
+        fleet.with_kind(missing.kind).chain(external).filter(|other| !other.is_unresolved("metadata"));
+    resolved.map(|other| &other.id).find(|id| {
+        id.namespace == missing.namespace && named.iter().all(|(_, named)| *named != id.as_reference())
+    })
 }
 
 /// Two resources for one topic, principal, group or subject.

@@ -9,6 +9,7 @@
 
 mod access;
 mod clusters;
+mod external;
 mod fields;
 mod lines;
 mod pruning;
@@ -50,7 +51,7 @@ pub fn compare(old: &Manifests, new: &Manifests, context: &Manifests, pruning: P
 
     let old_findings = by_resource(check::in_fleet(fleets.old));
     let mut findings = check::in_fleet(fleets.new);
-    findings.extend(check::duplicates(new));
+    findings.extend(check::duplicates(fleets.new, new));
     findings.extend(check::admission::findings(fleets.old, fleets.new));
     let findings = by_resource(findings);
 
@@ -132,7 +133,11 @@ fn for_resource(fleets: Fleets<'_>, entry: &Entry, findings: Pair<&[Finding]>) -
         None => creation(fleets, &mut lines),
     }
 
+    let is_observed = fleets.new.external_for(entry).is_some_and(|cluster| cluster.is_observed());
     let mut changes = lines.finish();
+    if is_observed {
+        changes.iter_mut().for_each(external::mark_observed);
+    }
     changes.extend(pruning::forced_replacement(fleets, entry, &changes));
     changes
 }
@@ -140,6 +145,7 @@ fn for_resource(fleets: Fleets<'_>, entry: &Entry, findings: Pair<&[Finding]>) -
 fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     match &lines.entry.resource {
         Some(AnyResource::KafkaCluster(_)) => clusters::creation(fleets, lines),
+        Some(AnyResource::KafkaExternalCluster(cluster)) => external::creation(&cluster.spec, lines),
         Some(AnyResource::KafkaTopic(_)) => topics::creation(fleets, lines),
         Some(AnyResource::KafkaUser(_)) => users::creation(fleets, lines),
         Some(AnyResource::KafkaMirrorLink(_)) => workers::link_creation(lines),
@@ -163,6 +169,10 @@ fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
         let mut violations =
             resources.new.transition_violations_with_status(resources.old, entries.old.stored_status());
         violations.retain(|violation| !entries.new.unresolved.contains(&violation.path));
+        if external::is_move(fleets, entries) {
+            violations.retain(|violation| !external::CLUSTER_FIELDS.contains(&violation.path.as_str()));
+            external::add_move(fleets, entries, lines);
+        }
         for violation in &violations {
             lines.add(Reason::TransitionRefused, &violation.path, &violation.message);
         }
@@ -189,11 +199,13 @@ fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
 
     match entries.new.id.kind {
         Kind::Cluster => clusters::update(fleets, lines),
+        Kind::ExternalCluster => external::update(fleets, lines),
         Kind::Topic => topics::update(fleets, entries, lines),
         Kind::User => users::update(fleets, entries, lines),
         Kind::Schema => schemas::update(fleets, entries, lines),
         Kind::Link => workers::link_update(fleets, entries, lines),
         Kind::Connect => workers::connect_update(fleets, entries, lines),
+        Kind::Group => external::add_kept_configs(fleets, entries, lines),
         // Their rules say all.
         _ => {}
     }
@@ -250,8 +262,9 @@ impl<T> Pair<T> {
 }
 
 impl Fleets<'_> {
+    /// Whether the object with this id, or the one that this reference named, is removed.
     fn is_removed(&self, id: &Id) -> bool {
-        self.old.get(id).is_some() && self.new.get(id).is_none()
+        self.old.resolve(id).is_some_and(|old| self.new.get(&old.id).is_none())
     }
 
     /// Those of the Secrets beside `reader` that both sides have with different contents, or that are removed.

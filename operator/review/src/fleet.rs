@@ -6,6 +6,7 @@ use api::kafka_mirror_link::Side;
 use api::{AnyResource, KafkaCluster, KafkaClusterStatus, KafkaTopicStatus, ListenerStatus, RemoteStorage};
 use plan::connect::KafkaConnect;
 use plan::connectors::KafkaConnector;
+use plan::external::External;
 use plan::groups::KafkaGroup;
 use plan::links::KafkaMirrorLink;
 use plan::managed::{Grants, Managed};
@@ -22,8 +23,10 @@ use crate::input::{Entry, Id, Kind};
 #[derive(Default)]
 pub(crate) struct Fleet<'a> {
     pub(crate) entries: BTreeMap<&'a Id, &'a Entry>,
-    /// The clusters that could be read.
-    pub(crate) clusters: BTreeMap<&'a Id, Cluster<'a>>,
+    /// The `KafkaCluster`s that could be read.
+    pub(crate) clusters: BTreeMap<&'a Id, OwnCluster<'a>>,
+    /// The `KafkaExternalCluster`s that could be read.
+    pub(crate) external_clusters: BTreeMap<&'a Id, Cluster<'a>>,
     /// The resources that declare each object in Kafka, in the order of the input.
     claims: BTreeMap<Claim, Vec<&'a Entry>>,
 }
@@ -36,16 +39,22 @@ struct Claim {
     name: String,
 }
 
-/// A cluster, with what its resources are checked against.
+/// A cluster of either kind, with what its resources are checked against.
 pub(crate) struct Cluster<'a> {
     pub(crate) entry: &'a Entry,
-    pub(crate) resource: &'a KafkaCluster,
     pub(crate) grants: Grants,
     pub(crate) for_users: ClusterFacts,
+    /// For an external cluster, Kafka's defaults stand in for the unknown ones.
     pub(crate) brokers: Brokers,
     /// Empty if they are invalid, which the check of the cluster reports.
     pub(crate) policies: Policies,
     pub(crate) state_topics: StateTopics,
+}
+
+/// A `KafkaCluster`.
+pub(crate) struct OwnCluster<'a> {
+    common: Cluster<'a>,
+    pub(crate) resource: &'a KafkaCluster,
     /// The level of [`RemoteStorage::FEATURE`].
     pub(crate) remote_level: i16,
 }
@@ -63,7 +72,10 @@ impl<'a> Fleet<'a> {
             if let Some(AnyResource::KafkaCluster(resource)) = &entry.resource {
                 fleet
                     .clusters
-                    .insert(&entry.id, Cluster::new(entry, resource, before.clusters.get(&entry.id)));
+                    .insert(&entry.id, OwnCluster::new(entry, resource, before.clusters.get(&entry.id)));
+            }
+            if let Some(AnyResource::KafkaExternalCluster(resource)) = &entry.resource {
+                fleet.external_clusters.insert(&entry.id, Cluster::external(entry, &resource.spec));
             }
             if let Some(cluster) = entry.parent()
                 && entry.id.kind.name_field().is_some()
@@ -84,7 +96,9 @@ impl<'a> Fleet<'a> {
         let connects: Vec<KafkaConnect> = self.with_kind(Kind::Connect).filter_map(Entry::connect).collect();
         let links: Vec<KafkaMirrorLink> = self.with_kind(Kind::Link).filter_map(Entry::link).collect();
 
-        for (id, cluster) in &mut self.clusters {
+        let own_clusters = self.clusters.values_mut().map(|cluster| &mut cluster.common);
+        for cluster in own_clusters.chain(self.external_clusters.values_mut()) {
+            let id = &cluster.entry.id;
             let own = connects.iter().filter(|connect| {
                 connect.cluster_namespace() == id.namespace && connect.spec.cluster == id.name
             });
@@ -104,6 +118,39 @@ impl<'a> Fleet<'a> {
         self.entries.get(id).copied()
     }
 
+    /// The resource that a reference names. A `KafkaCluster` wins a name that an external cluster has too.
+    pub(crate) fn resolve(&self, reference: &Id) -> Option<&'a Entry> {
+        match self.get(reference) {
+            None if reference.kind == Kind::Cluster => {
+                self.get(&Id { kind: Kind::ExternalCluster, ..reference.clone() })
+            }
+            found => found,
+        }
+    }
+
+    /// The clusters of both kinds that resources can use.
+    pub(crate) fn all_clusters(&self) -> impl Iterator<Item = &Cluster<'a>> {
+        let external = self
+            .external_clusters
+            .values()
+            .filter(|cluster| self.get(&cluster.entry.id.as_reference()).is_none());
+        self.clusters.values().map(|cluster| &cluster.common).chain(external)
+    }
+
+    pub(crate) fn cluster(&self, reference: &Id) -> Option<&Cluster<'a>> {
+        let id = &self.resolve(reference)?.id;
+        self.clusters.get(id).map(|cluster| &cluster.common).or_else(|| self.external_clusters.get(id))
+    }
+
+    /// The external cluster of a resource, if it has one.
+    pub(crate) fn external_for(&self, entry: &Entry) -> Option<&External> {
+        self.cluster_for(entry)?.grants.external.as_ref()
+    }
+
+    pub(crate) fn own_cluster_for(&self, entry: &Entry) -> Option<&OwnCluster<'a>> {
+        self.clusters.get(&entry.parent()?)
+    }
+
     pub(crate) fn with_kind(&self, kind: Kind) -> impl Iterator<Item = &'a Entry> {
         let following = self.entries.range::<Id, _>(Id::new(kind, "", "")..).map(|(_, entry)| *entry);
         following.take_while(move |entry| entry.id.kind == kind)
@@ -111,24 +158,25 @@ impl<'a> Fleet<'a> {
 
     /// A cluster's topics, users, groups or schemas.
     pub(crate) fn members(&self, cluster: &Id, kind: Kind) -> impl Iterator<Item = &'a Entry> {
+        let cluster = cluster.as_reference();
         let following = self.claims.range(Claim::new(cluster.clone(), kind, "")..);
-        let own = following.take_while(move |(claim, _)| claim.cluster == *cluster && claim.kind == kind);
+        let own = following.take_while(move |(claim, _)| claim.cluster == cluster && claim.kind == kind);
         own.flat_map(|(_, entries)| entries.iter().copied())
     }
 
     /// The resource that declares a topic.
     pub(crate) fn topic(&self, cluster: &Id, name: &str) -> Option<&'a Entry> {
-        let claimants = self.claims.get(&Claim::new(cluster.clone(), Kind::Topic, name))?;
+        let claimants = self.claims.get(&Claim::new(cluster.as_reference(), Kind::Topic, name))?;
         claimants.iter().copied().find(|entry| entry.kafka_name() == name)
     }
 
     pub(crate) fn cluster_for(&self, entry: &Entry) -> Option<&Cluster<'a>> {
-        self.clusters.get(&entry.parent()?)
+        self.cluster(&entry.parent()?)
     }
 
     pub(crate) fn link_cluster(&self, link: &KafkaMirrorLink, side: Side) -> Option<&Cluster<'a>> {
         let (namespace, name) = link.cluster_of(side)?;
-        self.clusters.get(&Id::new(Kind::Cluster, namespace, name))
+        self.cluster(&Id::new(Kind::Cluster, namespace, name))
     }
 
     /// The resources of the kind and cluster of `entry` that claim a name.
@@ -163,7 +211,7 @@ impl<'a> Fleet<'a> {
         }
 
         let default = |field: &str, key: &str| {
-            let cluster = cluster?;
+            let cluster = self.own_cluster_for(entry)?;
             if entry.is_unresolved(field) || cluster.entry.is_unresolved(&format!("spec.config.{key}")) {
                 return None;
             }
@@ -188,7 +236,33 @@ impl Claim {
 }
 
 impl<'a> Cluster<'a> {
-    fn new(entry: &'a Entry, resource: &'a KafkaCluster, before: Option<&Cluster<'_>>) -> Self {
+    fn external(entry: &'a Entry, spec: &api::KafkaExternalClusterSpec) -> Self {
+        let grants = Grants::from(spec);
+        Self {
+            entry,
+            for_users: ClusterFacts::for_external(spec, /* ca */ "", /* registry_ca */ ""),
+            brokers: Brokers::default(),
+            policies: grants.policies.rules.clone(),
+            state_topics: StateTopics::for_cluster(&grants),
+            grants,
+        }
+    }
+
+    pub(crate) fn is_external(&self) -> bool {
+        self.grants.external.is_some()
+    }
+}
+
+impl<'a> std::ops::Deref for OwnCluster<'a> {
+    type Target = Cluster<'a>;
+
+    fn deref(&self) -> &Cluster<'a> {
+        &self.common
+    }
+}
+
+impl<'a> OwnCluster<'a> {
+    fn new(entry: &'a Entry, resource: &'a KafkaCluster, before: Option<&OwnCluster<'_>>) -> Self {
         let spec = &resource.spec;
 
         // A new cluster with a bucket starts at the highest level. An existing one keeps its level unless the spec has one.
@@ -200,16 +274,15 @@ impl<'a> Cluster<'a> {
             requested.or(stored).or(before.map(|before| before.remote_level)).unwrap_or(initial);
 
         let grants = Grants { tiering: Tiering::from_spec(spec, Some(remote_level)), ..Grants::from(spec) };
-        Self {
+        let common = Cluster {
             entry,
-            resource,
             for_users: facts_for_users(resource),
             brokers: Brokers::new(resource, remote_level),
             policies: plan::topics::policies::from_spec(spec).unwrap_or_default(),
             state_topics: StateTopics::for_cluster(&grants),
             grants,
-            remote_level,
-        }
+        };
+        Self { common, resource, remote_level }
     }
 }
 

@@ -32,6 +32,7 @@ pub enum Role {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Kind {
     Cluster,
+    ExternalCluster,
     Topic,
     User,
     Group,
@@ -179,7 +180,9 @@ impl Entry {
         self.object["spec"][field].as_str()
     }
 
-    /// The `KafkaCluster` that the resource belongs to, or a connector's `KafkaConnect`. A link has none.
+    /// The cluster that the resource belongs to, or a connector's `KafkaConnect`. A link has none.
+    ///
+    /// A reference to a cluster of either kind has [`Kind::Cluster`].
     pub(crate) fn parent(&self) -> Option<Id> {
         if self.id.kind == Kind::Connector {
             return Some(self.neighbour(Kind::Connect, self.spec_text("connect")?));
@@ -243,8 +246,9 @@ impl Entry {
 }
 
 impl Kind {
-    const RESOURCES: [Self; 8] = [
+    const RESOURCES: [Self; 9] = [
         Self::Cluster,
+        Self::ExternalCluster,
         Self::Topic,
         Self::User,
         Self::Group,
@@ -266,6 +270,7 @@ impl Kind {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Cluster => "KafkaCluster",
+            Self::ExternalCluster => "KafkaExternalCluster",
             Self::Topic => "KafkaTopic",
             Self::User => "KafkaUser",
             Self::Group => "KafkaGroup",
@@ -284,6 +289,7 @@ impl Kind {
     pub(crate) fn noun(self) -> &'static str {
         match self {
             Self::Cluster => "cluster",
+            Self::ExternalCluster => "external cluster",
             Self::Topic => "topic",
             Self::User => "user",
             Self::Group => "group",
@@ -314,6 +320,12 @@ impl Id {
     pub(crate) fn new(kind: Kind, namespace: &str, name: &str) -> Self {
         Self { kind, namespace: namespace.to_owned(), name: name.to_owned() }
     }
+
+    /// The id with which other resources refer to this one.
+    pub(crate) fn as_reference(&self) -> Self {
+        let kind = if self.kind == Kind::ExternalCluster { Kind::Cluster } else { self.kind };
+        Self { kind, ..self.clone() }
+    }
 }
 
 impl fmt::Display for Id {
@@ -338,6 +350,7 @@ fn written_namespace(object: &Value) -> Option<&str> {
 fn in_namespace(mut resource: AnyResource, namespace: &str) -> AnyResource {
     let metadata = match &mut resource {
         AnyResource::KafkaCluster(cluster) => &mut cluster.metadata,
+        AnyResource::KafkaExternalCluster(cluster) => &mut cluster.metadata,
         AnyResource::KafkaTopic(topic) => &mut topic.metadata,
         AnyResource::KafkaUser(user) => &mut user.metadata,
         AnyResource::KafkaGroup(group) => &mut group.metadata,

@@ -42,6 +42,7 @@ impl Type<'_> {
             || matches!(
                 self.kind,
                 "KafkaCluster"
+                    | "KafkaExternalCluster"
                     | "KafkaTopic"
                     | "KafkaUser"
                     | "KafkaGroup"

@@ -12,8 +12,8 @@ use super::{FileError, Place};
 use crate::schema::{field_path, schema_violations};
 use crate::yaml::Node;
 use crate::{
-    API_VERSION, AnyResource, Resource, kafka_cluster, kafka_connect, kafka_connector, kafka_group,
-    kafka_mirror_link, kafka_schema, kafka_topic, kafka_user,
+    API_VERSION, AnyResource, Resource, kafka_cluster, kafka_connect, kafka_connector,
+    kafka_external_cluster, kafka_group, kafka_mirror_link, kafka_schema, kafka_topic, kafka_user,
 };
 
 /// The fields of `metadata` that only an API server sets or acts on. They are accepted with any value.
@@ -62,6 +62,11 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
 
     let resource = match object_type.kind {
         "KafkaCluster" => AnyResource::KafkaCluster(typed(place, object_type, &kafka_cluster::SCHEMA)?),
+        "KafkaExternalCluster" => AnyResource::KafkaExternalCluster(Box::new(typed(
+            place,
+            object_type,
+            &kafka_external_cluster::SCHEMA,
+        )?)),
         "KafkaTopic" => AnyResource::KafkaTopic(typed(place, object_type, &kafka_topic::SCHEMA)?),
         "KafkaUser" => AnyResource::KafkaUser(typed(place, object_type, &kafka_user::SCHEMA)?),
         "KafkaGroup" => AnyResource::KafkaGroup(typed(place, object_type, &kafka_group::SCHEMA)?),
@@ -77,7 +82,7 @@ pub(super) fn read(place: &Place, object_type: Type<'_>) -> Result<AnyResource, 
             return at(
                 "kind",
                 format!(
-                    "'{other}' is not a kind: use KafkaCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect or KafkaConnector"
+                    "'{other}' is not a kind: use KafkaCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect, KafkaConnector or KafkaExternalCluster"
                 ),
             );
         }
@@ -100,6 +105,9 @@ pub(super) fn read_known_fields(place: &Place, object_type: Type<'_>) -> Option<
 
     Some(match object_type.kind {
         "KafkaCluster" => AnyResource::KafkaCluster(known(object, &kafka_cluster::SCHEMA)?),
+        "KafkaExternalCluster" => {
+            AnyResource::KafkaExternalCluster(Box::new(known(object, &kafka_external_cluster::SCHEMA)?))
+        }
         "KafkaTopic" => AnyResource::KafkaTopic(known(object, &kafka_topic::SCHEMA)?),
         "KafkaUser" => AnyResource::KafkaUser(known(object, &kafka_user::SCHEMA)?),
         "KafkaGroup" => AnyResource::KafkaGroup(known(object, &kafka_group::SCHEMA)?),

@@ -17,7 +17,7 @@ use crate::input::{Entry, Kind};
 /// What the controller and the operator say when `new` is applied where `old` exists.
 pub(crate) fn findings(old: &Fleet<'_>, new: &Fleet<'_>) -> Vec<Finding> {
     let mut all = Vec::new();
-    for cluster in new.clusters.values() {
+    for cluster in new.all_clusters() {
         all.extend(admit_users(old, new, cluster));
         if cluster.policies.is_empty() {
             continue;
@@ -26,6 +26,11 @@ pub(crate) fn findings(old: &Fleet<'_>, new: &Fleet<'_>) -> Vec<Finding> {
         let mut totals = remaining_totals(old, new, cluster);
         for entry in new.members(&cluster.entry.id, Kind::Topic) {
             all.extend(admit_topic(old, entry, cluster, &mut totals));
+        }
+
+        // The policies of an external cluster apply only to `KafkaTopic`s.
+        if cluster.is_external() {
+            continue;
         }
 
         let connects =
@@ -57,6 +62,9 @@ pub(crate) fn remaining_totals(old: &Fleet<'_>, new: &Fleet<'_>, cluster: &Clust
         let name = entry.kafka_name();
         let remains = new.counterpart(entry).is_some()
             || entry.spec_text("deletionPolicy") == Some("Retain")
+            || old
+                .external_for(entry)
+                .is_some_and(|cluster| !cluster.spec.allows_deletion(api::Deletable::Topics))
             || topic_policy::refusal(&cluster.policies.check_deletion(&name)).is_some();
 
         if remains && let Some(topic) = old.applied_topic(entry) {
@@ -92,7 +100,11 @@ fn admit_topic(old: &Fleet<'_>, entry: &Entry, cluster: &Cluster<'_>, totals: &m
     let mut findings = Findings::new(entry);
     for violation in violations {
         let path = violated_field(entry, &violation);
-        if violation.action == Action::Warn {
+        if cluster.is_external() && rests_on_default(&desired, &violation) {
+            let message =
+                format!("{violation}; the external cluster may have another default, so set the value");
+            findings.unknown(crate::Reason::DependsOnLiveState, &path, message);
+        } else if violation.action == Action::Warn {
             findings.warning(Reason::PolicyViolation, &path, violation.to_string());
         } else if before.is_none() && resource.spec.adopt {
             let message =
@@ -208,6 +220,15 @@ pub(crate) fn updated(existing: &Topic, resource: &KafkaTopic) -> Topic {
         partition_count: desired.requested_partitions().unwrap_or(existing.partition_count),
         replication_factor: desired.replication_factor.or(existing.replication_factor),
         configs: desired.configs,
+    }
+}
+
+fn rests_on_default(topic: &Topic, violation: &Violation) -> bool {
+    match &violation.rule {
+        Rule::Partitions => topic.requested_partitions().is_none(),
+        Rule::Replicas => topic.replication_factor.is_none(),
+        Rule::Config(key) => !topic.configs.contains_key(key),
+        Rule::Name | Rule::TotalTopics | Rule::TotalPartitions | Rule::Deletion => false,
     }
 }
 

@@ -7,7 +7,7 @@ use plan::topics::policies;
 
 use super::{Findings, at_field};
 use crate::brokers::startup_violations;
-use crate::fleet::{Cluster, Fleet};
+use crate::fleet::{Fleet, OwnCluster};
 
 pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     let cluster = &fleet.clusters[&findings.entry.id];
@@ -84,8 +84,8 @@ fn check_features(spec: &KafkaClusterSpec, findings: &mut Findings<'_>) {
 }
 
 /// Only a drill or a deliberate takeover may name the bucket of another cluster.
-fn check_bucket(fleet: &Fleet<'_>, cluster: &Cluster<'_>, findings: &mut Findings<'_>) {
-    let claimed_location = |cluster: &Cluster<'_>| {
+fn check_bucket(fleet: &Fleet<'_>, cluster: &OwnCluster<'_>, findings: &mut Findings<'_>) {
+    let claimed_location = |cluster: &OwnCluster<'_>| {
         let spec = &cluster.resource.spec;
         let storage = spec.remote_storage.as_ref()?;
         let restores_deliberately = spec.restore.as_ref().is_some_and(|restore| !restore.if_backup_exists);

@@ -8,14 +8,14 @@ use serde::Deserialize;
 
 use super::Findings;
 use crate::brokers::{invalid_value, texts};
-use crate::fleet::{Cluster, Fleet};
+use crate::fleet::{Fleet, OwnCluster};
 use crate::input::Kind;
 
 /// More keys than any kind may have.
 const KEYS_MAX: usize = 1000;
 
 /// Checks each key by itself. This needs no readable resource, so another mistake does not hide these.
-pub(super) fn check_keys(findings: &mut Findings<'_>) {
+pub(super) fn check_keys(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     let entry = findings.entry;
     let spec = &entry.object["spec"];
 
@@ -42,8 +42,15 @@ pub(super) fn check_keys(findings: &mut Findings<'_>) {
             Kind::Cluster => invalid_value(name, &value).or_else(|| plan::cluster::unknown_key_error(name)),
             _ => None,
         };
-        if let Some(message) = message {
-            findings.error(Reason::InvalidConfiguration, &format!("{path}.{name}"), message);
+        let Some(message) = message else { continue };
+
+        let field = format!("{path}.{name}");
+        if fleet.external_for(entry).is_some() {
+            let message =
+                format!("the external cluster may accept this, but a KafkaCluster would not: {message}");
+            findings.warning(Reason::InvalidConfiguration, &field, message);
+        } else {
+            findings.error(Reason::InvalidConfiguration, &field, message);
         }
     }
 }
@@ -54,6 +61,7 @@ pub(super) fn check_group(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
 
     findings.stalls(group.denial(&cluster.grants).or_else(|| group.config_refusal(&cluster.grants)));
 
+    let Some(cluster) = fleet.own_cluster_for(findings.entry) else { return };
     if !findings.has_error_in("spec.config")
         && let Err(message) = validate_group_configs(&texts(&group.spec.config), &cluster.brokers.configs())
     {
@@ -66,7 +74,7 @@ pub(super) fn check_group(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
 }
 
 /// Checks a dead-letter queue as far as the manifests describe it.
-fn check_queue(fleet: &Fleet<'_>, cluster: &Cluster<'_>, topic: String, findings: &mut Findings<'_>) {
+fn check_queue(fleet: &Fleet<'_>, cluster: &OwnCluster<'_>, topic: String, findings: &mut Findings<'_>) {
     const NEEDED_LEVEL: i16 = 2;
 
     let path = format!("spec.config.{QUEUE_TOPIC_KEY}");

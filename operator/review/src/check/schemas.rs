@@ -28,8 +28,10 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
     if let Some(cluster) = fleet.cluster_for(entry) {
         findings.stalls(schema.denial(&cluster.grants).or_else(|| schema.reference_denial(&cluster.grants)));
         if !cluster.grants.has_registry {
+            let field = if cluster.is_external() { "url" } else { "enabled: true" };
             let message = format!(
-                "KafkaCluster '{}' has no schema registry: set spec.schemaRegistry.enabled: true there",
+                "{} '{}' has no schema registry: set spec.schemaRegistry.{field} there",
+                cluster.grants.kind(),
                 schema.spec.cluster
             );
             findings.error(Reason::NoRegistry, "spec.cluster", message);

@@ -17,6 +17,12 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
 
     findings.stalls(resource.denial(grants));
     findings.stalls(cluster.state_topics.protect_resource(&resource, None).err());
+
+    // Only its brokers know their number and their defaults.
+    if cluster.is_external() {
+        return findings.stalls(resource.needs_ottla());
+    }
+
     findings
         .stalls(resource.spec.restore.as_ref().and_then(|restore| resource.restore_denial(restore, grants)));
 

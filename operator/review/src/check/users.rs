@@ -19,7 +19,13 @@ pub(super) fn check(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
 
     let Some(cluster) = fleet.cluster_for(findings.entry) else { return };
 
-    findings.stalls(user_stalls(&user, &cluster.grants, &cluster.for_users));
+    let mut verdicts = user_stalls(&user, &cluster.grants, &cluster.for_users);
+    if cluster.is_external() {
+        // Whether the user differs from Kafka is not known, and neither are the cluster's other listeners.
+        verdicts.retain(|verdict| verdict.reason != Reason::ObserveOnly);
+        return findings.stalls(user.needs_ottla().map_or(verdicts, |refusal| vec![refusal]));
+    }
+    findings.stalls(verdicts);
 
     let is_reported = findings.list.iter().any(|finding| finding.reason == Reason::NoListener.as_str());
     if user.spec.authentication.is_some() && cluster.listeners_for(&user).is_empty() && !is_reported {
@@ -67,6 +73,10 @@ pub(crate) fn granted_acls(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> B
         }
     };
 
+    // The ACLs count even while the cluster is only observed.
+    let managed = grants.external.is_some().then(|| Grants { external: None, ..grants.clone() });
+    let grants = managed.as_ref().unwrap_or(grants);
+
     let with_authorizer = ClusterFacts { has_authorization: true, ..ClusterFacts::default() };
     let plan =
         first_plan(&owner, grants, &with_authorizer).expect("the owner of a principal always gets a plan");
@@ -75,11 +85,12 @@ pub(crate) fn granted_acls(user: &KafkaUser, cluster: Option<&Cluster<'_>>) -> B
 
 fn first_plan(user: &KafkaUser, grants: &Grants, cluster: &ClusterFacts) -> Result<Plan, Verdict> {
     let own_secrets = if user.is_foreign() { Vec::new() } else { cluster.secret_names.clone() };
+    let stores_acls = cluster.has_authorization || grants.external.is_some();
     user.plan(&Facts {
         uid: "",
         cluster,
         grants,
-        account: &Account { acls: cluster.has_authorization.then(Default::default), ..Account::default() },
+        account: &Account { acls: stores_acls.then(Default::default), ..Account::default() },
         secret: None,
         password_secret: None,
         secret_rules: &SecretRules::new(own_secrets),

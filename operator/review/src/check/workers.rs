@@ -22,9 +22,7 @@ pub(super) fn check_link(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
         return;
     }
 
-    let beside = fleet.clusters.values().filter(|cluster| cluster.entry.id.namespace == link.namespace);
-    let rules = SecretRules::new(beside.flat_map(|cluster| cluster.for_users.secret_names.clone()).collect());
-    findings.stalls(link_stalls(&link, &rules));
+    findings.stalls(link_stalls(&link, &secret_rules(fleet, &link.namespace)));
 
     for side in Side::BOTH {
         for (field, source) in link.spec.side(side).secret_refs() {
@@ -32,16 +30,28 @@ pub(super) fn check_link(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
         }
 
         let Some(cluster) = fleet.link_cluster(&link, side) else { continue };
-        findings.stalls(link.access(side, &cluster.for_users, &cluster.grants, None).err());
+        match link.shared_login(side, &cluster.grants) {
+            Ok(None) => findings.stalls(link.access(side, &cluster.for_users, &cluster.grants, None).err()),
+            login => findings.stalls(login.err()),
+        }
     }
+}
+
+/// The rules for the links and external clusters of a namespace.
+pub(super) fn secret_rules(fleet: &Fleet<'_>, namespace: &str) -> SecretRules {
+    let beside = fleet.all_clusters().filter(|cluster| cluster.entry.id.namespace == namespace);
+    SecretRules::new(beside.flat_map(|cluster| cluster.for_users.secret_names.clone()).collect())
+}
+
+pub(super) fn labelled_secret() -> Secret {
+    Secret::from_json(&json!({"metadata": {"labels": {CREDENTIALS_LABEL: "true"}}}))
 }
 
 /// The verdicts of the operator and of the workers on a link with a namespace, apart from those of its clusters.
 pub fn link_stalls(link: &KafkaMirrorLink, rules: &SecretRules) -> Vec<Verdict> {
     let mut secrets: BTreeMap<String, Secret> = BTreeMap::new();
-    let labelled = Secret::from_json(&json!({"metadata": {"labels": {CREDENTIALS_LABEL: "true"}}}));
     for (_, reference) in Side::BOTH.iter().flat_map(|side| link.spec.side(*side).secret_refs()) {
-        let secret = secrets.entry(reference.name.clone()).or_insert_with(|| labelled.clone());
+        let secret = secrets.entry(reference.name.clone()).or_insert_with(labelled_secret);
         secret.data.insert(reference.key.clone(), b"value".to_vec());
     }
 
@@ -81,6 +91,7 @@ pub(super) fn check_connect(fleet: &Fleet<'_>, findings: &mut Findings<'_>) {
 
     let Some(cluster) = fleet.cluster_for(entry) else { return };
     findings.stalls(connect.check_grant(&cluster.grants).err());
+    findings.stalls(connect.check_mode(&cluster.grants).err());
 
     let Some(name) = &connect.spec.user else {
         return findings.stalls(connect.anonymous_connection(&cluster.for_users).err());

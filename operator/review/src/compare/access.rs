@@ -8,11 +8,11 @@ use super::fields::text;
 use super::{Fleets, Lines, Pair};
 use crate::Reason;
 use crate::check::granted_acls;
-use crate::fleet::Cluster;
+use crate::fleet::OwnCluster;
 use crate::input::{Entry, Kind};
 use crate::report::listed;
 
-pub(super) fn update(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &mut Lines<'_>) {
+pub(super) fn update(fleets: Fleets<'_>, clusters: Pair<&OwnCluster<'_>>, lines: &mut Lines<'_>) {
     let listeners = clusters.map(|cluster| &cluster.resource.spec.listeners);
 
     for old in listeners.old {
@@ -81,7 +81,7 @@ pub(super) fn update(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &m
     }
 }
 
-fn add_authorization(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &mut Lines<'_>) {
+fn add_authorization(fleets: Fleets<'_>, clusters: Pair<&OwnCluster<'_>>, lines: &mut Lines<'_>) {
     if !clusters.map(|cluster| std::collections::BTreeSet::from_iter(&cluster.grants.super_users)).differs() {
         lines.explain("spec.authorization.superUsers");
     }
@@ -110,7 +110,7 @@ fn add_authorization(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, lines: &m
     }
 }
 
-fn add_audit(clusters: Pair<&Cluster<'_>>, lines: &mut Lines<'_>) {
+fn add_audit(clusters: Pair<&OwnCluster<'_>>, lines: &mut Lines<'_>) {
     let audits = clusters.map(|cluster| cluster.resource.spec.audit.clone().unwrap_or_default());
 
     let removed = &audits.old.classes() - &audits.new.classes();
@@ -129,7 +129,7 @@ fn add_audit(clusters: Pair<&Cluster<'_>>, lines: &mut Lines<'_>) {
 }
 
 /// Names the users whom a listener accepted and no longer does.
-fn affected_users(fleets: Fleets<'_>, clusters: Pair<&Cluster<'_>>, listener: &str) -> String {
+fn affected_users(fleets: Fleets<'_>, clusters: Pair<&OwnCluster<'_>>, listener: &str) -> String {
     let mut locked_out = Vec::new();
     let mut moved = Vec::new();
     for user in fleets.old.members(&clusters.old.entry.id, Kind::User).filter_map(Entry::user) {

@@ -15,12 +15,12 @@ use super::retention::{self, Effective};
 use super::{Fleets, Lines, Pair, access};
 use crate::brokers::Configs;
 use crate::check::admission;
-use crate::fleet::Cluster;
+use crate::fleet::{Cluster, OwnCluster};
 use crate::input::Kind;
 use crate::report::{config_value, listed};
 use crate::{Backup, Reason};
 
-type Clusters<'a> = Pair<&'a Cluster<'a>>;
+type Clusters<'a> = Pair<&'a OwnCluster<'a>>;
 
 pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     let cluster = fleets.new.clusters[&lines.entry.id].resource;
@@ -40,7 +40,7 @@ pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
         return;
     }
 
-    let had_bucket = |old: &&Cluster<'_>| {
+    let had_bucket = |old: &&OwnCluster<'_>| {
         old.resource.spec.remote_storage.as_ref().is_some_and(|old| old.location() == storage.location())
     };
     let mut removed = fleets.old.clusters.values().filter(|old| fleets.is_removed(&old.entry.id));
@@ -68,7 +68,7 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     add_features(clusters, lines);
     add_defaults(fleets, clusters, lines);
     add_backup(clusters, lines);
-    add_existing_violations(fleets, clusters, lines);
+    add_existing_violations(fleets, clusters.map(|cluster| &**cluster), lines);
 
     let is_valid = clusters.map(|cluster| {
         AnyResource::KafkaCluster(cluster.resource.clone()).violations().is_empty()
@@ -85,7 +85,7 @@ pub(super) fn update(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     }
 }
 
-fn add_secrets(fleets: Fleets<'_>, cluster: &Cluster<'_>, lines: &mut Lines<'_>) {
+fn add_secrets(fleets: Fleets<'_>, cluster: &OwnCluster<'_>, lines: &mut Lines<'_>) {
     for name in fleets.changed_secrets(cluster.entry, &cluster.for_users.secret_names) {
         if fleets.is_removed(&cluster.entry.neighbour(Kind::Secret, name)) {
             lines.add(
@@ -397,7 +397,11 @@ fn add_if_lowered(
 }
 
 /// A new policy or default changes no topic, but the pull request should show which ones now violate a rule.
-fn add_existing_violations(fleets: Fleets<'_>, clusters: Clusters<'_>, lines: &mut Lines<'_>) {
+pub(super) fn add_existing_violations(
+    fleets: Fleets<'_>,
+    clusters: Pair<&Cluster<'_>>,
+    lines: &mut Lines<'_>,
+) {
     if clusters.new.policies.is_empty() {
         return;
     }

@@ -13,7 +13,7 @@ use super::Pair;
 use crate::input::{Entry, Kind, is_within};
 
 /// The defaults that the operator applies and the CRDs do not, so that a spec keeps its hash. Other booleans are false.
-const IMPLIED_DEFAULTS: [(Kind, &str, &str); 17] = [
+const IMPLIED_DEFAULTS: [(Kind, &str, &str); 19] = [
     (Kind::Cluster, "spec.durability", "Replication"),
     (Kind::Cluster, "spec.logLevel", "INFO"),
     (Kind::Cluster, "spec.networkPolicy.enabled", "true"),
@@ -23,6 +23,8 @@ const IMPLIED_DEFAULTS: [(Kind, &str, &str); 17] = [
     (Kind::Cluster, "spec.listeners[].service.allocateLoadBalancerNodePorts", "true"),
     (Kind::Cluster, "spec.topicPolicies[].action", "Deny"),
     (Kind::Cluster, "spec.topicPolicies[].allowDeletion", "true"),
+    (Kind::ExternalCluster, "spec.topicPolicies[].action", "Deny"),
+    (Kind::ExternalCluster, "spec.topicPolicies[].allowDeletion", "true"),
     (Kind::Topic, "spec.deletionPolicy", "Delete"),
     (Kind::User, "spec.authentication.validityDays", "365"),
     (Kind::User, "spec.authentication.renewalDays", "30"),
@@ -95,6 +97,7 @@ pub(super) fn changes(entries: Pair<&Entry>) -> Vec<FieldChange> {
 fn spec(resource: &AnyResource) -> Value {
     match resource {
         AnyResource::KafkaCluster(cluster) => json!(cluster.spec),
+        AnyResource::KafkaExternalCluster(cluster) => json!(cluster.spec),
         AnyResource::KafkaTopic(topic) => json!(topic.spec),
         AnyResource::KafkaUser(user) => json!(user.spec),
         AnyResource::KafkaGroup(group) => json!(group.spec),

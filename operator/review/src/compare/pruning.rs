@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use api::Deletable;
 use plan::managed::{Approach, ClusterAvailability, Verdict};
 use security::topic_policy::refusal;
 
-use super::{Fleets, Lines, Plan, retention};
+use super::{Fleets, Lines, Plan, external, retention};
 use crate::check::not_found;
 use crate::fleet::Fleet;
 use crate::input::{Entry, Id, Kind, Manifests, Role};
@@ -77,8 +78,14 @@ pub(super) fn removal(fleets: Fleets<'_>, entry: &Entry) -> Vec<Change> {
 
     let (reason, message) = match entry.id.kind {
         Kind::Cluster => return cluster_removal(fleets, lines),
+        Kind::ExternalCluster => (Reason::Kept, "is no longer managed; that Kafka keeps running"),
         Kind::Topic => return topic_removal(fleets, successor, lines),
         Kind::Schema => schema_removal(fleets, entry, successor),
+        Kind::User if external::keeps(fleets, entry, Deletable::Users) => (
+            Reason::NotRevoked,
+            "is removed with its Secret, but keeps its credentials, ACLs and quotas: its external cluster does not allow \
+             their deletion",
+        ),
         Kind::User if entry.parent().is_some_and(|id| fleets.is_removed(&id)) => {
             (Reason::UserRevoked, "is removed with its cluster, and its Secret is deleted")
         }
@@ -154,7 +161,7 @@ pub(super) fn check_orphaned(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
         if !lines.has_reason(reason.as_str()) && lines.entry.role == Role::Reviewed {
             let message = format!(
                 "{field}: this change removes {} '{id}': keep it, or remove this resource too",
-                id.kind.name()
+                fleets.old.resolve(&id).map_or(id.kind, |removed| removed.id.kind).name()
             );
             lines.refuse(&Verdict::stalled(reason, message));
         }
@@ -183,7 +190,9 @@ fn cluster_removal(fleets: Fleets<'_>, mut lines: Lines<'_>) -> Vec<Change> {
 
 /// What deletes the PVCs of a removed cluster, if anything does.
 fn volume_deletion(fleets: Fleets<'_>, cluster: &Entry) -> Option<&'static str> {
-    if fleets.is_removed(&Id::new(Kind::Namespace, "", &cluster.id.namespace)) {
+    if cluster.id.kind == Kind::ExternalCluster {
+        None
+    } else if fleets.is_removed(&Id::new(Kind::Namespace, "", &cluster.id.namespace)) {
         Some("the pruning of its namespace")
     } else if cluster.spec_text("deletionPolicy").is_some_and(|policy| policy != "Retain") {
         Some("deletionPolicy: Delete")
@@ -222,8 +231,12 @@ enum Fate {
 }
 
 fn topic_fate(fleets: Fleets<'_>, entry: &Entry, successor: Option<&Entry>) -> Fate {
+    if external::keeps(fleets, entry, Deletable::Topics) {
+        return Fate::Kept("its external cluster does not allow the deletion of topics".to_owned());
+    }
+
     let removed_cluster =
-        entry.parent().filter(|id| fleets.is_removed(id)).and_then(|id| fleets.old.get(&id));
+        entry.parent().filter(|id| fleets.is_removed(id)).and_then(|id| fleets.old.resolve(&id));
     if removed_cluster.is_some_and(|cluster| volume_deletion(fleets, cluster).is_some()) {
         return Fate::Deleted("its cluster's PVCs are deleted");
     }
@@ -281,7 +294,8 @@ fn topic_protection(fleet: &Fleet<'_>, entry: &Entry) -> Option<String> {
 }
 
 fn schema_removal(fleets: Fleets<'_>, entry: &Entry, successor: Option<&Entry>) -> (Reason, &'static str) {
-    let is_retained = entry.spec_text("deletionPolicy").is_none_or(|policy| policy == "Retain");
+    let is_retained = entry.spec_text("deletionPolicy").is_none_or(|policy| policy == "Retain")
+        || external::keeps(fleets, entry, Deletable::Schemas);
     let is_handed_over = successor.is_some_and(|successor| successor.sync_wave() == entry.sync_wave());
 
     if is_retained || is_handed_over || entry.parent().is_some_and(|id| fleets.is_removed(&id)) {

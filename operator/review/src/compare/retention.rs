@@ -3,7 +3,7 @@
 
 use super::{Fleets, Pair};
 use crate::brokers::{Brokers, Configs};
-use crate::fleet::Cluster;
+use crate::fleet::OwnCluster;
 use crate::input::Id;
 use crate::report::config_value;
 use crate::{Backup, Reason};
@@ -93,13 +93,13 @@ pub(super) fn keys() -> impl Iterator<Item = &'static str> {
 /// Whether a topic, or with `None` the cluster, is in the backup both before and after the change.
 pub(super) fn backup(fleets: Fleets<'_>, cluster: Option<Id>, topic: Option<&str>) -> Backup {
     let Some(id) = cluster else { return Backup::Unknown };
-    let covers = |cluster: &Cluster<'_>| {
+    let covers = |cluster: &OwnCluster<'_>| {
         let configs = cluster.brokers.configs();
         let is_drill = cluster.resource.spec.restore.as_ref().is_some_and(|restore| !restore.takes_over());
         !is_drill && topic.map_or(configs.has_backup(), |topic| configs.is_backed_up(topic))
     };
     let is_unresolved =
-        |cluster: &Cluster<'_>| {
+        |cluster: &OwnCluster<'_>| {
             cluster.entry.unresolved.iter().any(|path| {
                 path == "spec.remoteStorage.backup" || path.starts_with("spec.config.ottla.remote.")
             })

@@ -28,6 +28,8 @@ enum When {
     Removed,
     Becomes(&'static str),
     Was(&'static str),
+    /// An item with this `state` is added.
+    AddedAs(&'static str),
     GainsItem,
     LosesItem,
 }
@@ -42,6 +44,7 @@ pub(super) fn find(kind: Kind, change: &FieldChange) -> &'static Rule {
 fn for_field(kind: Kind, pattern: &str) -> impl Iterator<Item = &'static Rule> {
     let rules = match kind {
         Kind::Cluster => CLUSTER,
+        Kind::ExternalCluster => EXTERNAL_CLUSTER,
         Kind::Topic => TOPIC,
         Kind::User => USER,
         Kind::Group => GROUP,
@@ -52,8 +55,15 @@ fn for_field(kind: Kind, pattern: &str) -> impl Iterator<Item = &'static Rule> {
         Kind::Misspelt | Kind::Secret | Kind::Namespace | Kind::Crd => &[],
     };
 
+    // Both kinds of cluster have the same grants and policies.
+    let shared = if kind == Kind::ExternalCluster { CLUSTER } else { &[] };
+
     let pattern = pattern.strip_prefix("spec.").unwrap_or(pattern);
-    rules.iter().chain(COMMON).filter(move |rule| rule.fields.iter().any(|field| is_within(pattern, field)))
+    rules
+        .iter()
+        .chain(shared)
+        .chain(COMMON)
+        .filter(move |rule| rule.fields.iter().any(|field| is_within(pattern, field)))
 }
 
 impl When {
@@ -68,6 +78,7 @@ impl When {
             Removed => new.is_null(),
             Becomes(value) => text(new) == value,
             Was(value) => text(old) == value,
+            AddedAs(state) => new["state"] == state,
             GainsItem => exceeds(new, old),
             LosesItem => exceeds(old, new),
         }
@@ -109,6 +120,37 @@ const COMMON: &[Rule] = &[
 ];
 
 const CLUSTER: &[Rule] = &[
+    rule(
+        &["bootstrapServices[].state"],
+        Becomes("Active"),
+        AddressesChanged,
+        "the clients of that Service reach this cluster from now on",
+    ),
+    rule(
+        &["bootstrapServices[].state"],
+        Was("Active"),
+        AddressesChanged,
+        "a Service that the operator has created is deleted; another one is not switched back",
+    ),
+    rule(
+        &["bootstrapServices"],
+        AddedAs("Active"),
+        AddressesChanged,
+        "the clients of that Service reach this cluster from now on",
+    ),
+    rule(
+        &["bootstrapServices"],
+        Removed,
+        AddressesChanged,
+        "the next certificate may lack the Service's names",
+    ),
+    plain(&["bootstrapServices"]),
+    rule(
+        &["certificateAuthorities.listener", "certificateAuthorities.clients"],
+        Set,
+        AuthenticationChanged,
+        "that CA replaces the cluster's, and clients must follow within the overlap",
+    ),
     rule(
         &["durability"],
         Was("Fsync"),
@@ -308,6 +350,31 @@ const CLUSTER: &[Rule] = &[
         "fencedBroker",
     ]),
     plain(&["image", "logLevel", "rack", "rebalance", "serviceAccount", "services", "state"]),
+];
+
+const EXTERNAL_CLUSTER: &[Rule] = &[
+    rule(
+        &["mode"],
+        Becomes("Manage"),
+        ProtectionRemoved,
+        "the operator applies every difference that its resources report",
+    ),
+    rule(&["mode"], Always, Stopped, "no resource is applied any more"),
+    rule(&["allowDeletion"], GainsItem, ProtectionRemoved, "the operator may delete these in Kafka"),
+    rule(&["reservedUsers"], LosesItem, AuthorizationChanged, "a KafkaUser may take over that user"),
+    rule(
+        &["bootstrapServers", "schemaRegistry.url"],
+        Always,
+        DependsOnLiveState,
+        "the address gets the login, and must lead to the same data",
+    ),
+    rule(
+        &["tls", "authentication", "schemaRegistry"],
+        Always,
+        AuthenticationChanged,
+        "the operator connects in another way",
+    ),
+    plain(&["allowDeletion", "reservedUsers"]),
 ];
 
 const TOPIC: &[Rule] = &[

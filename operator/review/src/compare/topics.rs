@@ -1,20 +1,24 @@
 //! What the operator does to a topic that is as its old resource left it.
 
-use api::{DriftMode, KafkaTopicStatus};
+use api::{Deletable, DriftMode, KafkaTopicStatus};
 use plan::topics::{Change, KafkaTopic, LiveTopic, Risk, Topic, TopicAction, partitions};
 
 use super::retention::{self, Effective};
-use super::{Fleets, Lines, Pair};
+use super::{Fleets, Lines, Pair, external};
 use crate::Reason;
 use crate::brokers::Brokers;
 use crate::check::{admission, risks};
-use crate::fleet::Cluster;
+use crate::fleet::OwnCluster;
 use crate::input::Entry;
 
 pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
     let Some(resource) = lines.entry.topic() else { return };
 
-    if resource.spec.adopt {
+    if resource.spec.adopt && external::keeps(fleets, lines.entry, Deletable::Configs) {
+        let message =
+            "adopts the topic if it exists: the configs of the spec are set, and its others are kept";
+        lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
+    } else if resource.spec.adopt {
         let message = "adopts the topic if it exists: configs that the spec lacks are reset, which can shorten its retention";
         lines.add(Reason::DependsOnLiveState, "spec.adopt", message);
     } else if resource.spec.restore.is_some() {
@@ -31,7 +35,8 @@ pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
 }
 
 pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
-    let clusters = fleets.and_then(|fleet| fleet.cluster_for(entries.new));
+    // The defaults of an external cluster are not known.
+    let clusters = fleets.zip(entries).and_then(|(fleet, entry)| fleet.own_cluster_for(entry));
     let has_other_defaults =
         clusters.is_some_and(|clusters| clusters.map(|cluster| &cluster.resource.spec.config).differs());
     if !lines.has_changed_fields() && !has_other_defaults && entries.old.id == entries.new.id {
@@ -42,7 +47,7 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
         lines.explain("spec");
         return creation(fleets, lines);
     };
-    let Some(after) = apply(entries, fleets.new.cluster_for(entries.new), &before, lines) else { return };
+    let Some(after) = apply(fleets, entries, &before, lines) else { return };
     let topics = Pair { old: &before, new: &after };
 
     add_losses(fleets, entries.old, clusters, topics, lines);
@@ -61,12 +66,8 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
 }
 
 /// Runs the operator's plan, and returns the topic after it; `None` if it is refused.
-fn apply(
-    entries: Pair<&Entry>,
-    cluster: Option<&Cluster<'_>>,
-    before: &Topic,
-    lines: &mut Lines<'_>,
-) -> Option<Topic> {
+fn apply(fleets: Fleets<'_>, entries: Pair<&Entry>, before: &Topic, lines: &mut Lines<'_>) -> Option<Topic> {
+    let cluster = fleets.new.cluster_for(entries.new);
     let live = LiveTopic { id: "id".to_owned(), topic: before.clone(), copy_of: None };
     let mut resource = entries.new.topic()?;
     resource.has_finalizer = entries.old.id == entries.new.id;
@@ -101,6 +102,11 @@ fn apply(
     for change in changes {
         match change {
             Change::Grow { from, to } => add_growth(from, to, lines),
+            Change::Resize { .. } if fleets.new.external_for(entries.new).is_some() => {
+                let message = "the operator reassigns no partitions in an external cluster: this is refused unless the \
+                               topic has that many replicas already";
+                lines.add(Reason::DependsOnLiveState, "spec.replicas", message);
+            }
             Change::Resize { from: Some(from), to } => {
                 let message = format!("replicas {from} -> {to}: all its partitions are reassigned");
                 lines.add(Reason::PartitionsReassigned, "spec.replicas", message);
@@ -111,6 +117,7 @@ fn apply(
                 lines.add(Reason::DependsOnLiveState, "spec.replicas", message);
             }
             Change::Set { key, value, .. } => drop(after.configs.insert(key, value)),
+            Change::Reset { .. } if external::keeps(fleets, entries.new, Deletable::Configs) => {}
             Change::Reset { key, .. } => drop(after.configs.remove(&key)),
         }
     }
@@ -157,7 +164,7 @@ fn explain_unapplied(resource: &KafkaTopic, topics: Pair<&Topic>, lines: &mut Li
 fn add_losses(
     fleets: Fleets<'_>,
     old: &Entry,
-    clusters: Option<Pair<&Cluster<'_>>>,
+    clusters: Option<Pair<&OwnCluster<'_>>>,
     topics: Pair<&Topic>,
     lines: &mut Lines<'_>,
 ) {

@@ -9,7 +9,7 @@ use security::acl::{
 };
 use security::{Principal, Requester};
 
-use super::{Fleets, Lines, Pair};
+use super::{Fleets, Lines, Pair, external};
 use crate::Reason;
 use crate::check::granted_acls;
 use crate::input::Entry;
@@ -38,11 +38,20 @@ pub(super) fn creation(fleets: Fleets<'_>, lines: &mut Lines<'_>) {
 
 pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Lines<'_>) {
     let Some(users) = entries.and_then(Entry::user) else { return };
-    let sides = users.as_ref().zip(fleets.map(|fleet| fleet.cluster_for(entries.new)));
+    let sides = users.as_ref().zip(fleets.zip(entries).map(|(fleet, entry)| fleet.cluster_for(entry)));
+    let keeps_all = external::keeps(fleets, entries.new, api::Deletable::Users);
 
     let is_denied =
         sides.map(|(user, cluster)| cluster.is_some_and(|cluster| user.denial(&cluster.grants).is_some()));
     if is_denied.new && !is_denied.old {
+        if keeps_all {
+            lines.add(
+                Reason::NotRevoked,
+                "spec",
+                "is no longer granted, but keeps its credentials, ACLs and quotas",
+            );
+            return;
+        }
         lines.add(
             Reason::UserRevoked,
             "spec",
@@ -51,7 +60,19 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
         return;
     }
 
-    add_acl_changes(&users.new, &sides.map(|(user, cluster)| granted_acls(user, cluster)), lines);
+    let mut acls = sides.map(|(user, cluster)| granted_acls(user, cluster));
+    if keeps_all {
+        for acl in acls.old.difference(&acls.new) {
+            let message = format!(
+                "keeps its ACL for {:?} on {}, and stalls: its external cluster does not allow the deletion",
+                acl.operation,
+                resource_name(acl)
+            );
+            lines.add(Reason::NotRevoked, ACLS, message);
+        }
+        acls.new.extend(acls.old.iter().cloned());
+    }
+    add_acl_changes(&users.new, &acls, lines);
     lines.explain(ACLS);
 
     let quotas = sides.and_then(|(user, cluster)| Some(user.effective_quotas(&cluster?.grants)));

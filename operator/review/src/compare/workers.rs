@@ -158,10 +158,14 @@ fn link_connection(fleet: &Fleet<'_>, link: &KafkaMirrorLink, side: Side) -> Con
         .link_cluster(link, side)
         .and_then(|cluster| link.access(side, &cluster.for_users, &cluster.grants, None).ok());
     let access = access.map(|access| json!([client_view(&access.listener.spec), access.grant]));
+    let external = fleet
+        .link_cluster(link, side)
+        .and_then(|cluster| Some(cluster.grants.external.as_ref()?.spec.connection()));
 
     Connection {
         endpoint: Endpoint { bootstrap_servers: format!("{side}:9092"), ..Endpoint::default() },
-        files: [(side.to_string(), json!([link.spec.side(side), access]).to_string().into_bytes())].into(),
+        files: [(side.to_string(), json!([link.spec.side(side), access, external]).to_string().into_bytes())]
+            .into(),
     }
 }
 
@@ -169,7 +173,7 @@ pub(super) fn connect_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &
     let Some(connects) = entries.and_then(Entry::connect) else { return };
     let sides = fleets.zip(connects.as_ref());
     let restarting_count = connects.old.spec.replicas.min(connects.new.spec.replicas);
-    if restarting_count == 0 {
+    if restarting_count == 0 || lines.has_reason(Reason::Moved.name()) {
         return;
     }
 
@@ -188,7 +192,11 @@ pub(super) fn connect_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &
     if connects.new.request.is_some() && connects.new.request != connects.old.request {
         causes.insert("the restart annotation".to_owned());
     }
-    if sides.map(|(fleet, connect)| connect_connection(fleet, entries.new, connect)).differs() {
+    let addresses =
+        fleets.map(|fleet| fleet.external_for(entries.new).map(|cluster| &cluster.spec.bootstrap_servers));
+    if addresses.differs()
+        || sides.map(|(fleet, connect)| connect_connection(fleet, entries.new, connect)).differs()
+    {
         causes.insert("their listener or credentials".to_owned());
     }
     causes.extend(
@@ -211,8 +219,9 @@ pub(super) fn connect_update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &
 fn connect_connection(fleet: &Fleet<'_>, entry: &Entry, connect: &KafkaConnect) -> Option<Value> {
     let cluster = fleet.cluster_for(entry);
     let Some(name) = &connect.spec.user else {
-        let listeners = &cluster?.resource.spec.listeners;
-        return plan::workload::peers::anonymous_listener(listeners).map(client_view);
+        let listeners =
+            Vec::from_iter(cluster?.for_users.listeners.iter().map(|listener| listener.spec.clone()));
+        return plan::workload::peers::anonymous_listener(&listeners).map(client_view);
     };
 
     let user = fleet.get(&entry.neighbour(Kind::User, name))?.user()?;

@@ -19,7 +19,12 @@ fn no_plan_is_silent_about_a_field() {
     let mut failures = Vec::new();
     for crd in api::crds() {
         let kind = &crd["spec"]["names"]["kind"];
-        let resource = shop().0.into_iter().find(|object| object["kind"] == *kind).unwrap();
+        let resource = shop()
+            .0
+            .into_iter()
+            .chain(crate::external::legacy().0)
+            .find(|object| object["kind"] == *kind)
+            .unwrap();
 
         let spec = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"];
         let leaves = leaves(vec![(Some("spec"), spec)]);

@@ -3,6 +3,7 @@
 mod check;
 mod clusters;
 mod every_field;
+mod external;
 mod output;
 mod removals;
 mod repository;

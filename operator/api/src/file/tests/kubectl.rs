@@ -127,7 +127,7 @@ fn a_mistyped_resource_is_refused_and_not_skipped() {
     assert_refused(
         &edited("KafkaTopic", "Topic"),
         "f.yaml:13: kind: ",
-        "use KafkaCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect or KafkaConnector",
+        "use KafkaCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect, KafkaConnector or KafkaExternalCluster",
     );
     assert_refused(&edited("kind: KafkaTopic\n", ""), "f.yaml:12: kind: ", "needs this field");
     assert_refused(&edited("---\n", ""), "f.yaml:12: kind: ", "put '---' between");

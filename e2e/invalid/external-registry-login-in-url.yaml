@@ -1,0 +1,7 @@
+# refused: spec.schemaRegistry.url: use one URL
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaExternalCluster
+metadata: {name: legacy}
+spec:
+  bootstrapServers: kafka.example.com:9092
+  schemaRegistry: {url: "https://ottla:password@registry.example.com"}
