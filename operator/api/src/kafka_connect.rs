@@ -27,7 +27,8 @@ pub const MAVEN_CENTRAL: &str = "https://repo.maven.apache.org/maven2";
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = crate::template::misplaced::pod_fields)]
 pub struct KafkaConnectSpec {
-    /// Name of the `KafkaCluster` that the workers use. Immutable once they have been created.
+    /// Name of the `KafkaCluster` or `KafkaExternalCluster` that the workers use. Immutable once they have been
+    /// created in a `KafkaCluster`.
     #[schemars(length(min = 1, max = 253))]
     pub cluster: String,
     /// Namespace of the `KafkaCluster`, if it differs from this resource's. The cluster must allow this
@@ -193,4 +194,7 @@ pub struct KafkaConnectStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub storage_topics: Vec<String>,
+    /// The `KafkaExternalCluster` that has these topics. While it is set, `spec.cluster` can be changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_cluster: Option<Box<crate::ExternalBinding>>,
 }

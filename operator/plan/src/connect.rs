@@ -2,6 +2,7 @@
 
 mod check;
 mod config;
+mod external;
 mod inputs;
 mod live;
 mod objects;
@@ -18,6 +19,7 @@ use api::{Condition, KafkaConnectSpec, KafkaConnectStatus};
 
 use crate::managed::{Managed, ManagedSpec, ManagedStatus};
 pub use config::{Settings, heap_options, properties};
+pub use external::StorageTopic;
 pub use inputs::{Inputs, listed_secret};
 pub use live::Live;
 
@@ -48,6 +50,10 @@ impl ManagedStatus for KafkaConnectStatus {
 
     fn conditions(&self) -> &[Condition] {
         &self.conditions
+    }
+
+    fn external_cluster(&self) -> Option<&api::ExternalBinding> {
+        self.external_cluster.as_deref()
     }
 }
 

@@ -5,6 +5,7 @@
 
 mod access;
 mod connection;
+mod external;
 mod lag;
 mod restore;
 mod rights;
@@ -22,6 +23,7 @@ use crate::Reason;
 use crate::managed::{Managed, ManagedSpec, ManagedStatus, Verdict};
 pub use access::Access;
 pub(crate) use access::link_preference;
+pub(crate) use connection::read_secret_value;
 pub use connection::{CREDENTIALS_LABEL, Connection, Files};
 pub use restore::HOME_NAMESPACE;
 pub use status::{LinkOutcome, Observed, Stored};
@@ -104,9 +106,14 @@ impl KafkaMirrorLink {
 
     /// The name of a side's `KafkaCluster` in messages.
     fn cluster_name(&self, side: Side) -> String {
+        self.cluster_name_as("KafkaCluster", side)
+    }
+
+    /// The same for a cluster of this kind.
+    fn cluster_name_as(&self, kind: &str, side: Side) -> String {
         match self.cluster_of(side).unwrap_or_default() {
-            (namespace, name) if namespace == self.namespace => format!("KafkaCluster '{name}'"),
-            (namespace, name) => format!("KafkaCluster '{name}' in namespace '{namespace}'"),
+            (namespace, name) if namespace == self.namespace => format!("{kind} '{name}'"),
+            (namespace, name) => format!("{kind} '{name}' in namespace '{namespace}'"),
         }
     }
 

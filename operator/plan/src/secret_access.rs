@@ -45,7 +45,7 @@ pub enum Reader<'a> {
         /// The `KafkaUser` whose credentials the workers have anyway.
         user: Option<&'a str>,
     },
-    /// A side of a link, which sends the values to any address.
+    /// A side of a link or an external cluster, which sends the values to any address.
     Link,
 }
 
@@ -53,7 +53,7 @@ pub enum Reader<'a> {
 #[derive(Clone, Debug, Default)]
 pub struct SecretRules {
     cluster_secrets: Vec<String>,
-    /// The name of a link, by the name of a Secret with its credentials.
+    /// The kind and name of a link or an external cluster, by the name of a Secret with its credentials.
     link_credentials: BTreeMap<String, String>,
     requires_label: bool,
 }
@@ -67,7 +67,14 @@ impl SecretRules {
     /// Reserves the credentials of one of the namespace's links for links.
     pub fn add_link(&mut self, link: &KafkaMirrorLink) {
         for secret in references::link_credentials(&link.spec) {
-            self.link_credentials.insert(secret, link.name.clone());
+            self.link_credentials.insert(secret, format!("KafkaMirrorLink '{}'", link.name));
+        }
+    }
+
+    /// Reserves the logins of one of the namespace's external clusters in the same way.
+    pub fn add_external_cluster(&mut self, name: &str, spec: &api::KafkaExternalClusterSpec) {
+        for secret in references::credentials(&serde_json::json!(spec)) {
+            self.link_credentials.insert(secret, format!("KafkaExternalCluster '{name}'"));
         }
     }
 
@@ -139,8 +146,8 @@ impl SecretRules {
             return None;
         }
 
-        let link = self.link_credentials.get(name)?;
-        Some(format!("has the credentials of KafkaMirrorLink '{link}'"))
+        let owner = self.link_credentials.get(name)?;
+        Some(format!("has the credentials of {owner}"))
     }
 
     fn check_label(
@@ -151,9 +158,10 @@ impl SecretRules {
         secret: Option<&Secret>,
     ) -> Result<(), Verdict> {
         let (label, permission) = match reader {
-            Reader::Link => {
-                (CREDENTIALS_LABEL, "the links of this namespace may send its values to any address")
-            }
+            Reader::Link => (
+                CREDENTIALS_LABEL,
+                "the links and external clusters of this namespace may send its values to any address",
+            ),
             _ if self.requires_label => {
                 (READABLE_LABEL, "whoever edits a KafkaUser or KafkaConnect in this namespace may read it")
             }

@@ -4,6 +4,7 @@
 
 mod inputs;
 mod policies;
+mod storage;
 mod workers;
 
 use std::time::Duration;

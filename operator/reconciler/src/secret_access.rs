@@ -10,6 +10,7 @@ use plan::secret_access::{Reader, SecretRules};
 use plan::users::Secret;
 
 use crate::context::Context;
+use crate::external::ExternalClusters;
 use crate::links::Links;
 use crate::managed;
 
@@ -42,11 +43,14 @@ pub(crate) async fn rules<E: Env>(context: &Context<E>, namespace: &str) -> kube
     for link in managed::list::<E, Links>(context, Some(namespace)).await? {
         rules.add_link(&link);
     }
+    for cluster in managed::list::<E, ExternalClusters>(context, Some(namespace)).await? {
+        rules.add_external_cluster(&cluster.name, &cluster.spec);
+    }
     Ok(rules)
 }
 
-/// The rules without those about the credentials of links. They suffice for a link, and for a resource that reads no
-/// Secret.
+/// The rules without those about the credentials of links and external clusters. They suffice for these two, and for
+/// a resource that reads no Secret.
 pub(crate) fn cluster_rules<E: Env>(context: &Context<E>, namespace: &str) -> SecretRules {
     let mut rules = SecretRules::new(context.clusters.secret_names(namespace));
     if context.options.require_secret_label {

@@ -12,24 +12,28 @@ use crate::schema::{schema_of, schema_violations};
 use crate::{KafkaConnect, Violation};
 
 macro_rules! fixed {
-    ($($field:literal => $member:ident),+) => {
+    ($($field:literal => $member:ident $(unless $cel:literal $exception:ident)?),+) => {
         &[$(Transition {
             field: concat!("spec.", $field),
             message: "the workers would lose their connectors and offsets: restore the previous value, or delete and \
                       create the KafkaConnect",
             cel: concat!(
                 "(has(self.spec.", $field, ") ? self.spec.", $field, " : '') == (has(oldSelf.spec.", $field,
-                ") ? oldSelf.spec.", $field, " : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
+                ") ? oldSelf.spec.", $field, " : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)" $(, " || ", $cel)?
             ),
-            holds: |change| change.new.spec.$member == change.old.spec.$member || !change.status_has("groupId"),
+            holds: |change| {
+                change.new.spec.$member == change.old.spec.$member
+                    || !change.status_has("groupId")
+                    $(|| change.$exception())?
+            },
         }),+]
     };
 }
 
-/// These fields can be corrected until the workers are created.
+/// These fields can be corrected until the workers are created. Workers can also leave an external cluster.
 pub(crate) const CHANGES: &[Transition<KafkaConnect>] = fixed!(
-    "cluster" => cluster,
-    "clusterNamespace" => cluster_namespace,
+    "cluster" => cluster unless "has(oldSelf.status.externalCluster)" is_external,
+    "clusterNamespace" => cluster_namespace unless "has(oldSelf.status.externalCluster)" is_external,
     "groupId" => group_id,
     "configStorageTopic" => config_storage_topic,
     "offsetStorageTopic" => offset_storage_topic,

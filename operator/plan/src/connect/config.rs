@@ -53,7 +53,7 @@ impl KafkaConnect {
         }
 
         let message = format!(
-            "spec.user: KafkaUser '{}' has no credentials that a listener of KafkaCluster '{}' accepts: set its \
+            "spec.user: KafkaUser '{}' has no credentials that a listener of cluster '{}' accepts: set its \
              spec.authentication.type to that of a listener with passwords or certificates",
             self.spec.user.as_deref().unwrap_or_default(),
             self.spec.cluster
@@ -69,9 +69,8 @@ impl KafkaConnect {
         let name = &self.spec.cluster;
         let open = cluster.listeners.iter().filter(|listener| listener.spec.authentication.is_none());
         let listener = open.min_by_key(|it| (it.is_pending, anonymous_rank(&it.spec))).ok_or_else(|| {
-            let message = format!(
-                "every listener of KafkaCluster '{name}' needs a login: name a KafkaUser in spec.user"
-            );
+            let message =
+                format!("every listener of cluster '{name}' needs a login: name a KafkaUser in spec.user");
             Verdict::stalled(Reason::NoListener, message)
         })?;
 

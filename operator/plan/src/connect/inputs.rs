@@ -24,6 +24,8 @@ pub struct Inputs {
     pub missing_rights: Option<Verdict>,
     /// The result of [`KafkaConnect::closed_listener`].
     pub closed_listener: Option<String>,
+    /// The result of [`KafkaConnect::binding_for`].
+    pub external_cluster: Option<Box<api::ExternalBinding>>,
 }
 
 impl KafkaConnect {
@@ -129,7 +131,8 @@ impl KafkaConnect {
             return Ok(());
         }
         let message = format!(
-            "KafkaCluster '{}' in {} accepts no resources from this namespace: add it to the cluster's spec.userNamespaces",
+            "{} '{}' in {} accepts no resources from this namespace: add it to the cluster's spec.userNamespaces",
+            grants.kind(),
             self.spec.cluster,
             self.cluster_location()
         );

@@ -29,6 +29,8 @@ pub struct Live {
     pub policy: NamespacePolicy,
     /// The result of [`KafkaConnect::workload_settings`].
     pub settings: workload::Settings,
+    /// The external cluster that the StatefulSet connects to.
+    pub external_cluster: Option<Box<api::ExternalBinding>>,
     /// When they were read.
     pub now: Timestamp,
 }
@@ -78,7 +80,7 @@ impl Live {
         Some(Verdict::reconciling(Reason::NodeLost, message))
     }
 
-    fn desired_count(&self) -> usize {
+    pub(super) fn desired_count(&self) -> usize {
         self.stateful_set().and_then(StatefulSet::replicas).unwrap_or_default() as usize
     }
 

@@ -64,22 +64,36 @@ impl KafkaConnect {
         if let Some(conflict) = self.conflict(live) {
             return (Vec::new(), Some(conflict));
         }
-        let (verdict, check) =
-            match inputs.map_err(Clone::clone).and_then(|inputs| self.objects(live, inputs, runtime)) {
-                Ok(objects) => {
-                    let template =
-                        objects.iter().find_map(|object| StatefulSet::from_object(object)?.template());
-                    match template.and_then(|template| self.pending_check(live, template)) {
-                        Some(pending) => pending,
-                        None => return (objects, None),
-                    }
-                }
-                Err(verdict) => (verdict, None),
-            };
 
+        let planned = inputs
+            .map_err(Clone::clone)
+            .and_then(|inputs| Ok((inputs, self.objects(live, inputs, runtime)?)));
+        let (inputs, objects) = match planned {
+            Ok(planned) => planned,
+            // The external cluster may be only observed by now, or have been left.
+            Err(verdict) if self.status.external_cluster.is_some() => {
+                let running = u16::try_from(live.desired_count()).unwrap_or(u16::MAX);
+                return (self.only_scaled(live, self.spec.replicas.min(running)), Some(verdict));
+            }
+            Err(verdict) => return (self.only_scaled(live, self.spec.replicas), Some(verdict)),
+        };
+        if let Some(verdict) = self.stopping_for_move(live, inputs) {
+            return (self.only_scaled(live, 0), Some(verdict));
+        }
+
+        let template = objects.iter().find_map(|object| StatefulSet::from_object(object)?.template());
+        let Some((verdict, check)) = template.and_then(|template| self.pending_check(live, template)) else {
+            return (objects, None);
+        };
+        let mut objects = self.only_scaled(live, self.spec.replicas);
+        objects.extend(check);
+        (objects, Some(verdict))
+    }
+
+    /// The live StatefulSet, if there is one, with another number of workers.
+    fn only_scaled(&self, live: &Live, replicas: u16) -> Vec<Object> {
         let kept = live.stateful_set().and_then(StatefulSet::template);
-        let scaled = kept.map(|pod| self.stateful_set(live, pod.clone()));
-        (scaled.into_iter().chain(check).collect(), Some(verdict))
+        Vec::from_iter(kept.map(|pod| self.stateful_set(live, pod.clone(), replicas)))
     }
 
     fn conflict(&self, live: &Live) -> Option<Verdict> {
@@ -157,7 +171,7 @@ impl KafkaConnect {
 
         let labelled = self.with_inherited_metadata(&live.settings);
         let template = labelled.current_template(live, labelled.revision(inputs, &rest), runtime);
-        objects.push(self.stateful_set(live, template));
+        objects.push(self.stateful_set(live, template, self.spec.replicas));
         Ok(objects)
     }
 
@@ -237,9 +251,9 @@ impl KafkaConnect {
         Workload::new(&live.settings, self.metadata(self.workers_name(), live), self.label_selector())
     }
 
-    fn stateful_set(&self, live: &Live, template: PodTemplateSpec) -> Object {
+    fn stateful_set(&self, live: &Live, template: PodTemplateSpec, replicas: u16) -> Object {
         let spec = StatefulSetSpec {
-            replicas: Some(self.spec.replicas.into()),
+            replicas: Some(replicas.into()),
             service_name: Some(self.workers_name()),
             revision_history_limit: Some(1),
             template,

@@ -34,6 +34,7 @@ impl KafkaConnect {
             status.rest_secret = Some(self.rest_secret(live));
             status.group_id = Some(self.group_id());
             status.storage_topics = self.storage_topics().into();
+            status.external_cluster = live.external_cluster.clone();
         }
         status
     }

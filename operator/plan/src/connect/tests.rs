@@ -381,3 +381,54 @@ fn an_open_listener_beside_logins_is_closed_to_the_workers_of_other_namespaces()
         None
     );
 }
+
+#[test]
+fn a_move_waits_for_the_connectors_and_their_offsets() {
+    use StorageTopic::{Copy, Empty, Filled, Missing};
+
+    for (topics, former_offsets, awaited) in [
+        ([Filled, Filled, Empty], None, None),
+        ([Filled, Empty, Filled], Some(Empty), None),
+        ([Filled, Missing, Filled], Some(Empty), Some("'connect.shop.cdc.offsets' with its records")),
+        ([Filled, Empty, Filled], Some(Filled), Some("'connect.shop.cdc.offsets' with its records")),
+        ([Filled, Empty, Filled], None, Some("the former cluster confirms")),
+        ([Empty, Empty, Empty], Some(Missing), Some("'connect.shop.cdc.configs' with its records")),
+        ([Filled, Filled, Copy("shop.copy".to_owned())], None, Some("mirror link 'shop.copy'")),
+    ] {
+        let message = connect(json!({}))
+            .check_move(&topics, former_offsets.as_ref())
+            .err()
+            .map(|verdict| verdict.message);
+        assert_eq!(message.is_some(), awaited.is_some(), "{topics:?}");
+        assert!(message.unwrap_or_default().contains(awaited.unwrap_or_default()), "{topics:?}");
+    }
+}
+
+#[test]
+fn workers_never_run_in_two_clusters() {
+    let (mut connect, mut live) = running(&[("new", &ready()), ("new", &ready())]);
+    connect.status.group_id = Some(connect.group_id());
+    connect.status.external_cluster = Some(Box::default());
+
+    // Returns the StatefulSet's replicas, and whether the spec was applied.
+    let reconcile = |live: &mut Live, inputs: Result<&Inputs, &Verdict>| {
+        let (objects, problem) = connect.desired(live, inputs, &RUNTIME);
+        assert!(problem.is_none() || objects.len() == 1, "the Secret has changed too early");
+
+        let mut set = objects.last().unwrap().to_json();
+        set["metadata"]["uid"] = json!("set");
+        let set = Object::from_json(Kind::StatefulSet, set).unwrap();
+        live.objects.insert(set.id(), set);
+        (live.desired_count(), problem.is_none())
+    };
+    let pending = connect.move_pending("the link is promoted");
+    let moved = inputs("other");
+
+    assert_eq!(reconcile(&mut live, Err(&pending)), (2, false));
+    assert_eq!(reconcile(&mut live, Ok(&moved)), (0, false));
+    assert_eq!(reconcile(&mut live, Ok(&moved)), (0, false));
+
+    live.pods.clear();
+    assert_eq!(reconcile(&mut live, Err(&pending)), (0, false));
+    assert_eq!(reconcile(&mut live, Ok(&moved)), (2, true));
+}

@@ -12,6 +12,8 @@ const MESSAGE_CHARACTERS_MAX: usize = 900;
 pub enum ConnectorError {
     /// There is no `KafkaConnect` of that name, or it is being deleted.
     NoConnect,
+    /// The workers' cluster allows no change.
+    Forbidden(Verdict),
     /// No worker is ready, or none responded. A change may still take effect.
     Unavailable(String),
     /// The workers rebalance, or do not agree yet on which connectors exist.
@@ -42,6 +44,7 @@ impl KafkaConnector {
                     format!("waiting for the workers of KafkaConnect '{connect}'{purpose}: {}", clean(cause));
                 Verdict::reconciling(Reason::ConnectNotReady, message)
             }
+            ConnectorError::Forbidden(verdict) => verdict.clone(),
             ConnectorError::Busy => Verdict::reconciling(
                 Reason::ConnectorChanging,
                 "waiting for the workers to finish a rebalance",

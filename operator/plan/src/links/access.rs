@@ -30,6 +30,18 @@ impl KafkaMirrorLink {
     /// # Errors
     /// The cluster does not allow this namespace to use it as that side.
     pub fn grant<'a>(&self, side: Side, grants: &'a Grants) -> Result<Option<&'a MirrorNamespace>, Verdict> {
+        let grant = self.namespace_grant(side, grants)?;
+        if let Some(cluster) = &grants.external {
+            self.check_external(side, cluster)?;
+        }
+        Ok(grant)
+    }
+
+    fn namespace_grant<'a>(
+        &self,
+        side: Side,
+        grants: &'a Grants,
+    ) -> Result<Option<&'a MirrorNamespace>, Verdict> {
         if self.cluster_of(side).is_none_or(|(namespace, _)| namespace == self.namespace) {
             return Ok(None);
         }
@@ -40,7 +52,7 @@ impl KafkaMirrorLink {
             let message = format!(
                 "spec.{side}: {} does not grant {needed:?} to the links of namespace '{}': add that to \
                  spec.mirrorNamespaces there",
-                self.cluster_name(side),
+                self.cluster_name_as(grants.kind(), side),
                 self.namespace
             );
             Verdict::stalled(Reason::NotGranted, message)
@@ -58,7 +70,14 @@ impl KafkaMirrorLink {
         grants: &Grants,
         stored: Option<&Stored>,
     ) -> Result<Access, Verdict> {
-        let grant = self.grant(side, grants)?;
+        let mut grant = self.grant(side, grants)?.cloned();
+        if let Some(grant) = &mut grant
+            && grants.external.is_some()
+        {
+            grant.access.retain(|access| *access != MirrorAccess::Fence);
+        }
+        let grant = grant.as_ref();
+
         let (namespace, name) = self.cluster_of(side).unwrap_or_default();
         grants.recovery.check_workers(namespace, name)?;
 
@@ -70,7 +89,7 @@ impl KafkaMirrorLink {
         }
 
         if let Some(grant) = grant {
-            self.check_extras(side, grant)?;
+            self.check_extras(side, grant, &self.cluster_name_as(grants.kind(), side))?;
         }
 
         let listener = self.listener(side, cluster)?;
@@ -80,6 +99,8 @@ impl KafkaMirrorLink {
             _ => UserAuthenticationType::ScramSha512,
         });
 
+        // If an external cluster has no authorizer to enforce the grant, the user stalls.
+        let has_acls = cluster.has_authorization || grants.external.is_some();
         let user = kind.map(|kind| KafkaUserSpec {
             cluster: self.spec.side(side).cluster.clone().unwrap_or_default(),
             cluster_namespace: None,
@@ -91,7 +112,7 @@ impl KafkaMirrorLink {
                 renewal_days: None,
                 service_account_name: None,
             }),
-            authorization: cluster.has_authorization.then(|| UserAuthorization {
+            authorization: has_acls.then(|| UserAuthorization {
                 kind: UserAuthorizationType::Simple,
                 acls: self.rights(side, grant, stored),
             }),
@@ -105,8 +126,7 @@ impl KafkaMirrorLink {
     }
 
     /// Refuses the settings that reach beyond the copied topics and groups, unless the grant covers them.
-    fn check_extras(&self, side: Side, grant: &MirrorNamespace) -> Result<(), Verdict> {
-        let cluster = self.cluster_name(side);
+    fn check_extras(&self, side: Side, grant: &MirrorNamespace, cluster: &str) -> Result<(), Verdict> {
         let refuse = |message: String| Err(Verdict::stalled(Reason::NotGranted, message));
         if self.spec.settings.acls.sync {
             return refuse(format!(

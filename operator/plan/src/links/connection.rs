@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use api::kafka_mirror_link::{LinkAuthenticationType, Side};
+use api::kafka_mirror_link::{LinkAuthenticationType, LinkSide, Side};
 use api::mirror_worker::{Endpoint, EndpointAuthentication, EndpointTls};
 use api::{ListenerAuthenticationType, MirrorAccess, SecretKeyRef};
 
@@ -42,8 +42,8 @@ impl fmt::Debug for Connection {
 }
 
 /// Adds the value of a side's field as a file, and returns its name.
-fn add(files: &mut Files, side: Side, field: &str, value: &[u8]) -> String {
-    let name = format!("{side}.{field}");
+fn add(files: &mut Files, prefix: impl fmt::Display, field: &str, value: &[u8]) -> String {
+    let name = format!("{prefix}.{field}");
     files.insert(name.clone(), value.to_vec());
     name
 }
@@ -118,23 +118,46 @@ impl KafkaMirrorLink {
         secrets: &BTreeMap<String, Secret>,
         rules: &SecretRules,
     ) -> Result<Connection, Verdict> {
-        let spec = self.spec.side(side);
+        Connection::to_servers(
+            self.spec.side(side),
+            &format!("spec.{side}"),
+            &side.to_string(),
+            secrets,
+            rules,
+        )
+    }
+}
+
+impl Connection {
+    /// The connection to the bootstrap servers of `spec`, which messages call `path`. The names of its files start with
+    /// `file_prefix` and a dot. `secrets` are those that `spec` names, as far as they exist.
+    ///
+    /// # Errors
+    /// A Secret is missing, or may not be sent to that address.
+    pub fn to_servers(
+        spec: &LinkSide,
+        path: &str,
+        file_prefix: &str,
+        secrets: &BTreeMap<String, Secret>,
+        rules: &SecretRules,
+    ) -> Result<Connection, Verdict> {
         let mut files = Files::new();
         let mut names = BTreeMap::new();
         for (field, source) in spec.secret_refs() {
-            let value = read(&format!("spec.{side}.{field}"), source, secrets.get(&source.name), rules)?;
+            let value =
+                read_secret_value(&format!("{path}.{field}"), source, secrets.get(&source.name), rules)?;
             if let (KEYTAB, Some(principal)) =
-                (field, spec.authentication.as_ref().and_then(|it| it.principal.as_ref()))
+                (field, spec.authentication.as_ref().and_then(|login| login.principal.as_ref()))
             {
                 crate::kerberos::check_login(principal, value).map_err(|error| {
                     let message = format!(
-                        "spec.{side}.{field}: cannot log in with the keytab in Secret '{}': {error}",
+                        "{path}.{field}: cannot log in with the keytab in Secret '{}': {error}",
                         source.name
                     );
                     Verdict::stalled(Reason::SecretInvalid, message)
                 })?;
             }
-            names.insert(field, add(&mut files, side, field, value));
+            names.insert(field, add(&mut files, file_prefix, field, value));
         }
 
         let endpoint = Endpoint {
@@ -159,7 +182,8 @@ impl KafkaMirrorLink {
     }
 }
 
-fn read<'a>(
+/// The value that `field` refers to, if it may be sent to an address of the resource's choice.
+pub(crate) fn read_secret_value<'a>(
     field: &str,
     SecretKeyRef { name, key }: &SecretKeyRef,
     secret: Option<&'a Secret>,

@@ -1,5 +1,6 @@
 //! The plan of links between a cluster in the link's namespace `dr` and others.
 
+mod external;
 mod rights;
 mod status;
 mod workers;

@@ -46,6 +46,9 @@ fn rules_beside<'a>(reader: &api::ObjectMeta, all: impl IntoIterator<Item = &'a 
                 let facts = ClusterFacts::new(&cluster.metadata.name, &cluster.spec, &[], None);
                 rules.cluster_secrets.extend(facts.secret_names);
             }
+            AnyResource::KafkaExternalCluster(cluster) if cluster.metadata.namespace == reader.namespace => {
+                rules.add_external_cluster(&cluster.metadata.name, &cluster.spec);
+            }
             AnyResource::KafkaMirrorLink(link) if link.metadata.namespace == reader.namespace => {
                 rules.add_link(&KafkaMirrorLink::declared(link));
             }

@@ -139,7 +139,7 @@ fn filled(schema: &Value, path: &str, candidates: &mut BTreeSet<String>) -> Valu
 
 #[test]
 fn every_field_of_a_cluster_and_a_link_that_names_a_secret_is_found() {
-    for kind in ["KafkaCluster", "KafkaMirrorLink"] {
+    for kind in ["KafkaCluster", "KafkaExternalCluster", "KafkaMirrorLink"] {
         let crd = api::crds().into_iter().find(|crd| crd["spec"]["names"]["kind"] == kind).unwrap();
         let schema = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"];
 

@@ -39,6 +39,8 @@ pub(super) async fn reach<E: Env>(
     has_deletions: bool,
 ) -> Result<Reached, ConnectorError> {
     let connect = read_connect(context, key, has_deletions).await?;
+    check_mode(context, &connect)?;
+
     let api: Api<Pod> = Api::namespaced(context.kube.clone(), &key.namespace);
     let listed = api.list(&ListParams::default().labels(&connect.selector())).await;
     let mut pods = listed.map_err(|error| unreadable("their pods", &error))?.items;
@@ -75,6 +77,22 @@ pub(super) async fn reach<E: Env>(
         .await
         .map_err(|error| ConnectorError::Unavailable(workers.redactor.redact(&error.to_string())))?;
     Ok(Reached { client, workers, connectors })
+}
+
+/// The workers store each change of a connector in the cluster that they are connected to.
+fn check_mode<E: Env>(context: &Context<E>, connect: &KafkaConnect) -> Result<(), ConnectorError> {
+    let Some(bound) = &connect.status.external_cluster else { return Ok(()) };
+    let key = Key { namespace: bound.namespace.clone(), name: bound.name.clone() };
+
+    match context.clusters.get(&key) {
+        _ if bound.name != connect.spec.cluster => {
+            Err(ConnectorError::Unavailable("they are moving to another cluster".to_owned()))
+        }
+        Some(cluster) => connect.check_mode(&cluster.grants).map_err(ConnectorError::Forbidden),
+        None => {
+            Err(ConnectorError::Unavailable(format!("KafkaExternalCluster '{}' was not found", bound.name)))
+        }
+    }
 }
 
 async fn read_connect<E: Env>(

@@ -6,6 +6,7 @@ use std::time::Duration;
 use env::Env;
 use plan::Reason;
 use plan::connect::{Inputs, KafkaConnect, listed_secret};
+use plan::external::{Target, not_connected};
 use plan::managed::{ClusterAvailability, Verdict};
 use plan::secret_access::Reader;
 use plan::users::Secret;
@@ -26,7 +27,13 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
     let cluster = context.clusters.get(&item.resource.cluster());
     let cluster = cluster.ok_or_else(|| connect.without_brokers(ClusterAvailability::Missing))?;
     connect.check_grant(&cluster.grants)?;
+    connect.check_mode(&cluster.grants)?;
     cluster.grants.recovery.check_workers(connect.cluster_namespace(), &connect.spec.cluster)?;
+
+    let is_external = cluster.grants.external.is_some();
+    if is_external && cluster.client.is_none() {
+        return Err(not_connected(&connect.spec.cluster));
+    }
 
     let client = match &cluster.client {
         _ if cluster.is_deleting => Err(ClusterAvailability::Deleting),
@@ -35,6 +42,17 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
     };
     let client = client.map_err(|state| connect.without_brokers(state))?;
     let mut inputs = Inputs { broker_count: cluster.grants.broker_count, ..Inputs::default() };
+
+    let target = if is_external {
+        Target::External { cluster_id: cluster.cluster_id.as_deref() }
+    } else {
+        Target::Own
+    };
+    inputs.external_cluster = connect.binding_for(target)?;
+    if connect.is_moving(&inputs) {
+        super::storage::check_move(context, connect, &cluster).await?;
+    }
+
     let principal;
     (principal, inputs.connection) = match &connect.spec.user {
         None => ("ANONYMOUS".to_owned(), connect.anonymous_connection(&cluster.users)?),
@@ -47,7 +65,8 @@ pub(super) async fn read<E: Env>(context: &Context<E>, item: &Item<Connects>) ->
     inputs.closed_listener = connect.closed_listener(&cluster.users, &cluster.grants);
     inputs.secrets = listed_secrets(context, connect).await?;
 
-    if cluster.users.enforces_acls && !cluster.grants.super_users.contains(&principal) {
+    // Another Kafka may grant permissions by other means than ACLs.
+    if !is_external && cluster.users.enforces_acls && !cluster.grants.super_users.contains(&principal) {
         let checked = env::timeout(
             &context.env,
             RIGHTS_TIME_MAX,

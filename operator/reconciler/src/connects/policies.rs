@@ -14,7 +14,8 @@ pub(super) async fn check<E: Env>(
     grants: &Grants,
 ) -> Result<(), Verdict> {
     let has_workers = connect.status.group_id.is_some();
-    if has_workers {
+    // The policies of an external cluster apply only to `KafkaTopic`s.
+    if has_workers || grants.external.is_some() {
         return Ok(());
     }
     if grants.policies.is_pending {

@@ -52,6 +52,8 @@ pub(super) async fn update<E: Env>(
         Ok(inputs) => inputs,
         Err(verdict) => return Ok((verdict.clone(), live)),
     };
+    live.external_cluster = inputs.external_cluster.clone();
+
     if let Some((set, revision)) = live.stateful_set().zip(live.completed_revision()) {
         let patch = json!({"metadata": {"resourceVersion": set.resource_version()}, "status": {"currentRevision": revision}});
         let params = PatchParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PatchParams::default() };
@@ -83,6 +85,7 @@ async fn observe<E: Env>(context: &Context<E>, resource: &Resource) -> kube::Res
     let objects = found.into_iter().flatten().collect();
     let mut live =
         Live { uid, objects, pods: workers.items, policy, now: context.timestamp(), ..Live::default() };
+    live.external_cluster = connect.status.external_cluster.clone();
     live.settings = connect.workload_settings(&context.clusters.workload_settings(&resource.cluster()));
     if live.objects.contains_key(&connect.check_id()) {
         live.check_pods = pods.list(&ListParams::default().labels(&connect.check_selector())).await?.items;

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::KafkaUserSpec;
-use api::kafka_mirror_link::Side;
+use api::kafka_mirror_link::{LinkSide, Side};
 use env::Env;
 use plan::ObjectExt;
 use plan::links::{Connection, LinkUser, Stored, UserStep};
 use plan::managed::Verdict;
-use plan::secret_access::Reader;
+use plan::secret_access::{Reader, SecretRules};
+use plan::users::Secret;
 
 use super::Resource;
 use super::objects::{delete, get, kafka_users};
@@ -34,7 +35,7 @@ impl From<Result<Connection, Verdict>> for Prepared {
     }
 }
 
-/// The `KafkaCluster` of a side, if it has one that exists.
+/// The cluster of a side, if it has one that exists.
 pub(super) fn cluster<E: Env>(
     context: &Context<E>,
     resource: &Resource,
@@ -53,8 +54,23 @@ pub(super) async fn prepare<E: Env>(
     stored: Option<&Stored>,
 ) -> kube::Result<Prepared> {
     let link = &resource.object;
-    let Some((namespace, _)) = link.cluster_of(side) else { return external(context, resource, side).await };
-    let access = match cluster(context, resource, side) {
+    let rules = cluster_rules(context, &link.namespace);
+    let Some((namespace, _)) = link.cluster_of(side) else {
+        let secrets = read_secrets(context, &link.namespace, link.spec.side(side), &rules).await?;
+        return Ok(link.external_connection(side, &secrets, &rules).into());
+    };
+
+    // `access` repeats a refusal, which then revokes the link's user.
+    let cluster = cluster(context, resource, side);
+    if let Some(cluster) = &cluster
+        && let Ok(Some(login)) = link.shared_login(side, &cluster.grants)
+    {
+        drop(set_user(context, resource, side, None).await?);
+        let secrets = read_secrets(context, &link.namespace, &login, &rules).await?;
+        return Ok(link.shared_connection(side, &login, &secrets, &rules).into());
+    }
+
+    let access = match cluster {
         Some(cluster) => link.access(side, &cluster.users, &cluster.grants, stored),
         None => Err(link.without_cluster(side)),
     };
@@ -108,18 +124,20 @@ pub(super) async fn set_user<E: Env>(
     })
 }
 
-async fn external<E: Env>(context: &Context<E>, resource: &Resource, side: Side) -> kube::Result<Prepared> {
-    let link = &resource.object;
-    let rules = cluster_rules(context, &link.namespace);
+/// The Secrets that `login` names, as far as they exist in the link's namespace.
+async fn read_secrets<E: Env>(
+    context: &Context<E>,
+    namespace: &str,
+    login: &LinkSide,
+    rules: &SecretRules,
+) -> kube::Result<BTreeMap<String, Secret>> {
     let mut secrets = BTreeMap::new();
-    for (_, source) in link.spec.side(side).secret_refs() {
+    for (_, source) in login.secret_refs() {
         if !secrets.contains_key(&source.name)
-            && let Some(secret) =
-                get_named(context, &rules, Reader::Link, &link.namespace, &source.name).await?
+            && let Some(secret) = get_named(context, rules, Reader::Link, namespace, &source.name).await?
         {
             secrets.insert(source.name.clone(), secret);
         }
     }
-
-    Ok(link.external_connection(side, &secrets, &rules).into())
+    Ok(secrets)
 }
