@@ -1,6 +1,6 @@
 apiVersion: v2
 name: ottla
-description: Kafka for Kubernetes without the JVM. Installs the Ottla operator and the CRDs for KafkaCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect and KafkaConnector resources.
+description: Kafka for Kubernetes without the JVM. Installs the Ottla operator and the CRDs for KafkaCluster, KafkaExternalCluster, KafkaTopic, KafkaUser, KafkaGroup, KafkaSchema, KafkaMirrorLink, KafkaConnect and KafkaConnector resources.
 type: application
 version: 0.4.0
 appVersion: 0.4.0

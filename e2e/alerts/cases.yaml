@@ -661,6 +661,11 @@ KafkaResourcesNotReady:
   fires: 'namespace="ottla", kind="KafkaSchema"'
   series:
     'ottla_operator_schemas{$operator, state="stalled"}': 1x16
+- name: an external cluster refuses the login
+  at: 16m
+  fires: 'namespace="ottla", kind="KafkaExternalCluster"'
+  series:
+    'ottla_operator_external_clusters{$operator, state="stalled"}': 1x16
 - name: a link is reconciling
   at: 16m
   fires: 'namespace="ottla", kind="KafkaMirrorLink"'

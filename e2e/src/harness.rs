@@ -11,6 +11,7 @@ pub mod checkstyle;
 pub mod cluster;
 pub mod compat;
 pub mod conda;
+pub mod console;
 pub mod context;
 pub mod exactly_once;
 pub mod go;

@@ -6,7 +6,7 @@
 # In each namespace whose resources count: a Role there, or one ClusterRole for all.
 watched:
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters, kafkaconnects, kafkagroups]
+  resources: [kafkaclusters, kafkaexternalclusters, kafkaconnects, kafkagroups]
   verbs: [get, list, watch]
 - apiGroups: [ottla.dev]
   resources: [kafkatopics, kafkamirrorlinks, kafkaschemas, kafkaconnectors]  # patch: finalizers
@@ -16,7 +16,7 @@ watched:
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [ottla.dev]
   resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status, kafkaschemas/status,
-    kafkaconnects/status, kafkaconnectors/status, kafkagroups/status]
+    kafkaconnects/status, kafkaconnectors/status, kafkagroups/status, kafkaexternalclusters/status]
   verbs: [patch]
 - apiGroups: [""]
   resources: [namespaces]                         # whether topics go with their whole namespace

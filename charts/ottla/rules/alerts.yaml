@@ -423,6 +423,7 @@ groups:
         label_replace(ottla_operator_topics{state!~"ready|inactive"}, "kind", "KafkaTopic", "", "")
         or label_replace(ottla_operator_users{state!~"ready|inactive"}, "kind", "KafkaUser", "", "")
         or label_replace(ottla_operator_groups{state!~"ready|inactive"}, "kind", "KafkaGroup", "", "")
+        or label_replace(ottla_operator_external_clusters{state!~"ready|inactive"}, "kind", "KafkaExternalCluster", "", "")
         or label_replace(ottla_operator_schemas{state!~"ready|inactive"}, "kind", "KafkaSchema", "", "")
         or label_replace(ottla_operator_mirror_links{state!~"ready|inactive"}, "kind", "KafkaMirrorLink", "", "")
         or label_replace(ottla_operator_connects{state!~"ready|inactive"}, "kind", "KafkaConnect", "", "")
@@ -430,7 +431,7 @@ groups:
     for: 15m
     labels: {severity: warning}
     annotations:
-      summary: Topics, users, groups, schemas, mirror links or Connect workers are not ready.
+      summary: Topics, users, groups, schemas, mirror links, Connect workers or external clusters are not ready.
       description: '{{ $value }} {{ $labels.kind }} resources of the operator in {{ $labels.namespace }} are not ready.'
       runbook_url: docs/runbooks/alerts.md#kafkaresourcesnotready
   - alert: KafkaConnectorNotRunning

@@ -9,12 +9,12 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkagroups, kafkaschemas, kafkaconnects, kafkaconnectors,
+  resources: [kafkaclusters, kafkaexternalclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkagroups, kafkaschemas, kafkaconnects, kafkaconnectors,
     kafkaconnects/scale, kafkaconnectors/scale]
   verbs: [get, list, watch]
 - apiGroups: [ottla.dev]
   resources: [kafkaclusters/status, kafkatopics/status, kafkausers/status, kafkamirrorlinks/status, kafkagroups/status, kafkaschemas/status,
-    kafkaconnects/status, kafkaconnectors/status]
+    kafkaconnects/status, kafkaconnectors/status, kafkaexternalclusters/status]
   verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -27,7 +27,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
 - apiGroups: [ottla.dev]
-  resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkagroups, kafkaschemas, kafkaconnects, kafkaconnectors,
+  resources: [kafkaclusters, kafkaexternalclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkagroups, kafkaschemas, kafkaconnects, kafkaconnectors,
     kafkaconnects/scale, kafkaconnectors/scale]
   verbs: [get, list, watch, create, update, patch, delete, deletecollection]
 {{- end }}

@@ -21,7 +21,7 @@ metadata:
   labels:
     {{- include "ottla.console.labels" $ | nindent 4 }}
 rules:
-- {apiGroups: [ottla.dev], resources: [kafkaclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkagroups, kafkaschemas, kafkaconnects, kafkaconnectors], verbs: [list]}
+- {apiGroups: [ottla.dev], resources: [kafkaclusters, kafkaexternalclusters, kafkatopics, kafkausers, kafkamirrorlinks, kafkagroups, kafkaschemas, kafkaconnects, kafkaconnectors], verbs: [list]}
 - {apiGroups: [""], resources: [pods], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -17,6 +17,7 @@ use crate::packaging::image;
 const NAMESPACE: &str = "ottla-demo";
 /// The names of Ottla's CRDs.
 const CLUSTERS: &str = "kafkaclusters.ottla.dev";
+const EXTERNAL_CLUSTERS: &str = "kafkaexternalclusters.ottla.dev";
 const TOPICS: &str = "kafkatopics.ottla.dev";
 const USERS: &str = "kafkausers.ottla.dev";
 const GROUPS: &str = "kafkagroups.ottla.dev";
@@ -54,6 +55,7 @@ pub fn run(context: &Context, image: Option<&str>, keep: bool) -> Result<()> {
             TOPICS,
             USERS,
             LINKS,
+            EXTERNAL_CLUSTERS,
             GROUPS,
             SCHEMAS,
             CONNECTS,
@@ -186,7 +188,19 @@ impl Cluster {
         self.run("kubectl", &["delete", "namespace", NAMESPACE])?;
         self.run(
             "kubectl",
-            &["delete", "crd", CLUSTERS, TOPICS, USERS, LINKS, GROUPS, SCHEMAS, CONNECTS, CONNECTORS],
+            &[
+                "delete",
+                "crd",
+                CLUSTERS,
+                TOPICS,
+                USERS,
+                LINKS,
+                EXTERNAL_CLUSTERS,
+                GROUPS,
+                SCHEMAS,
+                CONNECTS,
+                CONNECTORS,
+            ],
         )
         .map(drop)
     }

@@ -78,7 +78,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("topics", 120, "KafkaTopic against an API server: scale, errors, drift, a killed operator", &[Kubernetes], super::topics::run),
     Stage::extra("users", 600, "KafkaUser against an API server: logins, ownership, grants, drift, 5,000 users", &[Kubernetes], super::users::run),
     Stage::gate("group-configs", 45, "KafkaGroup against an API server: grants, ownership, a dead-letter queue, a missing CRD", &[Kubernetes], super::group_configs::run),
-    Stage::gate("external-clusters", 60, "resources in an Apache Kafka: observing, adopting, deleting; with --full also refusals, the move and Kafka 3.9", &[Kubernetes, Java], super::external_clusters::run),
+    Stage::gate("external-clusters", 60, "resources in an Apache Kafka: observing, adopting, deleting; with --full also refusals, the move and Kafka 3.9", &[Kubernetes, Java, Curl], super::external_clusters::run),
     Stage::extra("interleavings", 100, "the operator killed between any two calls, on a model of Kubernetes", &[Kubernetes], super::interleavings::run),
     Stage::extra("kubernetes", 75, "the test Kubernetes itself: volumes, addresses, node failures, cleanup", &[Kubernetes], super::kubernetes::run),
     Stage::extra("demo", 480, "cargo demo as a user types it, with and without --kubernetes", &[Kubernetes], super::demo::run),

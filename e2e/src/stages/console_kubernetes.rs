@@ -1,13 +1,12 @@
 //! The stage `console-kubernetes`: the chart's console, and `ottla console CLUSTER` through kubectl.
 
-use std::process::Command;
-
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::scenarios::lab::{LIMIT, Lab, NAMESPACE, text};
 use super::scenarios::runner::{self, INSTALL, Scenario, scenario};
 use super::scenarios::secure::entry;
+use crate::harness::console::{self, Session};
 use crate::harness::context::Context;
 use crate::harness::process::{self, Process};
 use crate::harness::require;
@@ -201,19 +200,8 @@ fn without_resources(lab: &Lab) -> Result<()> {
 
 /// Runs `ottla console` on this machine.
 fn start<'a>(lab: &'a Lab, arguments: &[&str]) -> Result<(Process, Browser<'a>)> {
-    let log = lab.context.scratch("console")?.join("log");
-    let kubectl = lab.kubernetes.kubectl_path();
-    let mut command = Command::new(lab.context.cli()?);
-    command.args(["console", "--listen=127.0.0.1:0", "--output=json"]).args(arguments);
-    command
-        .env("KUBECONFIG", lab.kubernetes.kubeconfig())
-        .env("PATH", kubectl.parent().context("kubectl has no directory")?);
-
-    let console = Process::spawn("ottla console", &mut command, &log)?;
-    let printed: Value = process::wait_for_slowly("the console's URL", LIMIT, || {
-        Ok(std::fs::read_to_string(&log)?.lines().find_map(|line| serde_json::from_str(line).ok()))
-    })?;
-    Ok((console, Browser::new(lab, text(&printed, "/url").to_owned())?))
+    let (console, session) = console::start(lab.context, lab.kubernetes, arguments)?;
+    Ok((console, Browser { lab, session }))
 }
 
 fn record() -> Value {
@@ -221,18 +209,17 @@ fn record() -> Value {
 }
 
 /// Makes the requests of the pages, and keeps their cookies.
-struct Browser<'a> {
+pub(super) struct Browser<'a> {
     lab: &'a Lab<'a>,
-    url: String,
-    cookies: std::path::PathBuf,
+    session: Session,
 }
 
 impl<'a> Browser<'a> {
     fn new(lab: &'a Lab, url: String) -> Result<Self> {
-        Ok(Self { lab, url, cookies: lab.context.scratch("cookies")?.join("jar") })
+        Ok(Self { lab, session: Session::new(lab.context, url)? })
     }
 
-    fn at_pod(lab: &'a Lab) -> Result<Self> {
+    pub(super) fn at_pod(lab: &'a Lab) -> Result<Self> {
         let pods = lab.get_list("pods", "app.kubernetes.io/name=ottla-console")?;
         let pod = pods
             .iter()
@@ -256,16 +243,8 @@ impl<'a> Browser<'a> {
         Ok(())
     }
 
-    fn call(&self, cluster: &str, request: &str, body: Option<Value>) -> Result<Value> {
+    pub(super) fn call(&self, cluster: &str, request: &str, body: Option<Value>) -> Result<Value> {
         let key = if cluster.is_empty() { String::new() } else { format!("{NAMESPACE}/{cluster}") };
-        let mut curl = Command::new("curl");
-        curl.args(["--silent", "--show-error", "--noproxy", "*", "--url-query", &format!("cluster={key}")]);
-        curl.arg("--cookie").arg(&self.cookies).arg("--cookie-jar").arg(&self.cookies);
-        curl.args(body.into_iter().flat_map(|body| ["--json".to_owned(), body.to_string()]));
-        let response = process::run("curl", curl.arg(format!("{}/api/{request}", self.url)), LIMIT)?
-            .success("curl")?
-            .stdout;
-        serde_json::from_str(&response)
-            .with_context(|| format!("the response to {request} is not JSON: {response}"))
+        self.session.call(&key, request, body)
     }
 }

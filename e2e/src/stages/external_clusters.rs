@@ -4,10 +4,12 @@
 //! cluster's spec that it needs.
 
 mod cluster;
+mod export;
 mod kafka;
 mod lab;
 mod moves;
 mod others;
+mod tools;
 mod topics;
 mod users;
 
@@ -21,6 +23,8 @@ use lab::Lab;
 type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
 
 const QUICK: &[Scenario] = &[
+    // First, because it adopts all that the Kafka has.
+    ("applying an export changes nothing", export::round_trip),
     ("mode Observe reports differences and writes nothing", cluster::observe),
     ("a topic is changed only if adopted, and deleted only if allowed", topics::adoption_and_deletion),
     (
@@ -30,6 +34,9 @@ const QUICK: &[Scenario] = &[
 ];
 
 const FULL: &[Scenario] = &[
+    ("an export names what its login may not read", export::missing_permissions),
+    ("the console shows the cluster and its owners", tools::console),
+    ("ottla status and ottla report include the cluster", tools::status_and_report),
     ("an adopted user keeps its password", users::adoption),
     ("the operator's login and reserved users are never changed", users::reserved),
     ("a recreated topic is neither changed nor deleted", topics::recreated),

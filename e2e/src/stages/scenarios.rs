@@ -300,6 +300,7 @@ fn check_crds(lab: &Lab) -> Result<()> {
         "crd/kafkaclusters.ottla.dev",
         "crd/kafkatopics.ottla.dev",
         "crd/kafkausers.ottla.dev",
+        "crd/kafkaexternalclusters.ottla.dev",
         "crd/kafkagroups.ottla.dev",
         "crd/kafkaschemas.ottla.dev",
         "crd/kafkamirrorlinks.ottla.dev",

@@ -66,6 +66,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         lab.fixture.check_log(&[
             "/kafkatopics\"",
             "/kafkausers\"",
+            "/kafkaexternalclusters\"",
             "/kafkagroups\"",
             "/kafkaschemas\"",
             "/kafkaconnects\"",

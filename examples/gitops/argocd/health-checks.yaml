@@ -51,6 +51,7 @@ data:
       return health("Healthy", ready)
     end
     return health("Progressing", ready)
+  resource.customizations.health.ottla.dev_KafkaExternalCluster: *ottla-health
   resource.customizations.health.ottla.dev_KafkaTopic: *ottla-health
   resource.customizations.health.ottla.dev_KafkaUser: *ottla-health
   resource.customizations.health.ottla.dev_KafkaGroup: *ottla-health

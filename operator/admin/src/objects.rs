@@ -7,7 +7,7 @@ pub type Listed = Result<Vec<Value>, String>;
 
 /// One or more clusters, and the objects that may belong to them.
 pub struct Objects {
-    /// The `KafkaCluster`s.
+    /// The `KafkaCluster`s and `KafkaExternalCluster`s.
     pub clusters: Vec<Value>,
     /// The pods of their nodes.
     pub pods: Listed,
@@ -37,6 +37,11 @@ pub fn text(value: &Value) -> &str {
 /// A list of a JSON object; empty if it is absent.
 pub fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// Whether a cluster is a `KafkaExternalCluster`.
+pub fn is_external(cluster: &Value) -> bool {
+    cluster["kind"] == "KafkaExternalCluster"
 }
 
 /// Whether a `KafkaConnector` names this `KafkaConnect`.

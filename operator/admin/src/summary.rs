@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::objects::{Listed, Objects, items, names_cluster, runs_on, text};
+use crate::objects::{Listed, Objects, is_external, items, names_cluster, runs_on, text};
 
 /// The conditions that make up `health`, and repeat the message of `Ready`.
 const OVERALL: [&str; 3] = ["Ready", "Reconciling", "Stalled"];
@@ -14,7 +14,8 @@ pub fn summarize(cluster: &Value, objects: &Objects) -> Value {
     let namespace = &metadata["namespace"];
     let name = &metadata["name"];
     let is_own_pod = |pod: &&Value| {
-        pod["metadata"]["namespace"] == *namespace
+        !is_external(cluster)
+            && pod["metadata"]["namespace"] == *namespace
             && pod["metadata"]["labels"][plan::cluster::CLUSTER] == *name
     };
     let nodes: Option<Vec<Value>> =
@@ -76,7 +77,7 @@ pub fn summarize(cluster: &Value, objects: &Objects) -> Value {
     let registry = status.get("schemaRegistry").map(|registry| {
         json!({"url": registry["url"], "replicas": registry["replicas"], "readyReplicas": registry["readyReplicas"]})
     });
-    json!({
+    let mut summary = json!({
         "namespace": namespace,
         "name": name,
         "health": health,
@@ -102,13 +103,29 @@ pub fn summarize(cluster: &Value, objects: &Objects) -> Value {
         "connects": connects,
         "connectors": connectors,
         "notShown": not_shown,
-    })
+    });
+
+    if is_external(cluster) {
+        let spec = &cluster["spec"];
+        summary["external"] = json!({
+            "bootstrapServers": spec["bootstrapServers"],
+            "mode": spec["mode"].as_str().unwrap_or("Manage"),
+            "allowDeletion": items(&spec["allowDeletion"]),
+            "brokers": status["brokers"],
+        });
+    }
+    summary
 }
 
 /// The health in one word, with its reason and message.
 fn health<'a>(cluster: &'a Value, nodes: Option<&[Value]>) -> (&'static str, &'a str, &'a str) {
     if !cluster["metadata"]["deletionTimestamp"].is_null() {
-        return ("Deleting", "Deleting", "the KafkaCluster is being deleted");
+        let message = if is_external(cluster) {
+            "the KafkaExternalCluster is being deleted"
+        } else {
+            "the KafkaCluster is being deleted"
+        };
+        return ("Deleting", "Deleting", message);
     }
     if !is_observed(cluster) {
         return ("Unknown", "NotObserved", NOT_OBSERVED);

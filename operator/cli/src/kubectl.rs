@@ -62,6 +62,16 @@ impl Kubectl {
         })
     }
 
+    /// The `KafkaCluster` with this name, or else the `KafkaExternalCluster`. Without either, the error is the former's.
+    pub async fn cluster(&self, name: &str) -> Result<serde_json::Value, CommandError> {
+        match self.get(&[&format!("kafkaclusters.ottla.dev/{name}")]).await {
+            Err(missing) if missing.message.contains("(NotFound)") => {
+                self.get(&[&format!("kafkaexternalclusters.ottla.dev/{name}")]).await.or(Err(missing))
+            }
+            found => found,
+        }
+    }
+
     /// Like [`run`](Self::run), with the given standard input.
     pub async fn run_with_stdin(
         &self,

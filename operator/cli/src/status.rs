@@ -35,7 +35,7 @@ Examples:
   ottla status --all-namespaces
   ottla status -b 127.0.0.1:9092")]
 pub struct Status {
-    /// The KafkaCluster
+    /// The KafkaCluster or KafkaExternalCluster
     cluster: Option<String>,
     #[command(flatten)]
     kubectl: Kubectl,

@@ -132,11 +132,22 @@ async fn read(body: Incoming, bytes_max: usize) -> Result<Bytes> {
 /// What anyone may know of a cluster.
 fn describe(console: &Console, target: &Target, headers: &HeaderMap) -> serde_json::Value {
     let session = console.logins.find(target, cookie(target, headers));
-    json!({"key": target.key, "methods": target.methods(), "user": session.and_then(|it| it.user.clone())})
+    let user = session.and_then(|session| session.user.clone());
+
+    let mut described = json!({"key": target.key, "methods": target.methods(), "user": user});
+    if target.is_only_observed() {
+        described["readOnly"] = json!(true);
+    }
+    described
 }
 
 fn session(console: &Console, target: &Target, headers: &HeaderMap) -> Result<Arc<Session>> {
     match target.listeners.first() {
+        None if target.is_external() => Err(Kind::Unavailable.error(format!(
+            "KafkaExternalCluster {} is not connected, or uses Kerberos. See `ottla status`, or start the console with \
+             --command-config.",
+            target.key
+        ))),
         None => Err(Kind::Unavailable.error(format!(
             "KafkaCluster {} has no listener with an address yet. `ottla status` says what it waits for.",
             target.key

@@ -53,6 +53,9 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (true, _) if !call.console.allows_writes => Err(Kind::Refused.error(
             "This console is read-only. To allow changes, set the chart's console.allowWrites (--allow-writes).",
         )),
+        (true, _) if call.target.is_only_observed() => Err(Kind::Refused.error(
+            "This cluster is only observed. To allow changes, set spec.mode of its KafkaExternalCluster to Manage.",
+        )),
         (true, "produce") => produce::send(call).await,
         (true, "reset") => reset::commit(call).await,
         (true, "delete-group-preview") => groups::preview_deletion(call).await,

@@ -20,6 +20,8 @@ pub(crate) use owners::Owner;
 pub enum ObjectKind {
     /// `KafkaCluster`.
     Cluster,
+    /// `KafkaExternalCluster`.
+    ExternalCluster,
     /// `KafkaTopic`.
     Topic,
     /// `KafkaUser`.
@@ -49,6 +51,7 @@ impl ObjectKind {
     pub fn plural(self) -> &'static str {
         match self {
             Self::Cluster => "kafkaclusters",
+            Self::ExternalCluster => "kafkaexternalclusters",
             Self::Topic => "kafkatopics",
             Self::User => "kafkausers",
             Self::Link => "kafkamirrorlinks",
@@ -77,7 +80,7 @@ impl ObjectKind {
             }
             Self::User | Self::Group => &["userNamespaces"],
             Self::Link => &["mirrorNamespaces"],
-            Self::Cluster | Self::Pod => &[],
+            Self::Cluster | Self::ExternalCluster | Self::Pod => &[],
         };
         let mut grants = fields.iter().flat_map(|field| items(&cluster["spec"][field]));
         cluster["metadata"]["namespace"] == namespace
@@ -100,6 +103,20 @@ impl ObjectKind {
                 pick(spec, &["listeners", "topicNamespaces", "userNamespaces", "mirrorNamespaces"]),
                 status.clone(),
             ),
+            Self::ExternalCluster => {
+                let fields = [
+                    "bootstrapServers",
+                    "tls",
+                    "mode",
+                    "allowDeletion",
+                    "topicNamespaces",
+                    "userNamespaces",
+                    "mirrorNamespaces",
+                ];
+                let mut kept = pick(spec, &fields);
+                kept["authentication"] = pick(&spec["authentication"], &["type"]);
+                (kept, status.clone())
+            }
             Self::Topic => {
                 (pick(spec, &["cluster", "clusterNamespace", "topicName"]), pick(status, &["topicId"]))
             }
@@ -119,7 +136,7 @@ impl ObjectKind {
                 (pick(spec, &["nodeName"]), status.clone())
             }
         };
-        json!({"metadata": metadata, "spec": spec, "status": status})
+        json!({"kind": object["kind"], "metadata": metadata, "spec": spec, "status": status})
     }
 }
 
@@ -180,29 +197,54 @@ pub(crate) struct List {
 /// A source, and its last list of each kind.
 pub(crate) struct Resources {
     source: Box<dyn Source>,
-    lists: [Mutex<Option<List>>; 9],
-    /// The last list of clusters that could be read.
+    lists: [Mutex<Option<List>>; 10],
+    /// The last list of each kind of cluster that could be read.
     clusters: parking_lot::Mutex<Option<List>>,
+    external_clusters: parking_lot::Mutex<Option<List>>,
 }
 
 impl Resources {
     pub fn new(source: Box<dyn Source>) -> Self {
-        Self { source, lists: Default::default(), clusters: Default::default() }
+        Self {
+            source,
+            lists: Default::default(),
+            clusters: Default::default(),
+            external_clusters: Default::default(),
+        }
     }
 
     pub fn is_kubernetes(&self) -> bool {
         self.source.is_kubernetes()
     }
 
-    /// The clusters. While Kubernetes is slow or down, they are the last known ones, so that Kafka can still be seen.
+    /// The clusters of both kinds. A failure to list the external ones is logged, and does not hide the others.
     pub async fn clusters(&self) -> List {
-        let known = self.clusters.lock().clone();
-        let is_listing = self.lists[ObjectKind::Cluster as usize].try_lock().is_err();
+        let (mut list, external) = tokio::join!(
+            self.last_known(ObjectKind::Cluster, &self.clusters),
+            self.last_known(ObjectKind::ExternalCluster, &self.external_clusters)
+        );
+        let Ok(own) = &*list.objects else { return list };
+
+        // A `KafkaCluster` wins a name that both kinds have.
+        let has_own_name = |external: &&Value| {
+            own.iter().all(|own| {
+                ["namespace", "name"].iter().any(|key| own["metadata"][key] != external["metadata"][key])
+            })
+        };
+        let all = own.iter().chain(external.objects.iter().flatten().filter(has_own_name));
+        list.objects = Arc::new(Ok(all.cloned().collect()));
+        list
+    }
+
+    /// While Kubernetes is slow or down, the clusters are the `last` known ones, so that Kafka can still be seen.
+    async fn last_known(&self, kind: ObjectKind, last: &parking_lot::Mutex<Option<List>>) -> List {
+        let known = last.lock().clone();
+        let is_listing = self.lists[kind as usize].try_lock().is_err();
         if let Some(known) = known.clone().filter(|_| is_listing) {
             return known;
         }
 
-        let mut list = self.list_within(ObjectKind::Cluster, ObjectKind::Cluster.age_max()).await;
+        let mut list = self.list_within(kind, kind.age_max()).await;
         let Ok(listed) = &*list.objects else { return known.unwrap_or(list) };
         if let Some(known) = known.filter(|_| !list.unlisted.is_empty()) {
             let is_unlisted =
@@ -212,7 +254,7 @@ impl Resources {
             list.objects = Arc::new(Ok(all.cloned().collect()));
         }
 
-        self.clusters.lock().insert(list).clone()
+        last.lock().insert(list).clone()
     }
 
     /// A recent list that has all objects of a cluster.

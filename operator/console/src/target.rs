@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use admin::objects::{items, text};
+use admin::objects::{is_external, items, text};
 use client::Tunnels;
 use model::properties::Properties;
 use security::sasl::Mechanism;
@@ -29,7 +29,7 @@ pub struct Target {
     pub listeners: Vec<Listener>,
     /// The `schema.registry.*` keys, if it has a registry.
     pub registry: Option<PropertyMap>,
-    /// Its `KafkaCluster`, if that is known.
+    /// Its `KafkaCluster` or `KafkaExternalCluster`, if that is known.
     pub object: Option<Value>,
 }
 
@@ -68,6 +68,27 @@ impl Authentication {
 }
 
 impl Listener {
+    /// The listener of a `KafkaExternalCluster`, once the operator has found a Kafka there. Users log in with the same
+    /// mechanism as the operator, and with their own credentials.
+    fn for_external(cluster: &Value) -> Option<Self> {
+        let is_stalled = admin::summary::condition(cluster, "Stalled")["status"] == "True";
+        if cluster["status"]["clusterId"].is_null() || is_stalled {
+            return None;
+        }
+
+        let spec = &cluster["spec"];
+        let authentication = match spec["authentication"]["type"].as_str() {
+            None => None,
+            Some("tls") => Some(Authentication::Certificate),
+            Some(name) => Some(Authentication::for_mechanism(&name.to_uppercase()).ok()?),
+        };
+
+        let mut keys = truststore("", &cluster["status"]["certificates"]);
+        keys.insert(BOOTSTRAP.to_owned(), spec["bootstrapServers"].as_str()?.to_owned());
+        keys.insert(PROTOCOL.to_owned(), transport(spec["tls"].is_object()));
+        Some(Self { keys, authentication, tunnels: None })
+    }
+
     pub fn method(&self) -> Option<Method> {
         Some(match self.authentication? {
             Authentication::Sasl(Mechanism::OAuthBearer) => Method::Token,
@@ -125,6 +146,13 @@ impl Target {
     /// The cluster of a `KafkaCluster`, by its status. A console that needs `tunnels` to the internal listeners
     /// prefers the external ones, and any other the internal ones.
     pub fn for_cluster(cluster: &Value, tunnels: Option<&Arc<dyn Tunnels>>) -> Self {
+        let key = key(text(&cluster["metadata"]["namespace"]), text(&cluster["metadata"]["name"]));
+        if is_external(cluster) {
+            // Its registry has a login of its own, and must not get the users' Kafka passwords.
+            let listeners = Vec::from_iter(Listener::for_external(cluster));
+            return Self { key, listeners, registry: None, object: Some(cluster.clone()) };
+        }
+
         let listener = |status: &Value| {
             let spec = items(&cluster["spec"]["listeners"]).iter().find(|it| it["name"] == status["name"])?;
             let authentication = match spec["authentication"]["type"].as_str() {
@@ -168,7 +196,6 @@ impl Target {
             properties.insert(REGISTRY_URL.to_owned(), url.to_owned());
             properties
         });
-        let key = key(text(&cluster["metadata"]["namespace"]), text(&cluster["metadata"]["name"]));
         Self { key, listeners, registry, object: Some(cluster.clone()) }
     }
 
@@ -187,6 +214,16 @@ impl Target {
             }
             failure => tracing::debug!(?failure, "failed to open a tunnel to the schema registry"),
         }
+    }
+
+    /// Whether a `KafkaExternalCluster` describes it.
+    pub fn is_external(&self) -> bool {
+        self.object.as_ref().is_some_and(is_external)
+    }
+
+    /// Whether its `KafkaExternalCluster` forbids every change.
+    pub fn is_only_observed(&self) -> bool {
+        self.object.as_ref().is_some_and(|cluster| cluster["spec"]["mode"] == "Observe")
     }
 
     /// How users can log in; empty if they do not.

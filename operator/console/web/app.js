@@ -18,7 +18,7 @@ import { schemasPage } from "./pages/schemas.js";
 import { topicsPage } from "./pages/topics.js";
 
 /** @import { Content } from "./lib/dom.js" */
-/** @typedef {{key: string, methods: string[], user: string | null}} Cluster */
+/** @typedef {{key: string, methods: string[], user: string | null, readOnly?: boolean}} Cluster */
 /** @typedef {{version: string, writes: boolean, clusters: Cluster[], unlistedNamespaces: Record<string, string>}} Site */
 
 /** @type {[string, string, (view: View) => Content][]} */
@@ -142,7 +142,7 @@ async function open(known) {
     history.replaceState(null, "", address([known.clusters[0].key, "overview"]));
     return open(known);
   }
-  view.writes = known.writes;
+  view.writes = known.writes && !known.clusters.find(({ key }) => key === view.cluster)?.readOnly;
   main.replaceChildren();
   fill(main, unlisted(known), content(view, known));
   scrollTo(0, 0);

@@ -24,6 +24,7 @@ pub const CLUSTER: Kind = kind(api::API_VERSION, "KafkaCluster", "kafkaclusters"
 pub const TOPIC: Kind = kind(api::API_VERSION, "KafkaTopic", "kafkatopics");
 const USER: Kind = kind(api::API_VERSION, "KafkaUser", "kafkausers");
 const LINK: Kind = kind(api::API_VERSION, "KafkaMirrorLink", "kafkamirrorlinks");
+const EXTERNAL_CLUSTER: Kind = kind(api::API_VERSION, "KafkaExternalCluster", "kafkaexternalclusters");
 const GROUP: Kind = kind(api::API_VERSION, "KafkaGroup", "kafkagroups");
 const SCHEMA: Kind = kind(api::API_VERSION, "KafkaSchema", "kafkaschemas");
 const CONNECT: Kind = kind(api::API_VERSION, "KafkaConnect", "kafkaconnects");
@@ -37,8 +38,9 @@ pub const PDB: Kind = kind("policy/v1", "PodDisruptionBudget", "poddisruptionbud
 pub const LEASE: Kind = kind("coordination.k8s.io/v1", "Lease", "leases");
 pub const SERVICE_ACCOUNT: Kind = kind("v1", "ServiceAccount", "serviceaccounts");
 const POLICY: Kind = kind("networking.k8s.io/v1", "NetworkPolicy", "networkpolicies");
-pub const KINDS: [Kind; 17] = [
+pub const KINDS: [Kind; 18] = [
     CLUSTER,
+    EXTERNAL_CLUSTER,
     TOPIC,
     USER,
     LINK,

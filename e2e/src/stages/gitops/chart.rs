@@ -109,6 +109,7 @@ pub fn roles(lab: &Lab) -> Result<()> {
             "kafkatopics",
             "kafkausers",
             "kafkamirrorlinks",
+            "kafkaexternalclusters",
             "kafkagroups",
             "kafkaschemas",
             "kafkaconnects",

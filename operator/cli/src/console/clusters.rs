@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::Arc;
 
-use admin::objects::{items, text};
+use admin::objects::{is_external, items, text};
 use clap::Args;
 use console::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, Settings, Source};
 use env::machine::Machine;
@@ -18,8 +18,8 @@ use crate::kubectl::Kubectl;
 
 #[derive(Debug, Args)]
 pub struct Clusters {
-    /// A KafkaCluster. Without --bootstrap-server and --command-config, the console uses its external listeners,
-    /// or else kubectl port-forward
+    /// A KafkaCluster or KafkaExternalCluster. Without --bootstrap-server and --command-config, the console uses
+    /// its external listeners, or else kubectl port-forward
     cluster: Option<String>,
     #[command(flatten)]
     kubectl: Kubectl,
@@ -35,7 +35,7 @@ pub struct Clusters {
     /// Have each user log in, with the security.protocol and sasl.mechanism of --command-config
     #[arg(long)]
     login: bool,
-    /// In a pod: show all KafkaClusters that its service account may list
+    /// In a pod: show all clusters that its service account may list
     #[arg(long, conflicts_with_all = ["cluster", "namespace", "context"])]
     in_cluster: bool,
     /// With --in-cluster, only the resources of this namespace; may be repeated
@@ -64,9 +64,14 @@ impl Clusters {
         let resources: Option<Box<dyn Source>> = match (&self.objects, &self.cluster) {
             (Some(path), _) => Some(Box::new(read_objects(path)?)),
             (None, Some(name)) => {
-                let source = ThroughKubectl { kubectl: self.kubectl.clone(), cluster: name.clone() };
-                cluster = source.cluster().await?;
-                Some(Box::new(source))
+                cluster = self.kubectl.cluster(name).await?;
+                let cluster_kind =
+                    if is_external(&cluster) { ObjectKind::ExternalCluster } else { ObjectKind::Cluster };
+                Some(Box::new(ThroughKubectl {
+                    kubectl: self.kubectl.clone(),
+                    cluster: name.clone(),
+                    cluster_kind,
+                }))
             }
             _ if self.in_cluster => {
                 let source = ApiServer::new(&self.watch_namespace);
@@ -111,7 +116,8 @@ impl Clusters {
             if !cluster.is_null() && found != expected {
                 let name = text(&cluster["metadata"]["name"]);
                 let message = format!(
-                    "the brokers are of cluster {found}, but KafkaCluster {name} has the id '{expected}'"
+                    "the brokers are of cluster {found}, but {} {name} has the id '{expected}'",
+                    text(&cluster["kind"])
                 );
                 return Err(CommandError::new(message, format!("ottla status {name}")));
             }
@@ -137,20 +143,24 @@ fn read_objects(path: &Path) -> Result<Manifest, CommandError> {
         .map_err(|error| CommandError::new(format!("cannot read {}: {error}", path.display()), "ottla up"))
 }
 
-/// One `KafkaCluster` and what may belong to it.
+/// One cluster, of either kind, and what may belong to it.
 struct ThroughKubectl {
     kubectl: Kubectl,
     cluster: String,
+    cluster_kind: ObjectKind,
 }
 
 impl ThroughKubectl {
     async fn cluster(&self) -> Result<Value, CommandError> {
-        self.kubectl.get(&[&format!("kafkaclusters.ottla.dev/{}", self.cluster)]).await
+        self.kubectl.get(&[&format!("{}.ottla.dev/{}", self.cluster_kind.plural(), self.cluster)]).await
     }
 
     async fn objects(&self, kind: ObjectKind) -> Result<Value, CommandError> {
         let (name, grant) = match kind {
-            ObjectKind::Cluster => return Ok(serde_json::json!({"items": [self.cluster().await?]})),
+            _ if kind == self.cluster_kind => {
+                return Ok(serde_json::json!({"items": [self.cluster().await?]}));
+            }
+            ObjectKind::Cluster | ObjectKind::ExternalCluster => return Ok(serde_json::json!({"items": []})),
             ObjectKind::Pod => return self.kubectl.get(&["pods", "--selector", POD_SELECTOR]).await,
             ObjectKind::Topic => ("kafkatopics.ottla.dev", "topicNamespaces"),
             ObjectKind::User => ("kafkausers.ottla.dev", "userNamespaces"),

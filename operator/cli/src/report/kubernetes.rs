@@ -3,17 +3,18 @@
 
 use std::collections::BTreeSet;
 
-use admin::objects::{items, text};
+use admin::objects::{is_external, items, text};
 use futures::future::join_all;
 use serde_json::{Value, json};
 
 use super::collection::Collection;
 use crate::kubectl::Kubectl;
 
-const RESOURCES: [&str; 8] = [
+const RESOURCES: [&str; 9] = [
     "kafkaclusters.ottla.dev",
     "kafkaconnectors.ottla.dev",
     "kafkaconnects.ottla.dev",
+    "kafkaexternalclusters.ottla.dev",
     "kafkagroups.ottla.dev",
     "kafkamirrorlinks.ottla.dev",
     "kafkaschemas.ottla.dev",
@@ -78,7 +79,8 @@ async fn collect_status(kubectl: &Kubectl, collection: &mut Collection) {
         Err(failure) => return collection.add_gap("status", &failure.message),
     };
     for cluster in &objects.clusters {
-        let path = format!("status/{}.txt", text(&cluster["metadata"]["name"]));
+        let directory = if is_external(cluster) { "status/external" } else { "status" };
+        let path = format!("{directory}/{}.txt", text(&cluster["metadata"]["name"]));
         collection.add_status(&path, admin::summary::summarize(cluster, &objects));
     }
 

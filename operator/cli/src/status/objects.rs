@@ -4,7 +4,7 @@ pub use admin::objects::Objects;
 use serde_json::Value;
 
 use super::{items, text};
-use crate::failure::CommandError;
+use crate::failure::{CommandError, note};
 use crate::kubectl::Kubectl;
 
 /// Reads the named cluster, or else all of them.
@@ -14,8 +14,8 @@ pub async fn read(
     all_namespaces: bool,
 ) -> Result<Objects, CommandError> {
     let clusters = match name {
-        Some(name) => vec![kubectl.get(&[&format!("kafkaclusters.ottla.dev/{name}")]).await?],
-        None => list(kubectl, &["kafkaclusters.ottla.dev"], all_namespaces).await?,
+        Some(name) => vec![kubectl.cluster(name).await?],
+        None => list_clusters(kubectl, all_namespaces).await?,
     };
     if clusters.is_empty() {
         return Err(if all_namespaces {
@@ -51,9 +51,7 @@ pub async fn read(
     // An installation from before these kinds lacks their CRDs.
     let [groups, schemas, connects, connectors] =
         [groups, schemas, connects, connectors].map(|listed| match listed {
-            (Err(failure), _) if failure.message.contains("doesn't have a resource type") => {
-                (Ok(Vec::new()), false)
-            }
+            (Err(failure), _) if lacks_crd(&failure) => (Ok(Vec::new()), false),
             listed => listed,
         });
 
@@ -73,6 +71,29 @@ pub async fn read(
         connects: listed(connects.0),
         connectors: listed(connectors.0),
     })
+}
+
+/// The clusters of both kinds. A role from before `KafkaExternalCluster` still gets the others.
+async fn list_clusters(kubectl: &Kubectl, all_namespaces: bool) -> Result<Vec<Value>, CommandError> {
+    let (own, external) = tokio::join!(
+        list(kubectl, &["kafkaclusters.ottla.dev"], all_namespaces),
+        list(kubectl, &["kafkaexternalclusters.ottla.dev"], all_namespaces)
+    );
+
+    let mut clusters = own?;
+    match external {
+        Ok(external) => clusters.extend(external),
+        Err(failure) if lacks_crd(&failure) => {}
+        Err(failure) => note(&format!(
+            "warning: external clusters are not shown: {}",
+            super::screen::printable(&failure.message)
+        )),
+    }
+    Ok(clusters)
+}
+
+fn lacks_crd(failure: &CommandError) -> bool {
+    failure.message.contains("doesn't have a resource type")
 }
 
 async fn list(kubectl: &Kubectl, what: &[&str], all_namespaces: bool) -> Result<Vec<Value>, CommandError> {

@@ -42,7 +42,11 @@ pub fn list(clusters: &[Value]) -> String {
         };
         let mut cells =
             ["namespace", "name", "health", "reason"].map(|field| printable(text(&cluster[field]))).to_vec();
-        cells.push(format!("{}/{}", sum("ready"), sum("replicas")));
+        cells.push(if cluster["external"].is_null() {
+            format!("{}/{}", sum("ready"), sum("replicas"))
+        } else {
+            "external".to_owned()
+        });
         cells.extend(
             ["topics", "users", "links", "schemas", "connectors"]
                 .map(|kind| ready_of(&cluster[kind]).unwrap_or_else(|| "?".into())),
@@ -113,7 +117,9 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         screen.entry("Health", &format!("{health} ({reason}): {message}"), lines)
     }
 
-    if cluster["brokers"].is_null() {
+    if let Some(kafka) = cluster.get("external") {
+        external(&mut screen, kafka);
+    } else if cluster["brokers"].is_null() {
         nodes_and_listeners(&mut screen, cluster);
     } else {
         brokers(&mut screen, cluster);
@@ -215,6 +221,20 @@ fn is_blocking(cluster: &Value) -> bool {
     ];
     ["Reconciling", "Stalled"].contains(&text(&cluster["health"]))
         && !steps.iter().any(|step| cluster["reason"] == step.as_str())
+}
+
+fn external(screen: &mut Screen, kafka: &Value) {
+    let brokers = kafka["brokers"].as_u64().map(|count| counted(count as usize, "broker"));
+    let brokers = brokers.unwrap_or_else(|| "brokers unknown".to_owned());
+    screen.entry("External", &format!("{}  {brokers}", text(&kafka["bootstrapServers"])), 2);
+
+    let mode = text(&kafka["mode"]);
+    let effect = match items(&kafka["allowDeletion"]) {
+        _ if mode == "Observe" => "writes nothing".to_owned(),
+        [] => "deletes nothing".to_owned(),
+        allowed => format!("may delete {}", join(allowed.iter().map(text))),
+    };
+    screen.entry("Mode", &format!("{mode}: the operator {effect}"), 1);
 }
 
 fn nodes_and_listeners(screen: &mut Screen, cluster: &Value) {

@@ -133,7 +133,7 @@ export function openDialog(title, button, action, ...content) {
 
 /** @type {() => HTMLElement} */
 export const readOnlyNotice = () =>
-  notice("plain", "This console is read-only. Whoever runs it can allow changes with the chart's console.allowWrites.");
+  notice("plain", "This console is read-only. Whoever runs it can allow changes with the chart's console.allowWrites, except in an external cluster that is only observed.");
 
 /** @type {() => HTMLInputElement} The box in which a deletion is confirmed with a name. */
 export const confirmationBox = () => h("input", { autocomplete: "off", autocapitalize: "off", spellcheck: "false" });

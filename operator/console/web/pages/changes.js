@@ -28,6 +28,7 @@ import { badge, card, code, heading, muted, notice, progress } from "../lib/widg
  * @property {Plan | null} plan
  * @property {{warnings?: string[]} | null} balancing
  * @property {string[]} notShown
+ * @property {{mode: string}} [external]
  */
 /** @typedef {{id: number, state: string, pod: string | null, podState: string | null, reasons: string[], replicas: number, outOfSync: number}} Node */
 /** @typedef {[number, number] | null} Copied */
@@ -76,7 +77,7 @@ function loads(brokers) {
  * @param {Operator} operator
  * @returns {Content}
  */
-function plan({ health, reason, message, plan, balancing, conditions, notShown }) {
+function plan({ health, reason, message, plan, balancing, conditions, notShown, external }) {
   const moves = plan?.moves;
   const eta = moves?.seconds ? `, for at least ${duration(moves.seconds)}` : "";
   const steps = [
@@ -95,7 +96,7 @@ function plan({ health, reason, message, plan, balancing, conditions, notShown }
     h("p", {}, message),
     steps.length > 0 && h("ul", {}, steps.map((step) => h("li", {}, step))),
     moves?.brokers && loads(moves.brokers),
-    !plan && h("p", {}, muted("No change is planned.")),
+    !plan && h("p", {}, muted(external ? "This is an external cluster: the operator neither restarts nor scales its brokers." : "No change is planned.")),
   );
 }
 
@@ -110,7 +111,7 @@ function restart({ nodes, operator }) {
   /** @type {(node: Node) => Content} */
   const inSync = ({ state, replicas, outOfSync }) =>
     replicas > 0 && (state !== "down" || outOfSync > 0) ? [progress("Replicas in sync", replicas - outOfSync, replicas), ` ${replicas - outOfSync} of ${replicas}`] : UNKNOWN;
-  const text = `${ready} of ${counted(nodes.length, "node")} ${ready === 1 ? "is" : "are"} ready${operator ? " and up to date" : ""}.`;
+  const text = `${ready} of ${counted(nodes.length, "node")} ${ready === 1 ? "is" : "are"} ready${operator && !operator.external ? " and up to date" : ""}.`;
   return card(
     "Rolling restart",
     h("p", { class: "row" }, ready < nodes.length ? progress("Nodes that are ready", ready, nodes.length) : "No restart is in progress.", h("span", {}, text)),
