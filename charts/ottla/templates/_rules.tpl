@@ -4,6 +4,7 @@
   - ottla.dev
   resources:
   - kafkaclusters
+  - kafkaexternalclusters
   - kafkaconnects
   - kafkagroups
   verbs:
@@ -44,6 +45,7 @@
   - kafkaconnects/status
   - kafkaconnectors/status
   - kafkagroups/status
+  - kafkaexternalclusters/status
   verbs:
   - patch
 - apiGroups:
