@@ -46,9 +46,9 @@ impl<E: Env> Client<E> {
             )
         };
 
-        let response = self
-            .call(Route::Any, i16::MAX, |_| DescribeUserScramCredentialsRequest { users: None }, check)
-            .await?;
+        // Null also means all users, but Apache Kafka never responds to that if the client lacks the permission.
+        let build = |_| DescribeUserScramCredentialsRequest { users: Some(Vec::new()) };
+        let response = self.call(Route::Any, i16::MAX, build, check).await?;
         let users = response.results.into_iter().map(|user| {
             let credentials = user.credential_infos.iter();
             (
