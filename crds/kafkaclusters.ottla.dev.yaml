@@ -131,19 +131,171 @@ spec:
                   message: write one user in each entry, without ';', control characters, or white space at either end
                   reason: FieldValueForbidden
                   rule: "!has(self.superUsers) || self.superUsers.all(user, user != 'User:' && !user.matches('[;\\\\p{Cc}]|^(User:)?\\\\pZ|\\\\pZ$'))"
+              bootstrapServices:
+                description: Further bootstrap Services, such as those of the cluster that this one replaces. A change restarts no pod.
+                items:
+                  description: A further Service through which clients bootstrap.
+                  properties:
+                    listener:
+                      description: The listener that it leads to. If not set, all listeners of the type `internal`.
+                      maxLength: 11
+                      minLength: 1
+                      type: string
+                    name:
+                      description: Name of the Service, in the cluster's namespace.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                    state:
+                      default: Prepared
+                      description: |-
+                        Whether it leads to this cluster yet.
+                        Prepared: The listeners' certificates have its names. An existing Service is not changed.
+                        Active: It selects this cluster's brokers. An existing Service must have no owner; it keeps its addresses, and
+                        the operator never deletes it.
+                      enum:
+                      - Prepared
+                      - Active
+                      type: string
+                  required:
+                  - name
+                  type: object
+                  x-kubernetes-validations:
+                  - fieldPath: .name
+                    message: "this is not the name of a Service: use lower-case letters, digits and '-', without a namespace or port"
+                    reason: FieldValueForbidden
+                    rule: self.name.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?$')
+                maxItems: 16
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               certificateAuthorities:
-                description: Settings of the CAs that the operator creates for listeners and client certificates.
+                description: Settings of the CAs that the operator creates or imports for listeners and client certificates.
                 properties:
+                  clients:
+                    description: An existing CA to use as the clients CA, so that clients keep their certificates.
+                    properties:
+                      ca:
+                        description: The CA's certificate, followed by those of its issuers, if any.
+                        properties:
+                          key:
+                            description: Key in the Secret. Defaults to `ca.crt`.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          secretName:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - secretName
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .secretName
+                          message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                        - fieldPath: .key
+                          message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'"
+                          reason: FieldValueForbidden
+                          rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
+                      privateKey:
+                        description: The CA's private key.
+                        properties:
+                          key:
+                            description: Key in the Secret. Defaults to `ca.key`.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          secretName:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - secretName
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .secretName
+                          message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                        - fieldPath: .key
+                          message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'"
+                          reason: FieldValueForbidden
+                          rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
+                    required:
+                    - ca
+                    - privateKey
+                    type: object
+                  listener:
+                    description: An existing CA to use as the listener CA, so that clients keep their trust stores.
+                    properties:
+                      ca:
+                        description: The CA's certificate, followed by those of its issuers, if any.
+                        properties:
+                          key:
+                            description: Key in the Secret. Defaults to `ca.crt`.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          secretName:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - secretName
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .secretName
+                          message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                        - fieldPath: .key
+                          message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'"
+                          reason: FieldValueForbidden
+                          rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
+                      privateKey:
+                        description: The CA's private key.
+                        properties:
+                          key:
+                            description: Key in the Secret. Defaults to `ca.key`.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          secretName:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - secretName
+                        type: object
+                        x-kubernetes-validations:
+                        - fieldPath: .secretName
+                          message: "this is not the name of a Secret: use lower-case letters, digits, '-' and '.'"
+                          reason: FieldValueForbidden
+                          rule: self.secretName.matches('^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                        - fieldPath: .key
+                          message: "this is not a key of a Secret: use letters, digits, '-', '_' and '.', and do not start with '.'"
+                          reason: FieldValueForbidden
+                          rule: "!has(self.key) || self.key.matches('^[A-Za-z0-9_-][A-Za-z0-9._-]*$')"
+                    required:
+                    - ca
+                    - privateKey
+                    type: object
                   overlap:
+                    default: 720h
                     description: |-
                       The time that clients have to follow the replacement of a CA, for example `30m` or `168h`. A new
                       listener CA is published for this long before it is used, and a replaced CA is trusted for this long
-                      afterwards. Without `certificateAuthorities` it is `720h`.
+                      afterwards.
                     maxLength: 5
                     minLength: 2
                     type: string
-                required:
-                - overlap
                 type: object
                 x-kubernetes-validations:
                 - fieldPath: .overlap
@@ -2934,6 +3086,10 @@ spec:
               message: a restore needs spec.remoteStorage with the bucket and prefix of the original cluster
               reason: FieldValueForbidden
               rule: "!has(self.restore) || has(self.remoteStorage)"
+            - fieldPath: .bootstrapServices
+              message: "an entry names a listener that the cluster does not have: use a name from spec.listeners"
+              reason: FieldValueForbidden
+              rule: "!has(self.bootstrapServices) || self.bootstrapServices.all(service, !has(service.listener) || self.listeners.exists(listener, listener.name == service.listener))"
           status:
             default: {}
             description: Observed state of a `KafkaCluster`.

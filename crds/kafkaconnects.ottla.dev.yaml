@@ -67,7 +67,9 @@ spec:
                   running workers restart only if it succeeds.
                 type: boolean
               cluster:
-                description: Name of the `KafkaCluster` that the workers use. Immutable once they have been created.
+                description: |-
+                  Name of the `KafkaCluster` or `KafkaExternalCluster` that the workers use. Immutable once they have been
+                  created in a `KafkaCluster`.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -510,6 +512,23 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              externalCluster:
+                description: The `KafkaExternalCluster` that has these topics. While it is set, `spec.cluster` can be changed.
+                properties:
+                  clusterId:
+                    description: Kafka cluster ID.
+                    type: string
+                  name:
+                    description: Name of the `KafkaExternalCluster`.
+                    type: string
+                  namespace:
+                    description: Namespace of the `KafkaExternalCluster`.
+                    type: string
+                required:
+                - name
+                - namespace
+                - clusterId
+                type: object
               groupId:
                 description: The workers' group, once they have been created.
                 type: string
@@ -556,11 +575,11 @@ spec:
         - fieldPath: .spec.cluster
           message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden
-          rule: "(has(self.spec.cluster) ? self.spec.cluster : '') == (has(oldSelf.spec.cluster) ? oldSelf.spec.cluster : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
+          rule: "(has(self.spec.cluster) ? self.spec.cluster : '') == (has(oldSelf.spec.cluster) ? oldSelf.spec.cluster : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId) || has(oldSelf.status.externalCluster)"
         - fieldPath: .spec.clusterNamespace
           message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden
-          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
+          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId) || has(oldSelf.status.externalCluster)"
         - fieldPath: .spec.groupId
           message: "the workers would lose their connectors and offsets: restore the previous value, or delete and create the KafkaConnect"
           reason: FieldValueForbidden

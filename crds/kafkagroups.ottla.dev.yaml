@@ -47,7 +47,9 @@ spec:
             description: Desired configs of a group. The resource never creates or deletes the group, and never changes its offsets.
             properties:
               cluster:
-                description: Name of the group's `KafkaCluster`. Immutable once the configs are applied.
+                description: |-
+                  Name of the group's `KafkaCluster` or `KafkaExternalCluster`. Immutable once the configs are applied in a
+                  `KafkaCluster`.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -124,6 +126,23 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              externalCluster:
+                description: The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
+                properties:
+                  clusterId:
+                    description: Kafka cluster ID.
+                    type: string
+                  name:
+                    description: Name of the `KafkaExternalCluster`.
+                    type: string
+                  namespace:
+                    description: Namespace of the `KafkaExternalCluster`.
+                    type: string
+                required:
+                - name
+                - namespace
+                - clusterId
+                type: object
               groupId:
                 description: The group, once this resource has applied its configs.
                 type: string
@@ -140,11 +159,11 @@ spec:
         - fieldPath: .spec.cluster
           message: "a group cannot move to another cluster: restore the previous value, or create another KafkaGroup"
           reason: FieldValueForbidden
-          rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.groupId)
+          rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.groupId) || has(oldSelf.status.externalCluster)
         - fieldPath: .spec.clusterNamespace
           message: "a group cannot move to another cluster: restore the previous value, or create another KafkaGroup"
           reason: FieldValueForbidden
-          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId)"
+          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.groupId) || has(oldSelf.status.externalCluster)"
         - fieldPath: .spec.groupId
           message: "a group cannot be renamed: restore the previous id, or create another KafkaGroup"
           reason: FieldValueForbidden

@@ -451,7 +451,7 @@ spec:
                     minLength: 1
                     type: string
                   cluster:
-                    description: Name of a `KafkaCluster`. The operator provides the credentials.
+                    description: Name of a `KafkaCluster`, or for a source also of a `KafkaExternalCluster`. The operator provides the credentials.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -724,7 +724,7 @@ spec:
                     minLength: 1
                     type: string
                   cluster:
-                    description: Name of a `KafkaCluster`. The operator provides the credentials.
+                    description: Name of a `KafkaCluster`, or for a source also of a `KafkaExternalCluster`. The operator provides the credentials.
                     maxLength: 253
                     minLength: 1
                     type: string

@@ -62,8 +62,8 @@ spec:
                 type: integer
               cluster:
                 description: |-
-                  Name of the `KafkaCluster` whose schema registry has the subject. Immutable once the schema is
-                  registered.
+                  Name of the `KafkaCluster` or `KafkaExternalCluster` whose schema registry has the subject. Immutable once
+                  the schema is registered in a `KafkaCluster`.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -228,6 +228,23 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              externalCluster:
+                description: The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
+                properties:
+                  clusterId:
+                    description: Kafka cluster ID.
+                    type: string
+                  name:
+                    description: Name of the `KafkaExternalCluster`.
+                    type: string
+                  namespace:
+                    description: Namespace of the `KafkaExternalCluster`.
+                    type: string
+                required:
+                - name
+                - namespace
+                - clusterId
+                type: object
               id:
                 description: |-
                   The id of the schema, which records carry. While a change waits or is refused, it is that of the
@@ -271,11 +288,11 @@ spec:
         - fieldPath: .spec.cluster
           message: "a subject cannot move to another cluster: restore the previous value, or create another KafkaSchema"
           reason: FieldValueForbidden
-          rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.id)
+          rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.id) || has(oldSelf.status.externalCluster)
         - fieldPath: .spec.clusterNamespace
           message: "a subject cannot move to another cluster: restore the previous value, or create another KafkaSchema"
           reason: FieldValueForbidden
-          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.id)"
+          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.id) || has(oldSelf.status.externalCluster)"
         - fieldPath: .spec.subject
           message: "a subject cannot be renamed: restore the previous name, or create another KafkaSchema"
           reason: FieldValueForbidden

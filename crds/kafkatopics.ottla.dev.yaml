@@ -60,7 +60,9 @@ spec:
                   spec. With `drift.mode: Observe`, the adopted topic is left unchanged until the spec changes.
                 type: boolean
               cluster:
-                description: Name of the `KafkaCluster` that the topic belongs to. Immutable once the topic exists.
+                description: |-
+                  Name of the `KafkaCluster` or `KafkaExternalCluster` that the topic belongs to. Immutable once the topic
+                  exists in a `KafkaCluster`.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -311,9 +313,26 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              externalCluster:
+                description: The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
+                properties:
+                  clusterId:
+                    description: Kafka cluster ID.
+                    type: string
+                  name:
+                    description: Name of the `KafkaExternalCluster`.
+                    type: string
+                  namespace:
+                    description: Namespace of the `KafkaExternalCluster`.
+                    type: string
+                required:
+                - name
+                - namespace
+                - clusterId
+                type: object
               inheritedConfig:
                 description: |-
-                  The config keys that keep their restored values, or those that a topic with state needs, until
+                  The config keys that keep their restored or moved values, or those that a topic with state needs, until
                   `spec.config` sets them.
                 items:
                   type: string
@@ -379,6 +398,12 @@ spec:
                 required:
                 - phase
                 type: object
+              revertedAt:
+                description: "In an external cluster: the last times at which another client's change was reverted, in RFC 3339 format."
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               topicId:
                 description: Kafka topic ID.
                 type: string
@@ -397,11 +422,11 @@ spec:
         - fieldPath: .spec.cluster
           message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic"
           reason: FieldValueForbidden
-          rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.topicId)
+          rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.topicId) || has(oldSelf.status.externalCluster)
         - fieldPath: .spec.clusterNamespace
           message: "a topic cannot move to another cluster: restore the previous value, or create another KafkaTopic"
           reason: FieldValueForbidden
-          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.topicId)"
+          rule: "(has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || !has(oldSelf.status) || !has(oldSelf.status.topicId) || has(oldSelf.status.externalCluster)"
         - fieldPath: .spec.topicName
           message: "a topic cannot be renamed: restore the previous name, or create another KafkaTopic"
           reason: FieldValueForbidden

@@ -290,7 +290,9 @@ spec:
                 - type
                 type: object
               cluster:
-                description: Name of the `KafkaCluster` that the user belongs to. Immutable once the user exists.
+                description: |-
+                  Name of the `KafkaCluster` or `KafkaExternalCluster` that the user belongs to. Immutable once the user
+                  exists in a `KafkaCluster`.
                 maxLength: 253
                 minLength: 1
                 type: string
@@ -468,6 +470,23 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              externalCluster:
+                description: The `KafkaExternalCluster` that this status is about. While it is set, `spec.cluster` can be changed.
+                properties:
+                  clusterId:
+                    description: Kafka cluster ID.
+                    type: string
+                  name:
+                    description: Name of the `KafkaExternalCluster`.
+                    type: string
+                  namespace:
+                    description: Namespace of the `KafkaExternalCluster`.
+                    type: string
+                required:
+                - name
+                - namespace
+                - clusterId
+                type: object
               managed:
                 description: What this resource owns of the principal, and deletes with it.
                 items:
@@ -516,11 +535,11 @@ spec:
         - fieldPath: .spec.cluster
           message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser"
           reason: FieldValueForbidden
-          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster"
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || self.spec.cluster == oldSelf.spec.cluster || has(oldSelf.status.externalCluster)"
         - fieldPath: .spec.clusterNamespace
           message: "a user cannot move to another cluster: restore the previous value, or create another KafkaUser"
           reason: FieldValueForbidden
-          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '')"
+          rule: "!has(oldSelf.status) || !has(oldSelf.status.username) || (has(self.spec.clusterNamespace) ? self.spec.clusterNamespace : '') == (has(oldSelf.spec.clusterNamespace) ? oldSelf.spec.clusterNamespace : '') || has(oldSelf.status.externalCluster)"
         - fieldPath: .spec.userName
           message: "a user cannot be renamed: restore the previous name, or create another KafkaUser"
           reason: FieldValueForbidden

@@ -51,7 +51,7 @@ const FULL: &[Scenario] = &[
     ("neither a restart nor the cluster's deletion writes anything", cluster::restart_and_deletion),
     ("resources move to a KafkaCluster and delete nothing", moves::to_own_cluster),
     ("a KafkaCluster with the same name takes no resource", moves::same_name),
-    ("a KafkaCluster's resources work without the CRD", moves::without_crd),
+    ("old CRDs are named, and a KafkaCluster's resources work with them", moves::without_crd),
 ];
 
 pub fn run(context: &Context) -> Result<Tally> {

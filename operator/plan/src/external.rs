@@ -193,6 +193,14 @@ pub fn not_connected(cluster: &str) -> Verdict {
     Verdict::reconciling(Reason::ClusterNotReady, message)
 }
 
+/// The verdict on a resource whose CRD, named by its plural, drops `status.externalCluster`.
+pub fn crd_outdated(plural: &str) -> Verdict {
+    let message = format!(
+        "the CRD {plural}.ottla.dev is too old for a {KIND}: apply the CRDs of this operator's version"
+    );
+    Verdict::stalled(Reason::NotPossible, message)
+}
+
 /// The verdict on a request that the login may not send. `needs` names the permissions of the resource's kind.
 pub fn permission_denied(cluster: &str, needs: &str, error: &str) -> Verdict {
     let message = format!("the login of {KIND} '{cluster}' lacks a permission: allow it {needs} ({error})");

@@ -92,7 +92,7 @@ pub(super) fn connections(lab: &mut Lab<'_>) -> Result<()> {
 
 pub(super) fn restart_and_deletion(lab: &mut Lab<'_>) -> Result<()> {
     lab.configure("")?;
-    lab.kubectl("delete okt,oku,okg,oks --all --all-namespaces")?;
+    lab.kubectl("delete okt,oku,okg,oks --all")?;
     lab.configure("allowDeletion: [Topics, Users]")?;
     lab.apply("KafkaTopic", "survivor", "partitions: 1")?;
     lab.apply("KafkaUser", "survivor", SCRAM)?;

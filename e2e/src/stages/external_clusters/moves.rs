@@ -74,6 +74,16 @@ pub(super) fn same_name(lab: &mut Lab<'_>) -> Result<()> {
 
 /// As after an upgrade of the operator alone.
 pub(super) fn without_crd(lab: &mut Lab<'_>) -> Result<()> {
+    let path = "/spec/versions/0/schema/openAPIV3Schema";
+    let removals = ["x-kubernetes-validations", "properties/status/properties/externalCluster"]
+        .map(|field| serde_json::json!({"op": "remove", "path": format!("{path}/{field}")}));
+    lab.kubectl(&format!(
+        "patch crd kafkagroups.ottla.dev --type=json -p '{}'",
+        serde_json::json!(removals)
+    ))?;
+    lab.apply("KafkaGroup", "unbound", "groupId: unbound")?;
+    lab.expect("okg/unbound", "NotPossible", "too old")?;
+
     lab.kubectl("delete crd kafkaexternalclusters.ottla.dev")?;
     lab.fixture.stop_operator()?;
     lab.fixture.start_operator()?;

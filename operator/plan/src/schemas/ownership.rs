@@ -100,7 +100,8 @@ impl KafkaSchema {
             ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotReady,
                 format!(
-                    "the subject will be deleted once the brokers of KafkaCluster '{}' respond",
+                    "the subject will be deleted once the brokers of {} '{}' respond",
+                    self.cluster_kind(),
                     self.spec.cluster
                 ),
             )),

@@ -219,7 +219,10 @@ impl KafkaTopic {
             ClusterAvailability::Stopped => Approach::Report(self.stopped()),
             ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                 Reason::ClusterNotReady,
-                format!("the topic will be deleted once the brokers of KafkaCluster '{name}' respond"),
+                format!(
+                    "the topic will be deleted once the brokers of {} '{name}' respond",
+                    self.cluster_kind()
+                ),
             )),
         }
     }

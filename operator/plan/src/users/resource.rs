@@ -101,7 +101,10 @@ impl KafkaUser {
                 ClusterAvailability::Stopped => Approach::Report(self.stopped()),
                 ClusterAvailability::Unreachable => Approach::Report(Verdict::reconciling(
                     Reason::ClusterNotReady,
-                    format!("the user is deleted once the brokers of KafkaCluster '{name}' respond"),
+                    format!(
+                        "the user is deleted once the brokers of {} '{name}' respond",
+                        self.cluster_kind()
+                    ),
                 )),
             };
         }

@@ -132,7 +132,7 @@ fn held_back<K: InKafka>(resource: &Arc<Resource<K>>, grants: &Grants) -> Option
     if updates && let Some(refusal) = K::needs_ottla(object) {
         return Some(report(refusal));
     }
-    (external.is_failing && (updates || deletes)).then(|| report(external::not_connected(cluster)))
+    (external.is_failing && updates).then(|| report(external::not_connected(cluster)))
 }
 
 /// Moves the resources whose data the `KafkaCluster` has.
@@ -186,6 +186,9 @@ async fn restart<E: Env, K: InKafka>(
     };
 
     match written.await {
+        Ok(resource) if resource.object.status.external_cluster() != status.external_cluster() => {
+            Report::with_verdict(resource, external::crd_outdated(K::PLURAL), Requeue::Blocked)
+        }
         Ok(resource) => Report { event, ..Report::unchanged(resource, Requeue::After(Duration::ZERO)) },
         Err(report) => *report,
     }
