@@ -16,9 +16,11 @@ after_step_2() {
   old_state | diff state.before -
 }
 
-# Adopting changes nothing either, and a change in Git reaches Kafka.
+# Neither adopting nor going back changes anything, and a change in Git reaches Kafka.
 after_step_3() {
   eventually has_owner secret/checkout ottla.dev/v1alpha1
+  kubectl delete -f git/users.yaml --cascade=orphan --timeout=2m
+  kubectl delete -f git/topics.yaml --timeout=2m
   client_settings | diff settings.before -
   old_state | diff state.before -
 
@@ -50,6 +52,8 @@ after_step_5() {
 
 # The move deletes nothing in the old cluster.
 after_step_6() {
+  kubectl get -f git/topics.yaml -f git/users.yaml -o json |
+    jq -e '.items | all(.spec.cluster == "main" and .status.externalCluster == null)'
   has_owner secret/billing ottla.dev/v1alpha1
   client_settings | diff settings.before -
   old_state | diff state.managed -
