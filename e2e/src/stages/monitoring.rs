@@ -119,6 +119,14 @@ spec:
   groups: {include: [billing]}
 ";
 
+/// It lacks its Secret, so the operator connects to nothing.
+const EXTERNAL_CLUSTER: &str = "
+apiVersion: ottla.dev/v1alpha1
+kind: KafkaExternalCluster
+metadata: {name: legacy}
+spec: {bootstrapServers: '127.0.0.1:9092', tls: {ca: {name: absent, key: ca.crt}}}
+";
+
 pub fn run(context: &Context) -> Result<Tally> {
     runner::run(context, SCENARIOS)
 }
@@ -126,6 +134,11 @@ pub fn run(context: &Context) -> Result<Tally> {
 fn create(lab: &Lab) -> Result<()> {
     lab.kubectl(&["create", "namespace", SHOP])?;
     let lab = lab.in_namespace(SHOP);
+
+    // The gauge of a kind appears with its first resource, and then stays.
+    lab.apply(EXTERNAL_CLUSTER)?;
+    lab.wait_reason("kafkaexternalcluster/legacy", "Ready", "SecretNotFound")?;
+    lab.kubectl(&["delete", "kafkaexternalcluster/legacy"])?;
 
     let jars = images::jars(&lab)?;
     images::load(&lab, &jars)?;

@@ -6,11 +6,13 @@ use std::process::Command;
 
 use anyhow::Result;
 
-use crate::harness::kafka::{Kafka, VERSION};
+use crate::harness::kafka::Kafka;
 use crate::harness::oci::{Image, loaded_by};
 use crate::harness::{cache, process};
 use crate::stages::scenarios::lab::{LIMIT, Lab};
 
+/// The operator's default image. Its version is that of `e2e/connect/pom.xml`, and not the oracle's.
+const WORKERS: &str = "docker.io/apache/kafka:4.3.1";
 /// Has Kafka's mock connectors, and no shell.
 pub const PLUGIN: &str = "docker.io/ottla.local/mock-connectors:1";
 const PLUGIN_JAR: &str = "connect-test-plugins";
@@ -39,7 +41,7 @@ pub fn load(lab: &Lab, jars: &Path) -> Result<()> {
     let of_agent = loaded_by(&lab.context.agent()?)?;
     let versions: Vec<_> = of_agent.iter().map(|library| library.metadata()?.modified()).collect();
     let inputs = format!("{jars:?} {of_agent:?} {versions:?}");
-    let dir = cache::product("connect-images", &[&inputs, MODULES, SCRIPT], |dir| {
+    let dir = cache::product("connect-images", &[&inputs, WORKERS, MODULES, SCRIPT], |dir| {
         build(lab, jars, &of_agent, dir)
     })?;
     ["kafka.tar", "plugin.tar"].iter().try_for_each(|name| lab.kubernetes.load_image(&dir.join(name)))
@@ -61,10 +63,9 @@ fn build(lab: &Lab, jars: &Path, of_agent: &[PathBuf], dir: &Path) -> Result<()>
     image.write_with(&plugin, &dir.join("plugin.tar"))?;
 
     kafka.push(("opt/kafka/bin/connect-distributed.sh".to_owned(), SCRIPT.into()));
-    let reference = &format!("docker.io/apache/kafka:{VERSION}");
     write_with_java(
         lab,
-        &Image { reference, programs: &["/bin/sh".into()], ..image },
+        &Image { reference: WORKERS, programs: &["/bin/sh".into()], ..image },
         kafka,
         &dir.join("kafka.tar"),
     )

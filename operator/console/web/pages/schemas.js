@@ -37,7 +37,7 @@ const NEIGHBOURS = 8;
  */
 function subjectList(view, subjects) {
   if (!subjects) {
-    const how = ["Set ", code("spec.schemaRegistry.enabled"), " of the KafkaCluster, or start the console with ", code("--schema-registry URL"), "."];
+    const how = ["Set ", code("spec.schemaRegistry.enabled"), " of the KafkaCluster, or start the console with ", code("--schema-registry URL"), ". An external cluster also needs ", code("--command-config"), "."];
     return empty("This cluster has no schema registry", how);
   }
   if (subjects.count === 0 && view.query.q) return empty("No subject matches", "Change the filter.");
