@@ -20,6 +20,9 @@ use crate::harness::tally::{Checks, Tally};
 use kafka::Version;
 use lab::Lab;
 
+/// The last scenario changes these CRDs, which ends their watches with a warning.
+const CHANGED_CRDS: [&str; 2] = ["kafkaexternalclusters", "kafkagroups"];
+
 type Scenario = (&'static str, fn(&mut Lab<'_>) -> Result<()>);
 
 const QUICK: &[Scenario] = &[
@@ -46,6 +49,8 @@ const FULL: &[Scenario] = &[
     ("policies limit resources and no other client", topics::policies),
     ("the configs of groups", others::groups),
     ("subjects in the cluster's registry", others::schemas),
+    ("a password outlives a lost Secret and a removed field", users::kept_password),
+    ("two clusters for one Kafka share their claims and logins", cluster::siblings),
     ("grants limit other namespaces", cluster::grants),
     ("wrong logins and addresses are named, and a certificate works", cluster::connections),
     ("neither a restart nor the cluster's deletion writes anything", cluster::restart_and_deletion),
@@ -68,10 +73,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         for (name, scenario) in &scenarios {
             checks.check(format_args!("{version}: {name}"), scenario(&mut lab));
         }
-        checks.check(
-            format_args!("{version}: the operator's log"),
-            lab.fixture.check_log(&["kafkaexternalclusters"]),
-        );
+        checks.check(format_args!("{version}: the operator's log"), lab.fixture.check_log(&CHANGED_CRDS));
     }
     Ok(checks.tally())
 }

@@ -193,6 +193,15 @@ pub fn not_connected(cluster: &str) -> Verdict {
     Verdict::reconciling(Reason::ClusterNotReady, message)
 }
 
+/// The verdict on a resource whose topic, user, group or subject `owner` manages through another external cluster.
+pub fn taken(reason: Reason, owner: &str) -> Verdict {
+    let message = format!(
+        "{owner} already manages this name, through another {KIND} for the same Kafka: change that resource instead, or \
+         delete it"
+    );
+    Verdict::stalled(reason, message)
+}
+
 /// The verdict on a resource whose CRD, named by its plural, drops `status.externalCluster`.
 pub fn crd_outdated(plural: &str) -> Verdict {
     let message = format!(

@@ -429,7 +429,7 @@ reasons! {
         NeedsOttla,
         /// The resource needs a change in a cluster whose `mode` is `Observe`.
         ObserveOnly,
-        /// Adopting the user would replace a password that its clients use. Give it that password.
+        /// The user has a password in Kafka that no Secret has. Give it that password.
         PasswordUnknown,
         /// The operator's login lacks [a permission](../concepts/external-clusters.md#permissions).
         PermissionDenied,

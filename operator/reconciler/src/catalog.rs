@@ -97,6 +97,13 @@ impl<E: Env> CatalogSnapshot<E> {
         self.clusters.get(key).or(external.map(|entry| &entry.cluster))
     }
 
+    /// The external clusters other than `key` that lead to the Kafka cluster with this id. Teams may each have their own.
+    pub(crate) fn siblings(&self, key: &Key, cluster_id: &str) -> Vec<(&Key, &ClusterEntry<E>)> {
+        let all = self.external.iter().map(|(key, entry)| (key, &*entry.cluster));
+        all.filter(|(other, cluster)| *other != key && cluster.cluster_id.as_deref() == Some(cluster_id))
+            .collect()
+    }
+
     /// Whether a cluster of this namespace that is missing here does not exist.
     pub(crate) fn knows(&self, namespace: &str) -> bool {
         self.is_complete && self.has_loaded_external && !self.unlisted.contains(namespace)

@@ -13,7 +13,7 @@ use client::{Client, ClientError};
 use env::Env;
 use plan::Reason;
 use plan::external::{KafkaExternalCluster, LiveCluster, SecretValues};
-use plan::managed::Verdict;
+use plan::managed::{Grants, Verdict};
 use plan::secret_access::Reader;
 
 use crate::apply::objects;
@@ -229,6 +229,10 @@ fn publish<E: Env>(
     }
 
     let key = Key { namespace: cluster.namespace.clone(), name: cluster.name.clone() };
+    if let Some(id) = &entry.cluster_id {
+        entry.grants.super_users.extend(reserved_by_siblings(context, &key, id));
+    }
+
     let is_same = context.clusters.external(&key).is_some_and(|known| {
         known.values.as_deref() == values.as_ref()
             && known.cluster.grants == entry.grants
@@ -240,4 +244,15 @@ fn publish<E: Env>(
         let entry = ExternalEntry { cluster: Arc::new(entry), values: values.map(Arc::new) };
         context.clusters.update(|known| drop(known.external.insert(key, entry)));
     }
+}
+
+/// The logins and reserved users of the other external clusters for the same Kafka.
+fn reserved_by_siblings<E: Env>(context: &Context<E>, key: &Key, cluster_id: &str) -> Vec<String> {
+    let catalog = context.clusters.watch();
+    let known = catalog.borrow();
+    let siblings = known
+        .siblings(key, cluster_id)
+        .into_iter()
+        .filter_map(|(_, cluster)| cluster.grants.external.as_ref());
+    siblings.flat_map(|sibling| Grants::from(&sibling.spec).super_users).collect()
 }

@@ -151,7 +151,19 @@ impl<'a, E: Env, K: Kind> Worker<'a, E, K> {
     /// Nothing is reconciled while a first list is in progress: an unlisted resource could own the name that another
     /// claims. For a namespace whose list has failed, see [`InKafka::needs_namespace`].
     fn take_batch(&mut self) -> Option<(Key, Vec<Item<K>>)> {
-        if self.first_lists.are_settled() { self.queue.take_batch(self.context.env.now()) } else { None }
+        if !self.first_lists.are_settled() {
+            return None;
+        }
+        let (key, mut items) = self.queue.take_batch(self.context.env.now())?;
+
+        if let Some(id) = self.known.external.get(&key).and_then(|entry| entry.cluster.cluster_id.as_ref()) {
+            for (sibling, _) in self.known.siblings(&key, id) {
+                for item in &mut items {
+                    item.namesakes.extend(self.queue.with_claim(sibling, &item.resource.claim()));
+                }
+            }
+        }
+        Some((key, items))
     }
 
     fn next_due(&self) -> Option<Instant> {

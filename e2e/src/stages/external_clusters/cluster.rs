@@ -29,6 +29,28 @@ pub(super) fn observe(lab: &mut Lab<'_>) -> Result<()> {
     })
 }
 
+pub(super) fn siblings(lab: &mut Lab<'_>) -> Result<()> {
+    lab.set_password("team", PASSWORD)?;
+    lab.admin("acls add --allow team --cluster --topic shared --operation all")?;
+    lab.configure("allowDeletion: [Topics]")?;
+    lab.apply("KafkaTopic", "shared", "partitions: 1")?;
+    lab.expect("okt/shared", "Ready", "")?;
+
+    lab.without_writes(|lab| {
+        let login =
+            "authentication: {type: scram-sha-512, username: team, password: {name: legacy, key: password}}";
+        lab.apply_cluster("second", login)?;
+        lab.apply("KafkaTopic", "twin", "cluster: second, topicName: shared, adopt: true")?;
+        lab.apply("KafkaUser", LOGIN, &format!("cluster: second, adopt: true, {}", acls("none", "Read")))?;
+        lab.expect("okt/twin", "TopicTaken", "check/shared")?;
+        lab.expect("oku/ottla", "ReservedName", "")?;
+
+        lab.kubectl("delete okt/shared")?;
+        lab.expect("okt/twin", "Ready", "")?;
+        lab.kubectl("delete okt/twin oku/ottla okec/second").map(drop)
+    })
+}
+
 pub(super) fn grants(lab: &mut Lab<'_>) -> Result<()> {
     lab.kubectl("create namespace shop")?;
     lab.configure("userNamespaces: [{namespace: shop, prefixes: [shop-]}]")?;

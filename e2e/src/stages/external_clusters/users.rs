@@ -69,6 +69,33 @@ pub(super) fn adoption(lab: &mut Lab<'_>) -> Result<()> {
     })
 }
 
+pub(super) fn kept_password(lab: &mut Lab<'_>) -> Result<()> {
+    lab.configure("")?;
+    lab.apply("KafkaUser", "careless", SCRAM)?;
+    lab.expect("oku/careless", "Ready", "")?;
+
+    lab.without_writes(|lab| {
+        lab.patch("oku/careless", "authentication: null")?;
+        lab.expect("oku/careless", "DeletionNotAllowed", "the password")?;
+        lab.patch("oku/careless", SCRAM)?;
+        lab.expect("oku/careless", "Ready", "")?;
+
+        lab.kubectl("delete secret careless")?;
+        lab.trigger()?;
+        lab.expect("oku/careless", "PasswordUnknown", "valueFrom")?;
+        lab.kubectl("delete oku/careless")?;
+
+        lab.kubectl("create secret generic echoed '--from-literal=password=text\n'")?;
+        let given = "password: {valueFrom: {secretKeyRef: {name: echoed, key: password}}}";
+        lab.apply(
+            "KafkaUser",
+            "careless",
+            &format!("adopt: true, authentication: {{type: scram-sha-512, {given}}}"),
+        )?;
+        lab.expect("oku/careless", "PasswordUnknown", "line break").map(drop)
+    })
+}
+
 pub(super) fn reserved(lab: &mut Lab<'_>) -> Result<()> {
     lab.configure("allowDeletion: [Users]")?;
     lab.apply("KafkaUser", "promoted", SCRAM)?;

@@ -70,6 +70,13 @@ impl KafkaSchema {
                 Reason::LoginFailed,
                 format!("the registry refused the login: correct spec.schemaRegistry of {kind} '{cluster}'"),
             ),
+            SchemaError::Unreachable(error) if self.status.external_cluster.is_some() => (
+                waits,
+                Reason::RegistryUnavailable,
+                format!(
+                    "waiting for the registry; check url and ca in spec.schemaRegistry of {kind} '{cluster}': {error}"
+                ),
+            ),
             SchemaError::NoRegistry => (
                 waits,
                 Reason::NoRegistry,

@@ -112,9 +112,15 @@ impl KafkaTopic {
             return Err(Verdict::stalled(Reason::TopicExists, message));
         }
 
-        // The link has copied configs that the spec lacks, such as the old brokers' default retention. Resetting them
-        // could delete records.
-        Ok(KafkaTopicStatus { inherited_config: self.unlisted_configs(live), ..KafkaTopicStatus::default() })
+        Ok(KafkaTopicStatus {
+            topic_id: Some(live.id.clone()),
+            // The link has copied configs that the spec lacks, such as the old brokers' default retention. Resetting them
+            // could delete records.
+            inherited_config: self.unlisted_configs(live),
+            // Drift that was only observed stays, as in any adoption.
+            applied_generation: Some(self.generation),
+            ..KafkaTopicStatus::default()
+        })
     }
 
     /// Whether `live` is the resource's topic, or one that it adopts. Kafka before 2.8 has only the zero id.

@@ -41,26 +41,41 @@ impl KafkaUser {
         parts
     }
 
-    /// Refuses to replace a password that clients use with a generated one.
-    pub(super) fn keep_unknown_password(
+    /// Refuses to lose or replace by accident a password that clients use, because Kafka does not reveal it.
+    pub(super) fn protect_password(
         &self,
         facts: &Facts<'_>,
         credentials: Credentials,
     ) -> Result<Credentials, Verdict> {
-        let is_adopted = facts.grants.external.is_some()
-            && !facts.account.credentials.is_empty()
-            && !self.status.managed.contains(&UserPart::Credentials);
-        let password = credentials.secret.as_ref().and_then(Secret::password);
-        let is_generated = password.is_some()
-            && self.spec.password_ref().is_none()
-            && password != facts.secret.and_then(Secret::password);
-        if !(is_adopted && is_generated) {
+        let Some(cluster) = &facts.grants.external else { return Ok(credentials) };
+        let is_for_link = crate::links::link_namespace(&self.name).is_some();
+        if facts.account.credentials.is_empty() || is_for_link {
             return Ok(credentials);
         }
 
+        let is_owned = self.status.managed.contains(&UserPart::Credentials);
+        let Some(password) = credentials.secret.as_ref().and_then(Secret::password) else {
+            // The Secret is emptied only together with the credential.
+            if is_owned && !cluster.spec.allows_deletion(Deletable::Users) {
+                let kept = ["the password, and its Secret".to_owned()];
+                return Err(external::not_deleted(&self.spec.cluster, Deletable::Users, &kept));
+            }
+            return Ok(credentials);
+        };
+
+        let stored = facts.secret.and_then(Secret::password);
+        let is_generated = self.spec.password_ref().is_none() && stored != Some(password);
+        let is_renewal = is_owned && stored.is_some();
+        let advice = if is_generated && !is_renewal {
+            "name a Secret with the password in spec.authentication.password.valueFrom"
+        } else if !is_owned && password.ends_with(['\n', '\r']) {
+            "remove the line break from the end of the given password"
+        } else {
+            return Ok(credentials);
+        };
+
         let message = format!(
-            "User:{} has a password, which Kafka does not reveal, and a new one would lock its clients out: name a Secret \
-             with it in spec.authentication.password.valueFrom, or remove spec.authentication",
+            "User:{} has a password, which Kafka does not reveal, and another one would lock its clients out: {advice}",
             self.principal_name()
         );
         Err(Verdict::stalled(Reason::PasswordUnknown, message))

@@ -63,7 +63,7 @@ impl KafkaUser {
             return None;
         } else if grants.external.is_some() {
             format!(
-                "User:{name} is the login of {kind} '{cluster}', or in its spec.reservedUsers, so no KafkaUser can \
+                "User:{name} is the login of a {kind} for this Kafka, or in its spec.reservedUsers, so no KafkaUser can \
                  change it: use another name"
             )
         } else if is_own {

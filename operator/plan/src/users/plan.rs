@@ -128,7 +128,7 @@ impl KafkaUser {
             Some(conflict) => Err(conflict.clone()),
             None => self.credentials(facts, certificates.clone()),
         };
-        let credentials = credentials.and_then(|credentials| self.keep_unknown_password(facts, credentials));
+        let credentials = credentials.and_then(|credentials| self.protect_password(facts, credentials));
         let problem = ungranted.or(conflict).or_else(|| credentials.as_ref().err().cloned());
         if let Some(problem) = problem.as_ref().filter(|_| !self.is_owner()) {
             return Err(problem.clone());
@@ -206,10 +206,13 @@ impl KafkaUser {
             secret.is_some() || blocked.contains(&UserPart::Credentials) && self.status.secret.is_some();
         let quota_note = self.quota_note(facts.grants);
         let verdict = problem.unwrap_or_else(|| match account::mechanism(&self.spec) {
+            Some(mechanism) if !has_listener && facts.grants.external.is_some() => Verdict::ready(format!(
+                "the user matches its spec, but its Secret has no address, because the operator itself does not log in \
+                 with {mechanism}{quota_note}"
+            )),
             Some(mechanism) if !has_listener => Verdict::ready(format!(
-                "the user matches its spec, but no listener of {} '{}' accepts {mechanism}, so the Secret \
+                "the user matches its spec, but no listener of KafkaCluster '{}' accepts {mechanism}, so the Secret \
                  has no address{quota_note}",
-                facts.grants.kind(),
                 self.spec.cluster
             )),
             _ => Verdict::ready(format!("the user matches its spec{quota_note}")),

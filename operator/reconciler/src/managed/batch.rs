@@ -130,7 +130,7 @@ where
     let mut releases = vec![];
     let mut deletions = vec![];
     let mut updates = vec![];
-    for Item { resource, mut rivals } in items {
+    for Item { resource, mut rivals, .. } in items {
         if let Some(verdict) = unverified.get(&resource.key) {
             reports.push(if resource.object.is_deleting {
                 Report::released(resource)

@@ -45,7 +45,7 @@ where
     let mut reports = Vec::new();
     let mut restarts = Vec::new();
     let mut moves = Vec::new();
-    for Item { resource, mut rivals } in items {
+    for Item { resource, mut rivals, namesakes } in items {
         let step = resource.object.binding_step(target);
         if matches!(step, BindingStep::Bind(_) | BindingStep::Move)
             && let Some(denial) = grants.and_then(|grants| K::denial(&resource.object, grants))
@@ -63,11 +63,12 @@ where
                 restarts.push(restart(context, resource, K::Status::new(Some(binding))))
             }
             BindingStep::Move => moves.push(resource),
-            BindingStep::Continue => match grants.and_then(|grants| held_back(&resource, grants)) {
+            BindingStep::Continue => match grants.and_then(|grants| held_back(&resource, &namesakes, grants))
+            {
                 Some(report) => reports.push(report),
                 None => {
                     rivals.retain(|rival| counts_as_rival::<K>(&rival.object, target));
-                    admitted.push(Item { resource, rivals });
+                    admitted.push(Item { resource, rivals, namesakes });
                 }
             },
         }
@@ -106,7 +107,14 @@ where
 }
 
 /// The report of a resource for which no request may be sent to an external cluster.
-fn held_back<K: InKafka>(resource: &Arc<Resource<K>>, grants: &Grants) -> Option<Report<K>> {
+fn held_back<K: InKafka>(
+    resource: &Arc<Resource<K>>,
+    namesakes: &[Arc<Resource<K>>],
+    grants: &Grants,
+) -> Option<Report<K>>
+where
+    Object<K>: Owning,
+{
     let external = grants.external.as_ref()?;
     let object = &resource.object;
     let cluster = object.spec.cluster();
@@ -115,7 +123,11 @@ fn held_back<K: InKafka>(resource: &Arc<Resource<K>>, grants: &Grants) -> Option
     let denial = K::denial(object, grants);
     let deletes =
         K::approach(object, ClusterAvailability::Reachable, denial.clone(), &[]) == Approach::Delete;
-    if deletes && let Some(cause) = external.deletion_refusal(K::DELETES, denial.as_ref()) {
+    let successor = namesakes.iter().find(|other| !other.object.is_deleting).filter(|_| object.is_deleting);
+    let still_declared = || successor.map(|other| format!("{} {other} declares the same name", K::NAME));
+    if deletes
+        && let Some(cause) = external.deletion_refusal(K::DELETES, denial.as_ref()).or_else(still_declared)
+    {
         return Some(match denial {
             Some(mut denial) if !object.is_deleting => {
                 denial.message += &format!("; its access is not revoked, because {cause}");
@@ -132,6 +144,13 @@ fn held_back<K: InKafka>(resource: &Arc<Resource<K>>, grants: &Grants) -> Option
     if updates && let Some(refusal) = K::needs_ottla(object) {
         return Some(report(refusal));
     }
+
+    let claims = updates && !external.is_observed() && !object.has_claimed();
+    if claims && let Some(owner) = namesakes.iter().find(|other| other.object.has_claimed()) {
+        let verdict = external::taken(Object::<K>::TAKEN, &format!("{} {owner}", K::NAME));
+        return Some(Report { requeue: Requeue::Blocked, ..report(verdict) });
+    }
+
     (external.is_failing && updates).then(|| report(external::not_connected(cluster)))
 }
 

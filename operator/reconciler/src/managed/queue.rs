@@ -119,6 +119,8 @@ pub(crate) struct Item<K: Kind> {
     pub(crate) resource: Arc<Resource<K>>,
     /// The other resources with the same claim.
     pub(crate) rivals: Vec<Arc<Resource<K>>>,
+    /// The resources with the same claim that name another external cluster for the same Kafka.
+    pub(super) namesakes: Vec<Arc<Resource<K>>>,
 }
 
 impl<K: Kind> Default for WorkQueue<K> {
@@ -282,6 +284,12 @@ impl<K: Kind> WorkQueue<K> {
         keys.filter_map(|key| Some(&self.resources.get(key)?.resource))
     }
 
+    /// The resources of a cluster that have this claim.
+    pub(super) fn with_claim(&self, cluster: &Key, claim: &str) -> Vec<Arc<Resource<K>>> {
+        let keys = self.clusters.get(cluster).and_then(|group| group.names.get(claim)).into_iter().flatten();
+        keys.filter_map(|key| Some(Arc::clone(&self.resources.get(key)?.resource))).collect()
+    }
+
     /// Triggers a cluster's resources that are not ready, or `all` of them.
     pub(super) fn trigger_cluster(&mut self, cluster: &Key, all: bool, now: Instant) {
         let Some(group) = self.clusters.get(cluster) else { return };
@@ -370,7 +378,7 @@ impl<K: Kind> WorkQueue<K> {
 
         let item = |(_, key): &(Instant, Arc<Key>)| {
             let resource = Arc::clone(&self.resources.get(key)?.resource);
-            Some(Item { resource, rivals: self.rivals(key) })
+            Some(Item { resource, rivals: self.rivals(key), namesakes: Vec::new() })
         };
         let items = taken.iter().filter_map(item).collect();
         Some((cluster, items))
