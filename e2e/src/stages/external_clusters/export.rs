@@ -29,15 +29,15 @@ const HISTORY: &[&str] = &[
 pub(super) fn round_trip(lab: &mut Lab<'_>) -> Result<()> {
     let mut resources = vec![
         "okt/order-events",
-        "okt/order-events-2",
+        "okt/order-events-aa48a773",
         "okt/on",
-        "oku/old-app",
-        "oku/till",
-        "oku/cn-till-o-shop",
+        "oku/old-app-069d8451",
+        "oku/cn-till-dd3d0502",
+        "oku/cn-till-o-shop-608ceda0",
     ];
     if lab.kafka.version == Version::Oracle {
         lab.admin("configs set group Idle_Group consumer.session.timeout.ms=50000")?;
-        resources.push("okg/idle-group");
+        resources.push("okg/idle-group-2ce4268d");
     }
 
     let address = lab.kafka.admin_address();
@@ -76,7 +76,7 @@ pub(super) fn round_trip(lab: &mut Lab<'_>) -> Result<()> {
         for resource in &resources {
             lab.expect(resource, "Ready", "")?;
         }
-        let managed = &lab.expect("oku/old-app", "Ready", "")?["managed"];
+        let managed = &lab.expect("oku/old-app-069d8451", "Ready", "")?["managed"];
         ensure!(*managed == serde_json::json!(["acls", "quotas"]), "the user manages {managed}");
 
         lab.configure("allowDeletion: [Topics]")?;

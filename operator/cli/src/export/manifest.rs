@@ -45,6 +45,12 @@ impl Manifest {
         Self { kind: GROUP, name_field: "groupId", kafka_name: id.to_owned(), spec }
     }
 
+    /// The whole name in Kafka, which tells the user `app` from `CN=app`.
+    fn identity(&self) -> String {
+        let prefix = if self.spec["authentication"]["type"] == "tls-external" { "CN=" } else { "" };
+        format!("{prefix}{}", self.kafka_name)
+    }
+
     /// Why the API server would refuse the resource, if it would.
     pub fn refusal(&self) -> Option<String> {
         let text = self.print("exported", "exported", ManifestFormat::Yaml);
@@ -124,17 +130,24 @@ fn yaml_key(key: &str) -> String {
     if is_plain { key.to_owned() } else { json!(key).to_string() }
 }
 
-/// A different name for each manifest. A name that Kubernetes accepts is never taken by one that had to be changed.
+/// A different name for each manifest. Unless checksums collide, it does not depend on the others, so a later export
+/// gives the same.
 pub fn resource_names(manifests: &[Manifest], fallback: &str) -> Vec<String> {
-    let mut ordered = Vec::from_iter(manifests.iter().enumerate());
-    ordered.sort_by_cached_key(|(_, manifest)| !is_resource_name(&manifest.kafka_name));
-
     let mut taken = BTreeSet::new();
-    let mut names = vec![String::new(); manifests.len()];
-    for (index, manifest) in ordered {
-        names[index] = free_name(&manifest.kafka_name, fallback, &mut taken);
+    manifests
+        .iter()
+        .map(|manifest| free_name(&stable_name(&manifest.identity()), fallback, &mut taken))
+        .collect()
+}
+
+/// The name itself if Kubernetes accepts it, and otherwise a likeness with its checksum.
+fn stable_name(name: &str) -> String {
+    if is_resource_name(name) {
+        return name.to_owned();
     }
-    names
+
+    let suffix = format!("-{:08x}", crc32c::crc32c(name.as_bytes()));
+    sanitized(name, NAME_BYTES_MAX - suffix.len()) + &suffix
 }
 
 pub fn is_resource_name(name: &str) -> bool {

@@ -50,9 +50,18 @@ fn resource_names_are_valid_and_unique() {
 }
 
 #[test]
-fn a_valid_name_is_not_taken_by_a_changed_one() {
-    let manifests = ["Orders", "orders", "orders-2"].map(|name| Manifest::topic(name, json!({})));
-    assert_eq!(resource_names(&manifests, "topic"), ["orders-3", "orders", "orders-2"]);
+fn a_name_does_not_depend_on_the_other_resources() {
+    let long = "A".repeat(300);
+    let names = ["1_000", "1-000", "App", "app", "_", "__", &long, &long[1..]];
+    let mut manifests = Vec::from(names.map(|name| Manifest::user(name, json!({}))));
+    manifests.push(Manifest::user("app", json!({"authentication": {"type": "tls-external"}})));
+
+    let together = resource_names(&manifests, "user");
+    assert_eq!(together[..2], ["1-000-a5242547", "1-000"]);
+    for (manifest, name) in manifests.into_iter().zip(together) {
+        assert!(is_resource_name(&name), "{name}");
+        assert_eq!(resource_names(&[manifest], "user"), [name]);
+    }
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+use api::UserAuthenticationType::{ScramSha256, ScramSha512};
 use plan::users::KafkaUser;
 use security::acl::{
     Acl, Authorizer, AuthorizerConfig, Decision, Operation, PatternType, Permission, ResourceType, WILDCARD,
@@ -80,12 +81,41 @@ pub(super) fn update(fleets: Fleets<'_>, entries: Pair<&Entry>, lines: &mut Line
         lines.add(Reason::Changed, "spec.quotas", "its quotas follow the new maxQuotas of its namespace");
     }
 
+    if keeps_all {
+        add_kept_parts(users.as_ref(), lines);
+    }
+
     for name in fleets.changed_secrets(entries.new, users.new.spec.password_ref().map(|source| &source.name))
     {
         lines.add(
             Reason::CredentialsChanged,
             "",
             format!("Secret '{name}' with its password changes or is removed"),
+        );
+    }
+}
+
+/// Explains the password and the quotas that leave the spec, and stay in an external cluster.
+fn add_kept_parts(users: Pair<&KafkaUser>, lines: &mut Lines<'_>) {
+    const CAUSE: &str = "its external cluster does not allow the deletion";
+
+    let types = users.map(|user| user.spec.authentication_type());
+    if types.differs() && matches!(types.old, Some(ScramSha256 | ScramSha512)) {
+        lines.add(
+            Reason::NotRevoked,
+            "spec.authentication",
+            format!("its previous password stays valid: {CAUSE}"),
+        );
+    }
+
+    let quotas = users.map(|user| serde_json::json!(user.spec.quotas));
+    for (name, _) in
+        quotas.old.as_object().into_iter().flatten().filter(|(name, _)| quotas.new[name].is_null())
+    {
+        lines.add(
+            Reason::Changed,
+            &format!("spec.quotas.{name}"),
+            format!("keeps its quota {name}: {CAUSE}"),
         );
     }
 }

@@ -104,6 +104,16 @@ fn a_deletion_is_planned_only_if_the_cluster_allows_it() {
     open.expect(&without_write(&open), &["…loses Write on topic orders"]);
     assert_eq!(open.plan(&without_config(&open)).changes[0].reason, "RetentionShortened");
 
+    let with_more = |base: &Repository| {
+        base.set("app", "spec/authentication", "{type: scram-sha-512}").set(
+            "app",
+            "spec/quotas",
+            "{requestPercentage: 5}",
+        )
+    };
+    with_more(&guarded).expect(&guarded, &["…password stays valid", "…keeps its quota requestPercentage"]);
+    with_more(&open).expect(&open, &["…credentials stop working", "…requestPercentage 5 -> unset"]);
+
     let in_one_commit = guarded.set("legacy", "spec/allowDeletion", "[Topics]").without("orders");
     guarded.expect(&in_one_commit, &["…its records are deleted", "…the operator may delete these"]);
 }
