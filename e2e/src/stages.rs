@@ -6,6 +6,7 @@
 mod acl_oracle;
 mod active_directory;
 mod adoption;
+mod adoption_lint;
 mod agent;
 mod alerts;
 mod all_features;

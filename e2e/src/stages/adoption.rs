@@ -35,7 +35,6 @@ pub fn run(context: &Context) -> Result<Tally> {
         scenarios::installs(lab)?;
         load_image(lab)?;
         let shell = Shell::new(lab, &dir)?;
-        checks.check("ShellCheck", shell.run("shellcheck stage/*.sh"));
 
         let mut remaining = steps.iter();
         for Step { name, script } in remaining.by_ref() {

@@ -112,7 +112,7 @@ fn rule_violations_include_advice() {
         "kind: KafkaTopic",
         "kind: KafkaMirror",
         "f.yaml:13: kind: ",
-        "KafkaMirrorLink, KafkaConnect or KafkaConnector",
+        "KafkaMirrorLink, KafkaConnect, KafkaConnector or KafkaExternalCluster",
     );
     check("name: orders", "name: Orders", "f.yaml:14: metadata.name: ", "lower-case");
     check("v1alpha1", "v2", "f.yaml:2: apiVersion: ", "use ottla.dev/v1alpha1");

@@ -13,7 +13,7 @@ use kube::client::Body;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 
-use crate::{Context, Options, cluster, links, managed, topics, users};
+use crate::{Context, Options, cluster, external, links, managed, topics, users};
 
 #[derive(Default)]
 struct ApiServer {
@@ -102,8 +102,9 @@ fn a_namespace_that_cannot_be_listed_stops_only_what_depends_on_it() {
             "operator --image=ottla:0 --namespaces=kept,retired --lease-namespace=kept --name=operator";
         let options = Options::parse_from(arguments.split(' '));
         let context = Context::new(env.clone(), |env, _| env.clone(), kube.clone(), kube, options);
-        let controllers = futures::future::join4(
+        let controllers = futures::future::join5(
             cluster::run(Arc::clone(&context)),
+            external::run(Arc::clone(&context)),
             managed::run::<_, topics::Topics>(Arc::clone(&context)),
             managed::run::<_, users::Users>(Arc::clone(&context)),
             managed::run::<_, links::Links>(Arc::clone(&context)),
