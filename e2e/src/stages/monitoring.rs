@@ -50,6 +50,8 @@ spec:
   - {name: internal, port: 9092, type: internal}
   - {name: secure, port: 9093, type: internal, tls: true, authentication: {type: scram-sha-512}}
   - {name: external, port: 9094, type: nodeport}
+  - {name: pods, port: 9095, type: internal, tls: true, authentication: {type: service-account}}
+  authorization: {type: simple, enforce: false}
 ---
 apiVersion: ottla.dev/v1alpha1
 kind: KafkaCluster
@@ -135,11 +137,6 @@ fn create(lab: &Lab) -> Result<()> {
     lab.kubectl(&["create", "namespace", SHOP])?;
     let lab = lab.in_namespace(SHOP);
 
-    // The gauge of a kind appears with its first resource, and then stays.
-    lab.apply(EXTERNAL_CLUSTER)?;
-    lab.wait_reason("kafkaexternalcluster/legacy", "Ready", "SecretNotFound")?;
-    lab.kubectl(&["delete", "kafkaexternalcluster/legacy"])?;
-
     let jars = images::jars(&lab)?;
     images::load(&lab, &jars)?;
     let host = lab.kubernetes.instance.record.slot.host();
@@ -204,6 +201,11 @@ fn healthy(lab: &Lab) -> Result<()> {
     prometheus.wait(r#"ottla:consumergroup_lag:sum{kafka_cluster="main", consumergroup="billing"} == 30"#)?;
     prometheus
         .wait(r#"sum(kafka_consumergroup_lag{kafka_cluster="main", consumergroup="billing"}) == 30"#)?;
+
+    // The gauge of a kind appears with its first resource, and stays until the operator restarts.
+    shop.apply(EXTERNAL_CLUSTER)?;
+    shop.wait_reason("kafkaexternalcluster/legacy", "Ready", "SecretNotFound")?;
+    shop.kubectl(&["delete", "kafkaexternalcluster/legacy"])?;
 
     let dashboards = dashboards::read(lab)?;
     wait_for_none("data for every dashboard query and alert", || {
