@@ -1,6 +1,7 @@
 #!/bin/bash
 # Sets up what docs/migrate/step-by-step.md assumes. Keys, extensions, labels and owners follow Strimzi's source.
 
+# shellcheck source-path=SCRIPTDIR source=checks.sh
 source stage/checks.sh
 
 node_address=$(kubectl get node node-1 -o jsonpath='{.status.addresses[?(@.type=="InternalIP")].address}')
