@@ -1,6 +1,6 @@
 //! A Kafka cluster that Ottla does not run: what its resources may do there, and its own status.
 //!
-//! The cluster is somebody else's production, so the plans of all kinds keep to these rules:
+//! Another team runs the cluster in production, so the plans of all kinds keep to these rules:
 //!
 //! 1. What exists is changed only by a resource that has created or adopted it.
 //! 2. Nothing is deleted unless `spec.allowDeletion` lists it.
