@@ -16,4 +16,4 @@ mod ready_lines;
 pub mod run;
 
 pub use model::properties;
-pub use ready_lines::READY_LINES;
+pub use ready_lines::{READY_LINES, READY_LINES_ZOOKEEPER};

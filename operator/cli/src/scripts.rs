@@ -11,6 +11,7 @@ mod cluster;
 mod configs;
 mod connection;
 mod consumer;
+mod cub;
 mod delegation_tokens;
 mod delete_records;
 mod error;
@@ -81,6 +82,11 @@ pub fn run_if_invoked() -> Option<ExitCode> {
     let name = name.strip_suffix(".sh").unwrap_or(name);
     if let Some((name, main)) = SCRIPTS.iter().find(|(known, _)| *known == name) {
         return Some(ExitCode::from(main(name, arguments.collect())));
+    }
+
+    // These are not Apache Kafka's, so only the container image has links for them.
+    if let Some(name) = ["cub", "ub"].into_iter().find(|known| *known == name) {
+        return Some(ExitCode::from(main(name, arguments.collect(), Report::Stderr, cub::run)));
     }
 
     let known = SCRIPTS.map(|(name, _)| name).join(", ");

@@ -1,31 +1,38 @@
-//! `ottla start`: a node that is configured as Apache Kafka's container image is.
+//! `ottla start`: a node that is configured as the container images of Apache Kafka, Confluent, Bitnami, Debezium and
+//! wurstmeister are.
+//!
+//! Each step adds its problems to the configuration and goes on, so one refusal names them all. No volume is changed
+//! while there is a problem.
 
+mod bitnami;
+mod bitnami_users;
+mod configuration;
+mod container;
+mod debezium;
 mod defaults;
+mod files;
+mod merged_file;
 #[cfg(test)]
 mod tests;
+mod unknown_keys;
+mod validation;
 mod variables;
 mod volume;
+mod zookeeper;
 
-use std::collections::BTreeMap;
-use std::io::Write;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use clap::Args;
-use credentials::JaasFile;
 use env::machine::Machine;
 use local::{BROKER, Program};
-use model::properties::{Place, Properties, escape_value};
-use server::config::Settings;
 
 use crate::failure::{CommandError, CommandResult, note};
+use crate::precheck::fail_on;
 use crate::programs;
-use variables::Configuration;
-
-/// Where scripts for Kafka's image expect the configuration.
-const MERGED_FILE: &str = "/opt/kafka/config/server.properties";
-const HEADER: &str = "# ottla start replaces this file at every start.";
+use configuration::Configuration;
+use container::Container;
 
 /// Run a broker or controller that KAFKA_* variables configure, as in Apache Kafka's image. An empty volume is formatted.
 #[derive(Debug, Args)]
@@ -40,6 +47,12 @@ pub struct Start {
     /// Sets a variable, overriding the environment
     #[arg(value_name = "NAME=VALUE", value_parser = name_and_value)]
     variables: Vec<(String, String)>,
+    /// Only check the configuration and write it to this file
+    #[arg(long, value_name = "FILE")]
+    write_config: Option<PathBuf>,
+    /// Take the keys only from this file, such as one from --write-config
+    #[arg(long, value_name = "FILE", conflicts_with = "write_config")]
+    from_config: Option<PathBuf>,
 }
 
 fn name_and_value(text: &str) -> Result<(String, String), &'static str> {
@@ -48,86 +61,97 @@ fn name_and_value(text: &str) -> Result<(String, String), &'static str> {
 }
 
 pub async fn run(env: Machine, args: Start) -> CommandResult {
-    let invalid = |message: String| CommandError::new(message, "");
     // The JAAS reader and the broker take some variables from the environment themselves.
     if !args.variables.is_empty() {
-        let again = |own| Command::new(own).arg0("ottla").arg("start").envs(args.variables).exec();
-        let error = std::env::current_exe().map_or_else(|error| error, again);
-        return Err(invalid(format!(
-            "cannot run ottla with the variables: {error}; set them in the environment"
-        )));
+        return Err(run_again_with_variables(args));
     }
 
-    let variables = environment().map_err(invalid)?;
-    let configuration = configure(&variables, Path::new("/")).map_err(invalid)?;
+    let mut container = Container::from_process().map_err(invalid)?;
+    let mut configuration = configure(&mut container, args.from_config.as_deref());
+    validation::check(&mut configuration);
+
+    if let Some(file) = &configuration.file {
+        note(&format!("read the configuration in {}", file.display()));
+    }
     configuration.warnings.iter().for_each(|warning| note(&format!("warning: {warning}")));
+    fail_on(configuration.problems.iter().cloned().map(invalid), "the node was not started")?;
 
-    let broker = Program::find(BROKER, &programs::built_in(), &|text| note(&text));
-    let mut command = broker.map_err(|error| invalid(error.to_string()))?.command();
-    // The volume must not be formatted for a configuration that the user will have to correct.
-    let settings = Settings::from_process(&configuration.properties, None, JaasFile::from_environment());
-    settings.map_err(|error| invalid(error.message.replace(&format!("{}: ", Place::CommandLine), "")))?;
+    if let Some(path) = &args.write_config {
+        merged_file::write_to(path, &configuration.properties).map_err(invalid)?;
+        return Ok(0);
+    }
 
-    let file = write(&configuration.properties).map_err(invalid)?;
+    let mut command = broker_command(&container, &configuration)?;
+    let file = merged_file::write(&configuration.properties).map_err(invalid)?;
     volume::prepare(&env, &configuration, &file).await?;
-    let logging = [("OTTLA_LOG_FORMAT", Some("text")), ("OTTLA_LOG", configuration.log_level)];
-    let logging = logging.into_iter().filter(|(name, _)| !variables.contains_key(*name));
-    command.envs(logging.filter_map(|(name, value)| Some((name, value?))));
-    let error = command.env(server::READY_LINES, "true").arg(file).exec();
+    let error = command.arg(file).exec();
     Err(invalid(format!("cannot run {}: {error}", command.get_program().display())))
 }
 
-/// The node's whole configuration. Mounted files are below `root`.
-fn configure(variables: &BTreeMap<String, String>, root: &Path) -> Result<Configuration, String> {
-    let mut configuration = variables::read(variables, root)?;
-    defaults::add(&mut configuration, root).map_err(|error| error.message)?;
-    Ok(configuration)
+/// The node's whole configuration. With `only_file`, no other file and no variable sets a key directly.
+fn configure(container: &mut Container, only_file: Option<&Path>) -> Configuration {
+    let mut configuration = Configuration::default();
+    bitnami::resolve_variables(container, &mut configuration);
+    variables::read_options(container, &mut configuration);
+
+    if let Some(path) = only_file {
+        files::apply_only(path, &mut configuration);
+        // Testcontainers for Go has formatted the volume by now, with a random id whatever CLUSTER_ID says.
+        configuration.requires_cluster_id = false;
+    } else {
+        variables::read_keys(container, &mut configuration);
+        files::apply(container, &mut configuration);
+        variables::read_secrets(container, &mut configuration);
+        bitnami::apply_extra_flags(container, &mut configuration);
+    }
+
+    // These two read keys that Kafka no longer has, so they come before the removal of those.
+    debezium::apply(container, &mut configuration);
+    zookeeper::replace(container, &mut configuration);
+    unknown_keys::remove(&mut configuration);
+
+    if let Err(error) = defaults::add(container, &mut configuration) {
+        configuration.problems.push(error.message);
+        configuration.is_incomplete = true;
+    }
+
+    // These two need the final listeners.
+    bitnami::apply_security_files(container, &mut configuration);
+    bitnami_users::apply(container, &mut configuration);
+    configuration
 }
 
-fn environment() -> Result<BTreeMap<String, String>, String> {
-    let mut variables = BTreeMap::new();
-    for (name, value) in std::env::vars_os() {
-        let name = name.to_string_lossy().into_owned();
-        match value.into_string() {
-            Ok(value) => drop(variables.insert(name, value)),
-            Err(_) if name.starts_with("KAFKA_") || name == "CLUSTER_ID" => {
-                return Err(format!("the value of {name} is not UTF-8; save the file that sets it as UTF-8"));
+fn broker_command(container: &Container, configuration: &Configuration) -> Result<Command, CommandError> {
+    let broker = Program::find(BROKER, &programs::built_in(), &|text| note(&text));
+    let mut command = broker.map_err(|error| invalid(error.to_string()))?.command();
+
+    let logging = [("OTTLA_LOG_FORMAT", Some("text")), ("OTTLA_LOG", configuration.log_level)];
+    let logging = logging.into_iter().filter(|(name, _)| !container.variables.contains_key(*name));
+    command.envs(logging.filter_map(|(name, value)| Some((name, value?))));
+
+    let ready_lines = if configuration.replaces_zookeeper { server::READY_LINES_ZOOKEEPER } else { "true" };
+    command.env(server::READY_LINES, ready_lines);
+    command.env("KAFKA_OPTS", &configuration.jvm_options);
+    Ok(command)
+}
+
+/// Returns only if the process could not be replaced.
+fn run_again_with_variables(args: Start) -> CommandError {
+    let replace_process = |program| {
+        let mut command = Command::new(program);
+        command.arg0("ottla").arg("start").envs(args.variables);
+        for (flag, path) in [("--write-config", args.write_config), ("--from-config", args.from_config)] {
+            if let Some(path) = path {
+                command.arg(flag).arg(path);
             }
-            Err(_) => {}
         }
-    }
-    Ok(variables)
+        command.exec()
+    };
+
+    let error = std::env::current_exe().map_or_else(|error| error, replace_process);
+    invalid(format!("cannot run ottla with the variables: {error}; set them in the environment"))
 }
 
-/// Writes the file for the broker. Only its owner can read it, and it replaces none that a user has written.
-fn write(properties: &Properties) -> Result<PathBuf, String> {
-    let mut text = format!("{HEADER}\n");
-    for (key, entry) in properties {
-        text += &format!("{}={}\n", escape_value(key).replace(' ', "\\ "), escape_value(&entry.untrimmed));
-    }
-
-    let write_in = |dir: &Path| {
-        let mut file =
-            tempfile::Builder::new().prefix("server-").suffix(".properties").tempfile_in(dir).ok()?;
-        file.write_all(text.as_bytes()).ok().map(|()| file)
-    };
-    let usual = Path::new(MERGED_FILE);
-    let is_own = !usual.exists() || std::fs::read(usual).is_ok_and(|old| old.starts_with(HEADER.as_bytes()));
-
-    if !is_own {
-        note(&format!(
-            "warning: {MERGED_FILE} is not read; to use it, mount it at /{}",
-            variables::MOUNTED_FILE
-        ));
-    }
-
-    if is_own && usual.parent().and_then(write_in).is_some_and(|file| file.persist(usual).is_ok()) {
-        return Ok(usual.to_owned());
-    }
-
-    // The second is writable in a container with a read-only root file system.
-    let dirs = [std::env::temp_dir(), "/dev/shm".into()];
-    dirs.iter().find_map(|dir| Some(write_in(dir)?.keep().ok()?.1)).ok_or_else(|| {
-        format!("cannot write server.properties to {}; set TMPDIR to a writable directory", dirs[0].display())
-    })
+fn invalid(message: String) -> CommandError {
+    CommandError::new(message, "")
 }

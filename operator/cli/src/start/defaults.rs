@@ -1,15 +1,16 @@
 //! The keys that a container need not set.
 
-use std::path::Path;
-
 use model::node_properties::{self, Endpoint, Roles};
 use model::properties::ConfigError;
 
-use super::variables::Configuration;
+use super::configuration::{ADVERTISED, Configuration, LISTENERS, PROTOCOLS};
+use super::container::Container;
+use super::debezium;
+use super::volume::is_formatted;
 
-const LISTENERS: &str = "listeners";
-const ADVERTISED: &str = "advertised.listeners";
-const PROTOCOLS: &str = "listener.security.protocol.map";
+/// A node with none of these is its own controller.
+pub(super) const QUORUM_KEYS: [&str; 3] =
+    ["process.roles", "controller.quorum.voters", "controller.quorum.bootstrap.servers"];
 const PROTOCOLS_DEFAULT: &str = "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL";
 /// With Kafka's defaults for these, groups and transactions need three brokers.
 const INTERNAL_TOPICS: [&str; 3] = [
@@ -17,50 +18,16 @@ const INTERNAL_TOPICS: [&str; 3] = [
     "transaction.state.log.replication.factor",
     "transaction.state.log.min.isr",
 ];
-/// The default log directories of Kafka's, Bitnami's and this image, each with the highest mount point of its volume.
-const LOG_DIRS: [(&str, &str); 4] = [
-    ("tmp/kraft-combined-logs", "tmp/kraft-combined-logs"),
-    ("tmp/kafka-logs", "tmp/kafka-logs"),
-    ("bitnami/kafka/data", "bitnami"),
-    ("var/lib/kafka/data", ""),
-];
+const LOG_DIR: &str = "/var/lib/kafka/data";
 
-impl Configuration {
-    fn set_default(&mut self, key: &str, value: &str) {
-        if self.get(key).is_none() {
-            self.set(key, value);
-        }
-    }
-
-    fn append(&mut self, key: &str, item: &str) {
-        let list =
-            self.get(key).map_or(item.to_owned(), |list| format!("{},{item}", list.trim_end_matches(',')));
-        self.set(key, &list);
-    }
-
-    fn endpoints(&self, key: &str) -> Result<Vec<Endpoint>, ConfigError> {
-        self.get(key).map_or(Ok(Vec::new()), |_| node_properties::endpoints(&self.properties, key))
-    }
-}
-
-pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), ConfigError> {
+pub(super) fn add(container: &Container, configuration: &mut Configuration) -> Result<(), ConfigError> {
     configuration.properties.retain(|key, entry| {
         !(entry.value.is_empty() && [LISTENERS, ADVERTISED, "log.dirs"].contains(&key.as_str()))
     });
 
     if configuration.get("log.dir").is_none() {
-        let formatted = LOG_DIRS.iter().find(|(dir, _)| root.join(dir).join("meta.properties").exists());
-        let mounts = std::fs::read_to_string(root.join("proc/self/mounts")).unwrap_or_default();
-        let mounts = || mounts.lines().filter_map(|line| line.split(' ').nth(1));
-        let is_mounted = |dir: &str, volume: &str| {
-            mounts().map(Path::new).any(|mount| {
-                mount.starts_with(format!("/{volume}")) && Path::new("/").join(dir).starts_with(mount)
-            })
-        };
-        let mounted = LOG_DIRS.iter().find(|(dir, volume)| volume.is_empty() || is_mounted(dir, volume));
-        if let Some((dir, _)) = formatted.or(mounted) {
-            configuration.set_default("log.dirs", &root.join(dir).to_string_lossy());
-        }
+        let dir = container.path(&log_dir(container, configuration));
+        configuration.set_default("log.dirs", &dir.to_string_lossy());
     }
 
     if configuration.get(LISTENERS).is_none() {
@@ -69,9 +36,8 @@ pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), 
         }
     }
 
-    let of_quorum = ["process.roles", "controller.quorum.voters", "controller.quorum.bootstrap.servers"];
-    let is_alone = of_quorum.iter().all(|key| configuration.get(key).is_none());
-    if is_alone || configuration.is_bitnami {
+    let is_alone = QUORUM_KEYS.iter().all(|key| configuration.get(key).is_none());
+    if is_alone || configuration.has_sample_defaults {
         INTERNAL_TOPICS.iter().for_each(|key| configuration.set_default(key, "1"));
         configuration.set_default("controller.listener.names", "CONTROLLER");
     }
@@ -97,6 +63,24 @@ pub(super) fn add(configuration: &mut Configuration, root: &Path) -> Result<(), 
         }
     }
     Ok(())
+}
+
+/// The first of the images' log directories that is formatted, or else the first that is on a volume.
+fn log_dir(container: &Container, configuration: &Configuration) -> String {
+    let debezium_dir = debezium::log_dir(container, configuration);
+    // Each has the highest mount point of its volume. Ottla's own is always on a volume, which therefore says nothing.
+    let dirs = [
+        ("/tmp/kraft-combined-logs", Some("/tmp/kraft-combined-logs")),
+        ("/tmp/kafka-logs", Some("/tmp/kafka-logs")),
+        ("/bitnami/kafka/data", Some("/bitnami")),
+        (LOG_DIR, None),
+        (debezium_dir.as_str(), Some("/kafka")),
+    ];
+
+    let formatted = dirs.iter().find(|(dir, _)| is_formatted(&container.path(dir)));
+    let mounted =
+        dirs.iter().find(|(dir, highest)| highest.is_some_and(|highest| container.is_mounted(dir, highest)));
+    formatted.or(mounted).map_or(LOG_DIR, |(dir, _)| dir).to_owned()
 }
 
 /// Makes the node its own controller, on loopback.

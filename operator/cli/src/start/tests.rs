@@ -1,16 +1,33 @@
+mod files;
+mod vendors;
+
 use super::*;
 
 const NODE: &str = "KAFKA_NODE_ID=2|KAFKA_PROCESS_ROLES=broker,controller|KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER|\
                     KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093";
 
 /// The variables are separated by `|`.
-fn with_files(variables: &str, files: &[(&str, &str)]) -> Result<Configuration, String> {
+fn configured(variables: &str, files: &[(&str, &str)]) -> Configuration {
     let root = tempfile::tempdir().unwrap();
     for (path, content) in files.iter().map(|(path, content)| (root.path().join(path), content)) {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, content).unwrap();
     }
-    configure(&variables.split('|').filter_map(|pair| name_and_value(pair).ok()).collect(), root.path())
+
+    let variables = variables.split('|').filter_map(|pair| name_and_value(pair).ok()).collect();
+    configure(&mut Container { variables, root: root.path().to_owned() }, None)
+}
+
+/// The error has one problem on each line.
+fn with_files(variables: &str, files: &[(&str, &str)]) -> Result<Configuration, String> {
+    let configuration = configured(variables, files);
+    if configuration.problems.is_empty() { Ok(configuration) } else { Err(configuration.problems.join("\n")) }
+}
+
+#[track_caller]
+fn assert_refused(variables: &str, files: &[(&str, &str)], expected: &str) {
+    let error = with_files(variables, files).unwrap_err();
+    assert!(error.contains(expected), "{error}");
 }
 
 /// A configuration that the broker accepts.
@@ -95,11 +112,34 @@ fn the_default_log_directory_is_on_the_mounted_volume() {
     for (mount, dir) in [
         ("/bitnami", "/bitnami/kafka/data"),
         ("/tmp/kafka-logs", "/tmp/kafka-logs"),
+        ("/kafka/data", "/kafka/data/1"),
         ("/bitnami/kafka/config", "/var/lib/kafka/data"),
         ("/tmp", "/var/lib/kafka/data"),
     ] {
         let configuration =
             with_files("", &[("proc/self/mounts", &format!("a / b\na {mount} b\n"))]).unwrap();
         assert!(configuration.get("log.dirs").unwrap().ends_with(dir), "{mount}");
+    }
+}
+
+#[test]
+fn one_refusal_names_all_problems() {
+    let variables = [
+        "KAFKA_ZOOKEEPER_CONNECT=unused",
+        "KAFKA_AUTHORIZER_CLASS_NAME=com.example.Authorizer",
+        "KAFKA_CONFIG_PROVIDERS=file",
+        "KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME=com.example.Policy",
+        "KAFKA_INTER_BROKER_LISTENER_NAME=MISSING",
+        "KAFKA_NUM_PARTITIONS=many",
+        "KAFKA_TLS_TYPE=PEM",
+        "RACK_COMMAND=hostname",
+    ];
+    let mut configuration = configured(&variables.join("|"), &[]);
+    validation::check(&mut configuration);
+
+    let problems = configuration.problems;
+    assert_eq!(problems.len(), variables.len(), "{problems:#?}");
+    for (name, _) in variables.map(|pair| name_and_value(pair).unwrap()) {
+        assert!(problems.iter().any(|problem| problem.contains(&name)), "{name}: {problems:#?}");
     }
 }

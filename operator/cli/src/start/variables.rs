@@ -1,18 +1,16 @@
-//! From the variables and mounted files of a container to the keys of `server.properties`.
+//! From the variables of a container to the keys of `server.properties`, and to the options of the start.
 
-use std::collections::BTreeMap;
 use std::fs::File;
-use std::io::{ErrorKind, Read};
-use std::path::Path;
 
-use model::properties::{self, Place, Properties, PropertiesError};
+use model::properties;
 use server::config::is_known;
 
-pub(super) const MOUNTED_FILE: &str = "mnt/shared/config/server.properties";
-const SECRETS_DIR: &str = "etc/kafka/secrets";
-const PASSWORD_BYTES_MAX: u64 = 64 << 10;
-const BITNAMI_PREFIX: &str = "KAFKA_CFG_";
-const JAAS_OPTION: &str = "-Djava.security.auth.login.config=";
+use super::configuration::Configuration;
+use super::container::{Container, read_value};
+use super::{bitnami, bitnami_users};
+
+pub(super) const JAAS_OPTION: &str = "-Djava.security.auth.login.config=";
+const SECRETS_DIR: &str = "/etc/kafka/secrets";
 
 const CLUSTER_ID: [&str; 3] = ["CLUSTER_ID", "KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"];
 const INITIAL_CONTROLLERS: &str = "KAFKA_INITIAL_CONTROLLERS";
@@ -27,84 +25,80 @@ const SECRET_FILES: [(&str, &str); 5] = [
     ("KAFKA_SSL_TRUSTSTORE_FILENAME", "ssl.truststore.location"),
     ("KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "ssl.truststore.password"),
 ];
-/// An unknown key with a word that starts with one of these cannot be ignored safely.
-const SECURITY_WORDS: &str = "acl auth cert credential encrypt jaas kerberos keystore ldap oauth password principal \
-                              rbac sasl scram secret security ssl super tls token truststore user";
+/// Kafka's JVM gets these in this order, and takes the last JAAS file.
+const JVM_OPTIONS: [&str; 8] = [
+    "JAVA_TOOL_OPTIONS",
+    "JDK_JAVA_OPTIONS",
+    "KAFKA_HEAP_OPTS",
+    "KAFKA_JVM_PERFORMANCE_OPTS",
+    "KAFKA_JMX_OPTS",
+    "KAFKA_LOG4J_OPTS",
+    "KAFKA_OPTS",
+    "EXTRA_ARGS",
+];
+/// Shell commands from which Bitnami's and wurstmeister's images get settings, each with what replaces it.
+const COMMANDS: [(&str, &str); 8] = [
+    ("BROKER_ID_COMMAND", "KAFKA_NODE_ID"),
+    ("CUSTOM_INIT_SCRIPT", "its keys as variables"),
+    ("HOSTNAME_COMMAND", "KAFKA_ADVERTISED_LISTENERS"),
+    ("KAFKA_BROKER_ID_COMMAND", "KAFKA_NODE_ID"),
+    ("KAFKA_CONTROLLER_QUORUM_VOTERS_COMMAND", "KAFKA_CONTROLLER_QUORUM_VOTERS"),
+    ("KAFKA_NODE_ID_COMMAND", "KAFKA_NODE_ID"),
+    ("PORT_COMMAND", "KAFKA_ADVERTISED_LISTENERS"),
+    ("RACK_COMMAND", "KAFKA_BROKER_RACK"),
+];
 
-/// Keys of clients, which Kafka's own examples give to brokers. Only a listener's protocol secures it.
-const CLIENT_KEYS: [&str; 2] = ["security.protocol", "sasl.mechanism"];
+/// Reads the variables that are no keys.
+pub(super) fn read_options(container: &Container, configuration: &mut Configuration) {
+    configuration.cluster_id = CLUSTER_ID.iter().find_map(|name| container.get(name)).map(str::to_owned);
+    configuration.requires_cluster_id = container.get("CLUSTER_ID").is_some();
+    configuration.initial_controllers = container.get(INITIAL_CONTROLLERS).map(str::to_owned);
+    configuration.log_level = container.get(LOG_LEVEL).and_then(log_level);
 
-/// What the variables say.
-#[derive(Debug, Default)]
-pub(super) struct Configuration {
-    pub(super) properties: Properties,
-    pub(super) cluster_id: Option<String>,
-    /// Whether a used volume must have that id. Kafka's image formats without regard to the other spellings.
-    pub(super) requires_cluster_id: bool,
-    pub(super) initial_controllers: Option<String>,
-    pub(super) log_level: Option<&'static str>,
-    /// Whether they are spelled for Bitnami's image.
-    pub(super) is_bitnami: bool,
-    pub(super) warnings: Vec<String>,
+    let jvm_options: Vec<&str> = JVM_OPTIONS.iter().filter_map(|name| container.get(name)).collect();
+    configuration.jvm_options = jvm_options.join(" ");
+
+    for (name, replacement) in COMMANDS.iter().filter(|(name, _)| container.get(name).is_some()) {
+        configuration
+            .problems
+            .push(format!("{name}: Ottla runs no command from a variable; remove it, and set {replacement}"));
+    }
 }
 
-impl Configuration {
-    /// The value of a key, unless it is empty.
-    pub(super) fn get(&self, key: &str) -> Option<&str> {
-        self.properties.get(key).map(|entry| entry.value.as_str()).filter(|value| !value.is_empty())
-    }
-
-    pub(super) fn set(&mut self, key: &str, value: &str) {
-        properties::insert(&mut self.properties, key, value, Place::CommandLine);
-    }
+/// Whether a variable has a meaning other than that of a key.
+pub(super) fn is_option(name: &str) -> bool {
+    let lists: [&[&str]; 5] = [
+        &CLUSTER_ID,
+        &JVM_OPTIONS,
+        &[INITIAL_CONTROLLERS, "KAFKA_DATA"],
+        &bitnami::VARIABLES,
+        &bitnami_users::VARIABLES,
+    ];
+    lists.iter().any(|list| list.contains(&name))
+        || SECRET_FILES.iter().chain(&COMMANDS).any(|(variable, _)| *variable == name)
 }
 
-/// No error or warning contains a value, which may be a password.
-pub(super) fn read(variables: &BTreeMap<String, String>, root: &Path) -> Result<Configuration, String> {
-    let given = |name: &str| variables.get(name).map(|value| value.trim()).filter(|value| !value.is_empty());
-    let mounted = root.join(MOUNTED_FILE);
-    let mut configuration = Configuration {
-        properties: match File::open(&mounted) {
-            Err(error) if error.kind() == ErrorKind::NotFound => Properties::new(),
-            file => (file.map_err(PropertiesError::from).and_then(properties::read))
-                .map_err(|error| format!("{}: {error}", mounted.display()))?,
-        },
-        cluster_id: CLUSTER_ID.into_iter().find_map(given).map(str::to_owned),
-        requires_cluster_id: given("CLUSTER_ID").is_some(),
-        initial_controllers: given(INITIAL_CONTROLLERS).map(str::to_owned),
-        log_level: given(LOG_LEVEL).and_then(log_level),
-        ..Default::default()
-    };
-
-    // The further lines of a private key would be keys, so only their places are shown.
-    let from_file = |(key, entry): (&String, &properties::Property)| {
-        (key.clone(), format!("{} of {}", entry.place, mounted.display()))
-    };
-    let mut sources: BTreeMap<String, String> = configuration.properties.iter().map(from_file).collect();
-    let mut for_java = Vec::new();
-
+pub(super) fn read_keys(container: &Container, configuration: &mut Configuration) {
     // Bitnami's image reads only its own spelling, so that comes last.
-    let (bitnami, others): (Vec<_>, Vec<_>) =
-        variables.iter().partition(|(name, _)| name.starts_with(BITNAMI_PREFIX));
-    for (name, value) in others.into_iter().chain(bitnami).map(|(name, value)| (name.as_str(), value)) {
-        let is_read_elsewhere = CLUSTER_ID.contains(&name)
-            || name == INITIAL_CONTROLLERS
-            || name == LOG_LEVEL && configuration.log_level.is_some()
-            || name == "KAFKA_OPTS" && value.split_whitespace().all(|option| option.starts_with(JAAS_OPTION))
-            || SECRET_FILES.iter().any(|(variable, _)| *variable == name);
-        if is_read_elsewhere || WITHOUT_MEANING.contains(&name) || is_service_link(name, value) {
+    let mut variables: Vec<_> = container.variables.iter().collect();
+    variables.sort_by_key(|(name, _)| name.starts_with(bitnami::PREFIX));
+
+    let mut for_java = Vec::new();
+    for (name, value) in variables {
+        if WITHOUT_MEANING.contains(&name.as_str()) || is_service_link(name, value) {
             continue;
         }
+
         if is_for_java(name) {
-            for_java.push(if value.contains(JAAS_OPTION) && name == "KAFKA_OPTS" {
-                "KAFKA_OPTS (except for the JAAS file)"
-            } else {
-                name
-            });
-        } else if let Some(key) = key_of(name) {
-            configuration.is_bitnami |= name.starts_with(BITNAMI_PREFIX);
-            configuration.set(&key, &if is_known(&key) { unescaped(name, value)? } else { value.clone() });
-            sources.insert(key, name.escape_debug().to_string());
+            for_java.extend(ignored_part(name, value));
+        } else if !is_option(name)
+            && let Some(key) = key_for(name)
+        {
+            let value = if is_known(&key) { unescaped(name, value) } else { Ok(value.clone()) };
+            match value {
+                Ok(value) => configuration.set_from(name, &key, &value),
+                Err(problem) => configuration.problems.push(problem),
+            }
         }
     }
 
@@ -113,23 +107,61 @@ pub(super) fn read(variables: &BTreeMap<String, String>, root: &Path) -> Result<
             .warnings
             .push(format!("Ottla has no JVM, JMX or Log4j, and ignores {}", for_java.join(", ")));
     }
+}
 
-    remove_unknown(&mut configuration, &sources)?;
+/// Sets the paths of the stores in [`SECRETS_DIR`], and the passwords from the files there.
+pub(super) fn read_secrets(container: &Container, configuration: &mut Configuration) {
     // Kafka's image lets the files override the keys only then.
-    let overrides = given("KAFKA_ADVERTISED_LISTENERS").is_some_and(|listeners| listeners.contains("SSL://"));
+    let overrides =
+        container.get("KAFKA_ADVERTISED_LISTENERS").is_some_and(|listeners| listeners.contains("SSL://"));
     for (variable, key) in SECRET_FILES {
-        if let Some(file) = given(variable).filter(|_| overrides || configuration.get(key).is_none()) {
-            configuration
-                .set(key, &secret(variable, &root.join(SECRETS_DIR).join(file.trim_start_matches('/')))?);
+        let Some(name) = container.get(variable) else { continue };
+        if !overrides && configuration.get(key).is_some() {
+            continue;
+        }
+
+        let path = container.path(SECRETS_DIR).join(name.trim_start_matches('/'));
+        let value = if variable.ends_with("_FILENAME") {
+            File::open(&path).map(|_| path.display().to_string())
+        } else {
+            read_value(&path)
+        };
+        match value {
+            Ok(value) => configuration.set_from(variable, key, &value),
+            Err(error) => {
+                configuration.problems.push(format!(
+                    "cannot read the file that {variable} names: {error}; mount it in {SECRETS_DIR}, readable for this user"
+                ));
+                configuration.is_incomplete = true;
+            }
         }
     }
-    Ok(configuration)
 }
 
 /// One underscore is a dot, two are an underscore, and three are a dash.
-fn key_of(variable: &str) -> Option<String> {
-    let name = variable.strip_prefix(BITNAMI_PREFIX).or(variable.strip_prefix("KAFKA_"))?;
+pub(super) fn key_for(variable: &str) -> Option<String> {
+    let name = match variable.strip_prefix(bitnami::PREFIX) {
+        // Bitnami's image knows the two listeners that are named after a protocol with an underscore.
+        Some(name) => name
+            .replace("NAME_SASL_PLAINTEXT_", "NAME_SASL__PLAINTEXT_")
+            .replace("NAME_SASL_SSL_PLAIN_", "NAME_SASL__SSL_PLAIN_")
+            .replace("NAME_SASL_SSL_S", "NAME_SASL__SSL_S"),
+        None => variable.strip_prefix("KAFKA_")?.to_owned(),
+    };
     Some(name.to_lowercase().replace('_', ".").replace("...", "-").replace("..", "_"))
+}
+
+/// What a warning calls a variable for Java, unless all of it is applied.
+fn ignored_part(name: &str, value: &str) -> Option<String> {
+    let is_for_jvm = JVM_OPTIONS.contains(&name);
+    let is_only_jaas = is_for_jvm && value.split_whitespace().all(|option| option.starts_with(JAAS_OPTION));
+    if is_only_jaas || name == LOG_LEVEL && log_level(value.trim()).is_some() {
+        None
+    } else if is_for_jvm && value.contains(JAAS_OPTION) {
+        Some(format!("{name} (except for the JAAS file)"))
+    } else {
+        Some(name.to_owned())
+    }
 }
 
 /// Kafka's image writes a value into its file as it is, so the file's escapes apply. A line break stays in the value.
@@ -163,75 +195,4 @@ fn log_level(name: &str) -> Option<&'static str> {
     ["off", "error", "warn", "info", "debug", "trace"]
         .into_iter()
         .find(|level| name.eq_ignore_ascii_case(level))
-}
-
-/// Kafka ignores the keys that it does not have, and many compose files have some.
-fn remove_unknown(
-    configuration: &mut Configuration,
-    sources: &BTreeMap<String, String>,
-) -> Result<(), String> {
-    if configuration.get("zookeeper.connect").is_some() && configuration.get("process.roles").is_none() {
-        let id = configuration.get("broker.id").and_then(|id| id.parse::<u32>().ok()).unwrap_or(1);
-        return Err(format!(
-            "{}: ZooKeeper is not supported; remove it and the ZooKeeper service, and use a new volume. That is enough \
-             for one broker. For several, set KAFKA_PROCESS_ROLES=broker,controller KAFKA_NODE_ID={id} \
-             KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER KAFKA_CONTROLLER_QUORUM_VOTERS={id}@HOST:29093,... and add \
-             CONTROLLER://:29093 to KAFKA_LISTENERS and CONTROLLER:PLAINTEXT to KAFKA_LISTENER_SECURITY_PROTOCOL_MAP",
-            sources["zookeeper.connect"]
-        ));
-    }
-
-    let mut ignored = Vec::new();
-    let mut refused = Vec::new();
-    for (key, source) in sources.iter().filter(|(key, _)| !is_known(key)) {
-        let is_security_word = |word: &str| SECURITY_WORDS.split(' ').any(|start| word.starts_with(start));
-        let is_security = !key.starts_with("zookeeper.")
-            && !CLIENT_KEYS.contains(&key.as_str())
-            && key.split(['.', '_', '-']).any(is_security_word);
-        if is_security && configuration.get(key).is_some() { &mut refused } else { &mut ignored }
-            .push(source.as_str());
-        configuration.properties.remove(key);
-    }
-
-    if !refused.is_empty() {
-        return Err(format!(
-            "unknown security settings cannot be ignored safely: {}; remove them, or use Apache Kafka's keys, such as \
-             KAFKA_SSL_KEYSTORE_LOCATION or KAFKA_LISTENER_NAME_<LISTENER>_PLAIN_SASL_JAAS_CONFIG. In the name of a \
-             listener or mechanism, write _ as __ and - as ___",
-            refused.join(", ")
-        ));
-    }
-
-    if !ignored.is_empty() {
-        configuration.warnings.push(format!(
-            "ignoring settings that a broker of Apache Kafka 4.4 does not have: {}",
-            ignored.join(", ")
-        ));
-    }
-    Ok(())
-}
-
-/// The path of a store, or the content of a file with a password.
-fn secret(variable: &str, path: &Path) -> Result<String, String> {
-    let failed = |error: std::io::Error| {
-        format!(
-            "cannot read the file that {variable} names: {error}; mount it in /{SECRETS_DIR}, readable for this user"
-        )
-    };
-    let file = File::open(path).map_err(failed)?;
-    if variable.ends_with("_FILENAME") {
-        return Ok(path.display().to_string());
-    }
-
-    let mut bytes = Vec::new();
-    let length = file.take(PASSWORD_BYTES_MAX + 1).read_to_end(&mut bytes).map_err(failed)?;
-    let text = String::from_utf8(bytes)
-        .ok()
-        .filter(|text| length as u64 <= PASSWORD_BYTES_MAX && !text.contains('\0'));
-    text.map(|text| text.trim_start_matches('\u{feff}').trim_ascii().to_owned()).ok_or_else(|| {
-        format!(
-            "{variable}: {} is not UTF-8 text of at most 64 KiB; save only the password in it, as UTF-8",
-            path.display()
-        )
-    })
 }

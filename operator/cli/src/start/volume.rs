@@ -5,9 +5,11 @@ use std::path::{Path, PathBuf};
 
 use clap::Parser;
 use env::machine::Machine;
-use model::node_properties::{self, HostAndPort, Roles};
+use model::node_properties::{self, Directories, HostAndPort, Roles};
+use model::properties;
 
-use super::variables::Configuration;
+use super::configuration::Configuration;
+use super::container::entries;
 use crate::failure::{CommandError, note};
 use crate::storage_command::config::Config;
 use crate::storage_command::format::{self, FormatArgs};
@@ -20,6 +22,17 @@ const JOINS: &str = "--no-initial-controllers";
 struct Format {
     #[command(flatten)]
     args: FormatArgs,
+}
+
+/// The problems that show without writing to a volume.
+pub(super) fn problems(configuration: &Configuration) -> Vec<String> {
+    // The broker's check reports invalid directories.
+    let Ok(dirs) = Directories::read(&configuration.properties) else { return Vec::new() };
+    let mut problems: Vec<String> = dirs.all.iter().filter_map(|dir| check_is_kraft(dir).err()).collect();
+    if !dirs.all.iter().any(|dir| is_formatted(dir)) {
+        problems.extend(quorum(configuration).err());
+    }
+    problems
 }
 
 /// `file` has the keys of `configuration`. Formatted directories are checked against its cluster and node.
@@ -54,6 +67,13 @@ pub(super) async fn prepare(
         .or(is_new.then_some(CLUSTER_ID_DEFAULT));
     arguments.extend(cluster_id.map(|id| format!("--cluster-id={id}")));
 
+    if is_new {
+        arguments
+            .extend(configuration.scram_users.iter().map(|user| format!("--add-scram={}", user.expose())));
+    } else if !configuration.scram_users.is_empty() {
+        note("SCRAM users and passwords are those of the volume; to change one, use: ottla users set");
+    }
+
     let Format { args } = Format::try_parse_from(arguments).map_err(|_| {
         CommandError::new(
             "KAFKA_INITIAL_CONTROLLERS must list each voter as id@host:port:directory-id",
@@ -79,15 +99,26 @@ pub(super) async fn prepare(
     Ok(())
 }
 
-fn is_formatted(dir: &Path) -> bool {
+/// Fails for the log directory of a broker that used ZooKeeper.
+pub(super) fn check_is_kraft(dir: &Path) -> Result<(), String> {
+    // Formatting reports a file that cannot be read.
+    let meta =
+        std::fs::File::open(dir.join("meta.properties")).ok().and_then(|file| properties::read(file).ok());
+    if meta.unwrap_or_default().get("version").is_some_and(|version| version.value == "0") {
+        return Err(format!(
+            "the metadata of {} is in ZooKeeper; use a new volume, or first migrate this one to KRaft with Kafka 3.9",
+            dir.display()
+        ));
+    }
+    Ok(())
+}
+
+pub(super) fn is_formatted(dir: &Path) -> bool {
     dir.join("meta.properties").exists()
 }
 
 /// With new metadata, the broker would take existing partitions for strays.
 fn check_empty(dir: &Path, has_lost_metadata: bool) -> Result<(), String> {
-    let entries = |dir: &Path| -> Vec<PathBuf> {
-        std::fs::read_dir(dir).into_iter().flatten().flatten().map(|it| it.path()).collect()
-    };
     let is_segment = |file: &PathBuf| {
         file.extension().is_some_and(|it| it == "log")
             && file.file_stem().is_some_and(|it| it.to_string_lossy().parse::<u64>().is_ok())

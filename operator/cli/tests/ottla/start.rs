@@ -14,6 +14,7 @@ fn a_volume_is_formatted_once_and_never_again() {
         command.env_clear().env("TMPDIR", dir.path()).env("KAFKA_LOG_DIRS", dir.path().join("data"));
         command
             .env("KAFKA_LISTENERS", "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
+            .env("OTTLA_CONFIG_FILE", "none")
             .arg("start")
             .args(variables);
 
