@@ -7,7 +7,6 @@ mod listener;
 mod tests;
 mod tickets;
 
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -139,7 +138,7 @@ impl<'a> Options<'a> {
             )));
         }
 
-        let id = std::fs::metadata("/proc/self").ok().map(|process| process.uid().to_string());
+        let id = Some(env::machine::user_id().to_string());
         let user = std::env::var("USER").ok();
         let temporary = Some(std::env::temp_dir().display().to_string());
         let mut path = name.to_owned();

@@ -1,4 +1,4 @@
-//! The production environment: tokio for tasks, timers and sockets, system calls for files. Linux only.
+//! The production environment: tokio for tasks, timers and sockets, system calls for files.
 //!
 //! A request's work stays on its task, except for blocking disk calls (fsync, uncached reads, directory operations).
 //! These run on at most [`BLOCKING_THREADS_MAX`] threads, which exit when idle. DNS lookups never use those threads. An
@@ -9,6 +9,7 @@
 mod address_order;
 mod disk;
 mod net;
+mod platform;
 mod resolver;
 mod socket_buffers;
 mod standby;
@@ -34,6 +35,7 @@ use volume::Volume;
 pub use address_order::AddressTrial;
 pub use disk::{MachineDisk, MachineFile, MachineLock};
 pub use net::{MachineConn, MachineListener, MachineNet, MachineReader, MachineWriter};
+pub use platform::{raise_open_file_limit, user_id};
 pub use socket_buffers::{BufferSize, SocketSizes, limit_socket_buffers, set_socket_sizes};
 pub use tcp::{TcpTraffic, connect_tcp};
 pub use tls::{ClientAuth, ClientChain, Tls, TlsAlgorithms, TlsError, TlsIdentity, TlsPolicy};
@@ -151,8 +153,7 @@ impl crate::Env for Machine {
 
     fn random_u64(&self) -> u64 {
         let mut bytes = [0; 8];
-        let filled = rustix::rand::getrandom(&mut bytes, rustix::rand::GetRandomFlags::empty());
-        assert_eq!(filled, Ok(8), "getrandom fills the buffer");
+        platform::current().fill_random(&mut bytes);
         u64::from_ne_bytes(bytes)
     }
 

@@ -50,7 +50,7 @@ pub struct Options {
 /// If the node cannot start, fails, or does not shut down cleanly.
 pub fn run(options: Options) -> Result<(), FatalError> {
     let mut settings = read_settings(&options)?;
-    settings.node.budget_file_descriptors(raise_open_file_limit());
+    settings.node.budget_file_descriptors(env::machine::raise_open_file_limit());
     settings.node.loggers = crate::logging::loggers(options.log_filter.clone(), &settings.node);
     let cpu_count = std::thread::available_parallelism().map_or(1, usize::from);
     let worker_count = settings.divide_work(cpu_count, options.worker_threads);
@@ -82,17 +82,6 @@ pub(crate) fn read_settings(options: &Options) -> Result<Settings, FatalError> {
     }
     Settings::from_process(&entries, process::memory_limit_bytes(), JaasFile::from_environment())
         .map_err(|error| config_failure(&error))
-}
-
-/// Raises the soft limit on file descriptors to the hard limit, and returns the resulting limit. Every connection and
-/// open log needs descriptors, and most systems' default is far too low.
-fn raise_open_file_limit() -> usize {
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let limit = getrlimit(Resource::Nofile);
-    // If this fails, the node keeps the current limit.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
-    let limit = getrlimit(Resource::Nofile).current;
-    limit.and_then(|count| usize::try_from(count).ok()).unwrap_or(usize::MAX)
 }
 
 async fn serve(env: Machine, settings: Settings, options: Options) -> Result<(), FatalError> {

@@ -131,13 +131,15 @@ mod tests {
         offset_for_timestamp(&log, TimestampMs(2)).await.unwrap().map(|record| record.offset)
     }
 
-    /// On tmpfs no read is known to be cached. The time index has no entry between batches of one timestamp.
+    /// On tmpfs, and outside Linux, no read is known to be cached.
+    /// The time index has no entry between batches of one timestamp.
     #[test]
     fn a_lookup_passes_any_number_of_uncached_batches_and_segments() {
         let one_large_segment = (1 << 30, 700);
         let many_small_segments = (1 << 10, 1200);
         for (segment_bytes, count) in [one_large_segment, many_small_segments] {
-            let dir = tempfile::tempdir_in("/dev/shm").unwrap();
+            let parent = if cfg!(target_os = "linux") { "/dev/shm".into() } else { std::env::temp_dir() };
+            let dir = tempfile::tempdir_in(parent).unwrap();
             let path = dir.path().join("t-0");
             let found = env::machine::run(1, |env| find_last(env, path, segment_bytes, count)).unwrap();
             assert_eq!(found, Some(Offset(count)));

@@ -92,8 +92,17 @@ async fn report(env: &Machine, ready: &Ready, args: &Demo) -> CommandResult {
     Ok(0)
 }
 
+fn memory_without_proc(pid: u32) -> Option<String> {
+    let output =
+        std::process::Command::new("ps").args(["-o", "rss=", "-p", &pid.to_string()]).output().ok()?;
+    let kibibytes: f64 = String::from_utf8_lossy(&output.stdout).trim().parse().ok()?;
+    Some(format!("{:.1} MiB resident", kibibytes / 1024.0))
+}
+
 fn memory(pid: u32) -> Option<String> {
-    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+    let Ok(status) = std::fs::read_to_string(format!("/proc/{pid}/status")) else {
+        return memory_without_proc(pid);
+    };
     let mebibytes = |key: &str| {
         let kibibytes = status.lines().find_map(|line| line.strip_prefix(key))?.strip_suffix("kB")?;
         Some(kibibytes.trim().parse::<f64>().ok()? / 1024.0)

@@ -3,7 +3,7 @@
 //! Inline calls are direct system calls. Blocking calls run on the threads of their [`Volume`].
 
 use std::fs;
-use std::io::{self, IoSlice, IoSliceMut};
+use std::io::{self, IoSlice};
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -12,9 +12,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use model::TimestampMs;
-use rustix::fs::{FallocateFlags, FlockOperation};
-use rustix::io::{Errno, ReadWriteFlags};
+use rustix::io::Errno;
 
+use super::platform::{self, Accelerations};
 use super::timestamp_of;
 use super::volume::Volume;
 use crate::{DirEntry, Disk, DiskUsage, File, OpenMode};
@@ -92,11 +92,10 @@ pub(super) async fn wait_for_descriptors<T, F: Future<Output = io::Result<T>>>(
     attempt().await
 }
 
-/// The lock file of a directory. It holds an `flock`, which excludes other Ottla processes and a second lock in this
-/// process, and a POSIX record lock, which is the kind that Apache Kafka takes.
+/// The lock file of a directory. It excludes other processes, Apache Kafka included, and a second lock in this one.
 #[derive(Debug)]
 pub struct MachineLock {
-    _file: fs::File,
+    _held: Box<dyn std::fmt::Debug + Send + Sync>,
 }
 
 impl Disk for MachineDisk {
@@ -186,19 +185,7 @@ impl Disk for MachineDisk {
     }
 
     async fn lock(&self, path: &Path) -> io::Result<MachineLock> {
-        self.blocking(path, move |path| {
-            let file =
-                fs::OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path)?;
-            rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive)?;
-            rustix::fs::fcntl_lock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|errno| {
-                match errno {
-                    Errno::ACCESS => Errno::AGAIN,
-                    errno => errno,
-                }
-            })?;
-            Ok(MachineLock { _file: file })
-        })
-        .await
+        self.blocking(path, |path| Ok(MachineLock { _held: platform::current().lock(&path)? })).await
     }
 
     async fn usage(&self, dir: &Path) -> io::Result<DiskUsage> {
@@ -253,8 +240,7 @@ impl MachineFile {
             return Ok(None);
         }
         loop {
-            let mut buffers = [IoSliceMut::new(buffer)];
-            match rustix::io::preadv2(&*self.file, &mut buffers, position, ReadWriteFlags::NOWAIT) {
+            match platform::current().read_no_wait(&self.file, buffer, position) {
                 Ok(count) => return Ok(Some(count)),
                 Err(Errno::INTR) => {}
                 Err(Errno::AGAIN) => return Ok(None),
@@ -274,14 +260,18 @@ impl MachineFile {
     }
 
     /// Loads the range into the page cache.
-    pub(super) async fn read_ahead(&self, position: u64, size_bytes: u64) -> io::Result<()> {
+    pub(super) async fn read_ahead(
+        &self,
+        calls: &'static dyn Accelerations,
+        position: u64,
+        size_bytes: u64,
+    ) -> io::Result<()> {
         /// Reading one byte per stride is enough to wait for the read-ahead.
         const STRIDE_BYTES: usize = 64 * 1024;
         let file = Arc::clone(&self.file);
         self.volume
             .blocking(move || {
-                let advice = rustix::fs::Advice::WillNeed;
-                rustix::fs::fadvise(&*file, position, std::num::NonZeroU64::new(size_bytes), advice)?;
+                calls.start_read_ahead(&file, position, size_bytes)?;
                 let end = position + size_bytes;
                 for position in (position..end).step_by(STRIDE_BYTES).chain(end.checked_sub(1)) {
                     file.read_at(&mut [0], position)?;
@@ -342,17 +332,17 @@ impl File for MachineFile {
     }
 
     fn reserve(&self, size_bytes: u64) {
+        let Some(calls) = platform::current().accelerations() else { return };
         let Ok(current_bytes) = self.size_bytes() else { return };
         if size_bytes > current_bytes {
             let extra_bytes = size_bytes - current_bytes;
             // Only a hint: writes do not depend on it if the file system is full or lacks `fallocate`.
-            let _ = self.inline(|file| {
-                rustix::fs::fallocate(file, FallocateFlags::KEEP_SIZE, current_bytes, extra_bytes)
-            });
+            let _ = self.inline(|file| calls.preallocate(file, current_bytes, extra_bytes));
         }
     }
 
     fn start_write_back(&self, position: u64, size_bytes: u64) {
+        let Some(calls) = platform::current().accelerations() else { return };
         let (Ok(position), Ok(size_bytes)) = (i64::try_from(position), i64::try_from(size_bytes)) else {
             return;
         };
@@ -366,7 +356,7 @@ impl File for MachineFile {
         let file = Arc::clone(&self.file);
         let volume = Arc::clone(&self.volume);
         drop(self.volume.pool.spawn_blocking(move || {
-            sync_file_range(&file, position, size_bytes);
+            calls.start_write_back(&file, position, size_bytes);
             volume.write_backs.fetch_sub(1, Ordering::Relaxed);
         }));
     }
@@ -395,14 +385,5 @@ impl File for MachineFile {
     async fn sync(&self) -> io::Result<()> {
         let file = Arc::clone(&self.file);
         self.volume.syncing(move || file.sync_data()).await
-    }
-}
-
-fn sync_file_range(file: &fs::File, position: i64, size_bytes: i64) {
-    use std::os::fd::AsRawFd;
-    // SAFETY: a system call on an open descriptor, without pointers. Its failure only costs the early start.
-    #[allow(unsafe_code)]
-    unsafe {
-        libc::sync_file_range(file.as_raw_fd(), position, size_bytes, libc::SYNC_FILE_RANGE_WRITE);
     }
 }

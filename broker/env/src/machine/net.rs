@@ -2,18 +2,17 @@
 //!
 //! In-memory parts are sent by vectored `sendmsg`. A small file range is read into memory and sent with its neighbours. A
 //! large one is sent by `sendfile` in chunks, without a copy through user space. Each chunk is first loaded into the page
-//! cache, because `sendfile` would otherwise block the worker on the disk. With TLS, every range is read into memory,
-//! in pieces.
+//! cache, because `sendfile` would otherwise block the worker on the disk. With TLS, or on a system without
+//! `sendfile`, every range is read into memory, in pieces.
 
 use std::collections::BTreeMap;
 use std::io::{self, IoSlice};
 use std::net::SocketAddr;
-use std::os::fd::{AsRawFd, RawFd};
+use std::os::fd::{AsFd, AsRawFd, RawFd};
 use std::sync::Arc;
 
 use bytes::{Buf, Bytes, BytesMut};
 use rustix::io::Errno;
-use rustix::net::{SendAncillaryBuffer, SendFlags};
 use tokio::io::{AsyncReadExt, Interest};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -21,6 +20,7 @@ use tokio::runtime::Handle;
 
 use super::address_order::AddressTrial;
 use super::disk::MachineFile;
+use super::platform::{self, Accelerations, Flush};
 use super::resolver::Resolver;
 use super::socket_buffers::{self, copy_bytes};
 use super::tcp::{self, TcpTraffic};
@@ -260,12 +260,22 @@ impl ConnWriter<MachineFile> for MachineWriter {
         let is_tls = matches!(self.0, Writer::Tls(_));
         let gathered_bytes_max =
             copy_bytes(if is_tls { TLS_GATHERED_BYTES_MAX } else { GATHERED_BYTES_MAX }) as u64;
+        let zero_copy = if is_tls { None } else { platform::current().accelerations() };
+
         let mut gathered_from_files = 0;
         let mut parts = parts.into_iter().peekable();
         while let Some(part) = parts.next() {
-            match part {
-                Part::Bytes(bytes) => gathered.push(bytes),
-                Part::File { file, position, size_bytes } if size_bytes < SENDFILE_BYTES_MIN || is_tls => {
+            match (part, zero_copy) {
+                (Part::Bytes(bytes), _) => gathered.push(bytes),
+                (Part::File { file, position, size_bytes }, Some(calls))
+                    if size_bytes >= SENDFILE_BYTES_MIN =>
+                {
+                    self.send_bytes(&gathered, Flush::Later).await?;
+                    gathered.clear();
+                    gathered_from_files = 0;
+                    self.send_file(calls, &file, position, size_bytes).await?;
+                }
+                (Part::File { file, position, size_bytes }, _) => {
                     let mut cursor = position;
                     let end = position + size_bytes;
                     while cursor < end {
@@ -275,53 +285,40 @@ impl ConnWriter<MachineFile> for MachineWriter {
                         gathered_from_files += size_bytes;
 
                         if gathered_from_files == gathered_bytes_max {
-                            // `MSG_MORE` makes the kernel hold the data until more follows, so the end must not have it.
                             let is_end = cursor == end && parts.peek().is_none();
-                            self.send_bytes(
-                                &gathered,
-                                if is_end { SendFlags::empty() } else { SendFlags::MORE },
-                            )
-                            .await?;
+                            self.send_bytes(&gathered, if is_end { Flush::Now } else { Flush::Later })
+                                .await?;
                             gathered.clear();
                             gathered_from_files = 0;
                         }
                     }
                 }
-                Part::File { file, position, size_bytes } => {
-                    self.send_bytes(&gathered, SendFlags::MORE).await?;
-                    gathered.clear();
-                    gathered_from_files = 0;
-                    self.send_file(&file, position, size_bytes).await?;
-                }
             }
         }
 
-        self.send_bytes(&gathered, SendFlags::empty()).await
+        self.send_bytes(&gathered, Flush::Now).await
     }
 }
 
 impl MachineWriter {
-    /// Sends the buffers in order; the last bytes carry `last_flags`.
-    async fn send_bytes(&mut self, buffers: &[Bytes], last_flags: SendFlags) -> io::Result<()> {
+    /// Sends the buffers in order; `last_flush` applies to the last bytes.
+    async fn send_bytes(&mut self, buffers: &[Bytes], last_flush: Flush) -> io::Result<()> {
         let mut slices: Vec<IoSlice<'_>> = buffers.iter().map(|bytes| IoSlice::new(bytes)).collect();
         let mut slices = &mut slices[..];
         let stream: &TcpStream = match &mut self.0 {
             Writer::Plain(half) => OwnedWriteHalf::as_ref(half),
-            Writer::Tls(writer) => return writer.send(slices, !last_flags.contains(SendFlags::MORE)).await,
+            Writer::Tls(writer) => return writer.send(slices, last_flush == Flush::Now).await,
         };
         IoSlice::advance_slices(&mut slices, 0);
 
         while !slices.is_empty() {
             let batch = &slices[..slices.len().min(BUFFERS_MAX)];
-            let more = if batch.len() < slices.len() { SendFlags::MORE } else { last_flags };
-            let flags = SendFlags::NOSIGNAL | more;
+            let flush = if batch.len() < slices.len() { Flush::Later } else { last_flush };
             #[cfg(test)]
-            let _ = IS_CORKED.try_with(|is_corked| is_corked.set(flags.contains(SendFlags::MORE)));
+            let _ = IS_CORKED.try_with(|is_corked| is_corked.set(flush == Flush::Later));
             let sent = stream
                 .async_io(Interest::WRITABLE, || {
-                    retry_on_eintr(|| {
-                        rustix::net::sendmsg(stream, batch, &mut SendAncillaryBuffer::default(), flags)
-                    })
+                    retry_on_eintr(|| platform::current().send(stream.as_fd(), batch, flush))
                 })
                 .await?;
             IoSlice::advance_slices(&mut slices, sent);
@@ -330,7 +327,13 @@ impl MachineWriter {
     }
 
     /// Sends the range without a copy through user space.
-    async fn send_file(&mut self, file: &MachineFile, position: u64, size_bytes: u64) -> io::Result<()> {
+    async fn send_file(
+        &mut self,
+        calls: &'static dyn Accelerations,
+        file: &MachineFile,
+        position: u64,
+        size_bytes: u64,
+    ) -> io::Result<()> {
         let end = position + size_bytes;
         let mut cursor = position;
         let Writer::Plain(half) = &self.0 else { unreachable!("with TLS, file ranges are read into memory") };
@@ -338,15 +341,14 @@ impl MachineWriter {
         while cursor < end {
             let chunk_end = end.min(cursor + SENDFILE_CHUNK_BYTES);
             if !file.is_cached(cursor, chunk_end - cursor)? {
-                file.read_ahead(cursor, chunk_end - cursor).await?;
+                file.read_ahead(calls, cursor, chunk_end - cursor).await?;
             }
             while cursor < chunk_end {
                 let requested = (chunk_end - cursor) as usize;
                 let sent = stream
                     .async_io(Interest::WRITABLE, || {
-                        let mut from = cursor;
                         retry_on_eintr(|| {
-                            file.inline(|file| rustix::fs::sendfile(stream, file, Some(&mut from), requested))
+                            file.inline(|file| calls.send_file(stream.as_fd(), file, cursor, requested))
                         })
                     })
                     .await?;

@@ -10,7 +10,7 @@ use std::os::fd::RawFd;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use super::address_order::{self, AddressTrial};
-use super::socket_buffers;
+use super::{platform, socket_buffers};
 use crate::{ADDRESS_STAGGER, IpFamilies, SendProgress, first_success};
 
 /// The kernel's counters of a connection.
@@ -102,22 +102,7 @@ fn new_socket(address: SocketAddr) -> io::Result<TcpSocket> {
 
 impl TcpTraffic {
     /// The counters of a socket that the caller keeps open; `None` if the kernel does not report them.
-    #[allow(unsafe_code)]
     pub fn read(socket: RawFd) -> Option<Self> {
-        // SAFETY: `tcp_info` consists of integers.
-        let mut info: libc::tcp_info = unsafe { std::mem::zeroed() };
-        let mut size = size_of_val(&info) as libc::socklen_t;
-        let pointer = (&raw mut info).cast();
-
-        // SAFETY: the kernel writes at most `size` bytes to `info`.
-        let result =
-            unsafe { libc::getsockopt(socket, libc::IPPROTO_TCP, libc::TCP_INFO, pointer, &raw mut size) };
-        if result != 0 {
-            return None;
-        }
-
-        let has_backlog = info.tcpi_unacked > 0 || info.tcpi_notsent_bytes > 0;
-        let sent = SendProgress { acknowledged_bytes: info.tcpi_bytes_acked, has_backlog };
-        Some(Self { sent, received_bytes: info.tcpi_bytes_received })
+        platform::current().tcp_traffic(socket)
     }
 }

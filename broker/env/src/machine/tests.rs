@@ -115,8 +115,9 @@ fn many_small_ranges_are_sent_without_delay() {
             send(&mut writer, vec![part; count]).await;
             IS_CORKED.with(Cell::get)
         });
-        assert!(!sent.await, "the last bytes were sent with MSG_MORE");
-        assert_eq!(read_exact(&mut reader, count * contents.len()).await, contents.repeat(count));
+        let (is_corked, received) = futures::join!(sent, read_exact(&mut reader, count * contents.len()));
+        assert!(!is_corked, "the last bytes were sent with MSG_MORE");
+        assert_eq!(received, contents.repeat(count));
     });
 }
 
@@ -177,6 +178,7 @@ fn sending_a_truncated_range_is_an_error() {
         let (near, far) = connected(&machine).await;
         let (_, mut writer) = near.split();
         let (mut reader, _) = far.split();
+        let reading = tokio::spawn(async move { read_exact(&mut reader, 1 << 19).await });
 
         for size_bytes in [1 << 20, 1000] {
             let position = (1 << 20) - size_bytes;
@@ -186,12 +188,13 @@ fn sending_a_truncated_range_is_an_error() {
         }
 
         drop(writer);
-        assert_eq!(read_exact(&mut reader, 1 << 19).await, &pattern(1 << 20)[..1 << 19]);
+        assert_eq!(reading.await.unwrap(), &pattern(1 << 20)[..1 << 19]);
     });
 }
 
 /// After a file is evicted from the page cache, both a blocking read and a send load it again.
 #[test]
+#[cfg(target_os = "linux")]
 fn uncached_files_are_read_and_sent() {
     check(|machine, dir| async move {
         let contents = pattern(3 << 20);
@@ -340,4 +343,21 @@ fn only_a_lack_of_file_descriptors_is_waited_out() {
             assert_eq!(outcome.await.map_err(|error| error.raw_os_error()), expected);
         }
     });
+}
+
+/// The switch is read once, so the tests of this file and of TLS run again in another process.
+#[test]
+#[cfg(target_os = "linux")]
+fn the_portable_calls_pass_the_same_tests() {
+    if std::env::var_os("OTTLA_PORTABLE_CALLS").is_some() {
+        assert!(super::platform::current().accelerations().is_none());
+        return;
+    }
+
+    let mut tests = std::process::Command::new(std::env::current_exe().unwrap());
+    tests.args(["machine::tests::", "machine::tls::tests::"]).env("OTTLA_PORTABLE_CALLS", "1");
+    let output = tests.output().unwrap();
+
+    let report = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success() && report.contains("a_lock_has_one_holder ... ok"), "{report}");
 }

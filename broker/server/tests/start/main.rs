@@ -13,16 +13,16 @@ use std::time::Duration;
 use client::{Client, ClientConfig, CreateTopic, Producer, ProducerConfig, ProducerRecord};
 use env::machine;
 use model::{NodeId, PartitionIndex};
-use rustix::process::{Pid, Resource, Rlimit, Signal, getrlimit, kill_process, prlimit};
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use storage::{ControllerEndpoint, Format, InitialControllers};
 use tempfile::TempDir;
-use wire::ProduceRequest;
-use wire::produce_request::{PartitionProduceData, TopicProduceData};
 
 mod formatted_by_kafka;
 mod in_process;
 mod loggers;
+#[cfg(target_os = "linux")]
+mod lowered_limits;
 mod tls;
 
 const CLUSTER_ID: &str = "MkU3OEVBNTcwNTJENDM2Qg";
@@ -341,19 +341,16 @@ fn a_port_is_in_use() {
     let place = Place::formatted();
     let held = TcpListener::bind("127.0.0.1:0").unwrap();
     let port = held.local_addr().unwrap().port();
+    let in_use = std::io::Error::from(rustix::io::Errno::ADDRINUSE);
     place.assert_start_fails(
         &["--override", &format!("listeners=PLAINTEXT://127.0.0.1:{port},CONTROLLER://127.0.0.1:0")],
         11,
-        &format!(
-            "listener PLAINTEXT cannot listen on 127.0.0.1:{port}: Address already in use (os error 98)"
-        ),
+        &format!("listener PLAINTEXT cannot listen on 127.0.0.1:{port}: {in_use}"),
     );
     place.assert_start_fails(
         &["--override", &format!("ottla.http.listener=127.0.0.1:{port}")],
         11,
-        &format!(
-            "ottla.http.listener cannot listen on 127.0.0.1:{port}: Address already in use (os error 98)"
-        ),
+        &format!("ottla.http.listener cannot listen on 127.0.0.1:{port}: {in_use}"),
     );
 }
 
@@ -444,6 +441,9 @@ fn the_metadata_cannot_be_read() {
 #[test]
 fn connections_leave_file_descriptors_for_logs() {
     const PARTITION_COUNT: i32 = 100;
+    // For the connections of this test: macOS starts with 256.
+    machine::raise_open_file_limit();
+
     let place = Place::formatted();
     let mut command = Command::new("sh");
     command.args(["-c", "ulimit -n 400; exec \"$0\" \"$@\"", env!("CARGO_BIN_EXE_ottla-broker")]);
@@ -494,92 +494,6 @@ fn connections_leave_file_descriptors_for_logs() {
     broker.assert_clean_shutdown(&["SIGTERM"]);
 }
 
-/// While no file can be opened, clients get retriable errors and the node keeps running.
-#[test]
-fn the_node_survives_running_out_of_file_descriptors() {
-    let place = Place::formatted();
-    let broker = place.start(&[]);
-    let pid = broker.pid();
-    let port = broker.ports["PLAINTEXT"];
-    let produce = move |client: Client<machine::Machine>| async move {
-        let topic = CreateTopic {
-            name: "starved".to_owned(),
-            partition_count: Some(1),
-            replication_factor: Some(1),
-            assignments: Vec::new(),
-            configs: [("segment.bytes".to_owned(), "1048576".to_owned())].into(),
-        };
-        client.create_topics(&[topic], false).await.remove(0).1.unwrap();
-        let producer = Producer::new(client.clone(), ProducerConfig::default());
-        // Every second record rolls a segment, which needs new files.
-        let value = vec![7; 600 << 10];
-        let record = || ProducerRecord {
-            topic: "starved".to_owned(),
-            value: Some(value.clone().into()),
-            ..ProducerRecord::default()
-        };
-        producer.send(record()).await.unwrap().wait().await.unwrap();
-        let connection = client.any_broker().await.unwrap();
-        let mut batch = records::BatchBuilder::new();
-        batch.push(env::Env::wall_clock(client.env()), None, Some(&value), &[]);
-        let partition_data = vec![PartitionProduceData { index: 0, records: Some(batch.build().into()) }];
-        let topic = TopicProduceData { name: "starved".to_owned(), partition_data, ..Default::default() };
-        let request = ProduceRequest { acks: 1, topic_data: vec![topic], ..Default::default() };
-
-        let none_left = Rlimit { current: Some(3), ..getrlimit(Resource::Nofile) };
-        let before = prlimit(Some(pid), Resource::Nofile, none_left).unwrap();
-        let delivery = producer.send(record()).await.unwrap();
-        // More failures than the log may have warnings.
-        for _ in 0..20 {
-            let response = connection.request_at(&request, 12, Duration::from_secs(60)).await.unwrap();
-            let code = model::ErrorCode::from_code(response.responses[0].partition_responses[0].error_code);
-            assert!(code.is_retriable(), "{code}");
-        }
-        prlimit(Some(pid), Resource::Nofile, before).unwrap();
-        delivery.wait().await.unwrap();
-    };
-    with_client_at(port, Duration::from_secs(60), produce);
-    kill_process(pid, Signal::TERM).unwrap();
-
-    let (code, log, other) = broker.wait_for_exit();
-    assert_eq!((code, &other[..]), (Some(0), &[][..]), "{log:#?}");
-    assert!(log.iter().all(|event| event["level"] != "ERROR"), "{log:#?}");
-
-    let count = log.iter().filter(|event| event["level"] == "WARN").count();
-    assert!((1..10).contains(&count), "{log:#?}");
-}
-
 fn is_open(mut stream: &TcpStream) -> bool {
     matches!(stream.read(&mut [0]), Err(error) if error.kind() == std::io::ErrorKind::WouldBlock)
-}
-
-/// When writes fail at run time, the node logs the error and exits. After a restart it has all earlier data.
-#[test]
-fn a_write_failure_at_run_time_exits_with_code_20() {
-    let place = Place::formatted();
-    let mut command = Command::new("sh");
-    // Ignore SIGXFSZ, so that writes beyond the limit fail instead of killing the process.
-    command.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\"", env!("CARGO_BIN_EXE_ottla-broker")]);
-    command.arg(place.properties());
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
-    let mut broker = Broker::wait_ready(command);
-    broker.create_topic("before").unwrap();
-    prlimit(Some(broker.pid()), Resource::Fsize, Rlimit { current: Some(0), maximum: None }).unwrap();
-    // The first request that reaches the broker makes it exit, so no response is waited for.
-    while broker.process.0.try_wait().unwrap().is_none() {
-        broker.create_topic_within(Duration::from_secs(1), "after").unwrap_err();
-    }
-    let (code, log, other) = broker.wait_for_exit();
-    assert_eq!(code, Some(20), "{log:#?}");
-    assert!(
-        log.iter()
-            .any(|event| event["level"] == "ERROR" && event["message"] == "the node failed; shutting down")
-    );
-    assert_eq!(other.len(), 1, "{other:?}");
-    assert!(other[0].starts_with("ottla-broker: the node failed: "), "{other:?}");
-
-    let broker = place.start(&[]);
-    assert!(broker.create_topic("before").unwrap_err().contains("TOPIC_ALREADY_EXISTS"));
-    kill_process(broker.pid(), Signal::TERM).unwrap();
-    broker.assert_clean_shutdown(&["SIGTERM"]);
 }

@@ -35,6 +35,10 @@ fn name_with_two_addresses(ips: [&str; 2]) -> (MachineNet, [TcpListener; 2], u16
 }
 
 #[test]
+#[cfg_attr(
+    not(target_os = "linux"),
+    ignore = "needs all of 127.0.0.0/8, and a full backlog that drops packets"
+)]
 fn an_address_that_drops_packets_does_not_hide_the_next() {
     check(async {
         let (net, [dead, alive], port) = name_with_two_addresses(["127.0.93.1", "127.0.93.2"]);
@@ -53,7 +57,7 @@ fn an_address_that_drops_packets_does_not_hide_the_next() {
 #[test]
 fn an_address_that_accepts_and_stays_silent_is_tried_last_next_time() {
     check(async {
-        let (net, _listeners, port) = name_with_two_addresses(["127.0.93.3", "127.0.93.4"]);
+        let (net, _listeners, port) = name_with_two_addresses(["127.0.0.1", "::1"]);
         let first = net.connect("kafka", port).await.unwrap();
         let silent = first.peer_addr();
         let (mut reader, _writer) = first.split();
@@ -95,6 +99,7 @@ fn two_wildcards_share_a_port_if_each_keeps_to_its_family() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs TCP_INFO")]
 fn both_ends_have_keepalive_and_the_sender_sees_its_backlog_drain() {
     check(async {
         let listener = listen(&[at("127.0.0.1", 0)], IpFamilies::Both).unwrap();

@@ -1,13 +1,13 @@
 //! Lets a reader sleep while the rest of a request arrives. librdkafka sends a TLS record for about each message, and waking
 //! up for each costs more than decrypting it.
 
-use std::ffi::c_int;
-use std::io;
 use std::os::fd::{AsRawFd, RawFd};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use tokio::net::TcpStream;
+
+use crate::machine::platform::{self, Accelerations};
 
 /// Fewer bytes are not worth three system calls.
 const AWAITED_BYTES_MIN: usize = 4 << 10;
@@ -26,7 +26,10 @@ pub(super) struct LowWater {
 }
 
 /// Restores the default when it is dropped.
-pub(super) struct Raised<'a>(&'a LowWater);
+pub(super) struct Raised<'a> {
+    mark: &'a LowWater,
+    calls: &'static dyn Accelerations,
+}
 
 impl LowWater {
     pub(super) fn new(stream: &TcpStream) -> Self {
@@ -35,29 +38,21 @@ impl LowWater {
 
     /// Keeps the socket from being readable until `plain_bytes` may have arrived. Encrypted, they are never fewer.
     pub(super) fn raise(&self, plain_bytes: usize) -> Option<Raised<'_>> {
+        let calls = platform::current().accelerations()?;
         let bytes =
             plain_bytes.saturating_sub(self.held_bytes.load(Ordering::Relaxed)).min(AWAITED_BYTES_MAX);
         let is_raised = bytes >= AWAITED_BYTES_MIN
             // What is still unacknowledged would count against the sender's congestion window.
-            && self.set(libc::IPPROTO_TCP, libc::TCP_QUICKACK, 1).is_ok()
-            && self.set(libc::SOL_SOCKET, libc::SO_RCVLOWAT, bytes as c_int).is_ok();
-        is_raised.then(|| Raised(self))
-    }
-
-    fn set(&self, level: c_int, option: c_int, value: c_int) -> io::Result<()> {
-        let pointer = (&raw const value).cast();
-        let size = size_of_val(&value) as libc::socklen_t;
-        // SAFETY: the kernel only reads `value`, which outlives the call. rustix lacks `SO_RCVLOWAT`.
-        #[allow(unsafe_code)]
-        let result = unsafe { libc::setsockopt(self.socket, level, option, pointer, size) };
-        if result == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
+            && calls.acknowledge_now(self.socket).is_ok()
+            && calls.set_low_water(self.socket, bytes as i32).is_ok();
+        is_raised.then(|| Raised { mark: self, calls })
     }
 }
 
 impl Drop for Raised<'_> {
     fn drop(&mut self) {
         // It cannot fail on a socket that has just accepted a higher value.
-        let _ = self.0.set(libc::SOL_SOCKET, libc::SO_RCVLOWAT, 1);
+        let _ = self.calls.set_low_water(self.mark.socket, 1);
     }
 }
 
