@@ -110,7 +110,7 @@ metrics:
 # The web console, for all clusters in the watched namespaces. It shares the operator's image and scheduling.
 console:
   enabled: false
-  # Lets users produce, reset offsets and change topics that no resource owns, as far as their ACLs allow.
+  # Lets users produce, reset offsets, restart connectors and change topics that no resource owns, as far as their ACLs allow.
   allowWrites: false
   # Shows clusters whose listeners have no authentication to everyone who reaches the console.
   allowAnonymous: false

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { call, column, eventually, file, inspect, kafka, ottla, shows, up, visit } from "./support.js";
+import { call, column, eventually, file, inspect, inspectBothWidths, kafka, ottla, shows, up, visit } from "./support.js";
 
 const ready = await up("../../examples/schema-registry.yaml");
 const { url } = ready.console;
@@ -32,6 +32,18 @@ const sale = (id) => ({
   headers: [{ key: "source", value: id % 2 ? "web" : "app" }],
 });
 produce("sales", Array.from({ length: 700 }, (_, id) => sale(id)));
+
+test("on a laptop, records start in the upper part, take one line each, and are one click from a live tail", async (t) => {
+  const page = await visit(t, address("sales"), { viewport: { width: 1366, height: 800 } });
+  const { y, height } = await page.locator("tr.summary").first().boundingBox();
+  assert.ok(y < 300 && height < 40, `the first record is at ${y}, and ${height} high`);
+  await inspectBothWidths(page, "records");
+
+  await page.getByRole("button", { name: "Live tail", pressed: false }).click();
+  await shows(page, "Waiting for records.");
+  await page.getByRole("button", { name: "Live tail", pressed: true }).click();
+  await shows(page, "found 50 records");
+});
 
 test("a row expands and is copied, and Back and the address return to it after new records", async (t) => {
   const options = { permissions: ["clipboard-read", "clipboard-write"], timezoneId: "Asia/Seoul" };
@@ -114,6 +126,7 @@ test("a number is not read with another topic's schema, and times are shown as t
   const page = await visit(t, address("totals"));
   await shows(page, `as Long: ${parseInt(long, 16)}`);
   await check(page, "numbers");
+  await page.getByRole("button", { name: "Options" }).click();
   await page.getByLabel("Value decoder").selectOption("schema");
   await shows(page, "Guess");
   await page.getByLabel("Value decoder").selectOption("long");

@@ -2,7 +2,7 @@
 // which `npm ci` has run.
 
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -56,6 +56,13 @@ export function up(manifest) {
 
 export function ottla(args, input = "") {
   return execFileSync(OTTLA, args, { input, encoding: "utf8", stdio: "pipe", maxBuffer: 1 << 28 });
+}
+
+/** The cluster in the output of `ottla status`, with the command's exit code. */
+export function clusterStatus(...args) {
+  const { stdout, stderr, status } = spawnSync(OTTLA, ["status", "-o", "json", ...args], { encoding: "utf8" });
+  assert.ok(stdout, stderr);
+  return { ...JSON.parse(stdout).items[0], exitCode: status };
 }
 
 /** A client for what `ottla` does not do, such as transactions. */
@@ -115,6 +122,16 @@ export async function inspect(page, name) {
   await page.evaluate(require("axe-core").source);
   const { violations } = await page.evaluate("axe.run({runOnly: ['wcag2a', 'wcag2aa'], preload: false})");
   assert.deepEqual(violations.map(({ id, nodes }) => `${name}: ${id}: ${nodes[0].html} ${nodes[0].failureSummary}`), []);
+}
+
+/** With --full, inspects the page on a phone and on a laptop, and checks that it fits both. */
+export async function inspectBothWidths(page, name) {
+  if (!process.env.OTTLA_FULL) return;
+  for (const width of [390, 1366]) {
+    await page.setViewportSize({ width, height: 800 });
+    await inspect(page, `${name}-${width}`);
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, name);
+  }
 }
 
 /** Makes a request of the pages, and returns its status and body. */

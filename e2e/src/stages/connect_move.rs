@@ -36,6 +36,7 @@ const STEPS: &[Step] = &[
     ("the deployed console shows the cluster after a login", console),
     ("neither workers nor users may read the cluster's login", protected_login),
     ("a connector writes to Apache Kafka", managed),
+    ("the console shows and restarts it, as far as the user's ACLs go", console_connector),
     ("a link in another namespace gets a user of its own, which is revoked", tenant_link),
     ("the move waits for the storage topics and their promotion", early_move),
     ("after the move the connector continues from its offset", promoted),
@@ -45,7 +46,7 @@ const STEPS: &[Step] = &[
 pub fn run(context: &Context) -> Result<Tally> {
     runner::in_lab(context, Version::selected()?, |lab, checks| {
         scenarios::installs(lab)?;
-        lab.install(&["--set=console.enabled=true"])?;
+        lab.install(&["--set=console.enabled=true,console.allowWrites=true"])?;
         images::load(lab, &images::jars(lab)?)?;
 
         let port = Port::reserve()?;
@@ -120,6 +121,42 @@ fn console(lab: &Lab, _: &Broker) -> Result<()> {
     )?;
     let overview = browser.call("legacy", "overview", None)?;
     ensure!(overview["brokers"] == 1 && overview["operator"]["external"]["mode"] == "Observe", "{overview}");
+
+    let refusal = connector_request(&browser, "connector-action", Some(json!({"action": "restart"})))?;
+    ensure!(refusal.to_string().contains("only observed"), "a restart in mode Observe: {refusal}");
+    Ok(())
+}
+
+fn connector_request(browser: &Browser, name: &str, body: Option<Value>) -> Result<Value> {
+    browser.call("legacy", &format!("{name}?connect={NAMESPACE}/files&connector=lines"), body)
+}
+
+fn console_connector(lab: &Lab, kafka: &Broker) -> Result<()> {
+    let browser = Browser::at_pod(lab)?;
+    let login = json!({"method": "password", "user": "ottla", "password": PASSWORD});
+    browser.call("legacy", "login", Some(login))?;
+
+    let connector = connector_request(&browser, "connector", None)?;
+    ensure!(connector["details"]["config"]["topic"] == "files.lines", "{connector}");
+    process::wait_for_slowly("the console to show an offset", LIMIT, || {
+        Ok((connector_request(&browser, "connector-offsets", None)?["count"] == 1).then_some(()))
+    })?;
+
+    let act = |action: &str| connector_request(&browser, "connector-action", Some(json!({"action": action})));
+    let refusal = act("restart")?;
+    ensure!(refusal["kind"] == "denied", "a restart without Write: {refusal}");
+
+    ottla(lab, kafka, "acls add --allow ottla --topic files.configs --operation Write")?;
+    process::wait_for_slowly("the restart to be accepted", LIMIT, || {
+        Ok((act("restart")? == json!({})).then_some(()))
+    })?;
+    process::wait_for_slowly("the worker to restart the connector", LIMIT, || {
+        let log = lab.kubectl(&["logs", "--selector", WORKERS, "--tail=-1"])?;
+        Ok(log.contains("Completed plan to restart").then_some(()))
+    })?;
+
+    let refusal = act("pause")?;
+    ensure!(refusal["kind"] == "conflict", "a pause of a declared connector: {refusal}");
     Ok(())
 }
 

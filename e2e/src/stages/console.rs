@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 
 use crate::harness::context::Context;
+use crate::harness::kafka::Kafka;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::{cache, process, require};
 
@@ -38,7 +39,13 @@ pub fn run(context: &Context) -> Result<Tally> {
         (
             "ESLint",
             "eslint/bin/eslint.js",
-            &["--config", "e2e/console/eslint.config.js", "operator/console/web", SOURCES][..],
+            &[
+                "--config",
+                "e2e/console/eslint.config.js",
+                "operator/console/web",
+                "examples/containers/testcontainers-node",
+                SOURCES,
+            ][..],
         ),
         ("tsc", "typescript/bin/tsc", &["--checkJs", "--project", SOURCES]),
     ] {
@@ -49,10 +56,23 @@ pub fn run(context: &Context) -> Result<Tally> {
     }
 
     let chromium = require::find("chromium").context("chromium is not on the PATH")?;
+    let connect = Kafka::fetch("connect-jars", &context.root().join("e2e/connect/pom.xml"))?;
     let suites: &[&str] = if context.full() {
-        &["pages", "records", "actions", "schemas", "logins", "awkward", "hardships", "tiered", "backup"]
+        &[
+            "pages",
+            "records",
+            "actions",
+            "schemas",
+            "problems",
+            "connect",
+            "logins",
+            "awkward",
+            "hardships",
+            "tiered",
+            "backup",
+        ]
     } else {
-        &["pages", "records", "actions", "schemas"]
+        &["pages", "records", "actions", "schemas", "problems", "connect"]
     };
 
     for suite in suites {
@@ -60,6 +80,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         test.arg("--test-reporter=spec").arg(sources.join(format!("{suite}.test.js")));
         test.env("OTTLA", context.cli()?)
             .env("CHROMIUM", &chromium)
+            .env("CONNECT_JARS", connect.directory())
             .env("TMPDIR", context.scratch("console")?);
         checks.check(suite, finish(suite, test.envs(context.full().then_some(("OTTLA_FULL", "1")))));
     }

@@ -18,6 +18,7 @@ const SCENARIOS: &[Scenario] = &[
     INSTALL,
     scenario("the deployed console needs a login, and is read-only", deployed),
     scenario("with writes and a deleted watched namespace, it leaves owned topics alone", writable),
+    scenario("the overview and ottla status list the same stalled resource", stalled_resource),
     scenario("it shows a plan and the progress of its rolling restart", rolling_restart),
     scenario("ottla console reaches internal listeners and the registry through kubectl", through_kubectl),
     scenario("without the resources, it changes no topic of the operator's cluster", without_resources),
@@ -128,6 +129,34 @@ fn writable(lab: &Lab) -> Result<()> {
         "/kind",
         "conflict",
     )
+}
+
+fn stalled_resource(lab: &Lab) -> Result<()> {
+    let spec = json!({"cluster": "main", "topicName": "orders"});
+    let topic = json!({"apiVersion": "ottla.dev/v1alpha1", "kind": "KafkaTopic", "metadata": {"name": "rival"}, "spec": spec});
+    lab.apply(&topic.to_string())?;
+
+    let find = |owner: &Value| {
+        let mut problems = owner["problems"].as_array()?.iter();
+        problems.find(|problem| problem["name"] == "rival" && problem["severity"] == "Error").cloned()
+    };
+    let browser = Browser::at_pod(lab)?;
+    browser.log_in("admin")?;
+    process::wait_for_slowly("both lists to have the same problem", LIMIT, || {
+        let mut status = console::ottla_with_kubectl(lab.context, lab.kubernetes)?;
+        status.args(["status", "main", "--namespace", NAMESPACE, "--output=json"]);
+        let status: Value = serde_json::from_str(&process::run("ottla status", &mut status, LIMIT)?.stdout)?;
+
+        let shown = find(&browser.call("main", "overview", None)?);
+        Ok((shown.is_some() && shown == find(&status["items"][0])).then_some(()))
+    })?;
+    browser.expect("overview", None, "/health/level", "warning")?;
+    browser.expect("overview", None, "/listeners/0/mechanism", "SCRAM-SHA-512")?;
+
+    browser.log_in("guest")?;
+    let overview = browser.call("main", "overview", None)?;
+    ensure!(find(&overview).is_none() && overview["health"]["level"] == "info", "the guest sees {overview}");
+    lab.kubectl(&["delete", "kafkatopics.ottla.dev/rival"]).map(drop)
 }
 
 fn rolling_restart(lab: &Lab) -> Result<()> {

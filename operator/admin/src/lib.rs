@@ -3,6 +3,7 @@
 
 pub mod backup;
 pub mod clients;
+pub mod connect;
 pub mod follower_lag;
 pub mod group_configs;
 pub mod lag;
@@ -11,13 +12,16 @@ pub mod log_range;
 pub mod objects;
 pub mod policies;
 pub mod positions;
+pub mod problems;
 pub mod record_line;
+pub mod replicas;
 pub mod reset;
 pub mod risks;
 pub mod summary;
 pub mod terminal;
 pub mod tiering;
 pub mod topic_restore;
+pub mod unread;
 
 /// `1 partition`, `3 partitions`.
 pub fn counted(count: usize, noun: &str) -> String {

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::objects::{Listed, Objects, is_external, items, names_cluster, runs_on, text};
+use crate::problems;
 
 /// The conditions that make up `health`, and repeat the message of `Ready`.
 const OVERALL: [&str; 3] = ["Ready", "Reconciling", "Stalled"];
@@ -114,6 +115,9 @@ pub fn summarize(cluster: &Value, objects: &Objects) -> Value {
             "brokers": status["brokers"],
         });
     }
+
+    let found = [problems::resources::for_cluster(&summary), problems::resources::for_members(&summary)];
+    summary["problems"] = json!(problems::sorted(found.concat()));
     summary
 }
 

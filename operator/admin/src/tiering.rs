@@ -9,6 +9,8 @@ use futures::future::join_all;
 use model::{NodeId, PartitionIndex, TopicPartition};
 use serde_json::{Value, json};
 
+use crate::unread::Unread;
+
 /// How long a broker may take. One that does not respond costs only the figures that it alone has.
 const TIME_MAX: Duration = Duration::from_secs(4);
 
@@ -21,6 +23,8 @@ pub struct Tiering {
     pub problem: Option<RemoteProblem>,
     /// The backup and the restore, if a broker has described its bucket.
     pub recovery: Option<Recovery>,
+    /// Why a problem may be missing, in a cluster that has or may have a bucket.
+    pub unread: Option<Unread>,
 }
 
 /// The figures of some partitions, from their leaders. One that is unknown for any of them is `None`.
@@ -43,7 +47,19 @@ impl Tiering {
     pub async fn read<E: Env>(client: &Client<E>, selection: RemoteSelection<'_>) -> Self {
         let brokers: Vec<NodeId> = client.metadata().brokers.keys().copied().collect();
         let ask = |id| env::timeout(client.env(), TIME_MAX, client.describe_remote_storage(id, selection));
-        Self::from_responses(join_all(brokers.into_iter().map(ask)).await.into_iter().flatten().flatten())
+        let responses = join_all(brokers.iter().copied().map(ask)).await;
+        let responses: Vec<RemoteStorage> = responses.into_iter().flatten().flatten().collect();
+
+        let silent_count = brokers.len() - responses.len();
+        let may_have_bucket = responses.iter().all(|response| response.report().is_some());
+        let mut all = Self::from_responses(responses);
+        if may_have_bucket && silent_count > 0 {
+            all.unread =
+                Some(Unread::Failed(format!("no response from {}", crate::counted(silent_count, "broker"))));
+        } else if may_have_bucket && all.recovery.is_none() {
+            all.unread = Some(Unread::Denied("this needs Describe on the cluster".to_owned()));
+        }
+        all
     }
 
     fn from_responses(responses: impl IntoIterator<Item = RemoteStorage>) -> Self {

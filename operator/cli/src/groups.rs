@@ -4,8 +4,9 @@ mod delete_offsets;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::lag::{Backlog, overheads};
-use admin::positions::Positions;
+use admin::lag::overheads;
+use admin::log_range::LogRange;
+use admin::positions::{Positions, add_sibling_partitions};
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 use client::{Client, ClientError, DescribedGroup, IsolationLevel, OffsetCommit, OffsetKind, OffsetSpec};
@@ -225,7 +226,7 @@ async fn describe(client: Client<Machine>, args: Describe) -> CommandResult {
     Ok(0)
 }
 
-/// The group's committed offsets, and the end offsets of the committed and assigned partitions.
+/// The group's committed offsets, and its lag in every partition of the topics that it reads.
 ///
 /// `unavailable` collects the partitions whose end cannot be looked up, so that each is waited for only once.
 async fn positions(
@@ -233,22 +234,60 @@ async fn positions(
     group: &DescribedGroup,
     unavailable: &mut BTreeSet<TopicPartition>,
 ) -> Result<BTreeMap<TopicPartition, Position>, ClientError> {
-    let Positions { offsets: committed, share } =
-        Positions::read(client, OffsetKind::for_group_kind(group.kind), &group.id).await?;
-    for error in share.values().filter_map(|it| it.as_ref().err()) {
+    let positions = Positions::read(client, OffsetKind::for_group_kind(group.kind), &group.id).await?;
+    for error in positions.share.values().filter_map(|offset| offset.as_ref().err()) {
         note(&format!("a start offset and lag are unknown: {error}"));
     }
 
     let assigned = group.members.iter().filter_map(|member| member.assignment.as_ref()).flatten();
-    let partitions: BTreeSet<TopicPartition> =
-        committed.keys().chain(share.keys()).chain(assigned).cloned().collect();
-    let desired =
-        partitions.difference(unavailable).map(|partition| (partition.clone(), OffsetSpec::Latest)).collect();
+    let mut partitions = positions.partitions().into_iter().chain(assigned).cloned().collect();
+    add_sibling_partitions(client, &mut partitions).await?;
 
-    let mut ends = BTreeMap::new();
-    for (partition, outcome) in client.list_offsets(&desired, IsolationLevel::ReadUncommitted).await {
+    let starts = look_up(client, &partitions, OffsetSpec::Earliest, unavailable).await;
+    let ends = look_up(client, &partitions, OffsetSpec::Latest, unavailable).await;
+    let range = |partition: &TopicPartition| {
+        Some(LogRange { start: *starts.get(partition)?, end: *ends.get(partition)? })
+    };
+    let backlogs = partitions.iter().filter_map(|partition| positions.backlog(partition, range(partition)?));
+    let overheads = overheads(client, backlogs.collect()).await;
+
+    let position = |partition: TopicPartition| {
+        let end = ends.get(&partition).copied();
+        let span = positions.offset(&partition).zip(end);
+        if let Some((from, end)) = span.filter(|(from, end)| from > end) {
+            note(&format!(
+                "warning: offset {from} in {partition} is beyond the end {end}, so the group may skip records; reset its offsets"
+            ));
+        }
+
+        let offset_lag = match positions.share.get(&partition) {
+            Some(reported) => reported.as_ref().ok().and_then(|offset| offset.lag),
+            None => span.map(|(from, end)| end.0.saturating_sub(from.0).max(0)),
+        };
+        let position = Position {
+            committed: positions.offsets.get(&partition).cloned(),
+            end,
+            lag: range(&partition).and_then(|range| positions.lag(&partition, range, &overheads)),
+            offset_lag,
+        };
+        (partition, position)
+    };
+    Ok(partitions.into_iter().map(position).collect())
+}
+
+/// One offset of each partition that is available. The others are added to `unavailable`.
+async fn look_up(
+    client: &Client<Machine>,
+    partitions: &BTreeSet<TopicPartition>,
+    spec: OffsetSpec,
+    unavailable: &mut BTreeSet<TopicPartition>,
+) -> BTreeMap<TopicPartition, Offset> {
+    let specs = partitions.difference(unavailable).map(|partition| (partition.clone(), spec)).collect();
+
+    let mut offsets = BTreeMap::new();
+    for (partition, outcome) in client.list_offsets(&specs, IsolationLevel::ReadUncommitted).await {
         match outcome {
-            Ok(listed) => ends.extend([(partition, listed.offset)]),
+            Ok(listed) => offsets.extend(listed.offset.map(|offset| (partition, offset))),
             Err(error) => {
                 // A deleted topic has no end offset; its committed offsets are still shown.
                 if error.code() != Some(ErrorCode::UnknownTopicOrPartition) {
@@ -258,35 +297,7 @@ async fn positions(
             }
         }
     }
-
-    let end = |partition: &TopicPartition| ends.get(partition).copied().flatten();
-    let backlog = |partition: &TopicPartition| {
-        Some(Backlog {
-            partition: partition.clone(),
-            from: committed.get(partition).filter(|_| share.is_empty())?.offset,
-            end: end(partition)?,
-        })
-    };
-
-    let overheads = overheads(client, partitions.iter().filter_map(backlog).collect()).await;
-    let position = |partition: TopicPartition| {
-        let backlog = backlog(&partition);
-        if let Some(Backlog { from, end, .. }) = backlog.as_ref().filter(|it| it.from > it.end) {
-            note(&format!(
-                "warning: offset {from} in {partition} is beyond the end {end}, so the group may skip records; reset its offsets"
-            ));
-        }
-
-        let share_lag = share.get(&partition).and_then(|it| it.as_ref().ok()?.lag);
-        let position = Position {
-            committed: committed.get(&partition).cloned(),
-            end: end(&partition),
-            lag: backlog.as_ref().map(|it| it.lag(&overheads)).or(share_lag),
-            offset_lag: backlog.as_ref().map(Backlog::offsets).or(share_lag),
-        };
-        (partition, position)
-    };
-    Ok(partitions.into_iter().map(position).collect())
+    offsets
 }
 
 fn text<T: std::fmt::Display>(value: Option<T>) -> String {

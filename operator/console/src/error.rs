@@ -1,5 +1,6 @@
 //! Why a request failed. The page chooses how to show it by its kind.
 
+use admin::unread::Unread;
 use client::{ClientError, RetryClass};
 use hyper::StatusCode;
 use model::ErrorCode;
@@ -97,6 +98,25 @@ impl From<ClientError> for Error {
             _ => Kind::Unavailable,
         };
         kind.error(error.to_string())
+    }
+}
+
+impl Error {
+    /// The error for `subject`, such as `The connectors of cdc`, which could not be read.
+    pub fn from_unread(subject: &str, cause: &Unread) -> Self {
+        let kind = match cause {
+            Unread::Denied(_) => Kind::Denied,
+            Unread::Unsupported(_) => Kind::Invalid,
+            Unread::Failed(_) => Kind::Unavailable,
+        };
+        kind.error(format!("{subject} cannot be read: {cause}."))
+    }
+}
+
+impl From<&Error> for Unread {
+    fn from(error: &Error) -> Self {
+        let message = error.message.trim_end_matches('.').to_owned();
+        if error.kind == Kind::Denied { Self::Denied(message) } else { Self::Failed(message) }
     }
 }
 

@@ -7,11 +7,13 @@ mod changes;
 mod clients;
 mod configs;
 mod connect;
+mod connector;
 pub mod copies;
 mod groups;
 mod links;
 mod overview;
 mod ownership;
+pub mod problems;
 mod produce;
 mod record_deletion;
 mod reset;
@@ -28,7 +30,7 @@ use crate::records;
 pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Response> {
     let value = match (is_post, name) {
         (false, "overview") => overview::get(call).await,
-(false, "topic-policies") => Ok(admin::policies::summary(&call.client).await),
+        (false, "topic-policies") => Ok(admin::policies::summary(&call.client).await),
         (false, "topics") => topics::list(call).await,
         (false, "topic") => topics::get(call).await,
         (false, "topic-configs") => configs::for_topic(call).await,
@@ -49,6 +51,8 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
         (false, "subject") => subjects::get(call).await,
         (false, "template") => produce::template(call).await,
         (false, "connect") => connect::get(call).await,
+        (false, "connector") => connector::get(call).await,
+        (false, "connector-offsets") => connector::source_offsets(call).await,
         (false, "links") => links::list(call).await,
         (true, _) if !call.console.allows_writes => Err(Kind::Refused.error(
             "This console is read-only. To allow changes, set the chart's console.allowWrites (--allow-writes).",
@@ -57,6 +61,7 @@ pub async fn route(is_post: bool, name: &str, call: &Call<'_>) -> Result<Respons
             "This cluster is only observed. To allow changes, set spec.mode of its KafkaExternalCluster to Manage.",
         )),
         (true, "produce") => produce::send(call).await,
+        (true, "connector-action") => connector::act(call).await,
         (true, "reset") => reset::commit(call).await,
         (true, "delete-group-preview") => groups::preview_deletion(call).await,
         (true, "delete-group") => groups::delete(call).await,

@@ -98,7 +98,7 @@ impl ObjectKind {
             pick(&object["metadata"], &["namespace", "name", "generation", "deletionTimestamp"]);
         let spec = &object["spec"];
         let status = &object["status"];
-        let (spec, status) = match self {
+        let (spec, mut status) = match self {
             Self::Cluster => (
                 pick(spec, &["listeners", "topicNamespaces", "userNamespaces", "mirrorNamespaces"]),
                 status.clone(),
@@ -128,7 +128,10 @@ impl ObjectKind {
             }
             // Their configs may have passwords.
             Self::Connect => {
-                (pick(spec, &["cluster", "clusterNamespace", "user", "replicas"]), status.clone())
+                let mut kept = pick(spec, &["cluster", "clusterNamespace", "user", "replicas", "logging"]);
+                kept["plugins"] =
+                    items(&spec["plugins"]).iter().map(|plugin| pick(plugin, &["name", "maven"])).collect();
+                (kept, status.clone())
             }
             Self::Connector => (pick(spec, &["connect", "class", "tasksMax", "state"]), status.clone()),
             Self::Pod => {
@@ -136,6 +139,15 @@ impl ObjectKind {
                 (pick(spec, &["nodeName"]), status.clone())
             }
         };
+
+        if matches!(self, Self::Topic | Self::User | Self::Group | Self::Schema) {
+            let conditions = items(&object["status"]["conditions"]).iter();
+            let telling =
+                conditions.filter(|condition| condition["type"] == "Ready" || condition["status"] == "True");
+            status["conditions"] =
+                telling.map(|condition| pick(condition, &["type", "status", "reason", "message"])).collect();
+            status["observedGeneration"] = object["status"]["observedGeneration"].clone();
+        }
         json!({"kind": object["kind"], "metadata": metadata, "spec": spec, "status": status})
     }
 }

@@ -49,6 +49,8 @@ pub struct Session {
     pub user: Option<String>,
     pub snapshots: Snapshots,
     pub backlogs: Backlogs,
+    pub connect: admin::connect::Reader,
+    pub checks: crate::pages::problems::LastChecks,
     /// The copies of mirror links, and when they were looked for.
     pub copies: Mutex<Option<(Instant, Copies)>>,
     /// What the brokers last said about the user's right to describe the cluster.
@@ -173,6 +175,8 @@ impl Session {
         let session = Arc::new(Self {
             user,
             snapshots: Snapshots::default(),
+            connect: Default::default(),
+            checks: Default::default(),
             backlogs: Backlogs::default(),
             copies: Mutex::default(),
             may_describe_cluster: Mutex::default(),

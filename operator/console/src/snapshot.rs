@@ -11,14 +11,17 @@ use std::time::{Duration, Instant};
 
 use admin::lag::Overheads;
 use admin::log_range::LogRange;
-use client::{Broker, ListedGroup, LogDir, Metadata, Partition, Reassignment, ShareOffsets};
-use model::{NodeId, Offset, TopicPartition};
+use admin::positions::Positions;
+pub use admin::replicas::Health;
+use admin::replicas::LogDirs;
+use client::{Broker, ListedGroup, Metadata, Partition, Reassignment, Topic};
+use model::{NodeId, TopicPartition};
 use parking_lot::Mutex;
 use serde::Serialize;
 
 use crate::error::{Kind, Result};
 use crate::session::Session;
-pub use backlogs::{Backlogs, backlog, lag, overheads};
+pub use backlogs::{Backlogs, overheads};
 pub use history::History;
 pub use take::{offsets, ranges};
 
@@ -39,7 +42,7 @@ pub struct Snapshot {
     pub metadata: Arc<Metadata>,
     pub ranges: BTreeMap<TopicPartition, LogRange>,
     /// Without their replicas, which are in `sizes`.
-    pub log_dirs: BTreeMap<NodeId, Result<Vec<LogDir>>>,
+    pub log_dirs: LogDirs,
     pub sizes: BTreeMap<TopicPartition, BTreeMap<NodeId, i64>>,
     pub tiering: admin::tiering::Tiering,
     pub reassignments: Result<BTreeMap<TopicPartition, Reassignment>>,
@@ -57,9 +60,7 @@ pub struct Snapshot {
 
 pub struct Group {
     pub listed: ListedGroup,
-    pub committed: Option<BTreeMap<TopicPartition, Offset>>,
-    /// Empty unless it is a share group, whose start offsets are also in `committed`.
-    pub share: ShareOffsets,
+    pub positions: Option<Positions>,
     /// The partitions of its members, which may never commit.
     pub assigned: Option<BTreeSet<TopicPartition>>,
 }
@@ -67,20 +68,30 @@ pub struct Group {
 impl Group {
     /// Whether it is known which topics it reads.
     pub fn is_known(&self) -> bool {
-        self.committed.is_some() && self.assigned.is_some()
+        self.positions.is_some() && self.assigned.is_some()
+    }
+
+    /// The existing topics in which it has a position or an assignment.
+    fn topics<'a>(&self, metadata: &'a Metadata) -> Vec<&'a Arc<Topic>> {
+        let partitions =
+            self.positions.iter().flat_map(Positions::partitions).chain(self.assigned.iter().flatten());
+        let names: BTreeSet<&String> = partitions.map(|partition| &partition.topic).collect();
+        names.into_iter().filter_map(|name| metadata.topics.get(name)).collect()
     }
 }
 
-/// From best to worst.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+fn partitions_of(topic: &Topic) -> impl Iterator<Item = TopicPartition> {
+    topic.partitions.iter().map(|partition| TopicPartition::new(&topic.name, partition.index))
+}
+
+/// The lag of all groups together.
+#[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub enum Health {
-    InSync,
-    /// In sync by the metadata, but one of its brokers did not respond.
-    Unknown,
-    UnderReplicated,
-    BelowMinIsr,
-    Offline,
+pub struct TotalLag {
+    /// The sum of the known lags; `None` instead of a zero that may be wrong.
+    pub known: Option<i64>,
+    /// Whether the lag of some groups is unknown.
+    is_partial: bool,
 }
 
 impl Snapshot {
@@ -100,17 +111,11 @@ impl Snapshot {
     /// A replica that a reassignment is still adding does not count as out of sync.
     pub fn health(&self, topic_partition: &TopicPartition, partition: &Partition) -> Health {
         let adding = self.reassignment(topic_partition).map_or(0, |reassignment| reassignment.adding.len());
-        let requested = partition.replicas.len().saturating_sub(adding);
         let is_confirmed = self.ranges.contains_key(topic_partition)
             && !partition.isr.iter().any(|id| self.unresponsive.contains(id));
-        match partition.isr.len() {
-            _ if partition.leader == NodeId::NONE => Health::Offline,
-            count if count >= requested && is_confirmed => Health::InSync,
-            count if count >= requested => Health::Unknown,
-            count if self.min_isr.get(&topic_partition.topic).is_some_and(|min| count < *min) => {
-                Health::BelowMinIsr
-            }
-            _ => Health::UnderReplicated,
+        match Health::from_metadata(partition, adding, self.min_isr.get(&topic_partition.topic).copied()) {
+            Health::InSync if !is_confirmed => Health::Unknown,
+            health => health,
         }
     }
 
@@ -132,45 +137,12 @@ impl Snapshot {
     }
 
     /// A group's lag in each topic that it reads; `None` where its position or the end of a partition is unknown.
-    pub fn lags<'a>(&self, group: &'a Group) -> BTreeMap<&'a str, Option<i64>> {
-        let mut positions: BTreeMap<_, _> = group
-            .assigned
-            .iter()
-            .flatten()
-            .chain(group.share.keys())
-            .map(|partition| (partition, None))
-            .collect();
-        positions
-            .extend(group.committed.iter().flatten().map(|(partition, offset)| (partition, Some(*offset))));
-
-        let mut lags = BTreeMap::new();
-        for (partition, committed) in positions {
-            if self.metadata.topics.contains_key(&partition.topic) {
-                let sum = lags.entry(partition.topic.as_str()).or_insert(Some(0_i64));
-                *sum = total([*sum, self.lag(group, partition, committed)]);
-            }
-        }
-        lags
-    }
-
-    fn lag(&self, group: &Group, partition: &TopicPartition, committed: Option<Offset>) -> Option<i64> {
-        if group.share.contains_key(partition) {
-            return admin::positions::share_lag(&group.share, partition, *self.ranges.get(partition)?);
-        }
-        lag(partition, committed, *self.ranges.get(partition)?, &self.overheads)
-    }
-
-    /// A group's lag in the partitions in which it has committed an offset.
-    pub fn committed_lag(&self, group: &Group) -> Option<i64> {
-        if group.share.values().any(|it| it.is_err()) {
-            return None;
-        }
-        let committed = group
-            .committed
-            .as_ref()?
-            .iter()
-            .filter(|(partition, _)| self.metadata.topics.contains_key(&partition.topic));
-        total(committed.map(|(partition, offset)| self.lag(group, partition, Some(*offset))))
+    pub fn lags(&self, group: &Group) -> BTreeMap<&str, Option<i64>> {
+        let lag = |partition| {
+            group.positions.as_ref()?.lag(&partition, *self.ranges.get(&partition)?, &self.overheads)
+        };
+        let topics = group.topics(&self.metadata).into_iter();
+        topics.map(|topic| (topic.name.as_str(), total(partitions_of(topic).map(lag)))).collect()
     }
 
     /// Why a topic may have more groups than are known.
@@ -185,9 +157,16 @@ impl Snapshot {
         }
     }
 
+    pub fn total_lag(&self) -> TotalLag {
+        let lags = Vec::from_iter(self.groups.iter().flatten().map(|group| self.group_lag(group)));
+        let is_partial = self.groups.is_err() || self.hides_groups || lags.contains(&None);
+        let sum = lags.into_iter().flatten().fold(0, i64::saturating_add);
+        TotalLag { known: (sum > 0 || !is_partial).then_some(sum), is_partial }
+    }
+
     /// A group's lag in all topics.
     pub fn group_lag(&self, group: &Group) -> Option<i64> {
-        group.committed.as_ref().and_then(|_| total(self.lags(group).into_values()))
+        if group.is_known() { total(self.lags(group).into_values()) } else { None }
     }
 }
 

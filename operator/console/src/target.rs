@@ -9,7 +9,7 @@ use client::Tunnels;
 use model::properties::Properties;
 use security::sasl::Mechanism;
 use serde::Serialize;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// The keys of a Kafka client's properties file.
 pub type PropertyMap = BTreeMap<String, String>;
@@ -94,6 +94,25 @@ impl Listener {
             Authentication::Sasl(Mechanism::OAuthBearer) => Method::Token,
             Authentication::Sasl(_) => Method::Password,
             Authentication::Certificate => Method::Certificate,
+        })
+    }
+
+    /// What another client needs to know to connect here. It has no credentials.
+    pub fn client_settings(&self) -> Value {
+        let mut protocol = self.keys.get(PROTOCOL).map_or("PLAINTEXT", String::as_str).to_uppercase();
+        let mut mechanism =
+            self.keys.get("sasl.mechanism").filter(|_| protocol.starts_with("SASL_")).cloned();
+        if let Some(Authentication::Sasl(login)) = self.authentication {
+            protocol = format!("SASL_{protocol}");
+            mechanism = Some(login.name().to_owned());
+        }
+
+        let has_keystore = self.keys.keys().any(|key| key.starts_with("ssl.keystore."));
+        json!({
+            "bootstrap": self.keys.get(BOOTSTRAP),
+            "protocol": protocol,
+            "mechanism": mechanism,
+            "needsCertificate": has_keystore || self.authentication == Some(Authentication::Certificate),
         })
     }
 

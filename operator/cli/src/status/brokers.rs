@@ -1,28 +1,56 @@
 //! The summary of a cluster without Kubernetes, from its brokers.
 
-use admin::backup::{self, State};
-use client::Client;
+mod nearby;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use admin::backup;
+use admin::connect::Storage;
+use admin::problems::{self, Area, Problem, Severity};
+use admin::replicas::{self, Health};
+use admin::unread::{Unread, within};
+use client::{Client, Metadata};
 use env::machine::Machine;
-use model::{NodeId, TopicPartition};
+use model::TopicPartition;
 use serde_json::{Value, json};
 
 use crate::failure::CommandError;
 use crate::output::counted;
 
+/// How long each further check may take, so that a broker that hangs does not delay the report about it.
+const CHECK_TIME_MAX: Duration = Duration::from_secs(5);
+
+/// The reasons that decide the health before any other, in this order. Scripts rely on these pairs.
+const HEALTH_BY_REASON: [(&str, &str); 6] = [
+    ("Restoring", "Unavailable"),
+    ("PartitionsWithoutLeader", "Unavailable"),
+    ("QuorumUnknown", "Unknown"),
+    ("BrokersFenced", "Degraded"),
+    ("UnderReplicated", "Degraded"),
+    ("BrokersUnresponsive", "Unknown"),
+];
+
 /// Asks for the brokers, the quorum and all partitions. What needs the controller is optional: it may be down.
 pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
     let cluster = client.describe_cluster().await?;
     let metadata = client.all_topics().await?;
-    let (quorum, reassignments, unresponsive, lags, tiering, policies) = tokio::join!(
+    let declared = nearby::declared(&cluster.cluster_id);
+    let limit = client.config().request_timeout.min(CHECK_TIME_MAX);
+    let (quorum, reassignments, unresponsive, lags, tiering, policies, log_dirs, min_isr, service_problems) = tokio::join!(
         client.describe_quorum(),
         client.list_partition_reassignments(),
         crate::nodes::unresponsive(client),
         admin::follower_lag::read(client, &metadata),
         admin::tiering::Tiering::read(client, client::RemoteSelection::None),
-        admin::policies::summary(client)
+        admin::policies::summary(client),
+        replicas::log_dirs(client, &metadata, limit),
+        replicas::min_isr(client, &metadata, limit),
+        service_problems(client, &metadata, &declared.connects, limit),
     );
+    let quorum = quorum.map_err(Unread::from);
 
-    let mut count = 0;
+    let mut partition_counts = BTreeMap::new();
     let mut offline = Vec::new();
     let mut under_replicated = Vec::new();
     for topic in metadata.topics.values() {
@@ -33,52 +61,29 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
                 .ok()
                 .and_then(|all| all.get(&topic_partition))
                 .map_or(0, |one| one.adding.len());
-            count += 1;
+            let health = Health::from_metadata(partition, adding, min_isr.get(&topic.name).copied());
+            *partition_counts.entry(health).or_default() += 1;
 
-            if partition.leader == NodeId::NONE {
+            if health == Health::Offline {
                 offline.push(topic_partition.to_string());
-            } else if partition.isr.len() + adding < partition.replicas.len() {
+            } else if health != Health::InSync {
                 under_replicated.push(topic_partition.to_string());
             }
         }
     }
 
-    let fenced = cluster.brokers.iter().filter(|(_, is_fenced)| *is_fenced).count();
-    let (health, reason, message) = match (&quorum, offline.len(), fenced, under_replicated.len()) {
-        (_, count @ 1.., ..) => (
-            "Unavailable",
-            "PartitionsWithoutLeader",
-            format!("{} without a leader", counted(count, "partition")),
-        ),
-        (Err(error), ..) => {
-            ("Unknown", "QuorumUnknown", format!("cannot describe the metadata quorum: {error}"))
-        }
-        (_, _, 1.., _) => ("Degraded", "BrokersFenced", counted(fenced, "fenced broker")),
-        (.., count @ 1..) => ("Degraded", "UnderReplicated", counted(count, "under-replicated partition")),
-        _ if !unresponsive.is_empty() => (
-            "Unknown",
-            "BrokersUnresponsive",
-            format!(
-                "no response from {}; check its process and its advertised address",
-                counted(unresponsive.len(), "broker")
-            ),
-        ),
-        _ => (
-            "Ready",
-            "Ready",
-            format!("{}; all partitions are in sync", counted(cluster.brokers.len(), "active broker")),
-        ),
-    };
-
-    let (health, reason, message) = match tiering.problem.as_ref().filter(|_| health == "Ready") {
-        Some(problem) => ("Degraded", problem.reason.as_str(), problem.message.clone()),
-        None => (health, reason, message),
-    };
-    let (health, reason, message) = match tiering.recovery.as_ref().map(backup::state) {
-        Some((State::Restoring, message)) => ("Unavailable", "Restoring", message),
-        Some((State::Failing, message)) if health == "Ready" => ("Degraded", "BackupFailing", message),
-        _ => (health, reason, message),
-    };
+    let broker_problems = problems::brokers::find(&problems::brokers::Observed {
+        brokers: &cluster.brokers,
+        unresponsive: &unresponsive,
+        partition_counts: &partition_counts,
+        follower_lags: &lags,
+        log_dirs: &log_dirs,
+        tiering: &tiering,
+        quorum: &quorum,
+    });
+    let problems = declared.merge([broker_problems, service_problems].concat());
+    let in_sync = format!("{}; all partitions are in sync", counted(cluster.brokers.len(), "active broker"));
+    let (health, cause) = health(&problems);
 
     let brokers = cluster.brokers.iter().map(|(broker, is_fenced)| {
         json!({
@@ -105,19 +110,54 @@ pub async fn summary(client: &Client<Machine>) -> Result<Value, CommandError> {
     Ok(json!({
         "health": health,
         "healthy": health == "Ready",
-        "reason": reason,
-        "message": message,
+        "reason": cause.map_or("Ready", |problem| &problem.reason),
+        "message": cause.map_or(&in_sync, |problem| &problem.message),
+        "problems": problems,
         "clusterId": cluster.cluster_id,
         "brokers": brokers.collect::<Vec<_>>(),
         "quorum": quorum,
         "backup": tiering.recovery.as_ref().map(backup::to_json),
         "topicPolicies": policies,
         "partitions": {
-            "count": count,
+            "count": partition_counts.values().sum::<usize>(),
             "offline": offline,
             "underReplicated": under_replicated,
             "lagCauses": lags.collect::<Vec<_>>(),
             "reassigning": reassignments.ok().map(|all| all.len()),
         },
     }))
+}
+
+async fn service_problems(
+    client: &Client<Machine>,
+    metadata: &Metadata,
+    declared: &[Storage],
+    limit: Duration,
+) -> Vec<Problem> {
+    let search = problems::services::Search {
+        metadata,
+        groups: within(client, limit, client.list_groups(&[], &[])).await,
+        declared,
+        connect: &admin::connect::Reader::default(),
+        limit,
+    };
+    problems::services::read(client, &search).await
+}
+
+/// The health in one word, and the problem that decides it. `problems` are sorted.
+fn health(problems: &[Problem]) -> (&'static str, Option<&Problem>) {
+    for (reason, health) in HEALTH_BY_REASON {
+        if let Some(problem) = problems.iter().find(|problem| problem.reason == reason) {
+            return (health, Some(problem));
+        }
+    }
+
+    // A failing bucket also fails the backup, and has the more exact reason.
+    let error_in =
+        |area| problems.iter().find(|problem| problem.area == area && problem.severity == Severity::Error);
+    match error_in(Area::Bucket).or(error_in(Area::Backup)).or(problems.first()) {
+        Some(problem) if problem.severity == Severity::Unknown => ("Unknown", Some(problem)),
+        Some(problem) if problem.affects_health() => ("Degraded", Some(problem)),
+        _ => ("Ready", None),
+    }
 }

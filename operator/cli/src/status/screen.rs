@@ -117,6 +117,9 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         screen.entry("Health", &format!("{health} ({reason}): {message}"), lines)
     }
 
+    screen.list("Problems", problems(cluster, &["Critical", "Error", "Unknown"]), 3);
+    screen.list("Attention", problems(cluster, &["Warning"]), 3);
+
     if let Some(kafka) = cluster.get("external") {
         external(&mut screen, kafka);
     } else if cluster["brokers"].is_null() {
@@ -130,7 +133,8 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         screen.entry("Restore", line, 2);
     }
 
-    if let Some(line) = backup["message"].as_str().filter(|line| *line != message && backup["state"] != "Off")
+    if let Some(line) =
+        backup["message"].as_str().filter(|line| !message.contains(line) && backup["state"] != "Off")
     {
         screen.entry("Backup", line, 2);
     } else if let Some(time) = backup["pointTime"].as_str() {
@@ -163,15 +167,6 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
         screen.entry("Blocked by", &format!("{reason}: {message}"), lines);
     }
 
-    let condition = |one: &Value| {
-        let head = format!("{}={} ({})", text(&one["type"]), text(&one["status"]), text(&one["reason"]));
-        if message.contains(text(&one["message"])) {
-            head
-        } else {
-            format!("{head}: {}", text(&one["message"]))
-        }
-    };
-    screen.list("Attention", items(&cluster["conditions"]).iter().map(condition), 3);
     screen.list("Uneven", items(&cluster["balancing"]["warnings"]).iter().map(|it| text(it).to_owned()), 3);
 
     topic_policies(&mut screen, &cluster["topicPolicies"]);
@@ -188,20 +183,24 @@ fn render(cluster: &Value, limit: Option<usize>) -> String {
             &if cluster[kind]["count"] == 0 { "none".into() } else { format!("{ready} ready") },
             1,
         );
-
-        let resource = |one: &Value| {
-            let is_elsewhere = one["namespace"] != cluster["namespace"];
-            let prefix = if is_elsewhere { format!("{}/", text(&one["namespace"])) } else { String::new() };
-            format!("{prefix}{} ({}): {}", text(&one["name"]), text(&one["reason"]), text(&one["message"]))
-        };
-        screen.list("", items(&cluster[kind]["notReady"]).iter().map(resource), 2);
     }
 
-    screen.list("Not shown", items(&cluster["notShown"]).iter().map(|line| text(line).to_owned()), 1);
+    screen.list("Not shown", problems(cluster, &["NotChecked"]), 2);
     if screen.is_shortened {
         screen.text += "Shortened; -o wide shows everything.\n";
     }
     screen.text
+}
+
+/// The messages of the problems with these severities, except those that have a line of their own.
+fn problems(cluster: &Value, severities: &[&str]) -> std::vec::IntoIter<String> {
+    let is_listed = |problem: &&Value| {
+        severities.contains(&text(&problem["severity"]))
+            && problem["message"] != cluster["message"]
+            && !["BackupWarning", "RestoreWarning"].contains(&text(&problem["reason"]))
+    };
+    let listed = items(&cluster["problems"]).iter().filter(is_listed);
+    Vec::from_iter(listed.map(|problem| text(&problem["message"]).to_owned())).into_iter()
 }
 
 /// Whether the reason of a cluster's health keeps its plan from proceeding, and is not just the current step.

@@ -107,10 +107,10 @@ fn only_the_clusters_own_resources_count() {
     let expected = "\
 Cluster     shop/main
 Health      Ready: 1 broker is ready
+Problems    KafkaTopic team/granted (TopicExists): set adopt
 Nodes       nodes 1/1 ready
             main-nodes-0  Ready on node-1
 Topics      1/2 ready
-            team/granted (TopicExists): set adopt
 Links       1/1 ready
 Not shown   users: forbidden
 ";
@@ -187,7 +187,12 @@ fn a_schema_that_is_not_ready_is_shown_and_is_unhealthy() {
     let schemas = Ok(vec![resource("s", json!({"cluster": "main"}), &conditions)]);
     let summary = summarise(&Objects { schemas, ..objects(&[ready()]) });
     assert_eq!(summary["healthy"], false);
-    assert!(screen::one(&summary).contains("Schemas     0/1 ready\n            s (IncompatibleSchema): why"));
+    assert!(screen::one(&summary).contains("Schemas     0/1 ready"));
+
+    let message = "KafkaSchema s (IncompatibleSchema): why";
+    let expected = json!({"severity": "Error", "area": "Schemas", "reason": "IncompatibleSchema", "name": "s", "message": message});
+    assert_eq!(summary["problems"], json!([expected]));
+    assert!(screen::one(&summary).contains(message));
 }
 
 #[test]
@@ -198,9 +203,7 @@ fn connectors_count_for_the_cluster_of_their_workers() {
     let all =
         Objects { connects: Ok(connects.into()), connectors: Ok(connectors.into()), ..objects(&[ready()]) };
     assert_eq!(summarise(&all)["healthy"], false);
-    assert!(
-        screen::one(&summarise(&all))
-            .contains("Connect     1/1 ready\nConnectors  0/1 ready\n            c (TaskFailed): why")
-    );
+    assert!(screen::one(&summarise(&all)).contains("Connect     1/1 ready\nConnectors  0/1 ready"));
+    assert!(screen::one(&summarise(&all)).contains("Problems    KafkaConnector c (TaskFailed): why"));
     assert_eq!(summarise(&Objects { connects: Err("forbidden".into()), ..all })["connectors"], Value::Null);
 }

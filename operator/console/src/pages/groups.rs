@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin::positions::{Positions, share_lag};
+use admin::positions::{Positions, add_sibling_partitions};
 use client::{DescribedGroup, IsolationLevel, OffsetKind};
 use model::TopicPartition;
 use serde_json::{Value, json};
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::call::{Call, PAGE_ROWS};
 use crate::error::{Kind, Result, needing, only};
 use crate::resources::Owner;
-use crate::snapshot::{self, backlog, lag, total};
+use crate::snapshot::{self, total};
 
 const TOPICS_NAMED_MAX: usize = 3;
 
@@ -71,7 +71,7 @@ pub async fn positions(call: &Call<'_>, group: &DescribedGroup) -> Result<Positi
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {
     let group = describe(call).await?;
-    let Positions { offsets: committed, share } = positions(call, &group).await?;
+    let positions = positions(call, &group).await?;
     let mut assigned = BTreeMap::<&TopicPartition, Vec<&str>>::new();
     for member in &group.members {
         for partition in member.assignment.iter().flatten() {
@@ -79,9 +79,10 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         }
     }
 
-    let partitions: BTreeSet<&TopicPartition> =
-        committed.keys().chain(share.keys()).chain(assigned.keys().copied()).collect();
-    let partitions: Vec<TopicPartition> = partitions.into_iter().cloned().collect();
+    let mut partitions =
+        positions.partitions().into_iter().chain(assigned.keys().copied()).cloned().collect();
+    add_sibling_partitions(&call.client, &mut partitions).await?;
+    let partitions = Vec::from_iter(partitions);
     if partitions
         .iter()
         .any(|partition| call.client.metadata().leader(&partition.topic, partition.partition).is_none())
@@ -91,32 +92,22 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
 
     let ranges = snapshot::ranges(&call.client, &partitions, IsolationLevel::ReadUncommitted).await;
     let metadata = call.client.metadata();
-    let backlogs = committed
-        .iter()
-        .filter(|_| share.is_empty())
-        .filter_map(|(partition, it)| Some(backlog(partition, it.offset, *ranges.get(partition)?)))
-        .collect();
-
+    let backlogs =
+        ranges.iter().filter_map(|(partition, range)| positions.backlog(partition, *range)).collect();
     let overheads = snapshot::overheads(&call.session, &metadata, backlogs).await;
-    let lag_of = |partition: &TopicPartition| {
-        if share.contains_key(partition) {
-            share_lag(&share, partition, *ranges.get(partition)?)
-        } else {
-            lag(partition, committed.get(partition).map(|it| it.offset), *ranges.get(partition)?, &overheads)
-        }
-    };
+    let lag_of = |partition: &TopicPartition| positions.lag(partition, *ranges.get(partition)?, &overheads);
 
     let rows = call.page(&partitions, |partition| {
         json!({
             "topic": partition.topic,
             "partition": partition.partition.0,
-            "committed": committed.get(partition).map(|it| it.offset.0),
+            "committed": positions.offset(partition).map(|offset| offset.0),
             "start": ranges.get(partition).map(|it| it.start.0),
             "end": ranges.get(partition).map(|it| it.end.0),
             "lag": lag_of(partition),
             "client": assigned.get(partition).and_then(|clients| clients.last()),
             "clientCount": assigned.get(partition).map_or(0, Vec::len),
-            "error": share.get(partition).and_then(|it| it.as_ref().err()).map(ToString::to_string),
+            "error": positions.share.get(partition).and_then(|it| it.as_ref().err()).map(ToString::to_string),
         })
     });
 

@@ -1,26 +1,29 @@
-//! The overview: health with its reason, totals, and the last minutes of throughput and lag.
+//! The overview: health with all problems, how clients connect, totals, and the last minutes of throughput and lag.
 
 use std::collections::BTreeMap;
 
-use admin::backup::{self, State};
-use admin::counted;
+use admin::objects::items;
+use admin::problems::{Problem, Severity};
+use admin::{backup, counted};
 use serde_json::{Value, json};
 
-use super::changes;
-use crate::call::Call;
-use crate::error::{Kind, Result};
-use crate::snapshot::{Health, Snapshot, total};
+use super::{changes, problems};
+use crate::call::{Call, PAGE_ROWS};
+use crate::error::Result;
+use crate::snapshot::{Snapshot, total};
+use crate::target::Listener;
 
 /// The length of each list of the busiest topics and the slowest groups.
 const TOP: usize = 5;
 
 pub async fn get(call: &Call<'_>) -> Result<Value> {
-    let (snapshot, operator) = tokio::join!(call.snapshot(), changes::summary(call));
+    let (snapshot, operator, declared) =
+        tokio::join!(call.snapshot(), changes::summary(call), problems::declared(call));
     let snapshot = snapshot?;
-    let mut counts = BTreeMap::<Health, usize>::new();
-    let mut bytes = snapshot.log_dirs.values().any(Result::is_ok).then_some(0);
+    let problems = problems::all(call, &snapshot, declared).await;
+
+    let mut bytes = snapshot.log_dirs.values().any(|dirs| dirs.is_ok()).then_some(0);
     for (topic_partition, partition) in snapshot.partitions() {
-        *counts.entry(snapshot.health(&topic_partition, partition)).or_default() += 1;
         bytes = total([bytes, snapshot.size(&topic_partition, partition.leader)]);
     }
 
@@ -35,9 +38,11 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         history.rates.iter().filter(|(name, rate)| is_own(name) && **rate > 0.0).collect();
     rates.sort_by(|one, other| other.1.total_cmp(one.1));
 
-    let (level, message) = health(&snapshot, &counts);
     Ok(json!({
-        "health": {"level": level, "message": message},
+        "health": health(&snapshot, &problems),
+        "problems": problems[..problems.len().min(PAGE_ROWS)],
+        "problemCount": problems.len(),
+        "listeners": listeners(call),
         "clusterId": snapshot.cluster_id,
         "brokers": snapshot.brokers.len(),
         "activeBrokers": snapshot.brokers.iter().filter(|(it, is_fenced)| !is_fenced && !snapshot.unresponsive.contains(&it.id)).count(),
@@ -48,86 +53,50 @@ pub async fn get(call: &Call<'_>) -> Result<Value> {
         "backup": snapshot.tiering.recovery.as_ref().map(backup::to_json),
         "reassigning": snapshot.reassignments.as_ref().ok().map(BTreeMap::len),
         "timeMs": snapshot.time_ms,
+        "lag": snapshot.total_lag(),
         "history": history.points,
         "busiest": rates[..rates.len().min(TOP)],
         "slowest": lags[..lags.len().min(TOP)],
         "groupsFailure": snapshot.groups_failure(),
-        "operatorFailure": operator.as_ref().err().filter(|error| error.kind != Kind::Denied),
         "operator": operator.as_ref().ok(),
     }))
 }
 
-/// `good`, `warning` or `bad`, and one sentence.
-fn health(snapshot: &Snapshot, counts: &BTreeMap<Health, usize>) -> (&'static str, String) {
-    let recovery = snapshot.tiering.recovery.as_ref();
-    if let Some(restore) = recovery.and_then(|it| it.restoring()) {
-        return match restore.fault() {
-            Some(fault) => ("bad", format!("The restore cannot continue: {}.", fault.message)),
-            None => ("warning", "The cluster is being restored, and clients must wait.".to_owned()),
-        };
+/// A level and one sentence. `problems` are sorted.
+fn health(snapshot: &Snapshot, problems: &[Problem]) -> Value {
+    if let Some(worst) = problems.first().filter(|problem| problem.affects_health()) {
+        let level = if worst.severity == Severity::Critical { "bad" } else { "warning" };
+        return json!({"level": level, "message": worst.message});
     }
 
-    let fenced = snapshot.brokers.iter().filter(|(_, is_fenced)| *is_fenced);
-    let fenced: Vec<String> = fenced.map(|(broker, _)| broker.id.to_string()).collect();
-    let unresponsive: Vec<String> = snapshot.unresponsive.iter().map(ToString::to_string).collect();
-    let down = match fenced.as_slice() {
-        [] => match unresponsive.as_slice() {
-            [] => None,
-            [one] => Some(format!("broker {one} does not respond")),
-            several => Some(format!("brokers {} do not respond", several.join(", "))),
-        },
-        [one] => Some(format!("broker {one} is down or restarting")),
-        several => Some(format!("brokers {} are down or restarting", several.join(", "))),
+    let is_complete = problems.iter().all(|problem| problem.severity != Severity::NotChecked);
+    json!({
+        "level": if is_complete { "good" } else { "info" },
+        "message": format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker")),
+    })
+}
+
+/// How clients connect: to the listeners of the cluster's resource if the user may see it, or else as the console does.
+fn listeners(call: &Call<'_>) -> Vec<Value> {
+    let may_describe = *call.session.may_describe_cluster.lock() == Some(true);
+    let declared = match &call.target.object {
+        Some(cluster) if may_describe => items(&cluster["status"]["listeners"]),
+        _ => &[],
     };
-
-    let failing = snapshot.follower_lags.iter().find(|lag| lag.is_failing).map(ToString::to_string);
-    let causes: Vec<&str> = down.iter().chain(&failing).map(String::as_str).collect();
-    let cause =
-        if causes.is_empty() { String::new() } else { format!(", because {}", causes.join(", and ")) };
-    let partitions =
-        |count: usize| format!("{} {}", counted(count, "partition"), if count == 1 { "is" } else { "are" });
-    let offline_dirs =
-        snapshot.log_dirs.values().flatten().flatten().filter(|dir| dir.error.is_some()).count();
-
-    match (counts.last_key_value(), down) {
-        (Some((Health::Offline, count)), _) => {
-            ("bad", format!("{} without a leader{cause}.", partitions(*count)))
-        }
-        (Some((Health::BelowMinIsr, count)), _) => (
-            "bad",
-            format!(
-                "{} below min.insync.replicas{cause}. Writes with acks=all fail there.",
-                partitions(*count)
-            ),
-        ),
-        (Some((Health::UnderReplicated, count)), _) => {
-            ("warning", format!("{} under-replicated{cause}.", partitions(*count)))
-        }
-        (Some((Health::Unknown, count)), down) => {
-            let cause = down.unwrap_or_else(|| "a leader did not respond to the console".to_owned());
-            ("warning", format!("The state of {} is unknown, because {cause}.", counted(*count, "partition")))
-        }
-        (_, Some(down)) => ("warning", format!("All partitions are in sync, but {down}.")),
-        _ if snapshot.lacks_controller() => (
-            "warning",
-            "The controller does not respond, so the partitions' state may be out of date.".to_owned(),
-        ),
-        _ if offline_dirs > 0 => (
-            "warning",
-            format!("All partitions are in sync, with {} offline.", counted(offline_dirs, "disk")),
-        ),
-        _ => match (&snapshot.tiering.problem, recovery.map(backup::state)) {
-            (_, Some((State::Failing, message))) => {
-                ("warning", format!("The backup has a problem: {message}."))
-            }
-            (Some(problem), Some((State::Ready | State::Pending, _))) => {
-                ("warning", format!("The bucket has a problem: {}.", problem.message))
-            }
-            (Some(problem), _) => ("warning", format!("Tiered storage has a problem: {}.", problem.message)),
-            (None, _) => (
-                "good",
-                format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker")),
-            ),
-        },
+    if declared.is_empty() {
+        return call.target.listeners.iter().map(Listener::client_settings).collect();
     }
+
+    let specs = call.target.object.as_ref().map_or(&[][..], |cluster| items(&cluster["spec"]["listeners"]));
+    let describe = |status: &Value| {
+        let spec = specs.iter().find(|spec| spec["name"] == status["name"]);
+        json!({
+            "name": status["name"],
+            "bootstrap": status["bootstrap"],
+            "protocol": status["securityProtocol"],
+            "mechanism": status["saslMechanism"],
+            "needsCertificate": spec.is_some_and(|spec| spec["authentication"]["type"] == "tls"),
+        })
+    };
+    declared.iter().filter(|status| status["bootstrap"].is_string()).map(describe).collect()
 }

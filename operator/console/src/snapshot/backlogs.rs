@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::lag::{Backlog, Overheads};
-use admin::log_range::LogRange;
 use client::Metadata;
-use model::{Offset, TopicPartition, Uuid};
+use model::Uuid;
 use parking_lot::Mutex;
 
 use crate::session::Session;
@@ -16,22 +15,6 @@ const REMEMBERED_MAX: usize = 20_000;
 /// The overhead of each backlog, with the id of its topic.
 #[derive(Default)]
 pub struct Backlogs(Mutex<BTreeMap<Backlog, (Option<Uuid>, i64)>>);
-
-/// Records that retention has deleted are not waiting to be read.
-pub fn backlog(partition: &TopicPartition, committed: Offset, range: LogRange) -> Backlog {
-    Backlog { partition: partition.clone(), from: committed.max(range.start), end: range.end }
-}
-
-/// Without a committed offset, the lag is known only in an empty partition.
-pub fn lag(
-    partition: &TopicPartition,
-    committed: Option<Offset>,
-    range: LogRange,
-    overheads: &Overheads,
-) -> Option<i64> {
-    let committed = committed.or((range.start == range.end).then_some(range.end))?;
-    Some(backlog(partition, committed, range).lag(overheads))
-}
 
 pub async fn overheads(
     session: &Session,

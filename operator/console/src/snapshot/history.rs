@@ -65,8 +65,7 @@ impl History {
         let mut point = Point { time_ms: now.time_ms, ..Default::default() };
         if let Ok(groups) = &now.groups {
             let lags: Vec<_> = groups.iter().map(|group| (&group.listed.id, now.group_lag(group))).collect();
-            point.lag =
-                total(groups.iter().map(|group| now.committed_lag(group))).filter(|_| !now.hides_groups);
+            point.lag = now.total_lag().known;
             if lags.len() <= GROUPS_MAX {
                 point.group_lags =
                     lags.into_iter().filter_map(|(id, lag)| Some((id.clone(), lag?))).collect();

@@ -6,17 +6,15 @@ use std::time::Duration;
 use admin::lag::Backlog;
 use admin::log_range::LogRange;
 use admin::positions::Positions;
-use client::{
-    Client, ClientError, ConfigResource, IsolationLevel, LogDir, Metadata, OffsetKind, OffsetSpec,
-    ShareOffsets,
-};
+use admin::replicas::{log_dirs, min_isr};
+use client::{Client, ClientError, IsolationLevel, Metadata, OffsetKind, OffsetSpec};
 use env::Env;
 use env::machine::Machine;
 use futures::future::join_all;
 use futures::{StreamExt, stream};
-use model::{NodeId, Offset, TopicPartition};
+use model::{Offset, TopicPartition};
 
-use super::{Group, Snapshot, backlog, overheads};
+use super::{Group, Snapshot, overheads, partitions_of};
 use crate::error::{Error, Kind, Result, needing};
 use crate::session::Session;
 
@@ -41,7 +39,7 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
         error => needing("Describe on the cluster")(error),
     };
     let (
-        ranges,
+        mut ranges,
         mut log_dirs,
         tiering,
         reassignments,
@@ -53,17 +51,17 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
         mut unresponsive,
     ) = tokio::join!(
         ranges(client, &partitions, IsolationLevel::ReadUncommitted),
-        log_dirs(client, &metadata),
+        log_dirs(client, &metadata, PART_TIME_MAX),
         admin::tiering::Tiering::read(client, client::RemoteSelection::All),
         within(client, "the reassignments", client.list_partition_reassignments(), describe),
-        min_isr(client, &metadata),
+        min_isr(client, &metadata, PART_TIME_MAX),
         admin::follower_lag::read(client, &metadata),
         groups(client),
         within(client, "your rights", client.may_on_cluster(security::acl::Operation::Describe), Error::from),
         within(client, "the mirror marks", client.describe_mirror_topics(), Error::from),
         client.unresponsive_brokers(PART_TIME_MAX),
     );
-    unresponsive.retain(|id| !log_dirs.get(id).is_some_and(Result::is_ok));
+    unresponsive.retain(|id| !log_dirs.get(id).is_some_and(|dirs| dirs.is_ok()));
 
     // They may have been fenced while the parts waited for them.
     if !unresponsive.is_empty()
@@ -72,7 +70,11 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
         cluster = now;
     }
 
-    let backlogs = backlogs(groups.as_deref().unwrap_or_default(), &ranges);
+    let listed_groups = groups.as_deref().unwrap_or_default();
+    let overtaken = overtaken(listed_groups, &ranges);
+    ranges.extend(self::ranges(client, &overtaken, IsolationLevel::ReadUncommitted).await);
+
+    let backlogs = backlogs(listed_groups, &metadata, &ranges);
     let overheads = overheads(session, &metadata, backlogs).await;
     let mut sizes = BTreeMap::<_, BTreeMap<_, _>>::new();
     for (broker, dirs) in &mut log_dirs {
@@ -103,15 +105,28 @@ pub async fn snapshot(session: &Session) -> Result<Snapshot> {
     })
 }
 
-fn backlogs(groups: &[Group], ranges: &BTreeMap<TopicPartition, LogRange>) -> BTreeSet<Backlog> {
-    let committed = groups
-        .iter()
-        .filter(|group| group.share.is_empty())
-        .flat_map(|group| group.committed.iter().flatten());
-    committed
-        .filter_map(|(partition, offset)| Some(backlog(partition, *offset, *ranges.get(partition)?)))
-        .filter(|it| it.offsets() > 0)
+/// The partitions in which a group is beyond the end, usually because it has committed since the end was read.
+fn overtaken(groups: &[Group], ranges: &BTreeMap<TopicPartition, LogRange>) -> Vec<TopicPartition> {
+    let commits = groups.iter().flat_map(|group| &group.positions).flat_map(|positions| &positions.offsets);
+    commits
+        .filter(|(partition, commit)| ranges.get(partition).is_some_and(|range| commit.offset > range.end))
+        .map(|(partition, _)| partition.clone())
         .collect()
+}
+
+fn backlogs(
+    groups: &[Group],
+    metadata: &Metadata,
+    ranges: &BTreeMap<TopicPartition, LogRange>,
+) -> BTreeSet<Backlog> {
+    let mut backlogs = BTreeSet::new();
+    for group in groups {
+        let backlog = |partition| group.positions.as_ref()?.backlog(&partition, *ranges.get(&partition)?);
+        for topic in group.topics(metadata) {
+            backlogs.extend(partitions_of(topic).filter_map(backlog).filter(|backlog| backlog.offsets() > 0));
+        }
+    }
+    backlogs
 }
 
 async fn within<T>(
@@ -168,48 +183,17 @@ pub async fn offsets(
     outcomes.filter_map(|(partition, listed)| Some((partition, listed.ok()?.offset))).collect()
 }
 
-async fn log_dirs(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<NodeId, Result<Vec<LogDir>>> {
-    let for_broker = |id: NodeId| async move {
-        let call = async { crate::error::only(client.describe_log_dirs(&[id]).await) };
-        (id, within(client, "its log directories", call, needing("Describe on the cluster")).await)
-    };
-    join_all(metadata.brokers.keys().copied().map(for_broker)).await.into_iter().collect()
-}
-
-async fn min_isr(client: &Client<Machine>, metadata: &Metadata) -> BTreeMap<String, usize> {
-    let names: BTreeSet<&String> = (metadata.topics.values())
-        .filter(|topic| topic.partitions.iter().any(|it| it.isr.len() < it.replicas.len()))
-        .map(|topic| &topic.name)
-        .collect();
-    let resources: Vec<ConfigResource> = names.into_iter().map(ConfigResource::topic).collect();
-    let keys = ["min.insync.replicas".to_owned()];
-    let described = tokio::time::timeout(
-        PART_TIME_MAX,
-        client.describe_configs(&resources, Some(&keys), /* with_documentation */ false),
-    );
-    let described = described.await.unwrap_or_default().into_iter();
-    described
-        .filter_map(|(topic, entries)| {
-            Some((topic.name, entries.ok()?.first()?.value.as_ref()?.parse().ok()?))
-        })
-        .collect()
-}
-
 async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
     let listed = within(client, "all groups", client.list_groups(&[], &[]), Error::from).await?;
     let deadline = tokio::time::Instant::now() + PART_TIME_MAX;
     let with_offsets = |listed: client::ListedGroup| async move {
         let kind = OffsetKind::for_group_kind(&listed.kind);
-        let mut committed = None;
-        let mut share = ShareOffsets::new();
+        let mut positions = None;
         if tokio::time::Instant::now() < deadline
-            && let Ok(Ok(positions)) =
+            && let Ok(read) =
                 tokio::time::timeout_at(deadline, Positions::read(client, kind, &listed.id)).await
         {
-            share = positions.share;
-            committed = Some(
-                positions.offsets.into_iter().map(|(partition, commit)| (partition, commit.offset)).collect(),
-            );
+            positions = read.ok();
         }
 
         // A share group has state in every partition that it assigns.
@@ -219,7 +203,7 @@ async fn groups(client: &Client<Machine>) -> Result<Vec<Group>> {
             assigned = tokio::time::timeout_at(deadline, assignment(client, &listed.id)).await.ok().flatten();
         }
 
-        Group { listed, committed, share, assigned }
+        Group { listed, positions, assigned }
     };
     Ok(stream::iter(listed).map(with_offsets).buffer_unordered(GROUPS_IN_FLIGHT_MAX).collect().await)
 }

@@ -30,8 +30,16 @@ async function copy(text) {
 export function copyButton(label, text) {
   const button = h("button", { type: "button", class: "link", "aria-live": "polite" }, label);
   button.addEventListener("click", async () => {
-    button.textContent = await text().then(copy).then(() => "Copied", () => "Not copied; download it instead");
+    button.textContent = await text().then(copy).then(() => "Copied", () => "Not copied; select or download it");
     setTimeout(() => (button.textContent = label), CONFIRMATION_MS);
   });
   return button;
+}
+
+/**
+ * @param {string} text
+ * @returns {HTMLElement[]} Text whose lines do not wrap, with a button that copies it.
+ */
+export function copyableLines(text) {
+  return [h("pre", { class: "lines", tabindex: 0 }, text), h("div", {}, copyButton("Copy", async () => text))];
 }

@@ -65,8 +65,8 @@ function identity(element) {
 }
 
 /**
- * Replaces the content of an element. The keyboard focus moves to the counterpart of what had it, and wide tables
- * stay scrolled.
+ * Replaces the content of an element. The keyboard focus moves to the counterpart of what had it, wide tables stay
+ * scrolled, and folds stay as the reader left them.
  * @param {Element} element
  * @param {Content[]} content
  * @returns {void}
@@ -77,7 +77,9 @@ export function fill(element, ...content) {
   const peers = (like) => [...element.querySelectorAll(FOCUSABLE)].filter((it) => identity(it) === identity(like));
   const rank = focused && element.contains(focused) ? peers(focused).indexOf(focused) : -1;
   const scrolled = [...element.querySelectorAll(".scroll")].map((it) => it.scrollLeft);
+  const wereOpen = new Map([...element.querySelectorAll("details")].map((fold) => [identity(fold), fold.open]));
   element.replaceChildren(...flatten(content));
+  element.querySelectorAll("details").forEach((fold) => (fold.open = wereOpen.get(identity(fold)) ?? fold.open));
   element.querySelectorAll(".scroll").forEach((it, index) => (it.scrollLeft = scrolled[index] ?? 0));
   const next = focused && rank >= 0 ? peers(focused)[rank] : undefined;
   if (next instanceof HTMLElement) next.focus({ preventScroll: true });

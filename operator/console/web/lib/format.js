@@ -96,3 +96,6 @@ export function indent(text) {
     return token === ":" ? ": " : token.trim();
   });
 }
+
+/** @type {(text: string) => string} A message of the server, with a capital letter and a full stop. */
+export const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}${/[.…]$/.test(text) ? "" : "."}`;

@@ -131,6 +131,21 @@ export function openDialog(title, button, action, ...content) {
   dialog.showModal();
 }
 
+/**
+ * Opens a modal text, which changes nothing.
+ * @param {string} title
+ * @param {Content[]} content
+ * @returns {void}
+ */
+export function openExplanation(title, ...content) {
+  const dialog = h("dialog", { class: "wide", "aria-label": title });
+  dialog.addEventListener("close", () => dialog.remove());
+  const close = h("button", { click: () => dialog.close() }, "Close");
+  dialog.append(h("div", { class: "stack" }, h("div", { class: "row actions" }, h("h2", {}, title), close), ...content));
+  document.querySelector("main")?.append(dialog);
+  dialog.showModal();
+}
+
 /** @type {() => HTMLElement} */
 export const readOnlyNotice = () =>
   notice("plain", "This console is read-only. Whoever runs it can allow changes with the chart's console.allowWrites, except in an external cluster that is only observed.");

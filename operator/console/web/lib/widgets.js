@@ -22,6 +22,10 @@ export const code = (text) => h("code", {}, text);
 /** @type {(title: Content, ...content: Content[]) => HTMLElement} */
 export const card = (title, ...content) => h("section", { class: "card" }, h("h2", {}, title), ...content);
 
+/** @type {(key: string, title: Content, ...content: Content[]) => HTMLDetailsElement} The key identifies it across refreshes. */
+export const fold = (key, title, ...content) =>
+  h("details", { "data-key": key }, h("summary", {}, title), h("div", { class: "stack" }, ...content));
+
 /** @type {(title: string, ...content: Content[]) => HTMLElement} What stands in the place of an empty list. */
 export const empty = (title, ...content) => h("div", { class: "empty" }, h("h2", {}, title), h("p", {}, ...content));
 

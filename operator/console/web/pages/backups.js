@@ -1,7 +1,7 @@
 // The backup: its state, the restores of the cluster and of topics, and the recovery points.
 
 import { h } from "../lib/dom.js";
-import { UNKNOWN, ZONE, bytes, counted, duration, number, time, zonedTime } from "../lib/format.js";
+import { bytes, counted, duration, number, sentence, time, UNKNOWN, ZONE, zonedTime } from "../lib/format.js";
 import { pager, table } from "../lib/tables.js";
 import { badge, card, code, empty, facts, heading, muted, notice, progress } from "../lib/widgets.js";
 
@@ -57,9 +57,6 @@ const POINT_COLUMNS = [
   { title: "Groups", style: "number minor", cell: (point) => number(point.groups) },
   { title: "Pins", style: "name", cell: (point) => point.pins.join(", ") },
 ];
-
-/** @type {(text: string) => string} */
-const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
 /** @type {(point: Point) => Content} */
 function pointState({ damage, lackingPartitions, immutable }) {

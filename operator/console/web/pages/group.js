@@ -34,24 +34,27 @@ import { resetTab } from "./reset.js";
  * @param {Group} group
  * @returns {Content}
  */
-function offsets(view, group) {
+export function groupOffsets(view, group) {
   if (group.partitions.count === 0) return empty("No offsets", "The group has committed none in the topics that your user may see.");
   /** @type {(position: Position) => Content} */
   const committed = ({ topic, partition, committed, start, end, error }) => {
     if (error) return badge("warning", "Unknown", error);
-    if (typeof committed !== "number") return UNKNOWN;
+    if (typeof committed !== "number") return muted("none");
     const link = view.link(number(committed), ["topics", topic, "records"], { from: "offset", at: committed, partition });
     if (committed > (end ?? committed)) return [badge("warning", "Beyond the end", "The group may skip records; reset its offsets"), link];
     return [committed < (start ?? 0) && badge("warning", "Deleted", "The records at this offset were deleted before the group read them"), link];
   };
   /** @type {(position: Position) => boolean} */
   const hasOverhead = ({ committed, start, end, lag }) => typeof lag === "number" && lag < (end ?? 0) - Math.max(committed ?? 0, start ?? 0);
+  /** @type {(position: Position) => boolean} */
+  const countsWhole = ({ committed, lag }) => committed === null && Boolean(lag);
+  const withoutCommit = ["A partition without a committed offset counts whole. Consumers with ", code("auto.offset.reset=latest"), " would skip its records."];
   const isShare = group.kind === "Share";
   const finished = isShare ? "records after the start offset that the group has finished" : "transaction markers and aborted records";
   const first = Math.max(0, group.history.findIndex(({ lag }) => typeof lag === "number"));
   const history = group.history.slice(first).map(({ timeMs, lag }) => ({ timeMs, value: lag }));
   return [
-    history.some(({ value }) => typeof value === "number") && chart("Lag", history, short),
+    history.some(({ value }) => typeof value === "number") && chart("Lag over time", history, short, { figure: null }),
     pagedTable(
       view,
       [
@@ -65,6 +68,7 @@ function offsets(view, group) {
       group.partitions,
       "partition",
     ),
+    group.partitions.rows.some(countsWhole) && h("p", { class: "muted remark" }, withoutCommit),
     group.partitions.rows.some(hasOverhead) && h("p", { class: "muted remark" }, `The lag leaves out ${finished}.`),
   ];
 }
@@ -142,7 +146,7 @@ export function groupPage(view, id) {
     return [
       summary,
       tabs("Group", titles.map(([name, title]) => [view.link(title, ["groups", id, name]), name === tab])),
-      tab === "members" ? members(group) : tab !== "reset" && offsets(view, group),
+      tab === "members" ? members(group) : tab !== "reset" && groupOffsets(view, group),
     ];
   };
   return [

@@ -1,10 +1,10 @@
 // Mirror links, with their lag and problems. The target has the workers' report; the source has only the resource.
 
 import { h } from "../lib/dom.js";
-import { duration, number, time, UNKNOWN } from "../lib/format.js";
+import { counted, duration, number, time, UNKNOWN } from "../lib/format.js";
 import { pagedTable } from "../lib/tables.js";
 import { address } from "../lib/view.js";
-import { badge, card, code, empty, facts, heading, muted, notice, ownerName } from "../lib/widgets.js";
+import { badge, card, code, empty, facts, fold, heading, muted, notice, ownerName } from "../lib/widgets.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
@@ -37,6 +37,8 @@ import { badge, card, code, empty, facts, heading, muted, notice, ownerName } fr
 
 /** @type {Record<string, Tone>} */
 const TONES = { Mirroring: "good", Failed: "bad", Pending: "warning", Unknown: "warning", Promoting: "info" };
+/** A link in one of these states is not Ready, as its spec asks. */
+const RESTING_STATES = ["Paused", "Promoted", "FailedOver"];
 
 /** @type {(state: string | null) => Content} */
 const stateBadge = (state) => state && badge(TONES[state] ?? "plain", state);
@@ -48,6 +50,19 @@ const sideLink = ({ name, key }) => (key ? h("a", { href: address([key, "links"]
 const problemNotice = (tone) => ({ reason, topic, message }) => notice(tone, h("strong", {}, `${reason}${topic ? ` in ${topic}` : ""}: `), message);
 
 /**
+ * @param {Owner} owner
+ * @param {Problem[]} warnings They do not affect the copying, so they are no banners.
+ * @returns {Content}
+ */
+function foldedWarnings(owner, warnings) {
+  if (warnings.length === 0) return null;
+
+  const reasons = [...new Set(warnings.map(({ reason }) => reason))].join(", ");
+  const title = [`${counted(warnings.length, "warning")} for a promotion or failover `, muted(reasons)];
+  return fold(ownerName(owner), title, warnings.map(problemNotice("plain")));
+}
+
+/**
  * @param {View} view
  * @param {Report & Figures} report
  * @returns {Content}
@@ -55,14 +70,14 @@ const problemNotice = (tone) => ({ reason, topic, message }) => notice(tone, h("
 function details(view, { promotion, sourceUse, recopy, topics, warnings }) {
   /** @type {(copy: Copy) => Content} */
   const lag = ({ lag, lastLag }) => (!lag && lastLag ? muted(`was ${number(lastLag.records)}, ${duration(lastLag.ageSeconds)} ago`) : number(lag?.records));
-  const withWarnings = notice("warning", h("strong", {}, "Read the warnings before you promote. "), "A promotion would finish soon, but not resolve them.");
+  const withWarnings = h("p", {}, h("strong", {}, "Read the warnings before you promote. "), "A promotion would finish soon, but not resolve them.");
   const verdicts = {
     Safe: warnings.length > 0 ? withWarnings : notice("good", h("strong", {}, "Safe to promote. "), "A promotion would finish soon, and lose nothing."),
-    Unsafe: notice("warning", h("strong", {}, "Not ready for a promotion: "), `${promotion.reasons.join("; ")}.`),
+    Unsafe: notice("plain", h("strong", {}, "Not ready for a promotion: "), `${promotion.reasons.join("; ")}.`),
   };
   return [
     (promotion.state === "Safe" || promotion.state === "Unsafe") && verdicts[promotion.state],
-    sourceUse && notice("plain", h("strong", {}, "On the source: "), `${sourceUse}.`),
+    sourceUse && h("p", {}, h("strong", {}, "On the source: "), `${sourceUse}.`),
     recopy &&
       notice(
         "plain",
@@ -120,14 +135,14 @@ function linkCard(view, { owner, report, resource, failure }) {
   return card(
     [ownerName(owner), linkBadge(report, resource)],
     resource && h("p", {}, sideLink(resource.source), " → ", sideLink(resource.target), " ", badge("plain", resource.mode)),
-    resource?.ready && resource.ready.status !== "True" && notice("warning", resource.ready.message),
+    resource?.ready && resource.ready.status !== "True" && notice(RESTING_STATES.includes(resource.state) ? "plain" : "warning", resource.ready.message),
     failure && notice("warning", failure.message),
     resource?.state === "Unknown" && notice("plain", `Its spec asks for ${resource.desiredState ?? "Mirroring"}. Whether its workers do that is not known here.`),
     isStale && notice("bad", `No worker is running. Its last report is ${duration(report.reportAgeSeconds)} old; check the workers' pods or logs.`),
     (report || isMeasured) && summary,
     figures?.problems.map(problemNotice("bad")),
     unlisted > 0 && muted(`${unlisted} more problems are not listed.`),
-    figures?.warnings.map(problemNotice("warning")),
+    figures && foldedWarnings(owner, figures.warnings),
     report && details(view, report),
     resource && !resource.isTarget && h("p", {}, muted("Each topic's lag, and the workers' problems, are on the target: "), sideLink(resource.target)),
   );

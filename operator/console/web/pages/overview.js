@@ -1,17 +1,21 @@
-// The overview: health, totals, and the last minutes of throughput and lag.
+// The overview: health with all problems, the bootstrap address, totals, and the last minutes of throughput and lag.
 
 import { chart } from "../lib/chart.js";
-import { h } from "../lib/dom.js";
+import { fill, h } from "../lib/dom.js";
 import { bytes, counted, duration, number, short, UNKNOWN, zonedTime } from "../lib/format.js";
 import { table } from "../lib/tables.js";
 import { asFailure } from "../lib/view.js";
 import { card, code, empty, facts, heading, missingGroups, muted, notice, progress } from "../lib/widgets.js";
+import { healthAndProblems } from "./overview/problems.js";
+import { bootstrapAddress } from "./overview/snippets.js";
 
 /** @import { Content } from "../lib/dom.js" */
 /** @import { Figure } from "../lib/format.js" */
 /** @import { View } from "../lib/view.js" */
-/** @import { Refusal, Tone } from "../lib/widgets.js" */
+/** @import { Tone } from "../lib/widgets.js" */
 /** @import { Operator } from "./changes.js" */
+/** @import { Problem } from "./overview/problems.js" */
+/** @import { Listener } from "./overview/snippets.js" */
 /** @typedef {{timeMs: number, records: Figure, bytes: Figure, lag: Figure, isEstimate: boolean}} Point */
 /**
  * @typedef {object} Restore
@@ -38,6 +42,10 @@ import { card, code, empty, facts, heading, missingGroups, muted, notice, progre
 /**
  * @typedef {object} Overview
  * @property {{level: Tone, message: string}} health
+ * @property {Problem[]} problems
+ * @property {number} problemCount
+ * @property {Listener[]} listeners
+ * @property {{known: Figure, isPartial: boolean}} lag
  * @property {string} clusterId
  * @property {number} brokers
  * @property {number} activeBrokers
@@ -51,7 +59,6 @@ import { card, code, empty, facts, heading, missingGroups, muted, notice, progre
  * @property {[string, number][]} busiest
  * @property {[string, Figure][]} slowest
  * @property {string | null} groupsFailure
- * @property {Refusal | null} operatorFailure
  * @property {Operator | null} operator
  */
 
@@ -69,10 +76,7 @@ const POLICIES_REFRESH_MS = 30_000;
  */
 function inProgress(view, { operator, reassigning }) {
   const link = view.link("See the changes", ["changes"]);
-  if (operator && (operator.health !== "Ready" || operator.plan)) {
-    const isStuck = ["Stalled", "Unavailable"].includes(operator.health);
-    return notice(isStuck ? "bad" : "info", h("strong", {}, `Operator: ${operator.health}. `), operator.message, " ", link);
-  }
+  if (operator?.plan) return notice("info", "The operator has planned changes. ", link);
   return Boolean(reassigning) && notice("info", `Reassigning ${counted(reassigning ?? 0, "partition")}. `, link);
 }
 
@@ -106,10 +110,10 @@ function newestPoint(backup) {
 }
 
 /**
- * @param {Point[]} points
+ * @param {Overview} overview
  * @returns {Content}
  */
-function charts(points) {
+function charts({ history: points, lag }) {
   // The time before the first record says nothing.
   const history = points.slice(Math.max(0, points.findIndex((point) => !point.isEstimate || point.records) - 1));
   /** @type {(key: "bytes" | "lag") => {timeMs: number, value: Figure}[]} */
@@ -117,10 +121,11 @@ function charts(points) {
   /** @type {(format: (value: Figure) => string) => (value: Figure) => string} */
   const perSecond = (format) => (value) => (typeof value === "number" ? `${format(value)}/s` : UNKNOWN);
   const isMeasured = history.some((point) => typeof point.records === "number" && !point.isEstimate);
+  const lagFigure = lag.isPartial && lag.known ? `at least ${number(lag.known)}` : number(lag.known);
   const all = [
     chart("Records in", history.map((point) => ({ ...point, value: point.records })), perSecond(short)),
-    chart("Bytes in", series("bytes"), perSecond(bytes), isMeasured ? "This needs Describe on the cluster." : undefined),
-    chart("Consumer lag", series("lag"), short, "Some offsets are unknown."),
+    chart("Bytes in", series("bytes"), perSecond(bytes), { unitBase: 1024, whenEmpty: isMeasured ? "This needs Describe on the cluster." : undefined }),
+    chart("Consumer lag", series("lag"), short, { figure: lagFigure, whenEmpty: "Some offsets are unknown." }),
   ];
   const hasEstimate = history.some((point) => point.isEstimate);
   const remark = "The console measures while it is open. The dashed line is the time before, from the records' timestamps.";
@@ -180,7 +185,7 @@ function render(view, overview, policies) {
   const idle = typeof last?.records === "number" && !last.isEstimate ? "No records are arriving." : "The rates are not known yet.";
   const noGroups = overview.groupsFailure ? "The lag is not known." : "No group reads a topic.";
   const details = [
-    h("div", { class: "stack" }, charts(overview.history)),
+    h("div", { class: "stack" }, charts(overview)),
     h(
       "div",
       { class: "columns" },
@@ -190,12 +195,9 @@ function render(view, overview, policies) {
   ];
   const start = ["Create one on the page ", view.link("Topics", ["topics"]), ", with a KafkaTopic, or with ", code("ottla topics create NAME")];
   return [
-    notice(overview.health.level, h("strong", {}, overview.health.message)),
+    healthAndProblems(view, overview),
     overview.backup && recovery(overview.backup),
-    overview.backup?.warning && notice("warning", `Backup: ${overview.backup.warning}.`),
-    overview.backup?.restore?.warning && notice("warning", `Restore: ${overview.backup.restore.warning}.`),
     inProgress(view, overview),
-    overview.operatorFailure && notice("warning", `The operator's state is unknown. ${overview.operatorFailure.message}`),
     facts([
       ["Brokers", view.link(`${overview.activeBrokers} of ${overview.brokers}`, ["brokers"])],
       ["Topics", view.link(number(overview.topics), ["topics"])],
@@ -236,5 +238,12 @@ export function overviewPage(view) {
     const overview = await view.call("overview");
     return { overview, policies };
   };
-  return [heading("Overview"), view.live(load, (data) => render(view, data.overview, data.policies))];
+
+  const bootstrap = h("div", { class: "row bootstrap" });
+  /** @type {(data: {overview: Overview, policies: Policies | null}) => Content} */
+  const show = (data) => {
+    fill(bootstrap, bootstrapAddress(data.overview.listeners));
+    return render(view, data.overview, data.policies);
+  };
+  return [heading("Overview", bootstrap), view.live(load, show)];
 }

@@ -1,4 +1,4 @@
-// A topic's records: the form that starts a search.
+// A topic's records: the form that starts a search. It is one row; the other options unfold below it.
 
 import { fill, h } from "../lib/dom.js";
 import { ZONE } from "../lib/format.js";
@@ -15,6 +15,8 @@ const USUAL_COLUMNS = new Map([
   ["__consumer_offsets", "key.topic, key.partition"],
   ["__transaction_state", "transactionStatus"],
 ]);
+/** The parameters of the folded options that hide records or show more of them. */
+const SELECTING_OPTIONS = ["in", "where", "partition", "regex", "uncommitted"];
 
 /** @type {(value: string | undefined, placeholder: string) => HTMLInputElement} */
 const textBox = (value, placeholder) => h("input", { type: "search", spellcheck: "false", autocapitalize: "off", placeholder, value });
@@ -28,9 +30,9 @@ export function recordsTab(view, topic) {
   const { query } = view;
   query.columns ??= USUAL_COLUMNS.get(topic.name);
   const inputs = {
-    from: select([["", "Newest first"], ["oldest", "Oldest first"], ["offset", "From an offset"], ["time", "From a time"], ["live", "Live tail"]], query.from),
+    from: select([["", "Newest first"], ["oldest", "Oldest first"], ["offset", "From an offset"], ["time", "From a time"], ["live", "From now on"]], query.from),
     partition: h("input", { type: "number", min: 0, max: topic.partitionCount - 1, placeholder: "all", value: query.partition }),
-    filter: textBox(query.filter, "Text to find  ( / )"),
+    filter: textBox(query.filter, "Find text in keys, values and headers  ( / )"),
     in: select([["", "Anywhere"], ["key", "Key"], ["value", "Value"], ["headers", "Headers"]], query.in),
     where: textBox(query.where, 'e.g. amount > 100 and header.source == "web"'),
     columns: textBox(query.columns, "e.g. amount, customer.id"),
@@ -46,6 +48,7 @@ export function recordsTab(view, topic) {
     view.remember(changes, "pushState");
     search = new Search(view, topic.name, actions);
     fill(results, search.element);
+    showState();
   };
   const restart = async () => {
     const values = Object.fromEntries(Object.entries(inputs).map(([name, input]) => [name, input.value]));
@@ -59,11 +62,37 @@ export function recordsTab(view, topic) {
   const actions = { addColumn, restart };
   let search = new Search(view, topic.name, actions);
   const results = h("div", {}, search.element);
-  const what = [field("Filter", inputs.filter, "grow"), field("In", inputs.in), field("Condition", inputs.where, "grow condition")];
-  const where = [field("Start", inputs.from), at.element, field("Partition", inputs.partition, "narrow")];
-  const how = [field("Key decoder", inputs.keyAs), field("Value decoder", inputs.valueAs), field("Columns", inputs.columns, "grow")];
+
+  const what = [field("Condition", inputs.where, "grow"), field("Find text in", inputs.in), field("Partition", inputs.partition, "narrow")];
+  const how = [field("Columns", inputs.columns, "grow"), field("Key decoder", inputs.keyAs), field("Value decoder", inputs.valueAs)];
   const flags = h("div", {}, checkField("Regular expression", regex), checkField("Include uncommitted", uncommitted));
-  const controls = form("stack finder", restart, h("div", { class: "row controls" }, what, submit("Search")), h("div", { class: "row controls" }, where, how, flags));
+  const countSelecting = () => SELECTING_OPTIONS.filter((name) => query[name]).length;
+  const options = h("div", { class: "card", hidden: countSelecting() === 0 }, h("div", { class: "row controls" }, what), h("div", { class: "row controls" }, how, flags));
+
+  /** @type {(isShown: boolean) => void} */
+  const showOptions = (isShown) => {
+    options.hidden = !isShown;
+    showState();
+  };
+  const toggleTail = () => {
+    inputs.from.value = query.from === "live" ? "" : "live";
+    inputs.from.dispatchEvent(new Event("change"));
+  };
+  const optionsButton = h("button", { type: "button", class: "expand", click: () => showOptions(Boolean(options.hidden)) });
+  const tailButton = h("button", { type: "button", class: "tail", click: toggleTail }, "Live tail");
+  const showState = () => {
+    tailButton.setAttribute("aria-pressed", String(query.from === "live"));
+    optionsButton.setAttribute("aria-expanded", String(!options.hidden));
+    optionsButton.textContent = countSelecting() > 0 ? `Options (${countSelecting()})` : "Options";
+  };
+  showState();
+
+  inputs.from.setAttribute("aria-label", "Start");
+  inputs.filter.setAttribute("aria-label", "Filter");
+  const bar = h("div", { class: "row bar" }, inputs.from, at.element, inputs.filter, submit("Search"), tailButton, optionsButton);
+  const controls = form("stack finder", restart, bar, options);
+  // The browser cannot point at an invalid field that is hidden.
+  options.addEventListener("invalid", () => showOptions(true), { capture: true });
   inputs.from.addEventListener("change", () => at.element.hidden && controls.requestSubmit());
   uncommitted.addEventListener("change", () => controls.requestSubmit());
   // Another decoder shows the same records, unless they are filtered.

@@ -99,7 +99,7 @@ function groups(view, topic) {
     topic.groups,
   );
   const isUnknown = topic.groups.some(([, lag]) => lag === null);
-  return [missing, list, isUnknown && muted("A lag is unknown until the group commits an offset in each partition, and while a leader does not respond.")];
+  return [missing, list, isUnknown && muted("A lag is unknown until the group commits an offset in the topic, while an offset is beyond the end, and while a leader does not respond.")];
 }
 
 /** @type {Record<string, [string, (view: View, topic: Topic) => Content]>} */
@@ -133,7 +133,7 @@ function summary(view, { owner, tiered, ...topic }) {
     ["Records/s", short(topic.rate)],
     ["Owner", ownerLink ?? (topic.internal ? "Internal" : topic.ownersFailure ? badge("warning", "Unknown", `The console ${topic.ownersFailure}`) : UNKNOWN)],
   ]);
-  element.classList.add("small");
+  element.classList.add("inline");
   return element;
 }
 

@@ -65,7 +65,7 @@ export class Search {
     const kept = this.origin.cursor && h("span", { class: "kept" }, "From the position in this address. ", again);
     const bar = h("div", { class: "row progress" }, h("div", { class: "said" }, this.#status, " ", kept), this.#export, this.#buttons[0]);
     this.foot = h("div", { class: "pager" }, this.#buttons[1]);
-    this.element = h("div", { class: "stack" }, bar, this.#notes, this.rows.element, this.foot);
+    this.element = h("div", { class: "stack results" }, bar, this.#notes, this.rows.element, this.foot);
     if (this.isTail) this.#status.setAttribute("aria-live", "off");
     view.signal.addEventListener("abort", () => this.close(), { signal: this.#closing.signal });
     const count = this.origin.cursor ? Math.min(ROWS_MAX, Math.max(0, parseInt(view.query.rows ?? ""))) : 0;
