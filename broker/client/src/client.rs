@@ -66,6 +66,8 @@ pub(crate) enum Topics<'a> {
     None,
     All,
     Named(&'a [&'a str]),
+    /// Like `Named`, but no topic is created, whatever [`ClientConfig::auto_create_topics`] says.
+    Existing(&'a [&'a str]),
 }
 
 impl<E: Env> Client<E> {
@@ -161,6 +163,20 @@ impl<E: Env> Client<E> {
         }
     }
 
+    /// Whether a broker reports the topic as unknown. The request does not create it.
+    pub async fn is_topic_missing(&self, name: &str) -> Result<bool, ClientError> {
+        let is_unknown = |error: &ClientError| error.code() == Some(ErrorCode::UnknownTopicOrPartition);
+        let topics = Topics::Existing(&[name]);
+
+        let mut attempts = self.attempts("Metadata");
+        loop {
+            match attempts.run(self.env(), Route::Any, pin!(self.fetch_metadata(&topics))).await {
+                Ok(errors) => return Ok(errors.iter().any(is_unknown)),
+                Err(error) => attempts.back_off(self.env(), error).await?,
+            }
+        }
+    }
+
     /// Fetches the metadata of topics without retries. Unknown topics are removed from the cache.
     pub(crate) async fn fetch_topics(&self, names: &[String]) -> Result<(), ClientError> {
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
@@ -194,7 +210,7 @@ impl<E: Env> Client<E> {
                 Topics::None => Some(Vec::new()),
                 Topics::All if version == 0 => Some(Vec::new()),
                 Topics::All => None,
-                Topics::Named(names) => Some(
+                Topics::Named(names) | Topics::Existing(names) => Some(
                     names
                         .iter()
                         .map(|name| MetadataRequestTopic {
@@ -204,7 +220,8 @@ impl<E: Env> Client<E> {
                         .collect(),
                 ),
             },
-            allow_auto_topic_creation: self.config().auto_create_topics,
+            allow_auto_topic_creation: self.config().auto_create_topics
+                && !matches!(topics, Topics::Existing(_)),
             ..Default::default()
         };
 

@@ -56,6 +56,10 @@ pub struct Consumer<E: Env> {
     /// Offsets that are processed but not yet committed.
     stored: BTreeMap<TopicPartition, OffsetCommit>,
     commit_at: Option<Instant>,
+    /// Set by [`Consumer::committing_starts`].
+    commits_starts: bool,
+    /// The start offsets that it has chosen since [`Consumer::take_starts`].
+    starts: BTreeMap<TopicPartition, Offset>,
 }
 
 impl<E: Env> Consumer<E> {
@@ -80,6 +84,8 @@ impl<E: Env> Consumer<E> {
             group_id: String::new(),
             stored: BTreeMap::new(),
             commit_at: None,
+            commits_starts: false,
+            starts: BTreeMap::new(),
         }
     }
 
@@ -105,6 +111,18 @@ impl<E: Env> Consumer<E> {
     #[deprecated(since = "0.4.0", note = "renamed to `for_group`")]
     pub fn of_group(client: Client<E>, config: ConsumerConfig, group: GroupConfig) -> Self {
         Self::for_group(client, config, group)
+    }
+
+    /// Makes a member commit where it starts in each partition without a committed offset, before it returns any record.
+    /// Otherwise the group's next member chooses a start again, and at the end of the log it skips what has arrived since.
+    #[must_use]
+    pub fn committing_starts(self) -> Self {
+        Self { commits_starts: true, ..self }
+    }
+
+    /// The offsets that [`Self::committing_starts`] has chosen since the last call.
+    pub fn take_starts(&mut self) -> BTreeMap<TopicPartition, Offset> {
+        std::mem::take(&mut self.starts)
     }
 
     /// The assigned partitions.
@@ -222,12 +240,35 @@ impl<E: Env> Consumer<E> {
         }
 
         let committed = self.client.fetch_offsets(&self.group_id, Some(&assignment.partitions)).await?;
+        let mut uncommitted = BTreeMap::new();
         for partition in assignment.partitions {
             match committed.get(&partition) {
                 Some(commit) => self.fetcher.assign(partition, commit.offset),
-                None => self.fetcher.assign_spec(partition, self.config.start),
+                None => {
+                    self.fetcher.assign_spec(partition.clone(), self.config.start);
+                    uncommitted.insert(partition, self.config.start);
+                }
             }
         }
+
+        if self.commits_starts && !uncommitted.is_empty() {
+            self.commit_starts(&uncommitted).await?;
+        }
         Ok(())
+    }
+
+    async fn commit_starts(
+        &mut self,
+        requested: &BTreeMap<TopicPartition, OffsetSpec>,
+    ) -> Result<(), ClientError> {
+        for (partition, listed) in self.client.list_offsets(requested, self.config.fetcher.isolation).await {
+            // Only a time after the last record has no offset, and starting at that time again skips nothing.
+            let Some(start) = listed?.offset else { continue };
+
+            self.store(&partition, start);
+            self.fetcher.assign(partition.clone(), start);
+            self.starts.insert(partition, start);
+        }
+        self.commit().await
     }
 }

@@ -87,7 +87,9 @@ pub use topic_policies::{
     count_policy_violations, has_topic_policies, resolve_policy_topic, validate_topic_policies,
 };
 pub use topic_restore::{RESTORE_RATE_KEY, check_restored_topic};
-pub use topics::{METADATA_TOPIC, PARTITIONS_PER_REQUEST_MAX, decide_create_topics, decide_delete_topics};
+pub use topics::{
+    IGNORE_CASE_KEY, METADATA_TOPIC, PARTITIONS_PER_REQUEST_MAX, decide_create_topics, decide_delete_topics,
+};
 
 #[cfg(test)]
 mod tests;

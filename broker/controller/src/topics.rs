@@ -96,6 +96,9 @@ fn requested_partition_count(context: &Context<'_>, request: &CreateTopicsReques
     request.topics.iter().map(partitions).fold(0, usize::saturating_add)
 }
 
+/// The static key that makes topic names collide if they differ only in case.
+pub const IGNORE_CASE_KEY: &str = "ottla.topic.names.ignore.case";
+
 /// `accepted` has the earlier topics of the request, by their [`collision_key`].
 pub(crate) fn check_name(
     context: &Context<'_>,
@@ -127,6 +130,18 @@ pub(crate) fn check_name(
         let other = accepted.get(&collision_key(name)).copied();
         if let Some(other) = other.or_else(|| colliding_topic(context, name)) {
             return invalid(format!("topic '{name}' collides with '{other}': '.' and '_' count as the same"));
+        }
+    }
+
+    if context.file.get(IGNORE_CASE_KEY).is_some_and(|value| value.eq_ignore_ascii_case("true")) {
+        let existing = context.image.topics.by_name.keys().map(|other| &**other);
+        if let Some(other) =
+            existing.chain(accepted.values().copied()).find(|other| other.eq_ignore_ascii_case(name))
+        {
+            return invalid(format!(
+                "topic '{name}' collides with '{other}': the file system ignores case, so they would share their \
+                 directories; choose another name"
+            ));
         }
     }
     Ok(())

@@ -173,6 +173,8 @@ pub struct NodeConfig {
     pub has_rack_aware_replica_selector: bool,
     /// `listeners`, with `advertised.listeners`.
     pub listeners: Vec<ListenerConfig>,
+    /// By a listener's name, a second port on which it accepts connections. That port is not advertised.
+    pub extra_ports: BTreeMap<String, u16>,
     /// `inter.broker.listener.name`.
     pub inter_broker_listener: String,
     /// `ottla.replication.by.inter.broker.listener.only`: whether replica fetches on other listeners are rejected. A
@@ -316,6 +318,7 @@ impl NodeConfig {
             rack: None,
             has_rack_aware_replica_selector: false,
             listeners: Vec::new(),
+            extra_ports: BTreeMap::new(),
             inter_broker_listener: "PLAINTEXT".to_owned(),
             restricts_replica_fetches: false,
             replica_fetch_bytes_max: 1 << 20,

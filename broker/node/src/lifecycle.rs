@@ -307,12 +307,15 @@ async fn bind<E: Env>(
     let mut sockets = Vec::new();
     let mut listeners = Vec::new();
     for listener in &config.listeners {
-        let fail = |reason: io::Error| StartError::Listen {
-            listener: listener.name.clone(),
-            host: listener.host.clone(),
-            port: listener.port,
-            reason,
+        let fail_on = |port| {
+            move |reason: io::Error| StartError::Listen {
+                listener: listener.name.clone(),
+                host: listener.host.clone(),
+                port,
+                reason,
+            }
         };
+        let fail = fail_on(listener.port);
         let env = env_of_listener(env, listener.role).protected_as(&listener.name);
         let on_same_port = config.listeners.iter().filter(|other| other.port == listener.port);
         let shares_port = listener.port != 0 && on_same_port.count() > 1;
@@ -321,8 +324,13 @@ async fn bind<E: Env>(
         let socket = env.net().listen_for(families, &listener.host, listener.port).await.map_err(fail)?;
         let port = socket.local_addr().map_err(fail)?.port();
         let bound = BoundListener::new(listener, port);
-        listeners.push(bound.clone());
-        sockets.push((socket, bound));
+        sockets.push((socket, bound.clone()));
+
+        if let Some(&port) = config.extra_ports.get(&listener.name) {
+            let socket = env.net().listen(&listener.host, port).await.map_err(fail_on(port))?;
+            sockets.push((socket, bound.clone()));
+        }
+        listeners.push(bound);
     }
     Ok((sockets, listeners))
 }

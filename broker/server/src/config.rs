@@ -20,6 +20,7 @@ use node::{LOG_FILE_COUNT_MAX_DEFAULT, ListenerRole, NodeConfig, REQUEST_MEMORY_
 use crate::properties::Properties;
 
 mod entries;
+mod extra_ports;
 mod keys;
 mod listeners;
 mod memory;
@@ -33,7 +34,7 @@ mod workers;
 
 pub use self::security::SecuritySources;
 pub use controller::config::{applies_at_run_time, has_effect, topic_key_has_effect};
-pub use keys::{OWN_KEYS, OwnKey, UNSUPPORTED, is_known};
+pub use keys::{OWN_KEYS, OwnKey, UNSUPPORTED, check_value, is_known};
 pub use memory::MemoryBudget;
 pub use model::properties::ConfigError;
 
@@ -169,12 +170,16 @@ fn node_config(
     budget: Option<MemoryBudget>,
 ) -> Result<NodeConfig, ConfigError> {
     const INITIAL_DELAY: &str = broker_settings::LOG_INITIAL_TASK_DELAY_MS.name();
+    // The controller reads this key itself, so it is only validated here.
+    entries.own_boolean(controller::IGNORE_CASE_KEY)?;
+
     let bootstrap_controllers = quorum_keys::bootstrap_controllers(entries)?;
     let request_bytes_max = entries.get(broker_settings::SOCKET_REQUEST_MAX_BYTES) as usize;
     Ok(NodeConfig {
         node_id,
         rack: entries.get(broker_settings::BROKER_RACK).filter(|rack| !rack.is_empty()),
         has_rack_aware_replica_selector: has_rack_aware_replica_selector(entries)?,
+        extra_ports: extra_ports::read(entries, &listeners.own)?,
         listeners: listeners.own,
         inter_broker_listener: listeners.inter_broker,
         restricts_replica_fetches: entries.own_boolean(keys::REPLICATION_ONLY)?,

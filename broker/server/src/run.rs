@@ -58,12 +58,21 @@ pub fn run(options: Options) -> Result<(), FatalError> {
         crate::memory::apply(budget, &settings.node);
     }
 
+    if settings.node.log_dirs.iter().any(|dir| ignores_case(dir)) {
+        settings.node.static_config.insert(controller::IGNORE_CASE_KEY.to_owned(), "true".to_owned());
+    }
+
     let audit_writer = crate::audit::start(&mut settings)?;
     let served = machine::run(worker_count, |env| serve(env, settings, options));
     if let Some(writer) = audit_writer {
         writer.drain();
     }
     served.map_err(thread_failure)?
+}
+
+/// Whether the file system of a formatted log directory finds `meta.properties` by its name in capitals.
+fn ignores_case(log_dir: &std::path::Path) -> bool {
+    log_dir.join("META.PROPERTIES").exists()
 }
 
 fn thread_failure(error: std::io::Error) -> FatalError {

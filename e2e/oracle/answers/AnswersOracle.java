@@ -120,6 +120,9 @@ public final class AnswersOracle {
             do {
                 JsonNode one = plain(kafka.ask(route, api, version, request.path("body")), kafka, ignored);
                 JsonNode two = plain(other.ask(route, api, version, request.path("body")), other, ignored);
+                if (request.path("staticInOttla").isTextual()) {
+                    expectReadOnly(one, request.get("staticInOttla").asText());
+                }
                 found = new ArrayList<>();
                 differ("", one, two, found);
                 if (awaited && (hasError(one) || hasError(two))) {
@@ -252,6 +255,15 @@ public final class AnswersOracle {
             return NODES.arrayNode().addAll(elements);
         }
         return node.isTextual() ? new TextNode(broker.withoutOwn(node.asText())) : node;
+    }
+
+    /** Marks the configs of a DescribeConfigs response whose names match a pattern as read-only. */
+    private static void expectReadOnly(JsonNode response, String pattern) {
+        for (JsonNode config : response.findParents("readOnly")) {
+            if (config.get("name").asText().matches(pattern)) {
+                ((ObjectNode) config).put("readOnly", true);
+            }
+        }
     }
 
     private static String upper(String name) {

@@ -180,7 +180,7 @@
 - {name: topic configurations, api: DescribeConfigs, versions: [1, 2, 3, 4], body: {resources: [{resourceType: 2, resourceName: k1}], includeSynonyms: true}}
 - {name: topic configurations with documentation, api: DescribeConfigs, versions: [3, 4], body: {resources: [{resourceType: 2, resourceName: k1}], includeDocumentation: true}}
 - {name: topic configurations of some keys, api: DescribeConfigs, body: {resources: [{resourceType: 2, resourceName: k1, configurationKeys: [retention.ms, nope]}, {resourceType: 2, resourceName: a, configurationKeys: []}]}}
-- {name: broker configurations, api: DescribeConfigs, versions: [1, 4], body: {resources: [{resourceType: 4, resourceName: "1"}], includeSynonyms: true}}
+- {name: broker configurations, api: DescribeConfigs, staticInOttla: 'listeners|listener.security.protocol.map|principal.builder.class|ssl\..*|sasl\.(?!kerberos).*', versions: [1, 4], body: {resources: [{resourceType: 4, resourceName: "1"}], includeSynonyms: true}}
 - {name: configurations of all brokers, api: DescribeConfigs, versions: [1, 4], body: {resources: [{resourceType: 4, resourceName: ""}], includeSynonyms: true}}
 - {name: broker loggers, api: DescribeConfigs, body: {resources: [{resourceType: 8, resourceName: "1", configurationKeys: [nope]}]}}
 - {name: all broker loggers, api: DescribeConfigs, body: {resources: [{resourceType: 8, resourceName: "1"}]}, differs: the loggers are Ottla's modules and not Java classes}
@@ -561,7 +561,7 @@
 - {name: the controller names controllers, api: DescribeCluster, listener: controller, versions: [0, 1, 2], body: {endpointType: 2}}
 - {name: the controller is asked for brokers, api: DescribeCluster, listener: controller, versions: [1, 2], body: {endpointType: 1}}
 - {name: the controller is asked for unknowns, api: DescribeCluster, listener: controller, versions: [1, 2], body: {endpointType: 7}}
-- {name: the controller's view of a broker, api: DescribeConfigs, listener: controller, body: {resources: [{resourceType: 4, resourceName: "1"}, {resourceType: 4, resourceName: "9"}, {resourceType: 4, resourceName: ""}], includeSynonyms: true}}
+- {name: the controller's view of a broker, api: DescribeConfigs, staticInOttla: 'listeners|listener.security.protocol.map|principal.builder.class|ssl\..*|sasl\.(?!kerberos).*', listener: controller, body: {resources: [{resourceType: 4, resourceName: "1"}, {resourceType: 4, resourceName: "9"}, {resourceType: 4, resourceName: ""}], includeSynonyms: true}}
 - {name: the controller's view of topics, api: DescribeConfigs, listener: controller, body: {resources: [{resourceType: 2, resourceName: a}, {resourceType: 2, resourceName: nope}], includeSynonyms: true}}
 - {name: the controller's view of groups and subscriptions, api: DescribeConfigs, listener: controller, body: {resources: [{resourceType: 32, resourceName: g}, {resourceType: 16, resourceName: m}], includeSynonyms: true}}
 - {name: the controller changes configurations, api: IncrementalAlterConfigs, listener: controller, body: {resources: [{resourceType: 2, resourceName: a, configs: [{name: retention.ms, configOperation: 0, value: "5000"}]}, {resourceType: 4, resourceName: "1", configs: [{name: log.retention.ms, configOperation: 0, value: "9000000"}]}, {resourceType: 4, resourceName: "9", configs: [{name: log.retention.ms, configOperation: 0, value: "9000000"}]}]}}

@@ -54,6 +54,8 @@ pub struct Request {
     pub because: Option<String>,
     /// The reason for an intended difference.
     pub differs: Option<String>,
+    /// A pattern for the configs that Ottla must call read-only, although Apache Kafka can change them.
+    pub static_in_ottla: Option<String>,
     /// The user who sends it. The mechanism is PLAIN and the password `secret` by default.
     pub user: Option<String>,
     pub mechanism: Option<String>,
@@ -84,6 +86,10 @@ pub fn run(context: &Context) -> Result<Tally> {
     for file in ["requests", "share-groups", "streams-groups"] {
         requests.extend(read(context, &format!("answers/{file}.yaml"))?);
     }
+    if context.broker_kind() == Kind::Kafka {
+        requests.iter_mut().for_each(|request| request.static_in_ottla = None);
+    }
+
     let mut checks = Checks::new();
     let kafka = Broker::start(context, Kind::Kafka, &SETTINGS)?;
     let other = Broker::start(context, context.broker_kind(), &SETTINGS)?;

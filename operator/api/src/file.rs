@@ -61,13 +61,22 @@ impl ManifestFile {
     /// # Errors
     /// All errors of the first invalid object, or that the file contains no Ottla resource.
     pub fn parse(&self) -> Result<Manifest, Vec<FileError>> {
-        let manifest = self.manifest()?;
+        self.parse_with(&[])
+    }
+
+    /// Parses and validates this file and `others` as one manifest.
+    ///
+    /// # Errors
+    /// All errors of the first invalid object, or that none of the files contains an Ottla resource.
+    pub fn parse_with(&self, others: &[Self]) -> Result<Manifest, Vec<FileError>> {
+        let place = if others.is_empty() { "this file" } else { "any of the files" };
+        let manifest = self.manifest(others)?;
         if manifest.documents.is_empty() {
             let others: Vec<String> = manifest.skipped.iter().take(5).map(Skipped::objects).collect();
             let only =
                 if others.is_empty() { String::new() } else { format!(", only {}", others.join(", ")) };
             let message = format!(
-                "there is no resource of {} in this file{only}: 'ottla example quickstart' prints one",
+                "there is no resource of {} in {place}{only}: 'ottla example quickstart' prints one",
                 crate::API_VERSION
             );
             return Err(self.error(manifest.skipped.first().map_or(1, |skipped| skipped.line), message));
@@ -80,12 +89,14 @@ impl ManifestFile {
     /// # Errors
     /// All errors of the first invalid object.
     pub fn documents(&self) -> Result<Vec<Document>, Vec<FileError>> {
-        Ok(self.manifest()?.documents)
+        Ok(self.manifest(&[])?.documents)
     }
 
-    fn manifest(&self) -> Result<Manifest, Vec<FileError>> {
+    fn manifest(&self, others: &[Self]) -> Result<Manifest, Vec<FileError>> {
         let mut objects = objects::Objects::default();
-        self.visit(&mut |place, object_type| objects.add(place, object_type))?;
+        for file in std::iter::once(self).chain(others) {
+            file.visit(&mut |place, object_type| objects.add(place, object_type))?;
+        }
         Ok(objects.into_manifest())
     }
 

@@ -34,6 +34,11 @@ pub fn is_security_key(name: &str) -> bool {
         .is_some_and(|key| key.name.starts_with("ssl.") || key.name.starts_with("sasl."))
 }
 
+/// Whether every dynamic value of `name` is refused, although Apache Kafka may accept one.
+pub(super) fn is_static_only(name: &str) -> bool {
+    is_security_key(name) || STATIC_ONLY.contains(&name)
+}
+
 /// The hosts and limits of `max.connections.per.ip.overrides`; `None` if it is not a list of `host:count`.
 pub fn connection_overrides(value: &str) -> Option<Vec<(String, usize)>> {
     let limit = |part: &str| {

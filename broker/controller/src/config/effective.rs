@@ -374,7 +374,8 @@ impl<'a> NodeConfigs<'a> {
                 .filter(|_| !sensitive)
                 .map(|text| key.map_or(text.clone(), |key| canonical(key, &text))),
             source: synonyms.first().map_or(ConfigSource::Default, |first| first.source),
-            read_only: key.is_none_or(|key| key.update == UpdateMode::ReadOnly),
+            read_only: key.is_none_or(|key| key.update == UpdateMode::ReadOnly)
+                || super::broker_rules::is_static_only(name),
             sensitive,
             kind: key.map(|key| key.kind),
             synonyms,

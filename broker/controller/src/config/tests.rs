@@ -86,7 +86,18 @@ fn every_entry_is_described_as_kafka_does() {
         let theirs = recorded(section);
         assert!(theirs.len() >= 3, "{section} is in the recording");
         for (ours, theirs) in ours.iter().zip(&theirs) {
-            assert_eq!(ours.trim_end(), theirs.trim_end(), "{section}");
+            // Kafka can change listeners, TLS and SASL while it runs, and Ottla cannot.
+            let prefixes = [
+                "listeners ",
+                "listener.security.protocol.map ",
+                "principal.builder.class ",
+                "ssl.",
+                "sasl.",
+            ];
+            let is_static = prefixes.iter().any(|prefix| theirs.starts_with(prefix))
+                && !theirs.starts_with("sasl.kerberos.");
+            let expected = if is_static { theirs.replace(" | dyn", " | ro") } else { (*theirs).to_owned() };
+            assert_eq!(ours.trim_end(), expected.trim_end(), "{section}");
         }
         assert_eq!(ours.len(), theirs.len(), "{section}");
     }

@@ -8,6 +8,7 @@ use super::{ConfigError, Remark, unknown_keys};
 use crate::properties::{Place, Properties, Property};
 
 pub(super) const HTTP_LISTENER: &str = "ottla.http.listener";
+pub(super) const EXTRA_PORTS: &str = "ottla.listeners.extra.ports";
 pub(super) const RELOAD_ADVERTISED: &str = "ottla.advertised.listeners.reload";
 pub(super) const REPLICATION_ONLY: &str = "ottla.replication.by.inter.broker.listener.only";
 pub(super) const PEER_DOMAIN: &str = "ottla.peer.domain";
@@ -60,6 +61,20 @@ pub const OWN_KEYS: &[OwnKey] = &[
         default: "",
         doc: "Address of the HTTP server for `/metrics`, `/healthz` and `/readyz`, as `host:port`. If empty, \
               the server is disabled.",
+    },
+    OwnKey {
+        name: EXTRA_PORTS,
+        is_per_listener: false,
+        default: "",
+        doc: "A second port for some listeners, as `NAME:port`, separated by commas. It has the listener's address and \
+              security, and is not advertised, so clients use it only to bootstrap.",
+    },
+    OwnKey {
+        name: controller::IGNORE_CASE_KEY,
+        is_per_listener: false,
+        default: "false",
+        doc: "If `true`, a controller refuses a new topic whose name differs from another's only in case. It is always \
+              `true` if the file system of one of the node's log directories ignores case, as is usual on macOS.",
     },
     OwnKey {
         name: security::audit::EVENTS_KEY,
@@ -430,7 +445,11 @@ fn check_continuations(entries: &[(&String, &Property)]) -> Result<(), ConfigErr
     Ok(())
 }
 
-fn check_value(name: &str, value: &str) -> Result<(), String> {
+/// Checks the value of one key, without regard to the others.
+///
+/// # Errors
+/// Why the value is invalid.
+pub fn check_value(name: &str, value: &str) -> Result<(), String> {
     let Some(key) = broker_key_of_name(name) else { return Ok(()) };
     if key.name == security::topic_policy::CONFIG_KEY {
         return Err(format!(

@@ -367,6 +367,7 @@ fn log_directory_metrics() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs /proc")]
 fn process_metrics() {
     let page = parse(&render_process(BrokerState::Starting));
     page.check("kafka_server_kafkaserver_brokerstate", 1.0);

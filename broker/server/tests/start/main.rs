@@ -497,3 +497,18 @@ fn connections_leave_file_descriptors_for_logs() {
 fn is_open(mut stream: &TcpStream) -> bool {
     matches!(stream.read(&mut [0]), Err(error) if error.kind() == std::io::ErrorKind::WouldBlock)
 }
+
+/// Two such topics would share a directory, and the second would set the log of the first aside.
+#[test]
+fn topics_that_differ_in_case_are_refused_where_the_file_system_ignores_it() {
+    let place = Place::formatted();
+    let capitals = place.properties().with_file_name("data").join("META.PROPERTIES");
+    if !capitals.exists() {
+        std::os::unix::fs::symlink("meta.properties", capitals).unwrap();
+    }
+
+    let broker = place.start(&[]);
+    broker.create_topic("orders").unwrap();
+
+    assert!(broker.create_topic("Orders").unwrap_err().contains("the file system ignores case"));
+}
