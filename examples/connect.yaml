@@ -5,7 +5,7 @@
 # Then, in a second terminal:
 #   echo hello >> /tmp/lines.txt
 #   ottla consume lines --from-beginning
-#   ottla connectors list --connect-url http://127.0.0.1:8083
+#   ottla connectors list
 #
 # On Kubernetes, the file is in the worker's pod. `ottla example debezium` shows plugins, Secrets and a login.
 apiVersion: ottla.dev/v1alpha1

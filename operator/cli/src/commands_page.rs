@@ -25,7 +25,11 @@ fn page() -> String {
     let sample = root.find_subcommand("elect").unwrap().get_arguments();
     let connection: Vec<String> = sample
         .filter(|arg| {
-            matches!(arg.get_long(), Some("bootstrap-server" | "command-config" | "request-timeout"))
+            arg.get_help_heading() == Some("Login")
+                || matches!(
+                    arg.get_long(),
+                    Some("bootstrap-server" | "command-config" | "request-timeout" | "profile")
+                )
         })
         .map(row)
         .collect();

@@ -1,6 +1,10 @@
 //! The connection options shared by all commands that talk to a cluster, and the client built from them.
 
+mod selection;
+mod waiting;
+
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use clap::Args;
@@ -10,10 +14,18 @@ use env::Env;
 use env::machine::Machine;
 use model::properties::Properties;
 
-use crate::failure::{CommandError, WITH_PROPERTIES, note};
+use crate::failure::{CommandError, WITH_PROPERTIES};
+use crate::login::{self, Login};
+use crate::profiles::{self, forwarding};
 use crate::time::parse_duration;
+use selection::Selection;
+pub use selection::ambient_profile;
+pub use waiting::{lacks_local_cluster, waiting_for};
 
-const DEFAULT_BOOTSTRAP: &str = "127.0.0.1:9092";
+pub const BOOTSTRAP_VARIABLE: &str = "OTTLA_BOOTSTRAP";
+pub const COMMAND_CONFIG_VARIABLE: &str = "OTTLA_COMMAND_CONFIG";
+pub const PROFILE_VARIABLE: &str = "OTTLA_PROFILE";
+
 /// How long a step may overrun its timeout, so that it can still report its own, more precise error.
 pub const GRACE: Duration = Duration::from_millis(500);
 /// How long one address may take to respond before the next is tried too.
@@ -23,24 +35,76 @@ const CONNECT_STAGGER: Duration = Duration::from_millis(250);
 #[derive(Debug, Args)]
 pub struct Connect {
     /// Bootstrap brokers, as host:port or PLAINTEXT://host:port, separated by commas [default: 127.0.0.1:9092]
-    #[arg(short, long, env = "OTTLA_BOOTSTRAP", value_delimiter = ',', value_name = "HOST:PORT")]
+    #[arg(short, long, env = BOOTSTRAP_VARIABLE, value_delimiter = ',', value_name = "HOST:PORT")]
     bootstrap_server: Vec<String>,
     /// A Kafka client's properties file with the TLS and SASL settings; its bootstrap.servers replaces the default
-    #[arg(long, env = "OTTLA_COMMAND_CONFIG", value_name = "FILE")]
+    #[arg(long, env = COMMAND_CONFIG_VARIABLE, value_name = "FILE")]
     command_config: Option<PathBuf>,
     /// Timeout of each call to the cluster, including retries
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     request_timeout: Duration,
+    #[command(flatten)]
+    access: Access,
+    #[arg(skip = Origin::CommandLine)]
+    origin: Origin,
+    /// Read once, since that may ask for a password.
+    #[arg(skip)]
+    selection: OnceLock<Selection>,
+}
+
+/// The profile and the login options.
+#[derive(Clone, Debug, Default, Args)]
+pub struct Access {
+    /// The saved address and login to use; see `ottla profiles` [env: OTTLA_PROFILE]
+    #[arg(long, value_name = "NAME", value_parser = profiles::valid_name)]
+    pub profile: Option<String>,
+    #[command(flatten)]
+    pub login: Login,
+}
+
+/// Who has chosen the address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Origin {
+    /// The user, with Ottla's options and variables. Profiles apply.
+    CommandLine,
+    /// Other code, such as one of Kafka's scripts. No profile applies.
+    Program,
+}
+
+impl Access {
+    /// Whether any of the options is given.
+    pub fn is_given(&self) -> bool {
+        self.profile.is_some() || self.login.is_given()
+    }
 }
 
 impl Connect {
-    /// For a command that parses these options itself.
+    /// Exactly this cluster, whatever profile is the default.
     pub fn new(
         bootstrap_server: Vec<String>,
         command_config: Option<PathBuf>,
         request_timeout: Duration,
     ) -> Self {
-        Self { bootstrap_server, command_config, request_timeout }
+        Self {
+            bootstrap_server,
+            command_config,
+            request_timeout,
+            access: Access::default(),
+            origin: Origin::Program,
+            selection: OnceLock::new(),
+        }
+    }
+
+    /// For a command that parses these options itself: lets profiles and the login options apply.
+    pub fn with_access(self, access: Access) -> Self {
+        Self { access, origin: Origin::CommandLine, ..self }
+    }
+
+    /// Checks that a client can be created from a new profile. Connects to nothing.
+    pub fn check_profile(env: Machine, name: &str, properties: Properties) -> Result<(), CommandError> {
+        let selection = Selection::new(Some(name.to_owned()), properties).into();
+        let connect = Self { selection, ..Self::new(Vec::new(), None, Duration::from_secs(30)) };
+        connect.client(env).map(drop)
     }
 
     /// Creates the client, which connects on first use.
@@ -54,18 +118,46 @@ impl Connect {
         env: Machine,
         change: impl FnOnce(&mut ClientConfig),
     ) -> Result<Client<Machine>, CommandError> {
-        self.client_of(env, self.properties()?, change)
+        let selection = self.selection()?;
+        let address = selection.bootstrap.join(",");
+
+        let mut properties = selection.properties.clone();
+        let forwards = forwarding::for_address(&properties, &address, self.request_timeout);
+        if forwards.is_some() {
+            login::set(&mut properties, forwarding::NAME_CHECK_KEY, "");
+        }
+
+        let properties =
+            ClientProperties::read(&properties).map_err(|error| self.invalid_properties(&error))?;
+        let client = self.client_at(env, selection.bootstrap.clone(), properties, |config| {
+            config.connection.tunnels = forwards.map(|forwards| forwards as _);
+            change(config);
+        })?;
+
+        crate::destructive::show_target("cluster", &selection.describe(&address));
+        Ok(client)
     }
 
-    /// Like [`Connect::client_with`], for a caller that has read the client properties itself.
+    /// Like [`Connect::client_with`], for a caller that has given an address and read the client properties itself.
     pub fn client_of(
         &self,
         env: Machine,
         properties: ClientProperties,
         change: impl FnOnce(&mut ClientConfig),
     ) -> Result<Client<Machine>, CommandError> {
+        self.client_at(env, self.bootstrap_server.clone(), properties, change)
+    }
+
+    fn client_at(
+        &self,
+        env: Machine,
+        bootstrap: Vec<String>,
+        properties: ClientProperties,
+        change: impl FnOnce(&mut ClientConfig),
+    ) -> Result<Client<Machine>, CommandError> {
+        self.check_protocol(&bootstrap, &properties)?;
         let mut config = ClientConfig {
-            bootstrap: self.bootstrap(&properties)?,
+            bootstrap,
             request_timeout: self.request_timeout,
             deadline: self.request_timeout,
             deadline_grace: Some(GRACE),
@@ -82,19 +174,17 @@ impl Connect {
         let client = Client::new(env.clone(), config).map_err(|error| {
             CommandError::usage(error.to_string(), "ottla topics list --bootstrap-server 127.0.0.1:9092")
         })?;
-        env.spawn("report-slow-bootstrap", report_slow_bootstrap(client.clone()));
+        env.spawn("report-slow-bootstrap", waiting::report_slow_bootstrap(client.clone(), self.origin));
         Ok(client)
     }
 
-    fn properties(&self) -> Result<ClientProperties, CommandError> {
-        ClientProperties::read(&self.file()?).map_err(|error| self.invalid_properties(&error))
-    }
-
-    /// The entries of `--command-config`; none without it.
-    pub fn file(&self) -> Result<Properties, CommandError> {
-        let Some(path) = &self.command_config else { return Ok(Properties::default()) };
-        let file = std::fs::File::open(path).map_err(|error| self.invalid_properties(&error))?;
-        model::properties::read(file).map_err(|error| self.invalid_properties(&error))
+    /// The cluster that the options mean.
+    pub fn selection(&self) -> Result<&Selection, CommandError> {
+        if let Some(selection) = self.selection.get() {
+            return Ok(selection);
+        }
+        let selection = Selection::read(self)?;
+        Ok(self.selection.get_or_init(|| selection))
     }
 
     /// The timeout of each call.
@@ -104,48 +194,61 @@ impl Connect {
     }
 
     fn invalid_properties(&self, reason: &dyn std::fmt::Display) -> CommandError {
-        let path = self.command_config.as_deref().unwrap_or(Path::new("")).display();
-        CommandError::usage(format!("--command-config {path}: {reason}"), "")
-    }
-
-    /// An address such as `SSL://host:port` is never contacted in plaintext.
-    fn bootstrap(&self, properties: &ClientProperties) -> Result<Vec<String>, CommandError> {
-        let mut addresses = self.bootstrap_server.clone();
-        if addresses.is_empty() {
-            addresses.push(properties.bootstrap_servers.as_deref().unwrap_or(DEFAULT_BOOTSTRAP).to_owned());
-        }
-
-        let is_secured = properties.tls.is_some() || properties.sasl.is_some();
-        let names_protocol = |address: &&String| {
-            let listener =
-                address.split_once("://").map_or(String::new(), |(listener, _)| listener.to_uppercase());
-            ["SSL", "TLS", "SASL"].iter().any(|protocol| listener.contains(protocol))
+        let source = match (self.profile_in_use(), &self.command_config) {
+            (Some(name), _) => format!("profile '{name}'"),
+            (None, Some(path)) => format!("--command-config {}", path.display()),
+            (None, None) => "the TLS or SASL settings".to_owned(),
         };
+        CommandError::usage(format!("{source}: {reason}"), "")
+    }
 
-        match addresses.iter().find(names_protocol).filter(|_| self.command_config.is_none() && !is_secured) {
-            Some(address) => Err(CommandError::usage(
-                format!("bootstrap address '{address}' needs TLS or SASL, but --command-config is not given"),
-                WITH_PROPERTIES,
-            )),
-            None => Ok(addresses),
+    fn profile_in_use(&self) -> Option<&str> {
+        self.selection.get()?.profile.as_deref()
+    }
+
+    /// An address such as `SSL://host:port` is never contacted in plaintext, unless a properties file says so.
+    fn check_protocol(
+        &self,
+        addresses: &[String],
+        properties: &ClientProperties,
+    ) -> Result<(), CommandError> {
+        if self.command_config.is_some() && self.profile_in_use().is_none() {
+            return Ok(());
         }
+
+        for address in addresses {
+            let listener = address.split_once("://").unwrap_or_default().0.to_uppercase();
+            let names_tls = listener.contains("SSL") || listener.contains("TLS");
+            let is_secured = properties.tls.is_some() || properties.sasl.is_some();
+
+            if (names_tls || listener.contains("SASL")) && !is_secured {
+                let message = format!(
+                    "bootstrap address '{address}' needs TLS or SASL, but neither --command-config nor a login option is given"
+                );
+                return Err(CommandError::usage(message, WITH_PROPERTIES));
+            }
+
+            let has_login_options = self.access.login.is_given() || self.profile_in_use().is_some();
+            if names_tls && properties.tls.is_none() && has_login_options {
+                return Err(CommandError::usage(
+                    format!("bootstrap address '{address}' needs TLS: add --tls or --tls-ca FILE"),
+                    "",
+                ));
+            }
+        }
+        Ok(())
     }
 }
 
-/// Describes what an interrupted call was waiting for: `subject`, and the last error that the client retried.
-pub fn waiting_for(client: &Client<Machine>, subject: &str) -> String {
-    match client.last_retried_error() {
-        Some(error) => format!("still waiting for {subject}; last error: {error}"),
-        None => format!("still waiting for {subject}"),
-    }
+/// The entries of the file of `--command-config`.
+pub fn read_command_config(path: &Path) -> Result<Properties, CommandError> {
+    let invalid =
+        |reason: String| CommandError::usage(format!("--command-config {}: {reason}", path.display()), "");
+    let file = std::fs::File::open(path).map_err(|error| invalid(error.to_string()))?;
+    model::properties::read(file).map_err(|error| invalid(error.to_string()))
 }
 
-/// Prints the bootstrap addresses if no broker has responded after a second.
-async fn report_slow_bootstrap(client: Client<Machine>) {
-    const DELAY: Duration = Duration::from_secs(1);
-    client.env().sleep(DELAY).await;
-    if client.metadata().brokers.is_empty() {
-        let config = client.config();
-        note(&format!("waiting for {}, up to {:?}", config.bootstrap.join(","), config.deadline));
-    }
+/// The value of an environment variable, unless it is missing or empty.
+pub fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
 }

@@ -1,5 +1,6 @@
 //! `ottla connectors`: the connectors of Kafka Connect, through its REST API.
 
+mod nearby;
 mod offsets;
 mod show;
 mod target;

@@ -1,7 +1,6 @@
 //! `ottla console`: serves the web console until Ctrl-C.
 
 mod clusters;
-pub mod port_forwards;
 
 use std::io::IsTerminal;
 use std::net::{Ipv4Addr, SocketAddr};

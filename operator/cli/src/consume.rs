@@ -2,15 +2,15 @@
 
 #[cfg(feature = "schemas")]
 mod decoding;
+mod printer;
 mod share;
 mod start;
+mod template;
 mod watchdog;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
 use std::time::Duration;
 
-use admin::record_line::record_json;
 use clap::{Args, ValueEnum};
 use client::{
     Assignor, Client, Consumer, ConsumerConfig, FetchedPartition, FetcherConfig, GroupConfig, IsolationLevel,
@@ -20,16 +20,15 @@ use env::Env;
 use env::machine::Machine;
 use local::Signals;
 use model::{Instant, Offset, PartitionIndex, TimestampMs, TopicPartition};
-use records::Record;
 
 use crate::connect::Connect;
 use crate::failure::{self, CommandError, CommandResult, note};
 #[cfg(feature = "schemas")]
 use crate::registry::RegistryUrl;
-use crate::time::{self, format_time, parse_duration};
+use crate::time::{self, parse_duration};
 use crate::{escapes, log_range, output, shell};
-#[cfg(feature = "schemas")]
-use decoding::Decoding;
+use printer::Printer;
+pub use template::Template;
 
 /// The longest poll before timeouts are checked again.
 const POLL_LIMIT: Duration = Duration::from_millis(500);
@@ -47,6 +46,8 @@ const OUTPUT_BUFFER_BYTES: usize = 1 << 20;
   ottla consume orders --offset -5 --exit-at-end        # the last five of each partition
   ottla consume orders --from-time -1h -o json | head
   ottla consume orders --decode --keys                  # Avro, Protobuf and JSON Schema as JSON
+  ottla consume orders --format '%p:%o %k=%v\\n'
+  ottla consume orders -B -e --where 'amount > 100 and customer.country == \"NL\"'
   ottla consume orders invoices --group billing --from-beginning
   ottla consume jobs --share-group workers -n 10")]
 pub struct Consume {
@@ -103,6 +104,14 @@ pub struct Consume {
     /// Output format
     #[arg(short, long, value_enum, default_value_t)]
     output: RecordFormat,
+    /// A format for each record: %t topic, %p partition, %o offset, %d timestamp, %k key, %v value, %h headers. End it with \n
+    #[arg(short, long, value_name = "FORMAT", allow_hyphen_values = true)]
+    #[arg(conflicts_with_all = ["keys", "headers", "offsets", "timestamps", "separator", "output"])]
+    format: Option<Template>,
+    /// Print only the records that meet a condition on their fields. A group also commits the others
+    #[arg(long = "where", value_name = "CONDITION", conflicts_with = "share_group")]
+    #[cfg(feature = "console")]
+    condition: Option<String>,
     /// Print keys and values that name a schema as JSON, with the schemas from the registry
     #[arg(short, long)]
     #[cfg(feature = "schemas")]
@@ -158,11 +167,7 @@ async fn consume(env: Machine, args: &Consume) -> CommandResult {
     share::check(args)?;
     let read_time = |text| time::read_option("ottla consume", "--from-time", text, env.wall_clock());
     let from_time = args.from_time.as_deref().map(read_time).transpose()?;
-    #[cfg(feature = "schemas")]
-    let registry = args.decode.then(|| args.registry.client(&args.connect)).transpose()?;
-    #[cfg(feature = "schemas")]
-    let decoding =
-        registry.map(|registry| Decoding::new(registry, args.keys || args.output != RecordFormat::Text));
+    let printer = Printer::new(args).await?;
     let client = args.connect.client_with(env.clone(), |config| {
         config.request_timeout = config.request_timeout_within(config.deadline);
     })?;
@@ -177,19 +182,15 @@ async fn consume(env: Machine, args: &Consume) -> CommandResult {
         opened = open(&client, args, from_time) => opened?,
         failure = watchdog::idle(&client, args, env.now(), &subject) => return Err(failure),
     };
-    let mut consume_loop = ConsumeLoop {
-        remaining: args.max_messages,
-        ends,
-        finished: BTreeSet::new(),
-        has_printed: false,
-        #[cfg(feature = "schemas")]
-        decoding,
-        args,
-    };
-    match reader {
+    let mut consume_loop = ConsumeLoop { printer, ends, finished: BTreeSet::new(), has_printed: false, args };
+    let outcome = match reader {
         Reader::Consumer(consumer) => consume_loop.run(&env, client, *consumer).await,
         Reader::ShareGroup(group) => consume_loop.run_shared(&client, &group).await,
-    }
+    };
+
+    #[cfg(feature = "console")]
+    consume_loop.printer.explain_empty_selection();
+    outcome
 }
 
 /// How the records are read.
@@ -252,7 +253,7 @@ async fn consumer(
     if let Some(group) = &args.group {
         let mut group = GroupConfig::new(group, args.topics.clone());
         group.assignors = vec![Assignor::Range, Assignor::RoundRobin];
-        return Ok(Consumer::for_group(client, config, group));
+        return Ok(Consumer::for_group(client, config, group).committing_starts());
     }
 
     let positions = start::positions(&client, args, from_time, partitions).await?;
@@ -261,16 +262,12 @@ async fn consumer(
 
 /// The state of the consume loop.
 struct ConsumeLoop<'a> {
-    /// Records still to be printed.
-    remaining: Option<u64>,
+    printer: Printer<'a>,
     /// The end offsets for `--exit-at-end`.
     ends: Option<BTreeMap<TopicPartition, Offset>>,
     /// Partitions that have been read to their end offset.
     finished: BTreeSet<TopicPartition>,
     has_printed: bool,
-    /// Set with `--decode`.
-    #[cfg(feature = "schemas")]
-    decoding: Option<Decoding>,
     args: &'a Consume,
 }
 
@@ -286,7 +283,7 @@ impl ConsumeLoop<'_> {
         let mut last_record = env.now();
         let mut resets = start::Resets::default();
         let outcome = loop {
-            if self.remaining == Some(0)
+            if self.printer.is_done()
                 || (self.has_read_assignment(&consumer) && self.is_all_read(&client).await?)
             {
                 break Ok(0);
@@ -308,9 +305,10 @@ impl ConsumeLoop<'_> {
                 Ok(fetched) => fetched,
                 Err(error) => break Err(error.into()),
             };
-            let positions =
-                consumer.assigned().filter_map(|one| Some((one.clone(), consumer.position(one)?))).collect();
-            resets.check(&client, self.args.group.as_deref(), &fetched.partitions, positions).await;
+            if let Some(group) = self.args.group.as_deref().filter(|_| !self.args.from_beginning) {
+                start::warn_about_new_partitions(&client, group, &consumer.take_starts()).await;
+            }
+            resets.check(&client, self.args.group.as_deref(), &fetched.partitions, &mut consumer).await;
 
             for partition in &fetched.partitions {
                 last_record = env.now();
@@ -372,6 +370,7 @@ impl ConsumeLoop<'_> {
         Ok(ends.iter().all(is_read))
     }
 
+    /// Prints fetched records, and marks them as processed once they are written.
     async fn print(
         &mut self,
         fetched: &FetchedPartition,
@@ -379,63 +378,41 @@ impl ConsumeLoop<'_> {
         signals: &mut Signals,
     ) -> Result<(), CommandError> {
         let end = self.ends.as_ref().and_then(|ends| ends.get(&fetched.partition)).copied();
+        let is_beyond_end = |offset| end.is_some_and(|end| offset >= end);
+
+        // The fetcher reads on while other partitions catch up. A commit of its position would skip unprinted records.
+        if is_beyond_end(fetched.first_offset) {
+            return Ok(());
+        }
+
         let mut text = Vec::new();
         let mut next = fetched.next_offset;
         let mut outcome = Ok(());
         for record in fetched.records() {
             let mut record = record?;
-            if self.remaining == Some(0) || end.is_some_and(|end| record.offset >= end) {
+            if self.printer.is_done() || is_beyond_end(record.offset) {
                 next = record.offset;
                 break;
             }
 
-            if let Err(failure) = self.format(&fetched.partition, &mut record, signals, &mut text).await {
+            if let Err(failure) =
+                self.printer.append(&fetched.partition, &mut record, signals, &mut text).await
+            {
                 next = record.offset;
                 outcome = Err(failure);
                 break;
             }
 
             if text.len() >= OUTPUT_BUFFER_BYTES {
-                output::write_bytes(&text)?;
-                text.clear();
+                output::write_until_signal(std::mem::take(&mut text), signals).await?;
+                consumer.store(&fetched.partition, record.offset.plus(1));
             }
-
-            self.remaining = self.remaining.map(|remaining| remaining - 1);
         }
 
-        output::write_bytes(&text)?;
+        output::write_until_signal(text, signals).await?;
         self.has_printed = true;
         consumer.store(&fetched.partition, next);
         outcome
-    }
-
-    /// Appends the printed form of a record to `out`, decoded if that was requested.
-    #[cfg_attr(not(feature = "schemas"), expect(unused_variables))]
-    async fn format(
-        &mut self,
-        partition: &TopicPartition,
-        record: &mut Record,
-        signals: &mut Signals,
-        out: &mut Vec<u8>,
-    ) -> Result<(), CommandError> {
-        #[cfg(feature = "schemas")]
-        if let Some(decoding) = &mut self.decoding {
-            let decoded = tokio::select! {
-                biased;
-                decoded = decoding.decode(partition, record) => decoded?,
-                () = signals.next() => return Err(CommandError::new("interrupted while waiting for the schema registry", "")),
-            };
-            if self.args.output != RecordFormat::Text
-                && let Some(json) = decoded.json(partition, record, self.args.output == RecordFormat::Json)
-            {
-                out.extend_from_slice(json.as_bytes());
-                out.push(b'\n');
-                return Ok(());
-            }
-        }
-
-        self.args.format(partition, record, out);
-        Ok(())
     }
 }
 
@@ -462,47 +439,6 @@ impl Consume {
         let resources = shell::join(topics.chain(group.into_iter().flat_map(|group| ["--group", group])));
         let right = if group.is_some() { "READ on its topics and its group" } else { "READ on its topics" };
         failure.with_needed_right(&format!("a consumer needs {right}"), &format!("--consumer {resources}"))
-    }
-
-    /// Appends the printed form of a record to `out`.
-    fn format(&self, partition: &TopicPartition, record: &Record, out: &mut Vec<u8>) {
-        let text = match self.output {
-            RecordFormat::Text => return self.format_text(partition, record, out),
-            RecordFormat::Json => format!("{:#}", record_json(partition, record)),
-            RecordFormat::Jsonl => record_json(partition, record).to_string(),
-        };
-        out.extend_from_slice(text.as_bytes());
-        out.push(b'\n');
-    }
-
-    fn format_text(&self, partition: &TopicPartition, record: &Record, out: &mut Vec<u8>) {
-        let separator = self.separator.as_bytes();
-        let mut before = String::new();
-        if self.timestamps {
-            let _ = write!(before, "{}{}", format_time(record.timestamp), self.separator);
-        }
-        if self.offsets {
-            let _ = write!(before, "{partition}:{}{}", record.offset, self.separator);
-        }
-
-        out.extend_from_slice(before.as_bytes());
-        if self.headers {
-            for (index, header) in record.headers.iter().enumerate() {
-                out.extend_from_slice(if index > 0 { b"," } else { b"" });
-                out.extend_from_slice(&header.key);
-                out.push(b'=');
-                out.extend_from_slice(header.value.as_deref().unwrap_or(b"null"));
-            }
-            out.extend_from_slice(separator);
-        }
-
-        if self.keys {
-            out.extend_from_slice(record.key.as_deref().unwrap_or(b"null"));
-            out.extend_from_slice(separator);
-        }
-
-        out.extend_from_slice(record.value.as_deref().unwrap_or(b"null"));
-        out.push(b'\n');
     }
 }
 

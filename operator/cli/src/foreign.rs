@@ -25,7 +25,7 @@ use line::Line;
 
 /// The flags that may come before the command. Each has a value.
 const CONNECTION_FLAGS: &str = "--bootstrap-server -b --broker-list --brokers --bootstrap-controller --zookeeper \
-    --command-config --request-timeout -X";
+    --command-config --profile --request-timeout -X";
 
 /// The error for `arguments` that clap has refused, without the program's name. `None` if they are not another tool's.
 pub fn explain(arguments: &[String]) -> Option<CommandError> {

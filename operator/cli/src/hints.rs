@@ -30,8 +30,21 @@ pub fn remember_connection(mut matches: &ArgMatches) {
         ("bootstrap_server", "--bootstrap-server"),
         ("command_config", "--command-config"),
         ("schema_registry", "--schema-registry"),
+        ("profile", "--profile"),
+        ("sasl_username", "--sasl-username"),
+        ("sasl_password_file", "--sasl-password-file"),
+        ("sasl_mechanism", "--sasl-mechanism"),
+        ("tls", "--tls"),
+        ("tls_ca", "--tls-ca"),
+        ("tls_client_cert", "--tls-client-cert"),
+        ("tls_client_key", "--tls-client-key"),
     ];
     CONNECTION.get_or_init(|| options.into_iter().filter_map(typed).collect());
+}
+
+/// Whether a connection option, such as `--bootstrap-server`, is on the command line and not only in a variable.
+pub fn is_typed(option: &str) -> bool {
+    CONNECTION.get().into_iter().flatten().any(|(typed, _)| *typed == option)
 }
 
 /// `hint` with the connection options that the user has typed, so that it does not run against another cluster.
@@ -41,29 +54,41 @@ pub fn for_this_cluster(hint: &str) -> String {
 
 fn with_options(hint: &str, options: &[(&str, String)]) -> String {
     let mut result = hint.to_owned();
-    let Some(words) =
-        hint.strip_prefix("ottla ").filter(|_| !options.is_empty() && !hint.ends_with("--help"))
-    else {
+    let Some(words) = hint.strip_prefix("ottla ") else { return result };
+
+    // The option `--schema-registry` of `up` has another meaning.
+    if options.is_empty() || hint.ends_with("--help") || words.starts_with("up") {
         return result;
-    };
+    }
 
     let root = crate::Cli::command();
     let command =
         words.split(' ').fold(&root, |command, word| command.find_subcommand(word).unwrap_or(command));
+
+    // The credentials that were denied cannot administer ACLs.
+    let needs_other_user = words.starts_with("acls ");
     for (option, value) in options {
-        let is_taken =
-            command.get_arguments().any(|argument| argument.get_long() == option.strip_prefix("--"));
-        // The credentials that were denied cannot administer ACLs.
-        let needs_other_user = *option == "--command-config" && words.starts_with("acls ");
-        if is_taken && !hint.contains(option) {
-            let value = match value {
-                _ if needs_other_user => "ADMIN-FILE".to_owned(),
-                // The URL has a password.
-                _ if *option == "--schema-registry" && value.contains('@') => "URL".to_owned(),
-                _ => quote(value),
-            };
-            result += &format!(" {option} {value}");
+        let argument =
+            command.get_arguments().find(|argument| argument.get_long() == option.strip_prefix("--"));
+        let Some(argument) = argument.filter(|_| !hint.contains(option)) else { continue };
+
+        result += &format!(" {option}");
+        if !argument.get_action().takes_values() {
+            continue;
         }
+
+        let value = match *option {
+            "--command-config" | "--sasl-password-file" | "--tls-client-cert" | "--tls-client-key"
+                if needs_other_user =>
+            {
+                "ADMIN-FILE".to_owned()
+            }
+            "--profile" | "--sasl-username" if needs_other_user => "ADMIN".to_owned(),
+            // The URL has a password.
+            "--schema-registry" if value.contains('@') => "URL".to_owned(),
+            _ => quote(value),
+        };
+        result += &format!(" {value}");
     }
     result
 }
@@ -81,10 +106,15 @@ pub fn after(error: &ClientError) -> String {
         {
             ""
         }
+        ClientError::Connect { is_refused: true, .. } if crate::connect::lacks_local_cluster() => {
+            "ottla up -d"
+        }
         ClientError::Connect { .. } | ClientError::Closed { .. } | ClientError::Malformed { .. } => {
             "ottla topics list --bootstrap-server HOST:PORT"
         }
         ClientError::RequestTimeout { .. } | ClientError::NotAvailable(_) => NODES,
+        ClientError::Authentication { .. } if is_typed("--profile") => "ottla profiles list -o wide",
+        ClientError::Authentication { .. } if is_typed("--sasl-username") => "",
         ClientError::Authentication { .. } => WITH_PROPERTIES,
         ClientError::DeliveryTimeout { .. } => UNHEALTHY,
         // A controller's listener supports few APIs.

@@ -19,6 +19,8 @@ mod connectors;
 mod console;
 mod consume;
 mod demo;
+mod destructive;
+mod down;
 #[cfg(feature = "dump-log")]
 mod dump_log;
 mod elect;
@@ -35,16 +37,19 @@ mod import;
 mod invocation;
 mod kubectl;
 mod log_range;
-#[cfg(feature = "review")]
+mod login;
 mod manifest_files;
 mod mirror;
 mod nodes;
 mod omitted;
 mod output;
+mod overview;
 mod partition_health;
 mod plan;
+mod port_forwards;
 mod precheck;
 mod produce;
+mod profiles;
 mod programs;
 mod quorum;
 mod quotas;
@@ -85,11 +90,11 @@ use failure::{CommandError, CommandResult};
 /// One thread for the network, and one for other work.
 const WORKER_THREADS: usize = 2;
 
-/// Kafka from the command line: topics, records, schemas, groups, configs, users, nodes and log files.
+/// Run Kafka on this machine, and work with any Kafka cluster.
 #[derive(Debug, Parser)]
 #[command(name = "ottla", version, max_term_width = 110, arg_required_else_help = true)]
 #[command(after_help = "Examples:
-  ottla up
+  ottla up -d
   ottla topics create orders --partitions 6
   echo '42:{\"total\":9}' | ottla produce orders --key-separator :
   ottla consume orders --from-beginning --exit-at-end
@@ -98,7 +103,7 @@ const WORKER_THREADS: usize = 2;
   ottla status
 
 Environment: OTTLA_BOOTSTRAP sets the default --bootstrap-server, OTTLA_COMMAND_CONFIG the default --command-config,
-OTTLA_SCHEMA_REGISTRY the default --schema-registry.
+OTTLA_SCHEMA_REGISTRY the default --schema-registry, OTTLA_PROFILE the default --profile.
 Exit codes: 0 success, 1 error, 2 usage, 3 different or unhealthy, 124 timeout.")]
 struct Cli {
     #[command(subcommand)]
@@ -157,6 +162,9 @@ enum Command {
     #[cfg(any(feature = "broker", feature = "import"))]
     Start(start::Start),
     Up(up::Up),
+    Down(down::Down),
+    #[command(subcommand)]
+    Profiles(profiles::Profiles),
     Demo(demo::Demo),
     #[cfg(feature = "console")]
     Console(console::Console),
@@ -174,6 +182,8 @@ enum Command {
     Export(export::Export),
     InstallScripts(scripts::install::InstallScripts),
     Completion(Completion),
+    /// Print the version.
+    Version,
 }
 
 /// Print a shell completion script.
@@ -202,15 +212,14 @@ fn main() -> ExitCode {
         return code;
     }
 
-    let matches = Cli::command().try_get_matches_from(invocation::arguments());
-    let cli =
-        match matches.inspect(hints::remember_connection).and_then(|matches| Cli::from_arg_matches(&matches))
-        {
-            Ok(cli) => cli,
-            Err(error) => return usage(&error),
-        };
+    let cli = match parse() {
+        Ok(cli) => cli,
+        Err(error) => return usage(&error),
+    };
 
     let result = env::machine::run(WORKER_THREADS, |env| run(env, cli.command));
+    profiles::forwarding::stop_all();
+
     let outcome = result.unwrap_or_else(|error| {
         Err(CommandError::new(format!("cannot start the runtime: {error}"), "ulimit -u"))
     });
@@ -221,6 +230,16 @@ fn main() -> ExitCode {
             ExitCode::from(failure.exit)
         }
     }
+}
+
+fn parse() -> Result<Cli, clap::Error> {
+    let root = overview::with_grouped_help(Cli::command());
+    let arguments = overview::with_plural_noun(&root, invocation::arguments());
+    let matches = root.try_get_matches_from(arguments)?;
+
+    hints::remember_connection(&matches);
+    destructive::remember(&matches);
+    Cli::from_arg_matches(&matches)
 }
 
 async fn run(env: Machine, command: Command) -> CommandResult {
@@ -258,6 +277,9 @@ async fn run(env: Machine, command: Command) -> CommandResult {
         #[cfg(any(feature = "broker", feature = "import"))]
         Command::Start(command) => start::run(env, command).await,
         Command::Up(command) => up::run(env, command).await,
+        Command::Down(command) => down::run(env, &command).await,
+        Command::Profiles(command) => profiles::run(env, command).await,
+        Command::Version => output::write(&Cli::command().render_version()).map(|()| 0),
         #[cfg(feature = "console")]
         Command::Console(command) => console::run(env, command).await,
         Command::Example(command) => example::run(&command),

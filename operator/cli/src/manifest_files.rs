@@ -1,6 +1,8 @@
 //! What the commands share that read manifests from directories.
 
+#[cfg(feature = "review")]
 mod rendered;
+mod tree;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,7 +10,9 @@ use std::path::{Path, PathBuf};
 use api::ManifestFile;
 
 use crate::failure::CommandError;
+#[cfg(feature = "review")]
 pub use rendered::{check_standard_input, note_default_namespace, read_rendered, read_whole};
+pub use tree::read_tree;
 
 /// The most files and bytes that are read from directories.
 const FILES_MAX: usize = 20_000;

@@ -10,7 +10,7 @@ pub const INSTALL: &str = "cargo install --locked --profile local --path operato
 /// Whether this build has each feature, and the words of the command line that need it.
 const FEATURES: [(bool, &[&str]); 8] = [
     (cfg!(feature = "connectors"), &["connectors"]),
-    (cfg!(feature = "console"), &["console"]),
+    (cfg!(feature = "console"), &["console", "--where"]),
     (cfg!(feature = "dump-log"), &["dump-log"]),
     (cfg!(feature = "import"), &["import"]),
     (cfg!(feature = "remote"), &["remote", "backups"]),

@@ -1,10 +1,12 @@
 //! Prints a view in the requested output format.
 
 use std::io::Write;
+use std::time::Duration;
 
 pub use admin::counted;
 use admin::terminal::printable_json;
 use clap::{Args, ValueEnum};
+use local::Signals;
 use serde_json::{Value, json};
 
 use crate::failure::CommandError;
@@ -139,6 +141,36 @@ pub fn write_bytes(bytes: &[u8]) -> Result<(), CommandError> {
             CommandError::new(format!("cannot write to standard output: {error}"), next)
         }
     })
+}
+
+/// Like [`write_bytes`], but a signal ends the command even if the reader has stopped reading. After an error, only a part
+/// of the bytes may be written.
+pub async fn write_until_signal(bytes: Vec<u8>, signals: &mut Signals) -> Result<(), CommandError> {
+    write_unless_interrupted(bytes, signals).await.unwrap_or(Err(CommandError::broken_pipe()))
+}
+
+/// Like [`write_until_signal`], but returns `None` after the signal.
+pub async fn write_unless_interrupted(
+    bytes: Vec<u8>,
+    signals: &mut Signals,
+) -> Option<Result<(), CommandError>> {
+    /// A write that ends within this time leaves a signal to the caller, so that no record is left half written.
+    const UNINTERRUPTED: Duration = Duration::from_millis(500);
+
+    if bytes.is_empty() {
+        return Some(Ok(()));
+    }
+
+    let writing = tokio::task::spawn_blocking(move || write_bytes(&bytes));
+    let interruption = async {
+        tokio::time::sleep(UNINTERRUPTED).await;
+        signals.next().await;
+    };
+    tokio::select! {
+        biased;
+        written = writing => Some(written.expect("a panic aborts the process")),
+        () = interruption => None,
+    }
 }
 
 /// Joins items as `a,b,c`, or returns `-` if there are none.

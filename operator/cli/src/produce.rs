@@ -167,7 +167,13 @@ async fn produce_with(
     encoders: Encoders,
     client: client::Client<Machine>,
 ) -> CommandResult {
+    let was_missing = client.is_topic_missing(&args.topic).await?;
     let topic = client.topic(&args.topic).await?;
+    if was_missing {
+        let partitions = counted(topic.partitions.len(), "partition");
+        note(&format!("created topic {} with {partitions}, because it did not exist", args.topic));
+    }
+
     if let Some(missing) = args.partition.filter(|index| topic.partition(PartitionIndex(*index)).is_none()) {
         let message = format!("topic {} has no partition {missing}; no record was written", args.topic);
         return Err(CommandError::new(message, format!("ottla topics describe {}", quote(&args.topic))));

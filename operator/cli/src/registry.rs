@@ -6,10 +6,12 @@ use std::time::Duration;
 use clap::Args;
 use registry_client::{Config, Error, Registry, Version, code};
 
-use crate::connect::Connect;
+use crate::connect::{Access, Connect};
 use crate::failure::CommandError;
+use crate::profiles::{self, forwarding};
 use crate::shell::quote;
 use crate::time::parse_duration;
+use crate::{destructive, login};
 
 /// The registry's address, for a command that also talks to the cluster.
 #[derive(Debug, Args)]
@@ -23,11 +25,30 @@ pub struct RegistryUrl {
 
 impl RegistryUrl {
     /// Creates the client, with the properties and the timeout of `connect`.
-    pub fn client(&self, connect: &Connect) -> Result<Registry, CommandError> {
-        let properties = connect.file()?;
+    pub async fn client(&self, connect: &Connect) -> Result<Registry, CommandError> {
+        let selection = connect.selection()?;
+        let mut properties = selection.properties.clone();
+        selection.apply_registry_url(self.schema_registry.as_deref(), &mut properties);
+
+        let url = login::get(&properties, "schema.registry.url");
+        if let (None, Some(name)) = (url, &selection.profile) {
+            let message = format!(
+                "profile '{name}' has no schema registry: add --schema-registry URL, here or to the profile"
+            );
+            return Err(CommandError::usage(message, ""));
+        }
+
+        // What precedes an `@` is a login.
+        let address = url.and_then(|url| url.rsplit('@').next()).unwrap_or("http://127.0.0.1:8081");
+        let is_from_profile = url == login::get(&selection.properties, "schema.registry.url");
+        let target = if is_from_profile { selection.describe(address) } else { address.to_owned() };
+
+        forwarding::redirect_registry(&mut properties, connect.request_timeout()).await?;
         let lookup = |key: &str| properties.get(key).map(|property| property.value.clone());
-        let url = self.schema_registry.as_deref().filter(|url| !url.is_empty());
-        Ok(Registry::new(Config::read(url, &lookup, connect.request_timeout())?)?)
+        let registry = Registry::new(Config::read(None, &lookup, connect.request_timeout())?)?;
+
+        destructive::show_target("schema registry", &target);
+        Ok(registry)
     }
 }
 
@@ -39,6 +60,9 @@ pub struct RegistryConnect {
     /// A Kafka client's properties file with the schema.registry.* and basic.auth.* settings
     #[arg(long, env = "OTTLA_COMMAND_CONFIG", value_name = "FILE")]
     command_config: Option<PathBuf>,
+    /// The saved address and login to use; see `ottla profiles` [env: OTTLA_PROFILE]
+    #[arg(long, value_name = "NAME", value_parser = profiles::valid_name)]
+    profile: Option<String>,
     /// Timeout of each call to the schema registry
     #[arg(long, default_value = "30s", value_parser = parse_duration, value_name = "DURATION")]
     request_timeout: Duration,
@@ -46,8 +70,10 @@ pub struct RegistryConnect {
 
 impl RegistryConnect {
     /// Creates the client, which connects with each call.
-    pub fn client(&self) -> Result<Registry, CommandError> {
-        self.url.client(&Connect::new(Vec::new(), self.command_config.clone(), self.request_timeout))
+    pub async fn client(&self) -> Result<Registry, CommandError> {
+        let access = Access { profile: self.profile.clone(), ..Access::default() };
+        let connect = Connect::new(Vec::new(), self.command_config.clone(), self.request_timeout);
+        self.url.client(&connect.with_access(access)).await
     }
 }
 

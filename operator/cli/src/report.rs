@@ -17,7 +17,7 @@ use admin::terminal::printable;
 use clap::Args;
 use env::machine::Machine;
 
-use crate::connect::Connect;
+use crate::connect::{Access, Connect, ambient_profile, variable};
 use crate::failure::{CommandError, CommandResult, note};
 use crate::kubectl::Kubectl;
 use crate::output::{self, counted};
@@ -34,8 +34,8 @@ const GAPS_PRINTED_MAX: usize = 20;
 /// It reads no Secret and no record, hides passwords, and uploads nothing. Names and addresses stay, so read the archive
 /// before you share it. What cannot be collected is listed with its cause.
 ///
-/// Without options it takes the first that exists of: OTTLA_BOOTSTRAP or OTTLA_COMMAND_CONFIG, the directory .ottla,
-/// kubectl's current namespace, and 127.0.0.1:9092.
+/// Without options it takes the first that exists of: OTTLA_BOOTSTRAP or OTTLA_COMMAND_CONFIG, a profile, the
+/// directory .ottla, kubectl's current namespace, and 127.0.0.1:9092.
 #[derive(Debug, Args)]
 #[command(mut_arg("request_timeout", |timeout| timeout.default_value("15s")))]
 #[command(after_help = "Examples:
@@ -53,7 +53,7 @@ pub struct Report {
     operator_namespace: Option<String>,
     /// A data directory of 'ottla up', which need not be running
     #[arg(long, value_name = "DIR")]
-    #[arg(conflicts_with_all = ["namespace", "context", "operator_namespace", "bootstrap_server", "command_config"])]
+    #[arg(conflicts_with_all = ["namespace", "context", "operator_namespace", "bootstrap_server", "command_config", "profile", "Login"])]
     data_dir: Option<PathBuf>,
     /// Brokers, as host:port, separated by commas. With --namespace, they are used instead of kubectl exec
     #[arg(short, long, value_delimiter = ',', value_name = "HOST:PORT")]
@@ -61,6 +61,8 @@ pub struct Report {
     /// A Kafka client's properties file with the TLS and SASL settings of the brokers [env: OTTLA_COMMAND_CONFIG]
     #[arg(long, value_name = "FILE")]
     command_config: Option<PathBuf>,
+    #[command(flatten)]
+    access: Access,
     /// Print what the brokers describe, for the 'ottla report' that runs this one in a pod
     #[arg(long, hide = true)]
     print_description: bool,
@@ -144,7 +146,7 @@ impl Report {
             Subject::Directory(path)
         } else if names_kubernetes {
             Subject::Kubernetes
-        } else if self.names_brokers() || has_variables {
+        } else if self.names_brokers() || has_variables || !matches!(ambient_profile(), Ok(None)) {
             Subject::Brokers
         } else if !local::diagnostics::cluster_dirs(default_dir).is_empty() {
             Subject::Directory(default_dir)
@@ -156,7 +158,7 @@ impl Report {
     }
 
     fn names_brokers(&self) -> bool {
-        !self.bootstrap_server.is_empty() || self.command_config.is_some()
+        !self.bootstrap_server.is_empty() || self.command_config.is_some() || self.access.is_given()
     }
 
     fn connect(&self) -> Connect {
@@ -166,10 +168,6 @@ impl Report {
         }
         let config =
             self.command_config.clone().or_else(|| variable("OTTLA_COMMAND_CONFIG").map(PathBuf::from));
-        Connect::new(bootstrap, config, self.kubectl.request_timeout)
+        Connect::new(bootstrap, config, self.kubectl.request_timeout).with_access(self.access.clone())
     }
-}
-
-fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok().filter(|value| !value.is_empty())
 }

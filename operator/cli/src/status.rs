@@ -14,7 +14,7 @@ use clap::{Args, ValueEnum};
 use env::machine::Machine;
 use serde_json::{Value, json};
 
-use crate::connect::Connect;
+use crate::connect::{Access, Connect, ambient_profile, variable};
 use crate::failure::{self, CommandError, CommandResult, note};
 use crate::kubectl::Kubectl;
 use crate::{invocation, output};
@@ -25,8 +25,10 @@ use crate::{invocation, output};
 /// Reads Kubernetes through kubectl. Without CLUSTER, it shows the namespace's only cluster, or one line for each.
 ///
 /// Without Kubernetes, it asks the brokers for their nodes, quorum and partitions. It does so with --bootstrap-server, or
-/// if no argument names anything on Kubernetes and either OTTLA_BOOTSTRAP is set or kubectl has no current context.
+/// if no argument names anything on Kubernetes and a profile applies, OTTLA_BOOTSTRAP is set, or kubectl has no current context.
 #[derive(Debug, Args)]
+#[command(mut_arg("profile", |profile| profile.conflicts_with_all(["cluster", "namespace", "context", "all_namespaces"])))]
+#[command(mut_group("Login", |login| login.conflicts_with_all(["cluster", "namespace", "context", "all_namespaces"])))]
 #[command(after_help = "Exit code 3: a cluster, or one of its topics, users, schemas or links, is not ready.
 
 Examples:
@@ -49,6 +51,8 @@ pub struct Status {
     /// A Kafka client's properties file with the TLS and SASL settings of the brokers [env: OTTLA_COMMAND_CONFIG]
     #[arg(long, value_name = "FILE", conflicts_with_all = ["cluster", "namespace", "context", "all_namespaces"])]
     command_config: Option<PathBuf>,
+    #[command(flatten)]
+    access: Access,
     /// Output format
     #[arg(short, long, value_enum, default_value_t)]
     output: Format,
@@ -100,7 +104,6 @@ fn is_healthy(cluster: &Value) -> bool {
 impl Status {
     /// The brokers to ask, or `None` for Kubernetes.
     async fn brokers(&self) -> Option<Connect> {
-        let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
         let mut bootstrap = self.bootstrap_server.clone();
         if bootstrap.is_empty() {
             bootstrap.extend(variable("OTTLA_BOOTSTRAP"));
@@ -108,14 +111,19 @@ impl Status {
 
         let config =
             self.command_config.clone().or_else(|| variable("OTTLA_COMMAND_CONFIG").map(PathBuf::from));
-        let names_brokers = !self.bootstrap_server.is_empty() || self.command_config.is_some();
+        let names_brokers =
+            !self.bootstrap_server.is_empty() || self.command_config.is_some() || self.access.is_given();
+        let has_profile = !matches!(ambient_profile(), Ok(None));
         let names_kubernetes = self.cluster.is_some()
             || self.all_namespaces
             || self.kubectl.namespace.is_some()
             || self.kubectl.context.is_some()
             || invocation::is_plugin();
         let asks_brokers = names_brokers
-            || (!names_kubernetes && (!bootstrap.is_empty() || !self.kubectl.is_configured().await));
-        asks_brokers.then(|| Connect::new(bootstrap, config, self.kubectl.request_timeout))
+            || (!names_kubernetes
+                && (!bootstrap.is_empty() || has_profile || !self.kubectl.is_configured().await));
+        asks_brokers.then(|| {
+            Connect::new(bootstrap, config, self.kubectl.request_timeout).with_access(self.access.clone())
+        })
     }
 }

@@ -110,7 +110,7 @@ pub async fn run(command: Schemas) -> CommandResult {
 }
 
 async fn list(args: List) -> CommandResult {
-    let registry = args.connect.client()?;
+    let registry = args.connect.client().await?;
     let prefix = args.prefix.as_deref();
     let mut live = registry.subjects(prefix, /* deleted */ false).await?;
     live.sort();
@@ -135,7 +135,7 @@ async fn list(args: List) -> CommandResult {
 }
 
 async fn versions(args: Versions) -> CommandResult {
-    let registry = args.connect.client()?;
+    let registry = args.connect.client().await?;
     let subject = args.subject.as_str();
     let all = registry.versions(subject, args.deleted).await.map_err(about(subject))?;
     let live = if args.deleted {
@@ -165,7 +165,7 @@ async fn versions(args: Versions) -> CommandResult {
 }
 
 async fn get(args: Get) -> CommandResult {
-    let registry = args.connect.client()?;
+    let registry = args.connect.client().await?;
     let subject = args.subject.unwrap_or_default();
     let stored = match args.id {
         Some(id) => registry.schema(SchemaId::Id(id), None).await?,

@@ -1,5 +1,6 @@
-//! `ottla up`: runs the clusters of a manifest on this machine until Ctrl-C.
+//! `ottla up`: runs the clusters of a manifest on this machine until Ctrl-C or `ottla down`.
 
+mod detach;
 pub mod restore;
 
 use std::ffi::OsString;
@@ -10,7 +11,7 @@ use std::time::Duration;
 use api::FileError;
 use clap::{Args, ValueEnum};
 use env::machine::Machine;
-use local::{ConnectRuntime, Event, Input, Network, Ready, UpError, UpOptions};
+use local::{ConnectRuntime, Event, Input, Network, Ready, Registries, UpError, UpOptions};
 use serde_json::json;
 
 use crate::example::Manifest;
@@ -26,15 +27,26 @@ const FILE_ERRORS_MAX: usize = 50;
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   ottla up
+  ottla up -d --schema-registry
   ottla example three-brokers > cluster.yaml
   ottla up -f cluster.yaml --data-dir data --free-ports -o json
+  ottla up -f cluster.yaml -f topics/
   ottla up --restore /mnt/bucket
   ottla up -f cluster.yaml --data-dir new --restore --take-over")]
 pub struct Up {
-    /// A manifest with KafkaClusters and the resources that belong to them, such as KafkaTopics, or - for
-    /// standard input; defaults to the built-in quickstart
-    #[arg(short, long, value_name = "FILE")]
-    file: Option<PathBuf>,
+    /// Files or directories with KafkaClusters and the resources that belong to them, or - for standard input; may be
+    /// repeated; defaults to the built-in quickstart
+    #[arg(short, long, value_name = "PATH", num_args = 1..)]
+    file: Vec<PathBuf>,
+    /// Return when everything is ready, and keep running until `ottla down`
+    #[arg(short, long)]
+    detach: bool,
+    /// This is the process that --detach has started
+    #[arg(long, hide = true)]
+    in_background: bool,
+    /// Also run a schema registry for each cluster
+    #[arg(long, alias = "registry")]
+    schema_registry: bool,
     /// The data directory; defaults to .ottla/CLUSTER
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
@@ -85,6 +97,7 @@ pub enum SummaryFormat {
 pub fn quickstart(ready_timeout: Duration) -> UpOptions {
     UpOptions {
         input: Input::Text { name: "built-in quickstart", text: Manifest::Quickstart.text() },
+        registries: Registries::Declared,
         data_dir: None,
         restore: None,
         free_ports: false,
@@ -100,11 +113,22 @@ pub fn quickstart(ready_timeout: Duration) -> UpOptions {
 }
 
 pub async fn run(env: Machine, args: Up) -> CommandResult {
+    if args.in_background {
+        detach::leave_session()?;
+    } else if args.detach {
+        return detach::start().await;
+    }
+
+    let stop_command = match &args.data_dir {
+        Some(dir) => format!("ottla down --data-dir {}", crate::shell::path(dir)),
+        None => "ottla down".to_owned(),
+    };
     let quickstart = quickstart(args.ready_timeout);
     let restore = args.restore.options(env::Env::wall_clock(&env))?;
     let bare = || local::bare_restore(restore.is_some(), args.data_dir.as_deref());
     let options = UpOptions {
-        input: args.file.map(Input::File).or_else(bare).unwrap_or(quickstart.input),
+        input: read_input(&args.file)?.or_else(bare).unwrap_or(quickstart.input),
+        registries: if args.schema_registry { Registries::All } else { Registries::Declared },
         restore,
         data_dir: args.data_dir,
         free_ports: args.free_ports,
@@ -122,19 +146,48 @@ pub async fn run(env: Machine, args: Up) -> CommandResult {
         note("beyond loopback, the console shows a cluster without logins only with --allow-anonymous");
     }
 
+    if let Ok(Some(name)) = crate::connect::ambient_profile() {
+        note(&format!(
+            "warning: commands without --bootstrap-server use profile '{name}', which may be another cluster"
+        ));
+    }
+
     let format = args.output;
     let on_event = move |event| match event {
         Event::Note(line) => note(&line),
         Event::Log(lines) => note(lines.trim_end()),
         Event::Stopping => note("stopping"),
         Event::Ready(ready) => {
+            let mut summary = ready_text(&ready, format);
+            if args.in_background && matches!(format, SummaryFormat::Text) {
+                summary += &format!("It runs in the background until: {stop_command}\n");
+            }
+
             // The cluster keeps running if standard output is closed.
-            if let Err(failure) = output::write(&ready_text(&ready, format)) {
+            if let Err(failure) = output::write(&summary) {
                 failure::print(&failure);
+            }
+            if args.in_background
+                && let Err(error) = detach::release_caller(&ready.data_dir)
+            {
+                note(&format!("warning: cannot detach: {error}; running until Ctrl-C"));
             }
         }
     };
     local::up(env, options, Box::pin(std::future::pending()), &on_event).await.map(|()| 0).map_err(failed)
+}
+
+/// The manifests of `--file`, if it is given.
+fn read_input(paths: &[PathBuf]) -> Result<Option<Input>, CommandError> {
+    let Some(first) = paths.first() else { return Ok(None) };
+
+    let files = crate::manifest_files::read_tree(paths)?;
+    if files.is_empty() {
+        let message =
+            format!("there is no manifest in {}: its name must end in .yaml, .yml or .json", first.display());
+        return Err(CommandError::new(message, "ottla example quickstart"));
+    }
+    Ok(Some(Input::Files(files)))
 }
 
 fn ready_text(ready: &Ready, format: SummaryFormat) -> String {

@@ -152,7 +152,7 @@ async fn alter(client: &Client<Machine>, user: &str, change: ScramChange) -> Res
         .try_for_each(|(_, outcome)| outcome)
 }
 
-fn read_password(path: &Path) -> Result<Secret, String> {
+pub fn read_password(path: &Path) -> Result<Secret, String> {
     let (source, reader): (String, Box<dyn Read>) = match path.to_str() {
         Some("-") if std::io::stdin().is_terminal() => {
             return Err("pipe the password in, or give --password-file".to_owned());

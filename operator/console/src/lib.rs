@@ -30,6 +30,7 @@ use tokio::sync::Semaphore;
 use error::{Kind, Result};
 use guard::Hosts;
 use logins::Logins;
+pub use records::selection::RecordSelection;
 use resources::Resources;
 pub use resources::{ApiServer, Manifest, ObjectKind, POD_SELECTOR, Source, Unlisted};
 use target::Target;

@@ -16,6 +16,7 @@ mod part;
 mod query;
 mod reader;
 mod scan;
+pub mod selection;
 mod start;
 mod text;
 mod transactions;

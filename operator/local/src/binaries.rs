@@ -68,8 +68,9 @@ pub(crate) struct Binaries {
 
 /// The file of the running program.
 pub(crate) fn own_path() -> Result<PathBuf, UpError> {
-    std::env::current_exe().map_err(|error| {
-        UpError::other(format!("cannot find the file of this program: {error}"), "ls -l /proc/self/exe")
+    // On macOS it can be the link by which the program was called, whose name would select another program.
+    std::env::current_exe().and_then(std::fs::canonicalize).map_err(|error| {
+        UpError::other(format!("cannot find the file of this program: {error}"), "command -v ottla")
     })
 }
 

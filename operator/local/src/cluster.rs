@@ -33,6 +33,7 @@ const POLL_INTERVAL_MIN: Duration = Duration::from_millis(2);
 const POLL_INTERVAL_MAX: Duration = Duration::from_millis(50);
 /// The audit log of a node or a schema registry, beside its log file.
 const AUDIT_FILE: &str = "audit.log";
+const EXTRA_PORTS_KEY: &str = "ottla.listeners.extra.ports";
 
 /// When `up` was called, when the brokers were started, and how long they may take to become ready.
 #[derive(Clone, Copy)]
@@ -140,6 +141,17 @@ impl LocalCluster {
             jiff::Timestamp::now(),
         )?;
 
+        // The declared ports are the first node's. A controller does not use them, so the first broker serves them too.
+        let first_broker = specs.iter().position(|spec| is(spec, NodeRole::Broker));
+        if !options.free_ports
+            && let Some(index @ 1..) = first_broker
+        {
+            let listeners = cluster.spec.listeners.iter();
+            let declared: Vec<String> =
+                listeners.map(|listener| format!("{}:{}", listener.name, listener.port)).collect();
+            specs[index].config.insert(EXTRA_PORTS_KEY.to_owned(), declared.join(","));
+        }
+
         let mut nodes = Vec::new();
         for (((id, dir), ports), spec) in ids.iter().zip(dirs).zip(ports).zip(&mut specs) {
             let audit_file = dir.log().with_file_name(AUDIT_FILE);
@@ -153,7 +165,10 @@ impl LocalCluster {
         }
 
         let fields = resources.ignored_fields().join(", ");
-        emit(Event::Note(format!("ignored outside Kubernetes: {fields}")));
+        if !fields.is_empty() {
+            emit(Event::Note(format!("ignored outside Kubernetes: {fields}")));
+        }
+
         for (node, spec) in nodes.iter().zip(&specs) {
             let voters = is(spec, NodeRole::Controller).then(|| voters.join(","));
             format(&binaries, node, voters, &mut data_dir).await?;

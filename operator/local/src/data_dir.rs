@@ -137,7 +137,10 @@ impl DataDir {
                     "another 'ottla up' is using {}: stop it, or name another --data-dir",
                     path.display()
                 );
-                return Err(UpError::other(message, "pgrep -a ottla"));
+                return Err(UpError::other(
+                    message,
+                    format!("ottla down --data-dir {}", crate::shell::path(&path)),
+                ));
             }
             Err(error) => return Err(failed("lock", &path, &error)),
         };
@@ -344,7 +347,7 @@ impl NodeDir {
             Ok(_released_at_once) => Ok(()),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 let message = format!("another process is using {}: stop it", self.volume().display());
-                Err(UpError::other(message, "pgrep -a ottla-broker"))
+                Err(UpError::other(message, "pgrep -fl ottla-broker"))
             }
             Err(error) => Err(failed("lock", &file, &error)),
         }

@@ -3,13 +3,13 @@
 //! They are selected by name, and no symbolic link to a file is followed. Volumes, buckets, keys and users' credentials
 //! are never among them.
 
-use std::fs::{self, File, TryLockError};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
-use crate::data_dir::{DataDir, LOCK_FILE, STATE_FILE};
+use crate::data_dir::{DataDir, STATE_FILE};
 use crate::layout::CLUSTERS;
 use crate::links::LINKS;
 use crate::security::write_private;
@@ -44,8 +44,7 @@ pub fn cluster_dirs(path: &Path) -> Vec<PathBuf> {
 
 /// Whether an `ottla up` uses a cluster's directory. If none does, its ports may be another program's.
 pub fn is_running(dir: &Path) -> bool {
-    File::open(dir.join(LOCK_FILE))
-        .is_ok_and(|lock| matches!(lock.try_lock_shared(), Err(TryLockError::WouldBlock)))
+    matches!(crate::running::holder(dir), Ok(Some(_)))
 }
 
 /// The files of a cluster's directory by their paths within it, and the directories that cannot be listed.
@@ -106,9 +105,8 @@ fn kind(parts: &[&str]) -> Option<FileKind> {
     match parts {
         [STATE_FILE | RESOURCES_FILE | READY_FILE] | ["connect", _, "status.json"] => Some(FileKind::Json),
         [_, "server.properties"] => Some(FileKind::NodeProperties),
-        ["audit.log" | "console.log" | "schema-registry.log"] | [_, "broker.log" | "audit.log"] => {
-            Some(FileKind::Log)
-        }
+        ["audit.log" | "console.log" | "schema-registry.log" | crate::running::LOG_FILE]
+        | [_, "broker.log" | "audit.log"] => Some(FileKind::Log),
         [LINKS, _, name] if name.starts_with("worker-") && name.ends_with(".log") => Some(FileKind::Log),
         ["connect", _, "worker.log"] => Some(FileKind::ConnectLog),
         _ => None,

@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use api::SchemaRegistry;
+use api::{AnyResource, Document, FileError, SchemaRegistry};
 use env::machine::Machine;
 use http_client::{Request, StatusCode};
 use model::Instant;
@@ -39,6 +39,23 @@ pub struct ReadyRegistry {
     pub log: PathBuf,
     /// The URL of its metrics.
     pub metrics: String,
+}
+
+/// Enables the registry of each cluster, as `spec.schemaRegistry.enabled` does.
+pub(crate) fn enable_all(documents: &mut [Document]) -> Result<(), Vec<FileError>> {
+    let defaults = || serde_json::from_str(r#"{"enabled": true}"#).expect("no other field is required");
+
+    for Document { resource, place } in documents {
+        let AnyResource::KafkaCluster(cluster) = resource else { continue };
+        cluster.spec.schema_registry.get_or_insert_with(defaults).enabled = true;
+
+        if let Some(violation) = cluster.violations().first() {
+            return Err(vec![
+                place.error_at(&violation.path, format!("with --schema-registry: {}", violation.message)),
+            ]);
+        }
+    }
+    Ok(())
 }
 
 /// Reserves the port of a cluster's registry, if it has one: any free port, or the first from 8081 that is not in

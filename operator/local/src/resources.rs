@@ -1,14 +1,12 @@
 //! The resources of a manifest, checked against each other: clusters with their topics, users and schemas, and links.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use api::{
     AnyResource, Changes, ClusterState, DeletionPolicy, Document, Drift, FileError, KafkaCluster, KafkaTopic,
     ManifestFile, Place, Rebalance, Skipped,
 };
 
-use crate::UpError;
 use crate::links::{self, Link};
 use crate::security::{self, Given};
 use crate::users::{self, User};
@@ -19,8 +17,8 @@ const TOPICS_NAMED_MAX: usize = 3;
 /// Where the resources come from.
 #[derive(Clone, Debug)]
 pub enum Input {
-    /// A manifest file, or standard input if the path is `-`.
-    File(PathBuf),
+    /// Files that together are one manifest; at least one.
+    Files(Vec<ManifestFile>),
     /// A manifest that is built into the program.
     Text {
         /// What error messages call it, in place of a file name.
@@ -28,6 +26,15 @@ pub enum Input {
         /// Its YAML.
         text: &'static str,
     },
+}
+
+/// Which clusters get a schema registry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Registries {
+    /// Those whose spec enables it.
+    Declared,
+    /// All of them.
+    All,
 }
 
 /// The resources of a file.
@@ -88,22 +95,26 @@ impl Declared {
     /// Reads and validates a manifest.
     ///
     /// # Errors
-    /// It cannot be read, or is invalid.
-    pub(crate) fn read(input: &Input) -> Result<Self, UpError> {
-        let file = match input {
-            Input::File(file) => file,
-            Input::Text { name, text } => return Self::parse(name, text).map_err(UpError::File),
+    /// It is invalid.
+    pub(crate) fn read(input: &Input, registries: Registries) -> Result<Self, Vec<FileError>> {
+        let mut manifest = match input {
+            Input::Files(files) => files[0].parse_with(&files[1..])?,
+            Input::Text { name, text } => {
+                ManifestFile { name: (*name).to_owned(), bytes: (*text).into() }.parse()?
+            }
         };
-        let file = ManifestFile::read(file).map_err(|error| UpError::other(error.to_string(), ""))?;
-        Self::from_file(&file).map_err(UpError::File)
+        if registries == Registries::All {
+            crate::registry::enable_all(&mut manifest.documents)?;
+        }
+        Self::from_manifest(manifest)
     }
 
+    #[cfg(test)]
     pub(crate) fn parse(name: &str, text: &str) -> Result<Self, Vec<FileError>> {
-        Self::from_file(&ManifestFile { name: name.to_owned(), bytes: text.into() })
+        Self::from_manifest(ManifestFile { name: name.to_owned(), bytes: text.into() }.parse()?)
     }
 
-    fn from_file(file: &ManifestFile) -> Result<Self, Vec<FileError>> {
-        let manifest = file.parse()?;
+    fn from_manifest(manifest: api::Manifest) -> Result<Self, Vec<FileError>> {
         for Document { resource, place, .. } in &manifest.documents {
             let all = manifest.documents.iter().map(|document| &document.resource);
             plan::secret_access::check_declared(resource, all)
@@ -183,7 +194,7 @@ impl Declared {
             errors.push(place.error_at("spec.cluster", message));
         }
         if !errors.is_empty() {
-            errors.sort_by_key(|error| error.line);
+            errors.sort_by_key(|error| (error.file.clone(), error.line));
             return Err(errors);
         }
         crate::connect::declare(&mut declared, connects, connectors, &manifest.secrets)
@@ -307,7 +318,7 @@ impl Resources {
         Ok((name, topic))
     }
 
-    /// The fields that are set but apply only on Kubernetes.
+    /// The fields that are set but apply only on Kubernetes, except those that every manifest must have.
     pub(crate) fn ignored_fields(&self) -> Vec<String> {
         let mut fields = Vec::new();
         if self.cluster.metadata.namespace.is_some() && !self.cluster.spec.accepts_service_accounts() {
@@ -315,7 +326,6 @@ impl Resources {
         }
 
         for (index, pool) in self.cluster.spec.pools.iter().enumerate() {
-            fields.push(format!("spec.pools[{index}].storage.size"));
             if pool.storage.class.is_some() {
                 fields.push(format!("spec.pools[{index}].storage.class"));
             }
@@ -343,8 +353,6 @@ impl Resources {
             fields.push(format!("spec.certificateAuthorities.{}", role.name()));
         }
 
-        let listeners = 0..self.cluster.spec.listeners.len();
-        fields.extend(listeners.map(|index| format!("spec.listeners[{index}].type")));
         for (index, listener) in self.cluster.spec.listeners.iter().enumerate() {
             if listener.certificate.as_ref().is_some_and(|certificate| certificate.issuer_ref.is_some()) {
                 fields.push(format!("spec.listeners[{index}].certificate.issuerRef"));
@@ -352,6 +360,7 @@ impl Resources {
 
             let service_accounts = listener.service_accounts();
             let for_listener = [
+                ("type", listener.kind != api::ListenerType::Internal),
                 ("authentication.issuer", service_accounts.is_some_and(|given| given.issuer.is_some())),
                 ("authentication.jwksUrl", service_accounts.is_some_and(|given| given.jwks_url.is_some())),
                 ("advertised", listener.advertised.is_some()),

@@ -19,7 +19,7 @@ use crate::groups::ReadyGroup;
 use crate::links::{self, Link, ReadyLink};
 use crate::ports::Ports;
 use crate::registry::{self, ReadyRegistry};
-use crate::resources::{Declared, Input};
+use crate::resources::{Declared, Input, Registries};
 use crate::schemas::ReadySchema;
 use crate::signals::Signals;
 use crate::users::ReadyUser;
@@ -34,6 +34,8 @@ const RESTART_DELAY: Duration = Duration::from_secs(1);
 pub struct UpOptions {
     /// The resources: `KafkaCluster`s with their `KafkaTopic`s, `KafkaUser`s, `KafkaSchema`s and `KafkaMirrorLink`s.
     pub input: Input,
+    /// Which clusters get a schema registry.
+    pub registries: Registries,
     /// Where the data is kept; `.ottla/<cluster>` in the current directory when `None`.
     pub data_dir: Option<PathBuf>,
     /// Restores the cluster from a bucket, as `spec.restore` does.
@@ -329,7 +331,8 @@ async fn prepare(
     options: &UpOptions,
     emit: &(dyn Fn(Event) + Send + Sync),
 ) -> Result<(Vec<LocalCluster>, Vec<DataDir>, Vec<Link>), UpError> {
-    let Declared { clusters: mut declared, mut links, skipped, objects } = Declared::read(&options.input)?;
+    let Declared { clusters: mut declared, mut links, skipped, objects } =
+        Declared::read(&options.input, options.registries).map_err(UpError::File)?;
     skipped.iter().for_each(|skipped| emit(Event::Note(skipped.to_string())));
     let names: Vec<&str> =
         declared.iter().map(|resources| resources.cluster.metadata.name.as_str()).collect();

@@ -25,7 +25,7 @@ pub use limits::UserCounts;
 pub use plan::{Facts, Plan};
 pub use resource::{FINALIZER, KafkaUser, RENEW_CREDENTIALS};
 pub use seal::SealKey;
-pub use secret::{CLIENT_PROPERTIES, Secret};
+pub use secret::{CLIENT_PROPERTIES, Secret, jaas_config, properties};
 
 #[cfg(test)]
 mod tests;

@@ -1,4 +1,4 @@
-//! Finds the workers: behind a URL, or on Kubernetes through a forwarded port.
+//! Finds the workers: behind a URL, on this machine, or on Kubernetes through a forwarded port.
 
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
@@ -12,9 +12,9 @@ use plan::connectors::{Live, Redactor};
 use plan::users::Secret;
 use serde_json::Value;
 
-use crate::console::port_forwards::PortForwards;
 use crate::failure::CommandError;
 use crate::kubectl::Kubectl;
+use crate::port_forwards::PortForwards;
 use crate::shell;
 
 /// How often a request is repeated, a second apart, while the workers rebalance.
@@ -24,10 +24,10 @@ const SECRET_BYTES_MAX: u64 = 1 << 20;
 
 #[derive(Debug, Args)]
 pub struct Target {
-    /// The KafkaConnect on Kubernetes; defaults to all of the namespace, or to that of the connector
+    /// The KafkaConnect; defaults to all, or to that of the connector
     #[arg(long, value_name = "NAME")]
     connect: Option<String>,
-    /// The REST API of `ottla up` or of any Kafka Connect, instead of Kubernetes
+    /// The REST API of any Kafka Connect; defaults to that of an `ottla up` in this directory, or else to Kubernetes
     #[arg(long, value_name = "URL", env = "OTTLA_CONNECT_URL", hide_env_values = true)]
     connect_url: Option<String>,
     /// A properties file with ssl.truststore.* and ssl.keystore.* for an https URL
@@ -71,9 +71,11 @@ impl Target {
 
     /// Each selected group of workers, or why it cannot be reached.
     pub async fn sessions(&self) -> Result<Vec<Result<Session, CommandError>>, CommandError> {
-        if let Some(url) = self.url() {
-            return Ok(vec![Ok(self.at_url(url)?)]);
+        let urls = self.urls().await?;
+        if !urls.is_empty() {
+            return urls.iter().map(|url| self.at_url(url).map(Ok)).collect();
         }
+
         let mut sessions = Vec::new();
         for connect in self.connects().await? {
             sessions.push(self.on_kubernetes(&connect).await);
@@ -83,10 +85,15 @@ impl Target {
 
     /// A connector and its workers, whose redactor then knows its passwords.
     pub async fn find(&self, name: &str) -> Result<(Session, Live), CommandError> {
-        let mut session = match self.url() {
-            Some(url) => self.at_url(url)?,
-            None => self.on_kubernetes(&self.connect_of(name).await?).await?,
+        let mut session = match self.urls().await?.as_slice() {
+            [] => self.on_kubernetes(&self.connect_of(name).await?).await?,
+            [url] => self.at_url(url)?,
+            _ => {
+                let message = "several KafkaConnects run on this machine: add --connect NAME";
+                return Err(CommandError::usage(message, ""));
+            }
         };
+        crate::destructive::show_target("Kafka Connect", &session.name);
 
         // A worker responds to some unknown names with 400, or with the list.
         let exists = session.call(|| session.client.names()).await?.iter().any(|known| known == name);
@@ -115,12 +122,24 @@ impl Target {
         Ok((session, live))
     }
 
-    fn at_url(&self, url: &str) -> Result<Session, CommandError> {
-        if self.connect.is_some() || self.kubectl.namespace.is_some() || self.kubectl.context.is_some() {
-            let message = "--connect, --namespace and --context are for Kubernetes: remove them, or --connect-url and OTTLA_CONNECT_URL";
-            return Err(CommandError::usage(message, ""));
+    /// The REST APIs to use; none if the workers are on Kubernetes.
+    async fn urls(&self) -> Result<Vec<String>, CommandError> {
+        let names_kubernetes = self.kubectl.namespace.is_some() || self.kubectl.context.is_some();
+        if let Some(url) = self.url() {
+            if names_kubernetes || self.connect.is_some() {
+                let message = "--connect, --namespace and --context cannot be used with a URL: remove them, or --connect-url and OTTLA_CONNECT_URL";
+                return Err(CommandError::usage(message, ""));
+            }
+            return Ok(vec![url.to_owned()]);
         }
 
+        if names_kubernetes || crate::invocation::is_plugin() {
+            return Ok(Vec::new());
+        }
+        Ok(super::nearby::urls(self.connect.as_deref(), &self.kubectl).await)
+    }
+
+    fn at_url(&self, url: &str) -> Result<Session, CommandError> {
         let properties = self.connect_config.as_ref().map(|path| {
             let bytes = super::offsets::read_limited(path)?;
             model::properties::parse(&bytes)

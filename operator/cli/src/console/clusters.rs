@@ -11,10 +11,11 @@ use env::machine::Machine;
 use model::properties::{self, Place, Properties};
 use serde_json::Value;
 
-use super::port_forwards::PortForwards;
-use crate::connect::Connect;
+use crate::connect::{Access, Connect};
 use crate::failure::CommandError;
 use crate::kubectl::Kubectl;
+use crate::port_forwards::PortForwards;
+use crate::profiles::forwarding;
 
 #[derive(Debug, Args)]
 pub struct Clusters {
@@ -29,6 +30,8 @@ pub struct Clusters {
     /// A Kafka client's properties file with the TLS and SASL settings; its bootstrap.servers replaces the default
     #[arg(long, env = "OTTLA_COMMAND_CONFIG", value_name = "FILE")]
     command_config: Option<PathBuf>,
+    #[command(flatten)]
+    access: Access,
     /// The schema registry's URLs, separated by commas [default: schema.registry.url of --command-config, or none]
     #[arg(long, env = "OTTLA_SCHEMA_REGISTRY", hide_env_values = true, value_name = "URL")]
     schema_registry: Option<String>,
@@ -49,7 +52,8 @@ pub struct Clusters {
 impl Clusters {
     /// Whether the options name the brokers. Otherwise the status of each `KafkaCluster` does.
     fn names_brokers(&self) -> bool {
-        let is_named = !self.bootstrap_server.is_empty() || self.command_config.is_some();
+        let is_named =
+            !self.bootstrap_server.is_empty() || self.command_config.is_some() || self.access.is_given();
         !self.in_cluster && self.objects.is_none() && (is_named || self.cluster.is_none())
     }
 
@@ -107,8 +111,18 @@ impl Clusters {
     async fn properties(&self, env: &Machine, cluster: &Value) -> Result<Properties, CommandError> {
         let timeout = self.kubectl.request_timeout;
         let connect = Connect::new(self.bootstrap_server.clone(), self.command_config.clone(), timeout);
-        let mut properties = connect.file()?;
-        let mut bootstrap = self.bootstrap_server.join(",");
+        let connect = connect.with_access(self.access.clone());
+        let selection = connect.selection()?;
+        let bootstrap = selection.bootstrap.join(",");
+
+        if forwarding::for_address(&selection.properties, &bootstrap, timeout).is_some() {
+            let message = format!(
+                "{} is inside Kubernetes: name the KafkaCluster instead",
+                selection.describe(&bootstrap)
+            );
+            return Err(CommandError::usage(message, "ottla status --all-namespaces"));
+        }
+
         if !self.login {
             let client = connect.client(env.clone())?;
             let found = client.describe_cluster().await?.cluster_id;
@@ -121,16 +135,12 @@ impl Clusters {
                 );
                 return Err(CommandError::new(message, format!("ottla status {name}")));
             }
-            bootstrap = client.config().bootstrap.join(",");
         }
 
-        for (key, value) in
-            [("bootstrap.servers", Some(&bootstrap)), ("schema.registry.url", self.schema_registry.as_ref())]
-        {
-            if let Some(value) = value.filter(|value| !value.is_empty()) {
-                properties::insert(&mut properties, key, value, Place::CommandLine);
-            }
-        }
+        let mut properties = selection.properties.clone();
+        properties::insert(&mut properties, "bootstrap.servers", &bootstrap, Place::CommandLine);
+        selection.apply_registry_url(self.schema_registry.as_deref(), &mut properties);
+        forwarding::redirect_registry(&mut properties, timeout).await?;
         Ok(properties)
     }
 }

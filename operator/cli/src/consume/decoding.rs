@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use admin::record_line::record_json;
 use bytes::Bytes;
 use model::TopicPartition;
 use records::Record;
@@ -10,10 +11,11 @@ use schemas::{Framed, KEY_SCHEMA_HEADER, SchemaId, VALUE_SCHEMA_HEADER};
 use serde_json::value::{RawValue, to_raw_value};
 use serde_json::{Value, json};
 
-use super::record_json;
 use crate::failure::{CommandError, note};
 
 const WARNINGS_MAX: usize = 10;
+/// Registries count their ids up from 1, or from 100,001.
+const USUAL_ID_MAX: u32 = 1 << 24;
 /// The most ids that are remembered as unusable.
 const UNUSABLE_MAX: usize = 100_000;
 
@@ -132,6 +134,18 @@ impl Decoding {
             note("warning: more records cannot be decoded; they are printed as they are, without a warning");
         }
     }
+}
+
+/// Whether a value looks as a serializer with a registry writes it. The registry is not asked.
+pub fn seems_to_have_schema(partition: &TopicPartition, record: &Record) -> bool {
+    if record.headers.iter().any(|header| header.key == VALUE_SCHEMA_HEADER) {
+        return true;
+    }
+
+    // Kafka's internal records and small Longs also start with a zero byte.
+    let Some([0, rest @ ..]) = record.value.as_deref() else { return false };
+    let id = rest.first_chunk().map(|bytes| u32::from_be_bytes(*bytes));
+    !partition.topic.starts_with("__") && id.is_some_and(|id| (1..USUAL_ID_MAX).contains(&id))
 }
 
 /// Whether the registry lacks the schema or one of its references.

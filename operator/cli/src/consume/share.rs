@@ -58,7 +58,7 @@ impl ConsumeLoop<'_> {
         let env = client.env();
         let subject = format!("group {group}");
         let mut last_record = env.now() + watchdog::JOIN_ALLOWANCE;
-        while self.remaining != Some(0) {
+        while !self.printer.is_done() {
             if consumer.is_assigned() {
                 last_record = last_record.min(env.now());
             }
@@ -114,7 +114,7 @@ impl ConsumeLoop<'_> {
                 return Ok(None);
             }
         }
-        let count = self.remaining.unwrap_or(RECORDS_MAX).min(RECORDS_MAX);
+        let count = self.printer.remaining().unwrap_or(RECORDS_MAX).min(RECORDS_MAX);
         Ok(Some(consumer.poll(count as i32).await?))
     }
 
@@ -134,22 +134,23 @@ impl ConsumeLoop<'_> {
                         next = one.end();
                         break Ok(());
                     }
-                    Some(_) if self.remaining == Some(0) => break Ok(()),
+                    Some(_) if self.printer.is_done() => break Ok(()),
                     Some(Ok(record)) => record,
                     Some(Err(error)) => break Err(error.into()),
                 };
-                if let Err(failure) = self.format(one.partition(), &mut record, signals, &mut text).await {
+                if let Err(failure) =
+                    self.printer.append(one.partition(), &mut record, signals, &mut text).await
+                {
                     break Err(failure);
                 }
 
                 next = Offset(record.offset.0.saturating_add(1));
-                self.remaining = self.remaining.map(|remaining| remaining - 1);
                 if text.len() >= OUTPUT_BUFFER_BYTES {
-                    output::write_bytes(&std::mem::take(&mut text))?;
+                    output::write_until_signal(std::mem::take(&mut text), signals).await?;
                     one.accept_before(next);
                 }
             };
-            output::write_bytes(&text)?;
+            output::write_until_signal(text, signals).await?;
             one.accept_before(next);
             outcome?;
         }

@@ -1,9 +1,9 @@
 //! Where `ottla consume` starts, and a warning whenever it has to continue somewhere else.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use client::{Client, FetchedPartition, OffsetSpec, StartAt};
+use client::{Client, Consumer, FetchedPartition, OffsetSpec, StartAt};
 use env::machine::Machine;
 use model::{Offset, TimestampMs, TopicPartition};
 
@@ -52,6 +52,41 @@ fn before_end(range: LogRange, count: i64) -> Position {
     range.nearest(Offset(range.end.0.saturating_sub(count).max(0)))
 }
 
+/// Warns if a group that already reads a topic has started some of its partitions, such as added ones, behind their records.
+pub(super) async fn warn_about_new_partitions(
+    client: &Client<Machine>,
+    group: &str,
+    starts: &BTreeMap<TopicPartition, Offset>,
+) {
+    let skipping: Vec<_> = starts.iter().filter(|(_, start)| start.0 > 0).collect();
+    if skipping.is_empty() {
+        return;
+    }
+
+    let Some(Ok(committed)) =
+        env::timeout(client.env(), LOOKUP_LIMIT, client.fetch_offsets(group, None)).await
+    else {
+        return;
+    };
+    let read_before = committed.keys().filter(|partition| !starts.contains_key(partition));
+    let known_topics: BTreeSet<&String> = read_before.map(|partition| &partition.topic).collect();
+
+    for (partition, start) in
+        skipping.into_iter().filter(|(partition, _)| known_topics.contains(&partition.topic))
+    {
+        let selector = format!("{}:{}", partition.topic, partition.partition.0);
+        let reset = format!(
+            "ottla groups reset-offsets {} --topic {selector} --to-earliest --execute",
+            crate::shell::quote(group)
+        );
+        note(&format!(
+            "warning: the group had no offset in partition {partition}, and starts at its end offset {start}; to read the \
+             earlier records: {}",
+            crate::hints::for_this_cluster(&reset)
+        ));
+    }
+}
+
 /// Notices when the consumer has restarted a partition at its log start offset, because its position was out of range.
 #[derive(Default)]
 pub(super) struct Resets {
@@ -62,14 +97,16 @@ pub(super) struct Resets {
 
 impl Resets {
     /// Warns about each partition that does not continue its previous records, or the group's committed offset.
-    /// `positions` are those after the poll that returned `fetched`.
+    /// `fetched` is the result of the consumer's last poll.
     pub(super) async fn check(
         &mut self,
         client: &Client<Machine>,
         group: Option<&str>,
         fetched: &[FetchedPartition],
-        positions: Vec<(TopicPartition, Offset)>,
+        consumer: &mut Consumer<Machine>,
     ) {
+        let positions: Vec<(TopicPartition, Offset)> =
+            consumer.assigned().filter_map(|one| Some((one.clone(), consumer.position(one)?))).collect();
         if let Some(group) = group.filter(|_| !positions.is_empty() && !self.has_read_commits) {
             self.has_read_commits = true;
             let committed = env::timeout(client.env(), LOOKUP_LIMIT, client.fetch_offsets(group, None)).await;
@@ -102,6 +139,11 @@ impl Resets {
         for (partition, range) in ranges.and_then(Result::ok).unwrap_or_default() {
             if let Some((expected, position)) = moved.remove(&partition) {
                 warn_if_reset(&partition, expected, position, range);
+
+                // A commit beyond the end would become valid as the partition grows, and skip the records before it.
+                if position == range.start {
+                    consumer.store(&partition, position);
+                }
             }
         }
     }

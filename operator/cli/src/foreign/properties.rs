@@ -48,7 +48,9 @@ pub(super) fn client(line: &mut Line, property: &str) -> bool {
                 .iter()
                 .any(|start| key.starts_with(start))
             {
-                line.remark("TLS, SASL and client.id are set in the properties file of --command-config");
+                line.remark(
+                    "TLS and SASL are set by the --tls and --sasl options, a profile or --command-config",
+                );
             }
             line.unsupported.push(format!("the property {}", crate::shell::quote(key)));
         }

@@ -53,7 +53,7 @@ topic consume t -o @1795370400000 => consume t --from-time 1795370400000
 topic consume t -o @-1h: => consume t --from-time -1h
 topic consume t -o @:end => consume t --from-beginning --exit-at-end
 topic consume t -o @2026-11-22T18:00:00Z:end => consume t --from-time 2026-11-22T18:00:00Z --exit-at-end
-topic consume t -f %k=%v\n => consume t --keys --separator = --from-beginning
+topic consume t -f %k=%v\n => consume t --format '%k=%v\n' --from-beginning
 topic describe t -p => topics offsets t
 topic describe --print-partitions t => topics offsets t
 topic produce t -f %k:%v\n => produce t --key-separator :

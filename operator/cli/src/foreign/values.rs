@@ -141,6 +141,14 @@ pub(super) fn record_format(line: &mut Line, format: &str) -> bool {
         line.push(["-o", "jsonl"]);
         return true;
     }
+    if is_consume {
+        let is_valid = format.parse::<crate::consume::Template>().is_ok();
+        if is_valid {
+            line.push(["--format", format]);
+        }
+        return is_valid;
+    }
+
     let Some(before_value) = format.strip_suffix(r"%v\n").or(format.strip_suffix("%v\n")) else {
         return false;
     };
@@ -148,7 +156,6 @@ pub(super) fn record_format(line: &mut Line, format: &str) -> bool {
     let is_text =
         |text: &&str| !text.is_empty() && !text.contains(['%', '{', '}', '\n']) && !text.contains(r"\n");
     match before_value.strip_prefix("%k").filter(is_text) {
-        Some(separator) if is_consume => line.push(["--keys", "--separator", separator]),
         Some(separator) => line.push(["--key-separator", separator]),
         None => return before_value.is_empty(),
     }

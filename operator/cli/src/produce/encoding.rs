@@ -76,7 +76,7 @@ impl SchemaArgs {
             (&mut encoders.value, &self.value_schema, &self.value_message, "value"),
         ] {
             if let Some(choice) = choice {
-                let registry = self.registry.client(connect)?;
+                let registry = self.registry.client(connect).await?;
                 let fetched = fetch(&registry, choice, &format!("{topic}-{part}"), message.as_deref()).await;
                 *encoder = Some(fetched.map_err(|failure| CommandError {
                     message: format!("--{part}-schema: {}", failure.message),

@@ -9,9 +9,9 @@ use serde_json::Value;
 
 use super::collection::{Collection, LogWriter};
 use super::{kafka, metrics};
-use crate::console::port_forwards::PortForwards;
 use crate::kubectl::Kubectl;
 use crate::output::counted;
+use crate::port_forwards::PortForwards;
 
 const PODS_MAX: usize = 100;
 const LOG_TAIL: &str = "--tail=10000";

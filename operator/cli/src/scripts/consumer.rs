@@ -42,6 +42,7 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
         count: 0,
         last_record: env.now(),
         last_warning: None,
+        retry_time: None,
     };
 
     let result = loop {
@@ -49,15 +50,23 @@ pub async fn run(env: Machine, options: Options) -> Result<(), Error> {
             break Ok(());
         }
         let idle = idle(&env, reader.options.timeout().map(|timeout| reader.last_record + timeout));
-        tokio::select! {
+        let polled = tokio::select! {
             biased;
             () = signals.next() => break Err(Error::Exit(INTERRUPTED)),
-            stepped = reader.step_or_wait(&env) => if let Err(error) = stepped { break Err(error) },
+            polled = reader.poll(&env) => polled,
             () = idle => {
                 let cause = reader.subscription.last_error().map(|error| format!("; last error: {error}"));
                 note(&format!("no record within --timeout-ms{}", cause.unwrap_or_default()));
                 break Ok(());
             }
+        };
+
+        let printed = match polled {
+            Ok(polled) => reader.print_all(&env, polled, &mut signals).await,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = reader.outlast(&env, printed) {
+            break Err(error);
         }
     };
 
@@ -100,6 +109,14 @@ struct Reader {
     count: u64,
     last_record: Instant,
     last_warning: Option<Instant>,
+    /// After an error, when the next poll may start.
+    retry_time: Option<Instant>,
+}
+
+/// The result of a poll, and the consumer's positions after it.
+struct Polled {
+    fetched: client::Fetched,
+    positions: BTreeMap<TopicPartition, Offset>,
 }
 
 impl Reader {
@@ -108,34 +125,45 @@ impl Reader {
     }
 
     /// Like Kafka's consumer, it outlasts a cluster that is down.
-    async fn step_or_wait(&mut self, env: &Machine) -> Result<(), Error> {
-        match self.step(env).await {
+    fn outlast(&mut self, env: &Machine, result: Result<(), Error>) -> Result<(), Error> {
+        match result {
             Err(Error::Client(error)) if error.is_timeout() || error.retry_class() != RetryClass::Never => {
                 if self.last_warning.is_none_or(|time| env.now().saturating_since(time) >= WARNING_INTERVAL) {
                     note(&format!("warning: {error}; retrying"));
                     self.last_warning = Some(env.now());
                 }
-                env.sleep(POLL_LIMIT).await;
+                self.retry_time = Some(env.now() + POLL_LIMIT);
                 Ok(())
             }
             result => result,
         }
     }
 
-    /// Polls once, and prints the records. Cancel-safe: nothing waits between the two.
-    async fn step(&mut self, env: &Machine) -> Result<(), Error> {
-        let commits = self.subscription.commits;
+    /// Polls once. Cancel-safe.
+    async fn poll(&mut self, env: &Machine) -> Result<Polled, Error> {
+        if let Some(time) = self.retry_time.take() {
+            env.sleep_until(time).await;
+        }
+
         let consumer = self.subscription.consumer().await?;
         let fetched = consumer.poll(POLL_LIMIT).await?;
+        Ok(Polled { fetched, positions: positions(consumer) })
+    }
+
+    /// Prints the records of a poll, and marks them as processed.
+    async fn print_all(&mut self, env: &Machine, polled: Polled, signals: &mut Signals) -> Result<(), Error> {
+        let commits = self.subscription.commits;
 
         // As in Kafka, a group commits its position also in partitions from which it read nothing.
-        let mut next = positions(consumer);
+        let Polled { fetched, positions: mut next } = polled;
         let before = self.count;
         let mut result = Ok(());
         for partition in &fetched.partitions {
             let offset =
                 next.entry(partition.partition.clone()).insert_entry(partition.first_offset).into_mut();
-            result = result.and_then(|()| self.print(partition, offset));
+            if result.is_ok() {
+                result = self.print(partition, offset, signals).await;
+            }
         }
 
         if self.count > before {
@@ -153,7 +181,12 @@ impl Reader {
     }
 
     /// Prints as many records as were requested, and advances `next` past them.
-    fn print(&mut self, fetched: &FetchedPartition, next: &mut Offset) -> Result<(), Error> {
+    async fn print(
+        &mut self,
+        fetched: &FetchedPartition,
+        next: &mut Offset,
+        signals: &mut Signals,
+    ) -> Result<(), Error> {
         let mut text = Vec::new();
         let mut end = fetched.next_offset;
         let mut result = Ok(());
@@ -193,8 +226,9 @@ impl Reader {
             }
         }
 
-        output::write_bytes(&text)
-            .map_err(|failure| if failure.exit == 0 { Error::Exit(0) } else { failure.into() })?;
+        let written =
+            output::write_unless_interrupted(text, signals).await.ok_or(Error::Exit(INTERRUPTED))?;
+        written.map_err(|failure| if failure.exit == 0 { Error::Exit(0) } else { failure.into() })?;
         *next = end;
         result
     }

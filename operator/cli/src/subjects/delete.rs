@@ -34,7 +34,7 @@ pub struct Delete {
 }
 
 pub async fn run(args: Delete) -> CommandResult {
-    let registry = args.connect.client()?;
+    let registry = args.connect.client().await?;
     let subject = args.subject.as_str();
     let target =
         args.version.map_or(format!("all versions of {subject}"), |version| format!("{subject}@{version}"));

@@ -110,7 +110,7 @@ impl Candidate {
 }
 
 pub async fn register(args: Register) -> CommandResult {
-    let registry = args.connect.client()?;
+    let registry = args.connect.client().await?;
     let subject = &args.candidate.subject;
     let schema = args.candidate.load(&registry).await?;
     let stored = registry.register(subject, &schema).await.map_err(|error| match error {
@@ -124,7 +124,7 @@ pub async fn register(args: Register) -> CommandResult {
 }
 
 pub async fn check(args: Check) -> CommandResult {
-    let registry = args.connect.client()?;
+    let registry = args.connect.client().await?;
     let Some(candidate) = &args.candidate else {
         return super::manifests::check(&registry, &args.manifests, args.cluster.as_deref(), args.output)
             .await;

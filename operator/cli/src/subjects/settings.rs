@@ -68,7 +68,7 @@ pub async fn mode(args: Mode) -> CommandResult {
 
 /// Makes the change, if any, and prints the value that applies.
 async fn run(setting: Setting, scope: Scope, new: Option<String>, force: bool) -> CommandResult {
-    let registry = scope.connect.client()?;
+    let registry = scope.connect.client().await?;
     let subject = scope.subject.as_deref();
     match (new, subject) {
         (Some(value), _) => registry.set(setting, subject, &value.to_uppercase(), force).await?,

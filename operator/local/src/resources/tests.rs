@@ -31,8 +31,7 @@ fn a_cluster_and_its_topics() {
     let topic = &resources.topics["orders"];
     assert_eq!((topic.desired.partition_count, topic.desired.replication_factor), (3, None));
     assert_eq!(topic.desired.configs, [("retention.ms".to_owned(), "5".to_owned())].into());
-    let expected = ["metadata.namespace", "spec.pools[0].storage.size", "spec.listeners[0].type"];
-    assert_eq!(resources.ignored_fields(), expected);
+    assert_eq!(resources.ignored_fields(), ["metadata.namespace"]);
 
     let more = file()
         .replace("size: 1Gi}", "size: 1Gi, class: fast}, resources: {limits: {cpu: 2}}")
@@ -90,16 +89,11 @@ fn inconsistent_resources_are_reported_with_file_line_and_field() {
 #[test]
 fn the_quickstart_is_valid() {
     let text = include_str!("../../../../examples/quickstart.yaml");
-    let resources = &Declared::read(&Input::Text { name: "quickstart", text }).unwrap().clusters[0];
+    let resources =
+        &Declared::read(&Input::Text { name: "quickstart", text }, Registries::Declared).unwrap().clusters[0];
     assert_eq!(resources.cluster.metadata.name, "quickstart");
     assert_eq!(resources.cluster.spec.listeners[0].port, 9092);
     assert_eq!(resources.topics.keys().collect::<Vec<_>>(), ["greetings"]);
-}
-
-#[test]
-fn a_file_that_cannot_be_read_is_named() {
-    let error = Declared::read(&Input::File("/nowhere.yaml".into())).unwrap_err();
-    assert!(error.to_string().contains("/nowhere.yaml"), "{error}");
 }
 
 #[test]
@@ -107,7 +101,9 @@ fn a_utf16_file_with_other_kinds_is_read() {
     let text = format!("\u{feff}apiVersion: v1\nkind: Namespace\n---\n{}", file()).replace('\n', "\r\n");
     let path = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&path, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>()).unwrap();
-    let Declared { clusters, skipped, .. } = Declared::read(&Input::File(path.path().to_owned())).unwrap();
+    let Declared { clusters, skipped, .. } =
+        Declared::read(&Input::Files(vec![ManifestFile::read(path.path()).unwrap()]), Registries::Declared)
+            .unwrap();
     assert_eq!(clusters[0].topics["orders"].desired.partition_count, 3);
     assert!(skipped[0].to_string().contains(":1: skipped 1 Namespace"), "{skipped:?}");
 }
@@ -123,7 +119,7 @@ fn a_field_of_many_topics_is_noted_once() {
     let resources =
         Resources::parse("f.yaml", &(file() + &(0..1100).map(topic).collect::<String>())).unwrap();
     assert_eq!(resources.topics.len(), 1101);
-    assert_eq!(resources.ignored_fields()[3..], ["spec.adopt of 1100 topics"]);
+    assert_eq!(resources.ignored_fields()[1..], ["spec.adopt of 1100 topics"]);
 }
 
 /// [`file`] with a grant, a super user, and users that are given as their metadata and the rest of their spec.

@@ -203,14 +203,14 @@ impl Secret {
 }
 
 /// The value of `sasl.jaas.config` for a SCRAM mechanism or PLAIN.
-pub(super) fn jaas_config(mechanism: &str, name: &str, password: &str) -> String {
+pub fn jaas_config(mechanism: &str, name: &str, password: &str) -> String {
     let module = if mechanism == "PLAIN" { "plain.PlainLoginModule" } else { "scram.ScramLoginModule" };
     let [name, password] = [name, password].map(security::jaas::quote);
     format!("org.apache.kafka.common.security.{module} required username={name} password={password};")
 }
 
 /// A properties file. It is ASCII, so that it reads the same as ISO 8859-1 and as UTF-8.
-pub(crate) fn properties(entries: &[(&str, &str)]) -> String {
+pub fn properties(entries: &[(&str, &str)]) -> String {
     let mut text = String::new();
     for (key, value) in entries {
         text.extend([*key, "="]);

@@ -30,9 +30,24 @@ fn object(host: &str) -> Option<String> {
     }
 }
 
+/// The namespace of an address or URL whose host is a name of Kubernetes' DNS.
+pub fn namespace(address: &str) -> Option<&str> {
+    let authority = address.split_once("://").map_or(address, |(_, authority)| authority);
+    let host = authority.split([':', ',', '/']).next()?;
+    match host.split('.').collect::<Vec<_>>()[..] {
+        [_, _, namespace, "svc", ..] | [_, namespace, "svc", ..] => Some(namespace),
+        _ => None,
+    }
+}
+
 impl PortForwards {
     pub fn new(kubectl: Kubectl) -> Self {
         Self { kubectl, forwards: Mutex::default() }
+    }
+
+    /// Kills the processes that have started.
+    pub fn stop(&self) {
+        self.forwards.lock().unwrap_or_else(PoisonError::into_inner).clear();
     }
 
     /// The port of 127.0.0.1 that leads to a port of `pod/NAME` or `service/NAME`.
@@ -102,5 +117,8 @@ mod tests {
         assert_eq!(object("a-nodes-0.a-pods.svc.svc.cluster.local").as_deref(), Some("pod/a-nodes-0"));
         assert_eq!(object("a-bootstrap.kafka.svc").as_deref(), Some("service/a-bootstrap"));
         assert_eq!(object("kafka.example.com"), None);
+
+        assert_eq!(namespace("https://a-registry.kafka.svc.cluster.local:8081"), Some("kafka"));
+        assert_eq!(namespace("kafka.example.com:9092"), None);
     }
 }
