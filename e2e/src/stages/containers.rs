@@ -6,6 +6,7 @@ mod engine;
 mod images;
 mod single;
 mod testcontainers;
+mod vendors;
 
 use anyhow::{Context as _, Result};
 
@@ -35,7 +36,15 @@ const SCENARIOS: &[(&str, Scenario)] = &[
     }),
     ("Kafka's variables for SSL", compose::ssl),
     ("Kafka's variables for SASL", compose::sasl),
-    ("the example of Testcontainers", testcontainers::example),
+    ("Bitnami's mounted server.properties", vendors::bitnami_file),
+    ("Bitnami's users", vendors::bitnami_users),
+    ("Debezium's variables and volume", |_, engine| vendors::debezium(engine)),
+    ("a service that names ZooKeeper", |_, engine| vendors::zookeeper(engine)),
+    ("Confluent's scripts", |_, engine| vendors::confluent_scripts(engine)),
+    ("Testcontainers for Java", testcontainers::java),
+    ("Testcontainers for Go", testcontainers::go),
+    ("Testcontainers for Python", testcontainers::python),
+    ("Testcontainers for Node.js", testcontainers::node),
 ];
 
 pub fn run(context: &Context) -> Result<Tally> {

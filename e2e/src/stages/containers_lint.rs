@@ -1,4 +1,4 @@
-//! The stage `containers-lint`: the workflows, scripts and Java of the images and their examples pass their linters,
+//! The stage `containers-lint`: the workflows, scripts, Java and Go of the images and their examples pass their linters,
 //! and name the images of this version.
 
 use std::process::Command;
@@ -23,6 +23,7 @@ pub fn run(context: &Context) -> Result<Tally> {
         .arg(examples.join("github-actions.yaml"));
     let mut shellcheck = Command::new("shellcheck");
     shellcheck.args([examples.join("images/run"), root.join("e2e/containers/engine.sh")]);
+    shellcheck.args(pipeline::files(&examples.join("images/confluent"))?);
     let mut checkstyle = checkstyle::command(context)?;
     checkstyle.arg(examples.join("testcontainers/src"));
     for (name, mut linter) in
@@ -30,6 +31,12 @@ pub fn run(context: &Context) -> Result<Tally> {
     {
         checks.check(name, process::run(name, &mut linter, LIMIT)?.success(name).map(drop));
     }
+
+    // `go vet` would compile Docker's client, so it runs with the test, in the stage `containers`.
+    let mut gofmt = Command::new("gofmt");
+    gofmt.arg("-d").arg(examples.join("testcontainers-go"));
+    let difference = process::run("gofmt", &mut gofmt, LIMIT)?.text();
+    checks.that("gofmt", difference.trim().is_empty(), &difference);
 
     let mut files = pipeline::files(&examples)?;
     files.extend(

@@ -24,6 +24,8 @@ RUN set -eu; \
 
 COPY --from=ottla /usr/bin/ /usr/bin/
 COPY run /etc/kafka/docker/run
+# Testcontainers edits these scripts as the container's user.
+COPY --chown=1000:0 confluent/ /etc/confluent/docker/
 COPY --chown=1000:0 server.properties /opt/kafka/config/server.properties
 
 # A new named volume takes the owner of its mount point. Group 0 is that of an arbitrary --user.
@@ -33,10 +35,16 @@ RUN set -eu; \
     echo 'appuser:x:1000:' >>/etc/group; \
     install -d -o 1000 -g 0 -m 775 /home/appuser /opt/kafka /opt/kafka/bin /opt/kafka/config \
         /etc/kafka /etc/kafka/secrets /mnt/shared/config /var/lib/kafka /var/lib/kafka/data \
-        /tmp/kraft-combined-logs /tmp/kafka-logs /bitnami /bitnami/kafka /bitnami/kafka/data; \
+        /tmp/kraft-combined-logs /tmp/kafka-logs /bitnami /bitnami/kafka /bitnami/kafka/data \
+        /etc/confluent /etc/confluent/docker /kafka /kafka/data; \
     mkdir /opt/bitnami; \
     ln -s ../kafka /opt/bitnami/kafka; \
     chmod 755 /etc/kafka/docker/run; \
+    chmod 775 /etc/confluent/docker/*; \
+    ln -s /etc/confluent/docker/zookeeper-server-start /usr/local/bin/; \
+    ln -s etc/confluent/zookeeper.properties /zookeeper.properties; \
+    for name in cub ub; do ln -s ottla "/usr/bin/$name"; done; \
+    ln -s ../opt/kafka/bin /kafka/bin; \
     ln -s var/lib/kafka/data /.ottla; \
     ottla install-scripts /opt/kafka/bin
 

@@ -11,6 +11,8 @@ use crate::packaging::image;
 
 pub const MINIMAL: &str = concat!("docker.io/library/ottla:", env!("CARGO_PKG_VERSION"));
 pub const KAFKA: &str = concat!("docker.io/library/ottla-kafka:", env!("CARGO_PKG_VERSION"));
+/// For the modules of Testcontainers that take the tag for Confluent's version.
+const CONFLUENT: &str = "docker.io/library/ottla-confluent:8.0.0";
 const BASE: &str = "localhost/base";
 /// Stands in for Debian's image, with the packages that the Dockerfile would install.
 const BOOTSTRAP: [&str; 3] = ["--variant=essential", "--include=busybox,netcat-openbsd", "bookworm"];
@@ -28,7 +30,7 @@ pub fn build(context: &Context, engine: &Engine) -> Result<()> {
     engine.podman(&["load", "--input", &archive.to_string_lossy()])?;
 
     let mut build = engine.command("podman");
-    build.args(["build", "--pull-never", "--network=host", "--tag", KAFKA]);
+    build.args(["build", "--pull-never", "--network=host", "--tag", KAFKA, "--tag", CONFLUENT]);
     build
         .arg(format!("--build-arg=BASE_IMAGE={BASE}"))
         .arg(context.root().join("examples/containers/images"));

@@ -8,17 +8,17 @@ use super::images::{KAFKA, MINIMAL};
 use crate::harness::context::Context;
 use crate::harness::yaml;
 
-const NAME: &str = "kafka";
+pub const NAME: &str = "kafka";
 const RUN: [&str; 6] = ["run", "--detach", "--pull=never", "--publish=127.0.0.1:9092:9092", "--name", NAME];
 const VOLUME: &str = "--volume=data:/var/lib/kafka/data";
 
-fn start(engine: &Engine, arguments: &[&str]) -> Result<()> {
+pub fn start(engine: &Engine, arguments: &[&str]) -> Result<()> {
     engine.podman(&[&RUN, arguments].concat())?;
     engine.wait_for_nodes()
 }
 
 /// Sends a signal to process 1, checks the exit code, and removes the container.
-fn stop(engine: &Engine, signal: &str, expected: &str) -> Result<()> {
+pub fn stop(engine: &Engine, signal: &str, expected: &str) -> Result<()> {
     engine.podman(&["kill", "--signal", signal, NAME])?;
     let code = engine.podman(&["wait", NAME])?;
     ensure!(code == expected, "the exit code after SIG{signal} is {code}, not {expected}");
@@ -88,6 +88,8 @@ pub fn scripts(engine: &Engine) -> Result<()> {
         ("bash", "</dev/tcp/localhost/9092 && echo open", "open"),
         ("sh", "false &>/dev/null || echo failed", "failed"),
         ("sh", "test -w /bitnami && ls /opt/bitnami/kafka/bin", "kafka-topics.sh"),
+        ("sh", "cub kafka-ready -b localhost:9092 1 60 && echo ready", "ready"),
+        ("sh", "! ub kafka-ready 2 1 -b localhost:9092 2>&1", "did not report 2 brokers"),
         ("sh", "netstat -ltn", ":9092"),
         ("sh", "ps", "ottla-broker"),
         ("sh", "cat /opt/kafka/config/server.properties", "process.roles"),
