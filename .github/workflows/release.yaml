@@ -1,4 +1,4 @@
-# Publishes the tarballs, images and chart of a tag. See docs/internals/releasing.md.
+# Publishes the tarballs, wheels, images and chart of a tag. See docs/internals/releasing.md.
 name: Release
 on:
   push:
@@ -41,6 +41,11 @@ jobs:
         sed -i "s|repository: docker.io/library/ottla$|repository: ghcr.io/${GITHUB_REPOSITORY,,}|" charts/ottla/values.yaml
         grep 'repository: ghcr.io/' charts/ottla/values.yaml
     - run: cargo dist
+    - name: Try the wheel
+      run: |
+        python3 -m venv "$RUNNER_TEMP/venv"
+        "$RUNNER_TEMP/venv/bin/pip" install dist/*.whl -r e2e/wheel/requirements.txt
+        "$RUNNER_TEMP/venv/bin/pytest" examples/pytest
     - name: Build and try the image that replaces Kafka's
       run: |
         minimal=$(docker load --input "dist/ottla-$VERSION-$ARCH-image.tar" | sed -n 's/^Loaded image: //p')

@@ -1,4 +1,4 @@
-//! What a release contains: the image, the tarball, the chart and the JSON Schemas.
+//! What a release contains: the image, the tarball, the wheel, the chart and the JSON Schemas.
 
 pub mod dist;
 pub mod image;
@@ -6,3 +6,5 @@ pub mod index;
 pub mod previous;
 pub mod schemas;
 pub mod tag;
+pub mod wheel;
+mod zip;

@@ -6,15 +6,15 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use flate2::Compression;
 
-use super::{image, schemas, tag};
+use super::{image, schemas, tag, wheel};
 use crate::harness::archive::Archive;
 use crate::harness::context::Context;
 use crate::harness::oci::{gzip, sha256};
 use crate::harness::programs::Build;
 use crate::harness::yaml;
 
-const VERSION: &str = env!("CARGO_PKG_VERSION");
-const ARCH: &str = std::env::consts::ARCH;
+pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
+pub(super) const ARCH: &str = std::env::consts::ARCH;
 pub const CHECKSUMS: &str = "SHA256SUMS";
 /// The name of `Chart.yaml` in the packaged chart.
 pub const CHART_METADATA: &str = "ottla/Chart.yaml";
@@ -26,6 +26,7 @@ pub struct Release {
     pub tarball: PathBuf,
     pub image: PathBuf,
     pub chart: PathBuf,
+    pub wheel: PathBuf,
     /// The JSON Schemas of the resources.
     pub schemas: PathBuf,
     /// The tag of the image, which is the chart's `appVersion`.
@@ -34,8 +35,8 @@ pub struct Release {
 
 /// Runs the subcommand `dist`.
 pub fn command(context: &Context, dir: &Path) -> Result<()> {
-    let Release { tarball, image, chart, schemas, tag } = write(context, dir)?;
-    for file in [tarball, image, chart, schemas, dir.join(CHECKSUMS)] {
+    let Release { tarball, image, chart, wheel, schemas, tag } = write(context, dir)?;
+    for file in [tarball, image, chart, wheel, schemas, dir.join(CHECKSUMS)] {
         println!("{:>6.1} MB  {}", fs::metadata(&file)?.len() as f64 / 1e6, file.display());
     }
     println!("Push the image with the tag {tag}, which the chart installs.");
@@ -50,6 +51,7 @@ pub fn write(context: &Context, dir: &Path) -> Result<Release> {
         tarball: dir.join(format!("{}.tar.gz", tarball_directory())),
         image: dir.join(format!("ottla-{VERSION}-{ARCH}-image.tar")),
         chart: package_chart(context, &tag, dir)?,
+        wheel: wheel::write(context, dir)?,
         schemas: package_schemas(context, dir)?,
         tag,
     };
@@ -57,7 +59,7 @@ pub fn write(context: &Context, dir: &Path) -> Result<Release> {
     write_tarball(context, &release.tarball)?;
 
     let mut checksums = String::new();
-    for file in [&release.tarball, &release.image, &release.chart, &release.schemas] {
+    for file in [&release.tarball, &release.image, &release.chart, &release.wheel, &release.schemas] {
         checksums += &format!("{}  {}\n", sha256(&read(file)?), file_name(file)?);
     }
 
@@ -132,15 +134,15 @@ fn add_directory(archive: &mut Archive, dir: &Path, name_in_archive: &str) -> Re
     Ok(())
 }
 
-fn file_name(path: &Path) -> Result<&str> {
+pub(super) fn file_name(path: &Path) -> Result<&str> {
     let name = path.file_name().and_then(|name| name.to_str());
     name.with_context(|| format!("the file name of {} is not UTF-8: rename it", path.display()))
 }
 
-fn read(path: &Path) -> Result<Vec<u8>> {
+pub(super) fn read(path: &Path) -> Result<Vec<u8>> {
     fs::read(path).with_context(|| format!("cannot read {}", path.display()))
 }
 
-fn write_file(path: &Path, content: &[u8]) -> Result<()> {
+pub(super) fn write_file(path: &Path, content: &[u8]) -> Result<()> {
     fs::write(path, content).with_context(|| format!("cannot write {}", path.display()))
 }
