@@ -70,6 +70,7 @@ test("a MirrorMaker 2 link owns its prefix whether or not a worker reports it", 
 
 test("a shared time in a repeated hour stays, and a record's link keeps uncommitted records", async (t) => {
   const page = await visit(t, `${url}/#/shop/topics/payments?from=time&at=1793514600000`, { timezoneId: "America/New_York" });
+  await page.getByRole("button", { name: "Options" }).click();
   await page.getByLabel("Partition").fill("0");
   await page.keyboard.press("Enter");
   await page.waitForURL(/partition=0/);

@@ -53,6 +53,8 @@ test("a healthy link has no amber banner, and the overview says how to connect",
   await inspectBothWidths(page, "healthy-link");
 
   await page.goto(`${url}/#/shop/overview`);
+  await page.getByText("2 parts could not be checked").click();
+  await shows(page, "Cannot check link default.dr: its workers report to its target");
   await page.getByRole("button", { name: "Connect a client…" }).click();
   const [program, ...args] = (await page.locator("dialog pre").innerText()).split(" ");
   assert.equal(program, "ottla");

@@ -155,6 +155,7 @@ fn for_disks(observed: &Observed<'_>) -> Vec<Problem> {
             Err(cause) => problems.push(Problem::unread(Area::Disks, "the disks", cause)),
         }
     }
+    problems.extend(for_nearly_full(observed.log_dirs));
     problems
 }
 
@@ -167,20 +168,34 @@ pub(super) fn for_log_dir(broker: NodeId, dir: &LogDir) -> Option<Problem> {
         return Some(problem(Severity::Error, "LogDirOffline", "offline; the broker's log has the cause"));
     }
 
-    let total_bytes = i128::from(dir.total_bytes.filter(|bytes| *bytes > 0)?);
-    let usable_bytes = dir.usable_bytes?;
-    let used_percent = (total_bytes - i128::from(usable_bytes)) * 100 / total_bytes;
-    if usable_bytes < USABLE_BYTES_MIN {
-        Some(problem(Severity::Critical, "VolumeFull", "full, so writes fail there; free or add disk space"))
-    } else if used_percent >= NEARLY_FULL_PERCENT {
-        Some(problem(
-            Severity::Warning,
-            "VolumeNearlyFull",
-            &format!("on a disk that is {used_percent}% full"),
-        ))
-    } else {
-        None
+    let is_full = dir.total_bytes? > 0 && dir.usable_bytes? < USABLE_BYTES_MIN;
+    is_full.then(|| {
+        problem(Severity::Critical, "VolumeFull", "full, so writes fail there; free or add disk space")
+    })
+}
+
+/// One warning for all brokers, since their disks fill up together, and on a laptop are the same.
+pub(super) fn for_nearly_full(log_dirs: &LogDirs) -> Option<Problem> {
+    let mut brokers = BTreeSet::new();
+    let mut highest_percent = None;
+    for (id, dirs) in log_dirs {
+        let percent = dirs.iter().flatten().filter_map(used_percent).max();
+        if percent >= Some(NEARLY_FULL_PERCENT) {
+            brokers.insert(*id);
+            highest_percent = highest_percent.max(percent);
+        }
     }
+
+    let subject = with_verb(&brokers, "has a disk that is", "have disks that are up to");
+    let message = format!("{subject} {}% full", highest_percent?);
+    Some(Problem::new(Severity::Warning, Area::Disks, "VolumeNearlyFull", message))
+}
+
+/// `None` if it is unknown, or the directory is already full.
+fn used_percent(dir: &LogDir) -> Option<i128> {
+    let total_bytes = i128::from(dir.total_bytes.filter(|bytes| *bytes > 0)?);
+    let usable_bytes = i128::from(dir.usable_bytes.filter(|bytes| *bytes >= USABLE_BYTES_MIN)?);
+    Some((total_bytes - usable_bytes) * 100 / total_bytes)
 }
 
 fn for_bucket(tiering: &Tiering) -> Option<Problem> {

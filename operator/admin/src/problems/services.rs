@@ -9,6 +9,7 @@ use client::{Client, ClientError, ListedGroup, Metadata, OffsetKind};
 use env::Env;
 use futures::future::{join_all, join3};
 use futures::{StreamExt, stream};
+use plan::Reason;
 use plan::connectors::Live;
 use plan::groups::QUEUE_TOPIC_KEY;
 
@@ -208,15 +209,15 @@ async fn read_workers<E: Env>(client: &Client<E>, group: &ListedGroup, search: &
 /// The exception is left out, since its message may quote a record or a password.
 fn for_connector(group: &str, live: &Live) -> Option<Problem> {
     let name = &live.info.name;
-    let problem = |reason, state: &str| {
+    let problem = |state: &str| {
         let message =
             format!("connector {name} of {group} has {state}; `ottla connectors describe` shows why");
-        Problem::new(Severity::Error, Area::Connectors, reason, message).named(name)
+        Problem::new(Severity::Error, Area::Connectors, Reason::ConnectorFailed.as_str(), message).named(name)
     };
     if live.state() == "FAILED" {
-        return Some(problem("ConnectorFailed", "failed"));
+        return Some(problem("failed"));
     }
 
     let failed_count = live.tasks().iter().filter(|task| task.state == "FAILED").count();
-    (failed_count > 0).then(|| problem("TaskFailed", &counted(failed_count, "failed task")))
+    (failed_count > 0).then(|| problem(&counted(failed_count, "failed task")))
 }

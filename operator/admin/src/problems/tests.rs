@@ -49,7 +49,9 @@ fn a_disk_affects_the_health_once_it_is_full_or_offline() {
             is_cordoned: false,
             replicas: Vec::new(),
         };
-        assert_eq!(brokers::for_log_dir(NodeId(1), &dir).map(|problem| problem.severity), expected);
+        let failure = brokers::for_log_dir(NodeId(1), &dir);
+        let warning = brokers::for_nearly_full(&[(NodeId(1), Ok(vec![dir]))].into());
+        assert_eq!(failure.xor(warning).map(|problem| problem.severity), expected);
     }
 }
 

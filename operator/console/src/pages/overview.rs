@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use admin::objects::items;
-use admin::problems::{Problem, Severity};
+use admin::problems::{Area, Problem, Severity};
 use admin::{backup, counted};
 use serde_json::{Value, json};
 
@@ -69,9 +69,11 @@ fn health(snapshot: &Snapshot, problems: &[Problem]) -> Value {
         return json!({"level": level, "message": worst.message});
     }
 
-    let is_complete = problems.iter().all(|problem| problem.severity != Severity::NotChecked);
+    // Many a laptop's disk is nearly full, and its cluster is fine.
+    let is_clear =
+        problems.iter().all(|problem| problem.area == Area::Disks && problem.severity == Severity::Warning);
     json!({
-        "level": if is_complete { "good" } else { "info" },
+        "level": if is_clear { "good" } else { "info" },
         "message": format!("All partitions are in sync on {}.", counted(snapshot.brokers.len(), "broker")),
     })
 }

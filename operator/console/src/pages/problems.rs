@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use admin::connect::Storage;
-use admin::objects::Objects;
+use admin::objects::{Objects, names_cluster};
 use admin::problems::resources::Declared;
-use admin::problems::{self, Problem};
+use admin::problems::{self, Area, Problem};
 use admin::unread::{Unread, within};
 use client::Quorum;
 use tokio::sync::Mutex;
@@ -47,7 +47,23 @@ pub async fn all(call: &Call<'_>, snapshot: &Snapshot, declared: Declared) -> Ve
         quorum: &checks.quorum,
     });
 
-    declared.merge([broker_problems, checks.services].concat())
+    declared.merge([broker_problems, checks.services, outgoing_links(call).await].concat())
+}
+
+/// Under `ottla up` a link has no status, so its source knows only that it exists.
+async fn outgoing_links(call: &Call<'_>) -> Vec<Problem> {
+    let Some((resources, cluster)) = call.resources() else { return Vec::new() };
+    if resources.is_kubernetes() || *call.session.may_describe_cluster.lock() != Some(true) {
+        return Vec::new();
+    }
+
+    let cause = Unread::Unsupported("its workers report to its target; see that cluster".to_owned());
+    let links = resources.list(ObjectKind::Link, cluster).await;
+    let outgoing =
+        links.iter().flatten().filter(|link| names_cluster(link, &link["spec"]["source"], cluster));
+    outgoing
+        .map(|link| Problem::unread(Area::Links, &format!("link {}", super::links::id(link)), &cause))
+        .collect()
 }
 
 async fn check(call: &Call<'_>, snapshot: &Snapshot, declared: &[Storage]) -> Checks {

@@ -38,7 +38,7 @@ export function copyButton(label, text) {
 
 /**
  * @param {string} text
- * @returns {HTMLElement[]} Text whose lines do not wrap, with a button that copies it.
+ * @returns {HTMLElement[]} Preformatted text, with a button that copies it.
  */
 export function copyableLines(text) {
   return [h("pre", { class: "lines", tabindex: 0 }, text), h("div", {}, copyButton("Copy", async () => text))];

@@ -3,12 +3,14 @@
 import { copyableLines } from "../../lib/clipboard.js";
 import { h } from "../../lib/dom.js";
 import { checkField, openDialog, openExplanation, submit } from "../../lib/forms.js";
-import { code } from "../../lib/widgets.js";
+import { code, notice } from "../../lib/widgets.js";
 
 /** @import { Content } from "../../lib/dom.js" */
 /** @import { View } from "../../lib/view.js" */
 /** @import { Connector } from "./state.js" */
 /** @typedef {{label: string, action: string, state: string, effect: string}} StateChange */
+
+const ANNOUNCEMENT_MS = 8000;
 
 /** @type {StateChange} */
 const PAUSE = { label: "Pause", action: "pause", state: "Paused", effect: "Its tasks copy no records until it is resumed." };
@@ -40,11 +42,21 @@ async function request(view, { connect, name }, action) {
   view.refresh();
 }
 
+/** @type {(text: string) => void} A restart can be over before the next refresh, and would seem not to have happened. */
+function announce(text) {
+  const element = h("div", { role: "status" }, notice("info", text));
+  document.querySelector("main > .heading")?.after(element);
+  setTimeout(() => element.remove(), ANNOUNCEMENT_MS);
+}
+
 /** @type {(view: View, connector: Connector) => void} */
 function openRestart(view, connector) {
   const hasFailed = connector.stored?.hasFailed;
   const onlyFailed = h("input", { type: "checkbox", checked: hasFailed });
-  const restart = () => request(view, connector, onlyFailed.checked ? "restartFailed" : "restart");
+  const restart = async () => {
+    await request(view, connector, onlyFailed.checked ? "restartFailed" : "restart");
+    announce(`Requested the restart of ${connector.name}.`);
+  };
   const effect = h("p", {}, "The tasks continue from their committed offsets, so they may copy some records again.");
   openDialog(`Restart ${connector.name}`, submit("Restart"), restart, effect, hasFailed && checkField("Only what has failed", onlyFailed));
 }
