@@ -13,6 +13,7 @@ pub mod compat;
 pub mod conda;
 pub mod console;
 pub mod context;
+pub mod cross;
 pub mod exactly_once;
 pub mod go;
 pub mod http;

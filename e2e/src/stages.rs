@@ -11,6 +11,7 @@ mod agent;
 mod alerts;
 mod all_features;
 mod answers_oracle;
+mod arm;
 mod audit;
 mod backup;
 mod backup_kubernetes;
@@ -63,6 +64,7 @@ mod kerberos_migration;
 mod kubernetes;
 mod layering;
 mod listeners;
+mod macos;
 mod memory_limits;
 mod migration;
 mod mirror;
@@ -113,6 +115,7 @@ mod up;
 mod upgrades;
 mod users;
 mod wan;
+mod wheel;
 
 use std::time::Instant;
 

@@ -1,5 +1,5 @@
-//! What the command line reads: the files of `ottla reassign`, the lines of `ottla produce`, and the cursors,
-//! conditions and texts of the console.
+//! What the command line reads: the files of `ottla reassign`, the lines of `ottla produce`, the formats of
+//! `ottla consume`, and the cursors, conditions and texts of the console.
 
 #![no_main]
 
@@ -17,12 +17,17 @@ mod console {
     pub mod json_text;
     pub mod text;
 }
+#[path = "../../../operator/cli/src/escapes.rs"]
+mod escapes;
 #[allow(dead_code)]
 #[path = "../../../operator/cli/src/reassign/format.rs"]
 mod format;
 #[allow(dead_code)]
 #[path = "../../../operator/cli/src/produce/lines.rs"]
 mod lines;
+#[allow(dead_code)]
+#[path = "../../../operator/cli/src/consume/template.rs"]
+mod template;
 #[allow(dead_code)]
 #[path = "../../../broker/credentials/src/text.rs"]
 mod text;
@@ -54,6 +59,7 @@ fn browse(input: &[u8]) {
 
 fuzz_target!(init: seeds::cli_input(), |input: &[u8]| {
     browse(input);
+    _ = String::from_utf8_lossy(input).parse::<template::Template>();
     assert_eq!(split(input, 3), split(input, 4096));
     if let Ok(cursor) = String::from_utf8_lossy(input).parse::<console::cursor::Cursor>() {
         assert_eq!(cursor.to_string().parse(), Ok(cursor));

@@ -50,7 +50,7 @@ impl<'a> Lab<'a> {
     fn command(&self, manifest: &str) -> Result<Command> {
         let file = self.dir.join("cluster.yaml");
         fs::write(&file, manifest)?;
-        let mut command = up(self.context, &file, &self.dir.join("data"))?;
+        let mut command = up(self.context, &file, &self.dir.join(".ottla"))?;
         command.args(["--free-ports", "--ready-timeout=60s", "--kafka-home"]).arg(&self.dir);
         command.env("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1").env("NO_PROXY", "127.0.0.1");
         Ok(command)
@@ -127,6 +127,11 @@ fn example(context: &Context) -> Result<()> {
     ensure!(up.text("/connects/0/connectors/0/ready")? == "true", "{}", up.text("/connects")?);
     lab.wait_for_lines(&up, "one\ntwo\n")?;
     expect(&lab.connectors(&up, "list", "")?, 0, "1/1")?;
+
+    let mut without_url = Command::new(context.cli()?);
+    without_url.args(["connectors", "list"]).current_dir(&lab.dir);
+    expect(&process::run("connectors list", &mut without_url, LIMIT)?, 0, "1/1")?;
+
     expect(&lab.connectors(&up, "plugins", "")?, 0, "FileStreamSinkConnector")?;
     expect(&lab.connectors(&up, "describe no/such", "")?, 1, "has no connector 'no/such'")?;
     expect(&lab.connectors(&up, "restart lines --task 7", "")?, 1, "has no task 7")?;

@@ -6,7 +6,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::scenarios::lab::{LIMIT, Lab, status, text};
+use super::scenarios::lab::{LIMIT, Lab, NAMESPACE, status, text};
 use super::scenarios::runner::{self, INSTALL, Scenario, extra, scenario};
 use super::scenarios::secure::entry;
 use crate::harness::context::Context;
@@ -23,6 +23,7 @@ const SCENARIOS: &[Scenario] = &[
     INSTALL,
     scenario("enabling the registry restarts no broker", enabled),
     scenario("a user's Secret registers a schema at one replica and reads it at the other", serves),
+    scenario("a profile from that Secret reaches the brokers and the registry through kubectl", profile),
     scenario("a user with a certificate reaches it through a node port, and its Ingress is valid", exposed),
     scenario("a killed replica returns, and the other serves meanwhile", killed),
     extra("the replicas follow a renewal of all certificates without a restart", renewed),
@@ -92,6 +93,36 @@ fn serves(lab: &Lab) -> Result<()> {
     let denied = call_as_user(lab, &first, "/subjects/other-value/versions", &["--data", &body("int")])?;
     ensure!(denied["error_code"] == 40301, "without the right: {denied}");
     Ok(())
+}
+
+fn profile(lab: &Lab) -> Result<()> {
+    let config = lab.context.scratch("profiles")?;
+    let ottla = |line: &str, input: &str| -> Result<String> {
+        let mut command = crate::harness::console::ottla_with_kubectl(lab.context, lab.kubernetes)?;
+        command.args(line.split(' ')).env("XDG_CONFIG_HOME", &config);
+        Ok(process::run_with_input(line, &mut command, process::input(input)?, LIMIT)?.success(line)?.stdout)
+    };
+
+    lab.apply(
+        "apiVersion: ottla.dev/v1alpha1\nkind: KafkaTopic\nmetadata: {name: orders}\nspec: {cluster: main}",
+    )?;
+    lab.wait_ready("kafkatopic/orders")?;
+    ottla(&format!("profiles create staging --from-user {USER} --namespace {NAMESPACE} --use"), "")?;
+
+    ottla("produce orders --value-schema latest", "42\n")?;
+    let read = ottla("consume orders --from-beginning --exit-at-end --decode", "")?;
+    ensure!(read == "42\n", "the topic has {read:?}");
+
+    // Its children have inherited the variable.
+    let marker = format!("XDG_CONFIG_HOME={}", config.display());
+    let is_child = |entry: std::fs::DirEntry| {
+        std::fs::read_to_string(entry.path().join("environ"))
+            .is_ok_and(|variables| variables.contains(&marker))
+    };
+    process::wait_for_slowly("every kubectl port-forward to exit", LIMIT, || {
+        Ok((!std::fs::read_dir("/proc")?.flatten().any(is_child)).then_some(()))
+    })?;
+    lab.kubectl(&["delete", "kafkatopic/orders"]).map(drop)
 }
 
 fn exposed(lab: &Lab) -> Result<()> {

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::process::{Command, Output};
 
-const COMMANDS: [&str; 77] = [
+const COMMANDS: [&str; 83] = [
     "",
     "topics",
     "topics create",
@@ -78,6 +78,12 @@ const COMMANDS: [&str; 77] = [
     "storage random-uuid",
     "dump-log",
     "up",
+    "down",
+    "profiles",
+    "profiles create",
+    "profiles list",
+    "profiles use",
+    "profiles delete",
     "example",
     "status",
     "report",
@@ -86,7 +92,7 @@ const COMMANDS: [&str; 77] = [
     "completion",
 ];
 
-const INVALID_COMMANDS: [&str; 56] = [
+const INVALID_COMMANDS: [&str; 64] = [
     "consume orders --partition -1",
     "topics create --topic orders",
     "topics create orders --nonsense",
@@ -143,6 +149,14 @@ const INVALID_COMMANDS: [&str; 56] = [
     "topics list -b PLAINTEXT://:9092",
     "example quickstrat",
     "up -f /nonexistent/cluster.yaml",
+    "up -d -f .",
+    "down",
+    "consume orders --format %z",
+    "consume orders --format %v{json}",
+    "consume orders --where amount>",
+    "topics list --profile ../x",
+    "topics list --sasl-username shop",
+    "topics list --tls-ca /dev/zero",
 ];
 
 fn ottla(dir: &Path, arguments: &[&str]) -> Output {
@@ -239,7 +253,11 @@ fn an_unreachable_cluster_is_a_timeout() {
     let output = ottla(dir.path(), &["topics", "list", "-b", "127.0.0.1:1", "--request-timeout", "2s"]);
     assert_eq!(output.status.code(), Some(124));
     let line = text(&output.stderr);
-    assert!(line.contains("cannot connect to 127.0.0.1:1") && line.contains("; try: ottla "), "{line}");
+    assert!(
+        line.contains("cannot connect to 127.0.0.1:1") && line.ends_with("; try: ottla up -d\n"),
+        "{line}"
+    );
+    assert!(line.lines().next().unwrap().ends_with("to start a cluster: ottla up -d"), "{line}");
 }
 
 #[test]
@@ -319,5 +337,16 @@ fn completion_is_generated_for_every_shell() {
         let output = ottla(dir.path(), &["completion", shell]);
         assert_eq!(output.status.code(), Some(0), "{shell}");
         assert!(text(&output.stdout).contains("reset-offsets"), "{shell}");
+    }
+}
+
+#[test]
+fn singular_nouns_and_version_work() {
+    let dir = tempfile::tempdir().unwrap();
+    let printed = |line: &str| ottla(dir.path(), &Vec::from_iter(line.split(' ')));
+
+    assert_eq!(printed("version"), printed("--version"));
+    for noun in ["topic", "group", "schema", "user", "acl", "node", "connector", "profile", "backup"] {
+        assert_eq!(printed(&format!("{noun} list --help")), printed(&format!("{noun}s list --help")));
     }
 }

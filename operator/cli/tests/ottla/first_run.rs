@@ -1,93 +1,12 @@
 //! A newcomer's first run, with real processes: `ottla` installed alone, which then is every program that it starts.
 
 use std::fs::{self, File};
-use std::io::{BufRead, BufReader, Write};
-use std::path::PathBuf;
-use std::process::{Child, Command, Output, Stdio};
+use std::io::{BufRead, BufReader};
+use std::process::Command;
 
-use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
-/// A directory with only `ottla`, which is also the working directory and the whole `PATH`.
-struct Home(tempfile::TempDir);
-
-/// A running `ottla up`. Its children stop when it is killed.
-struct Up {
-    child: Child,
-    ready: Value,
-}
-
-impl Home {
-    fn new() -> Self {
-        let home = Self(tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap());
-        // A file that this process had open for writing could still be open in a child of another test, and not start.
-        assert!(
-            Command::new("cp")
-                .arg(env!("CARGO_BIN_EXE_ottla"))
-                .arg(home.path("ottla"))
-                .status()
-                .unwrap()
-                .success()
-        );
-        home
-    }
-
-    fn path(&self, name: &str) -> PathBuf {
-        self.0.path().join(name)
-    }
-
-    fn command(&self, line: &str) -> Command {
-        let mut words = line.split(' ');
-        let mut command = Command::new(self.path(words.next().unwrap()));
-        command.args(words).current_dir(&self.0).env_clear().env("PATH", self.0.path());
-        command.env("TMPDIR", self.0.path()).stdout(Stdio::piped());
-        command
-    }
-
-    fn output(&self, line: &str, input: &str) -> Output {
-        let mut child = self.command(line).stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-        child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
-        child.wait_with_output().unwrap()
-    }
-
-    fn run(&self, line: &str, input: &str) -> String {
-        let output = self.output(line, input);
-        assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
-        String::from_utf8(output.stdout).unwrap()
-    }
-
-    fn up(&self, example: &str) -> Up {
-        fs::write(self.path("cluster.yaml"), self.run(&format!("ottla example {example}"), "")).unwrap();
-        let mut command = self.command("ottla up -f cluster.yaml --free-ports --ready-timeout 120s -o json");
-        let child = command.stderr(File::create(self.path("notes")).unwrap()).spawn().unwrap();
-        let mut up = Up { child, ready: Value::Null };
-        let mut line = String::new();
-        BufReader::new(up.child.stdout.take().unwrap()).read_line(&mut line).unwrap();
-        up.ready = serde_json::from_str(&line).unwrap_or_else(|_| panic!("{}", self.notes()));
-        up
-    }
-
-    fn notes(&self) -> String {
-        fs::read_to_string(self.path("notes")).unwrap()
-    }
-}
-
-impl Up {
-    fn text(&self, pointer: &str) -> &str {
-        self.ready.pointer(pointer).and_then(Value::as_str).unwrap()
-    }
-
-    fn stop(mut self) {
-        kill_process(Pid::from_child(&self.child), Signal::TERM).unwrap();
-        assert!(self.child.wait().unwrap().success());
-    }
-}
-
-impl Drop for Up {
-    fn drop(&mut self) {
-        let _ = self.child.kill().and_then(|()| self.child.wait());
-    }
-}
+use crate::home::{Home, Up};
 
 #[test]
 fn records_survive_a_restart() {
@@ -117,8 +36,10 @@ fn a_share_group_accepts_only_what_was_printed() {
     run("groups reset-offsets workers --share --topic jobs --to-earliest --execute");
 
     let consume = "consume jobs --share-group workers --timeout 60s";
-    let full = File::options().write(true).open("/dev/full").unwrap();
-    assert_eq!(home.command(&line(consume)).stdout(full).output().unwrap().status.code(), Some(1));
+    if cfg!(target_os = "linux") {
+        let full = File::options().write(true).open("/dev/full").unwrap();
+        assert_eq!(home.command(&line(consume)).stdout(full).output().unwrap().status.code(), Some(1));
+    }
 
     // More runs than the delivery limit, which would archive records that were acquired and not printed.
     for number in 0..6 {
@@ -232,4 +153,31 @@ fn the_demo_keeps_serving_if_asked_and_then_removes_its_data() {
     assert_eq!(read.lines().count(), 100);
     demo.stop();
     assert_eq!(fs::read_dir(&home.0).unwrap().count(), 1);
+}
+
+/// These are the system calls of macOS. Each set must respect the other's lock, and read its files.
+#[test]
+fn the_portable_calls_serve_the_same_directory() {
+    let home = Home::new();
+    let command = |is_portable: bool| {
+        let mut command = home.command("ottla up --free-ports");
+        command.envs(is_portable.then_some(("OTTLA_PORTABLE_CALLS", "1")));
+        command
+    };
+
+    let lines: String = (0..20_000).map(|number| format!("{number:0100}\n")).collect();
+    for (earlier_runs, is_portable) in [true, false, true].into_iter().enumerate() {
+        let up = home.start(command(is_portable));
+        let refused = command(!is_portable).output().unwrap();
+        assert!(
+            String::from_utf8_lossy(&refused.stderr).contains("another 'ottla up' is using"),
+            "{refused:?}"
+        );
+
+        let bootstrap = up.text("/bootstrap");
+        home.run(&format!("ottla produce greetings --partition 0 -b {bootstrap}"), &lines);
+        let read = home.run(&format!("ottla consume greetings -B -e -b {bootstrap}"), "");
+        assert!(read == lines.repeat(earlier_runs + 1), "the records differ");
+        assert!(home.errors("ottla down", 0).contains("stopped quickstart"));
+    }
 }

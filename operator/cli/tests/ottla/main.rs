@@ -1,8 +1,12 @@
 //! The program `ottla`, as a user runs it.
 
 mod command_line;
+mod consume;
 mod first_run;
+mod home;
 mod manifests;
+mod profiles;
 mod start;
 mod storage_format;
 mod timeouts;
+mod up_and_down;
