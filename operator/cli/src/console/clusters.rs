@@ -125,6 +125,8 @@ impl Clusters {
 
         if !self.login {
             let client = connect.client(env.clone())?;
+            // Until a client has metadata, it reports that it is still waiting for the brokers.
+            client.refresh().await?;
             let found = client.describe_cluster().await?.cluster_id;
             let expected = text(&cluster["status"]["clusterId"]);
             if !cluster.is_null() && found != expected {
