@@ -5,7 +5,7 @@
 //! [`ConsumerConfig::commit_interval`], before a rebalance revokes partitions, and by [`Consumer::close`]. A group
 //! therefore processes each record at least once, and never commits a record that was not processed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use env::Env;
@@ -58,8 +58,6 @@ pub struct Consumer<E: Env> {
     commit_at: Option<Instant>,
     /// Set by [`Consumer::committing_starts`].
     commits_starts: bool,
-    /// The start offsets that it has chosen since [`Consumer::take_starts`].
-    starts: BTreeMap<TopicPartition, Offset>,
 }
 
 impl<E: Env> Consumer<E> {
@@ -85,7 +83,6 @@ impl<E: Env> Consumer<E> {
             stored: BTreeMap::new(),
             commit_at: None,
             commits_starts: false,
-            starts: BTreeMap::new(),
         }
     }
 
@@ -115,14 +112,11 @@ impl<E: Env> Consumer<E> {
 
     /// Makes a member commit where it starts in each partition without a committed offset, before it returns any record.
     /// Otherwise the group's next member chooses a start again, and at the end of the log it skips what has arrived since.
+    ///
+    /// If the group already reads the topic, such a partition has been added, and starts at its first record.
     #[must_use]
     pub fn committing_starts(self) -> Self {
         Self { commits_starts: true, ..self }
-    }
-
-    /// The offsets that [`Self::committing_starts`] has chosen since the last call.
-    pub fn take_starts(&mut self) -> BTreeMap<TopicPartition, Offset> {
-        std::mem::take(&mut self.starts)
     }
 
     /// The assigned partitions.
@@ -233,6 +227,14 @@ impl<E: Env> Consumer<E> {
         }
 
         let Some(member) = &mut self.member else { return Ok(()) };
+
+        // This precedes the join, so that it has no start which another member of the same generation commits.
+        let mut known_topics = BTreeSet::new();
+        if self.commits_starts {
+            let committed = self.client.fetch_offsets(&self.group_id, None).await?;
+            known_topics.extend(committed.into_keys().map(|partition| partition.topic));
+        }
+
         let assignment = member.join().await?;
         tracing::debug!(group = self.group_id, generation = assignment.generation, "joined the group");
         if assignment.partitions.is_empty() {
@@ -245,8 +247,10 @@ impl<E: Env> Consumer<E> {
             match committed.get(&partition) {
                 Some(commit) => self.fetcher.assign(partition, commit.offset),
                 None => {
-                    self.fetcher.assign_spec(partition.clone(), self.config.start);
-                    uncommitted.insert(partition, self.config.start);
+                    let is_added = known_topics.contains(&partition.topic);
+                    let start = if is_added { OffsetSpec::Earliest } else { self.config.start };
+                    self.fetcher.assign_spec(partition.clone(), start);
+                    uncommitted.insert(partition, start);
                 }
             }
         }
@@ -266,8 +270,7 @@ impl<E: Env> Consumer<E> {
             let Some(start) = listed?.offset else { continue };
 
             self.store(&partition, start);
-            self.fetcher.assign(partition.clone(), start);
-            self.starts.insert(partition, start);
+            self.fetcher.assign(partition, start);
         }
         self.commit().await
     }

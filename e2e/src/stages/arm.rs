@@ -62,7 +62,7 @@ fn round_trip(context: &Context, program: &Path) -> Result<()> {
 
     let start = |cli: PathBuf| {
         let mut up = Command::new(cli);
-        up.current_dir(&dir).args(["up", "--free-ports", "--ready-timeout=100s", "--output=json", "--file"]);
+        up.current_dir(&dir).args(["up", "--free-ports", "--ready-timeout=100s", "--file"]);
         Up::spawn(context, up.arg(context.root().join("examples/secure.yaml")))
     };
     let run = |name: &str, line: &str, input: &str| -> Result<String> {

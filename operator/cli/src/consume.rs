@@ -305,9 +305,6 @@ impl ConsumeLoop<'_> {
                 Ok(fetched) => fetched,
                 Err(error) => break Err(error.into()),
             };
-            if let Some(group) = self.args.group.as_deref().filter(|_| !self.args.from_beginning) {
-                start::warn_about_new_partitions(&client, group, &consumer.take_starts()).await;
-            }
             resets.check(&client, self.args.group.as_deref(), &fetched.partitions, &mut consumer).await;
 
             for partition in &fetched.partitions {

@@ -12,7 +12,7 @@ use local::running::{self, Holder};
 use rustix::io::Errno;
 use rustix::process::{Signal, kill_process};
 
-use crate::failure::{CommandError, CommandResult, note};
+use crate::failure::{self, CommandError, CommandResult, note};
 use crate::shell;
 use crate::time::parse_duration;
 
@@ -20,10 +20,14 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Stop the clusters that `ottla up` runs, and wait until they have stopped. Their data is kept.
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:
+#[command(
+    after_help = "Exit code 3: a detached cluster stopped with a warning, such as a failed last recovery point.
+
+Examples:
   ottla down
   ottla down quickstart
-  ottla down --data-dir data")]
+  ottla down --data-dir data"
+)]
 pub struct Down {
     /// Only this cluster, and those that were started with it
     cluster: Option<String>,
@@ -40,13 +44,20 @@ struct Found {
     name: String,
     dir: PathBuf,
     holder: Option<Holder>,
+    /// The size of the log of a detached `up` before the signal.
+    log_bytes: usize,
 }
 
 pub async fn run(env: Machine, args: &Down) -> CommandResult {
     let root = args.data_dir.as_deref().unwrap_or(Path::new(running::DEFAULT_DIR));
     let mut clusters = Vec::new();
     for dir in cluster_dirs(root) {
-        clusters.push(Found { name: printable(&running::cluster_name(&dir)), holder: holder(&dir)?, dir });
+        clusters.push(Found {
+            name: printable(&running::cluster_name(&dir)),
+            holder: holder(&dir)?,
+            log_bytes: read_log(&dir).len(),
+            dir,
+        });
     }
 
     let is_selected = |cluster: &&Found| args.cluster.as_ref().is_none_or(|name| *name == cluster.name);
@@ -72,6 +83,7 @@ pub async fn run(env: Machine, args: &Down) -> CommandResult {
         note(&format!("nothing to stop in {}", root.display()));
     }
 
+    let mut exit_code = 0;
     let deadline = env.now() + args.timeout;
     clusters.retain(|cluster| cluster.holder.is_some_and(|holder| signalled.contains(&holder)));
     for cluster in &clusters {
@@ -86,12 +98,26 @@ pub async fn run(env: Machine, args: &Down) -> CommandResult {
             }
             env.sleep(POLL_INTERVAL).await;
         }
+
+        for line in cluster.last_notes() {
+            note(&line);
+            if line.contains("warning: ") || line.starts_with("ottla: ") {
+                exit_code = failure::DIFFERENT;
+            }
+        }
         note(&format!("stopped {}; its data stays in {}", cluster.name, cluster.dir.display()));
     }
-    Ok(0)
+    Ok(exit_code)
 }
 
 impl Found {
+    /// What a detached `up` has printed since the signal.
+    fn last_notes(&self) -> Vec<String> {
+        let log = read_log(&self.dir);
+        let text = String::from_utf8_lossy(log.get(self.log_bytes..).unwrap_or_default());
+        text.lines().filter(|line| *line != "stopping").map(printable).collect()
+    }
+
     fn signal(&self, holder: Holder) -> Result<(), CommandError> {
         let reason = match holder {
             Holder::Hidden => "its process is outside this container; stop it where it runs".to_owned(),
@@ -113,4 +139,9 @@ fn holder(dir: &Path) -> Result<Option<Holder>, CommandError> {
             format!("ls -la {}", shell::path(&dir)),
         )
     })
+}
+
+/// An `up` in the foreground has no log, and prints to its terminal.
+fn read_log(dir: &Path) -> Vec<u8> {
+    std::fs::read(dir.join(running::LOG_FILE)).unwrap_or_default()
 }

@@ -152,15 +152,25 @@ pub async fn run(env: Machine, args: Up) -> CommandResult {
         ));
     }
 
+    // This follows the reading of the manifests, of which one may be such a descriptor.
+    if args.in_background {
+        detach::close_inherited_descriptors();
+    }
+
+    let detached_dir = &std::sync::OnceLock::new();
     let format = args.output;
     let on_event = move |event| match event {
         Event::Note(line) => note(&line),
         Event::Log(lines) => note(lines.trim_end()),
         Event::Stopping => note("stopping"),
         Event::Ready(ready) => {
+            if args.in_background {
+                detached_dir.get_or_init(|| ready.data_dir.clone());
+            }
+
             let mut summary = ready_text(&ready, format);
             if args.in_background && matches!(format, SummaryFormat::Text) {
-                summary += &format!("It runs in the background until: {stop_command}\n");
+                summary += &format!("The cluster runs in the background until: {stop_command}\n");
             }
 
             // The cluster keeps running if standard output is closed.
@@ -174,7 +184,10 @@ pub async fn run(env: Machine, args: Up) -> CommandResult {
             }
         }
     };
-    local::up(env, options, Box::pin(std::future::pending()), &on_event).await.map(|()| 0).map_err(failed)
+    local::up(env, options, Box::pin(detach::deleted(detached_dir)), &on_event)
+        .await
+        .map(|()| 0)
+        .map_err(failed)
 }
 
 /// The manifests of `--file`, if it is given.
@@ -231,7 +244,7 @@ fn ready_text(ready: &Ready, format: SummaryFormat) -> String {
         None => format!("--bootstrap-server {}", ready.bootstrap),
     };
     text += &match ready.topics.iter().find(|topic| admin::state_topics::contents(&topic.name).is_none()) {
-        Some(topic) => format!("Try: ottla consume {} {connection}; Ctrl-C stops it\n", topic.name),
+        Some(topic) => format!("Try: ottla consume {} {connection}\n", topic.name),
         None if ready.restored_from.is_some() => format!("Try: ottla topics list {connection}\n"),
         None => format!("Try: ottla topics create TOPIC {connection}\n"),
     };

@@ -16,6 +16,10 @@ use crate::diagnostics::{READY_FILE, cluster_dirs};
 pub const DEFAULT_DIR: &str = ".ottla";
 /// What a detached `up` prints after it is ready, in the first cluster's directory.
 pub const LOG_FILE: &str = "up.log";
+/// The key of the `KafkaConnect`s in a worker's status file.
+pub const CONNECTS_KEY: &str = "kafkaconnects";
+/// The key of the `KafkaConnector`s there.
+pub const CONNECTORS_KEY: &str = "kafkaconnectors";
 
 /// The process that uses a data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

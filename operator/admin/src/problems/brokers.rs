@@ -186,8 +186,8 @@ pub(super) fn for_nearly_full(log_dirs: &LogDirs) -> Option<Problem> {
         }
     }
 
-    let subject = with_verb(&brokers, "has a disk that is", "have disks that are up to");
-    let message = format!("{subject} {}% full", highest_percent?);
+    let subject = with_verb(&brokers, "has a disk with only", "have disks with as little as");
+    let message = format!("{subject} {}% available", 100 - highest_percent?);
     Some(Problem::new(Severity::Warning, Area::Disks, "VolumeNearlyFull", message))
 }
 

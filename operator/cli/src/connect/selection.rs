@@ -54,12 +54,17 @@ impl Selection {
     pub fn apply_registry_url(&self, url: Option<&str>, properties: &mut Properties) {
         let Some(url) = url.filter(|url| !url.is_empty()) else { return };
 
-        if hints::is_typed("--profile") {
-            // The option takes precedence over the variable.
-            if !hints::is_typed("--schema-registry") {
-                return;
-            }
-        } else if self.profile.is_some() && login::get(properties, "schema.registry.url") != Some(url) {
+        // Of profiles, only the default one yields to the variable.
+        let has_typed_profile = hints::is_typed("--profile");
+        let has_named_profile =
+            has_typed_profile || self.profile.is_some() && variable(PROFILE_VARIABLE).is_some();
+        if has_named_profile && !hints::is_typed("--schema-registry") {
+            return;
+        }
+
+        let is_other_registry =
+            self.profile.is_some() && login::get(properties, "schema.registry.url") != Some(url);
+        if is_other_registry && !has_typed_profile {
             let prefixes = ["schema.registry.", "basic.auth.", "bearer.auth.", "ottla.bearer.auth."];
             properties.retain(|key, _| !prefixes.iter().any(|prefix| key.starts_with(prefix)));
         }
@@ -77,8 +82,9 @@ impl Selection {
 
 /// The profile of commands that name no cluster.
 pub fn ambient_profile() -> Result<Option<String>, CommandError> {
+    // An empty variable counts: a script that failed to find its address must not fall back to another cluster.
     let has_other_variable =
-        variable(BOOTSTRAP_VARIABLE).is_some() || variable(COMMAND_CONFIG_VARIABLE).is_some();
+        [BOOTSTRAP_VARIABLE, COMMAND_CONFIG_VARIABLE].iter().any(|name| std::env::var_os(name).is_some());
     match variable(PROFILE_VARIABLE) {
         Some(_) if has_other_variable => {
             let message = format!(

@@ -117,6 +117,16 @@ impl<'a> Printer<'a> {
     ) -> Result<Decoded, CommandError> {
         let Some(decoding) = &mut self.decoding else {
             if !self.has_suggested_decoding && decoding::seems_to_have_schema(partition, record) {
+                #[cfg(feature = "console")]
+                if self.selection.is_some() && self.args.group.is_some() {
+                    let message = format!(
+                        "the value at {partition}:{} seems to have a schema, so --where cannot read it and the group would \
+                         skip it: add --decode",
+                        record.offset
+                    );
+                    return Err(CommandError::usage(message, ""));
+                }
+
                 self.has_suggested_decoding = true;
                 crate::failure::note(&format!(
                     "the values of {} seem to have a schema; --decode prints them as JSON",

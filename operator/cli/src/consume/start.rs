@@ -1,6 +1,6 @@
 //! Where `ottla consume` starts, and a warning whenever it has to continue somewhere else.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use client::{Client, Consumer, FetchedPartition, OffsetSpec, StartAt};
@@ -50,41 +50,6 @@ pub(super) async fn positions(
 /// The position of the last `count` offsets. A partition that never had as many needs no remark.
 fn before_end(range: LogRange, count: i64) -> Position {
     range.nearest(Offset(range.end.0.saturating_sub(count).max(0)))
-}
-
-/// Warns if a group that already reads a topic has started some of its partitions, such as added ones, behind their records.
-pub(super) async fn warn_about_new_partitions(
-    client: &Client<Machine>,
-    group: &str,
-    starts: &BTreeMap<TopicPartition, Offset>,
-) {
-    let skipping: Vec<_> = starts.iter().filter(|(_, start)| start.0 > 0).collect();
-    if skipping.is_empty() {
-        return;
-    }
-
-    let Some(Ok(committed)) =
-        env::timeout(client.env(), LOOKUP_LIMIT, client.fetch_offsets(group, None)).await
-    else {
-        return;
-    };
-    let read_before = committed.keys().filter(|partition| !starts.contains_key(partition));
-    let known_topics: BTreeSet<&String> = read_before.map(|partition| &partition.topic).collect();
-
-    for (partition, start) in
-        skipping.into_iter().filter(|(partition, _)| known_topics.contains(&partition.topic))
-    {
-        let selector = format!("{}:{}", partition.topic, partition.partition.0);
-        let reset = format!(
-            "ottla groups reset-offsets {} --topic {selector} --to-earliest --execute",
-            crate::shell::quote(group)
-        );
-        note(&format!(
-            "warning: the group had no offset in partition {partition}, and starts at its end offset {start}; to read the \
-             earlier records: {}",
-            crate::hints::for_this_cluster(&reset)
-        ));
-    }
 }
 
 /// Notices when the consumer has restarted a partition at its log start offset, because its position was out of range.

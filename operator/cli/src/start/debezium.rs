@@ -8,7 +8,7 @@ use model::properties::Place;
 
 use super::configuration::{ADVERTISED, Configuration, LISTENERS};
 use super::container::{Container, may_exist};
-use super::defaults::QUORUM_KEYS;
+use super::defaults::{LOG_DIR, QUORUM_KEYS};
 use super::volume::is_formatted;
 
 const ROLE: &str = "NODE_ROLE";
@@ -29,9 +29,14 @@ pub(super) fn log_dir(container: &Container, configuration: &Configuration) -> S
     format!("{}/{id}", container.get("KAFKA_DATA").unwrap_or("/kafka/data"))
 }
 
+/// The highest mount point that holds data. Users of other images mount scripts or certificates at `/kafka`.
+pub(super) fn highest_volume(container: &Container, configuration: &Configuration) -> &'static str {
+    if has_known_role(container) || configuration.replaces_zookeeper { "/kafka" } else { "/kafka/data" }
+}
+
 pub(super) fn apply(container: &Container, configuration: &mut Configuration) {
     let has_file = configuration.file.is_some() && configuration.file == file(container);
-    let id_variable = IDS.into_iter().find_map(|name| Some((name, container.get(name)?)));
+    let id_variable = id_variable(container, configuration);
     if has_file {
         // The image replaces these at every start, so the file has the address of an earlier container.
         remove_from_file(configuration, &[LISTENERS, ADVERTISED]);
@@ -51,8 +56,11 @@ pub(super) fn apply(container: &Container, configuration: &mut Configuration) {
         remove_from_file(configuration, &["log.dirs"]);
     }
 
-    let has_variable = id_variable.is_some()
-        || [ROLE, ZOOKEEPER, "ADVERTISED_HOST_NAME"].iter().any(|name| container.get(name).is_some());
+    // An id, or a role of another program, is no sign of Debezium's image unless the node has a quorum to join.
+    let has_quorum = QUORUM_KEYS.iter().any(|key| configuration.get(key).is_some());
+    let has_variable = has_known_role(container)
+        || has_quorum && (id_variable.is_some() || container.get(ROLE).is_some())
+        || [ZOOKEEPER, "ADVERTISED_HOST_NAME"].iter().any(|name| container.get(name).is_some());
     if has_file || has_variable && configuration.get("process.roles").is_none() {
         configuration.has_sample_defaults = true;
         set_roles(container, configuration);
@@ -63,6 +71,41 @@ pub(super) fn apply(container: &Container, configuration: &mut Configuration) {
                 .push("ignoring CREATE_TOPICS; create them with kafka-topics.sh".to_owned());
         }
     }
+}
+
+fn has_known_role(container: &Container) -> bool {
+    matches!(container.get(ROLE), Some("combined" | "broker" | "controller"))
+}
+
+/// The name and value of the variable with the node's id, unless it cannot be meant for this node.
+fn id_variable<'a>(
+    container: &'a Container,
+    configuration: &mut Configuration,
+) -> Option<(&'static str, &'a str)> {
+    let (name, id) = IDS.into_iter().find_map(|name| Some((name, container.get(name)?)))?;
+    if QUORUM_KEYS.iter().any(|key| configuration.get(key).is_some()) {
+        return Some((name, id));
+    }
+
+    let reason = match id.parse::<u32>() {
+        Err(_) => "it is not a number",
+        // Ottla 0.3 ignored the variable.
+        Ok(number) if number != 1 && has_volume_of_node_one(container, configuration) => {
+            "the volume belongs to node 1"
+        }
+        Ok(_) => return Some((name, id)),
+    };
+    configuration.warnings.push(format!("ignoring {name}, because {reason}"));
+    None
+}
+
+fn has_volume_of_node_one(container: &Container, configuration: &Configuration) -> bool {
+    let dirs = configuration.get("log.dirs").or(configuration.get("log.dir")).unwrap_or(LOG_DIR);
+    dirs.split(',').any(|dir| {
+        let text =
+            std::fs::read_to_string(container.path(dir.trim()).join("meta.properties")).unwrap_or_default();
+        text.lines().any(|line| line == "node.id=1")
+    })
 }
 
 fn uses_zookeeper(container: &Container) -> bool {

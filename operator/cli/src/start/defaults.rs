@@ -18,7 +18,7 @@ const INTERNAL_TOPICS: [&str; 3] = [
     "transaction.state.log.replication.factor",
     "transaction.state.log.min.isr",
 ];
-const LOG_DIR: &str = "/var/lib/kafka/data";
+pub(super) const LOG_DIR: &str = "/var/lib/kafka/data";
 
 pub(super) fn add(container: &Container, configuration: &mut Configuration) -> Result<(), ConfigError> {
     configuration.properties.retain(|key, entry| {
@@ -74,7 +74,7 @@ fn log_dir(container: &Container, configuration: &Configuration) -> String {
         ("/tmp/kafka-logs", Some("/tmp/kafka-logs")),
         ("/bitnami/kafka/data", Some("/bitnami")),
         (LOG_DIR, None),
-        (debezium_dir.as_str(), Some("/kafka")),
+        (debezium_dir.as_str(), Some(debezium::highest_volume(container, configuration))),
     ];
 
     let formatted = dirs.iter().find(|(dir, _)| is_formatted(&container.path(dir)));

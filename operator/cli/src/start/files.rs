@@ -56,6 +56,10 @@ const CRITICAL_KEYS: [(&str, &str); 8] = [
     ("allow.everyone.if.no.acl.found", "false"),
 ];
 
+/// Keys for the same setting, of which Kafka uses the first that is set.
+const SYNONYMS: [&[&str]; 2] =
+    [&["log.retention.ms", "log.retention.minutes", "log.retention.hours"], &["log.dirs", "log.dir"]];
+
 /// Which value counts if a variable and the file set the same key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Precedence {
@@ -79,6 +83,9 @@ pub(super) fn apply(container: &Container, configuration: &mut Configuration) {
 
     let files = find(container, configuration);
     if let Some((first, others)) = files.split_first() {
+        if first.path != container.path(APACHE_FILE) {
+            first.refuse_outranked_variables(configuration);
+        }
         first.merge_into(configuration);
         if first.path != container.path(APACHE_FILE) {
             keep_volume(container, configuration);
@@ -182,6 +189,20 @@ impl MountedFile {
             }
         }
         configuration.file = Some(self.path.clone());
+    }
+
+    /// A key of the file can defeat a variable of another name. Ottla 0.3 ignored the file, so the variable may have been in force.
+    fn refuse_outranked_variables(&self, configuration: &mut Configuration) {
+        for keys in SYNONYMS {
+            let Some(rank) = keys.iter().position(|key| configuration.get(key).is_some()) else { continue };
+            let Some(stronger) = keys[..rank].iter().find(|key| self.get(key).is_some()) else { continue };
+
+            let path = self.path.display();
+            let reason = format!(
+                "{stronger} in {path} would override it, which could lose records; remove one of the two"
+            );
+            configuration.refuse(keys[rank], &reason);
+        }
     }
 
     /// Bitnami's image ignores the variables beside a file, and Ottla 0.3 ignored the file. Either may have used the volume.

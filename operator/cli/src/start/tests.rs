@@ -113,6 +113,7 @@ fn the_default_log_directory_is_on_the_mounted_volume() {
         ("/bitnami", "/bitnami/kafka/data"),
         ("/tmp/kafka-logs", "/tmp/kafka-logs"),
         ("/kafka/data", "/kafka/data/1"),
+        ("/kafka", "/var/lib/kafka/data"),
         ("/bitnami/kafka/config", "/var/lib/kafka/data"),
         ("/tmp", "/var/lib/kafka/data"),
     ] {

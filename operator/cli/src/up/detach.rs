@@ -5,10 +5,14 @@
 
 use std::fs::File;
 use std::io;
-use std::path::Path;
+use std::os::fd::{BorrowedFd, RawFd};
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::OnceLock;
+use std::time::Duration;
 
 use local::Signals;
+use rustix::io::{FdFlags, fcntl_getfd};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 use tokio::process::Command;
@@ -68,6 +72,32 @@ pub(super) fn leave_session() -> Result<(), CommandError> {
             format!("cannot leave the terminal's session: {error}; leave out --detach"),
             "",
         )),
+    }
+}
+
+/// Closes the caller's further descriptors. A test runner waits for the end of such a pipe, and `flock` holds a lock in one.
+#[allow(unsafe_code)]
+pub(super) fn close_inherited_descriptors() {
+    let Ok(entries) = std::fs::read_dir("/dev/fd") else { return };
+    let descriptors = entries.flatten().filter_map(|entry| entry.file_name().to_str()?.parse::<RawFd>().ok());
+
+    for descriptor in descriptors.filter(|descriptor| *descriptor > 2) {
+        // SAFETY: it was just listed, and no other task has started that could close it.
+        let flags = fcntl_getfd(unsafe { BorrowedFd::borrow_raw(descriptor) });
+        if flags.is_ok_and(|flags| !flags.contains(FdFlags::CLOEXEC)) {
+            // SAFETY: this process opens everything with CLOEXEC, so nothing in it owns the descriptor.
+            unsafe { rustix::io::close(descriptor) };
+        }
+    }
+}
+
+/// Completes when the data directory, once it is set, has been deleted: `ottla down` could no longer find this process.
+pub(super) async fn deleted(data_dir: &OnceLock<PathBuf>) {
+    const INTERVAL: Duration = Duration::from_millis(500);
+
+    let is_deleted = |dir: &PathBuf| matches!(dir.try_exists(), Ok(false));
+    while !data_dir.get().is_some_and(is_deleted) {
+        tokio::time::sleep(INTERVAL).await;
     }
 }
 

@@ -23,9 +23,13 @@ fn a_group_continues_in_partitions_from_which_it_has_read_nothing() {
     }
     assert_eq!(home.run("ottla consume greetings -g mailer -e", ""), "later\n".repeat(3));
 
+    // A partition without a commit, as an added one is.
     home.run("ottla groups delete-offsets mailer --topic greetings:2", "");
-    let warning = home.errors("ottla consume greetings -g mailer -e", 0);
-    assert!(warning.contains("no offset in partition greetings-2"), "{warning}");
+    assert_eq!(home.run("ottla consume greetings -g mailer -e", ""), "later\n");
+
+    assert_eq!(home.run("ottla consume greetings -g newcomer -e", ""), "");
+    home.run("ottla produce greetings -p 1", "last\n");
+    assert_eq!(home.run("ottla consume greetings -g newcomer -e", ""), "last\n");
 }
 
 #[test]
@@ -91,4 +95,7 @@ fn records_are_selected_and_formatted() {
 
     home.run("ottla produce orders", "\0\0\0\0\x07a\n\0\0\0\0\x07b\n");
     assert_eq!(home.errors("ottla consume orders -B -e", 0).matches("--decode").count(), 1);
+
+    assert!(home.errors("ottla consume orders -g mailer -B -e --where amount>1", 2).contains("add --decode"));
+    assert_eq!(home.run("ottla consume orders -g mailer -e -f %o,", ""), "3,4,");
 }

@@ -46,6 +46,7 @@ fn a_deletion_shows_the_cluster_that_options_variables_and_the_default_choose() 
         ("", vec![], "cluster: 127.0.0.1:1 (profile usual)\n"),
         ("", vec![profile], "cluster: 127.0.0.1:2 (profile other)\n"),
         ("", vec![address], "cluster: 127.0.0.1:3\n"),
+        ("", vec![("OTTLA_BOOTSTRAP", "")], "ottla: no bootstrap server"),
         ("", vec![profile, address], "ottla: OTTLA_PROFILE is set beside OTTLA_BOOTSTRAP"),
         (" -b 127.0.0.1:4", vec![profile], "cluster: 127.0.0.1:4\n"),
         (" --profile usual", vec![profile, address], "cluster: 127.0.0.1:1 (profile usual)\n"),

@@ -1,7 +1,9 @@
 //! `ottla up` in the background, with several files, and on the ports of its manifest.
 
 use std::fs;
+use std::io::{ErrorKind, Read};
 use std::net::{TcpListener, TcpStream};
+use std::time::Duration;
 
 use serde_json::Value;
 
@@ -86,4 +88,33 @@ fn the_declared_port_is_served_when_controllers_come_first() {
     assert!(up.text("/bootstrap").starts_with(&released_address));
     assert!(home.run(&format!("ottla nodes list -b 127.0.0.1:{port}"), "").contains(&released_address));
     up.stop();
+}
+
+#[test]
+fn a_detached_cluster_keeps_no_pipe_of_its_caller_and_stops_when_its_data_is_deleted() {
+    let home = Home::new();
+    let _detached = Detached(&home);
+
+    let mut shell = home.command("/bin/sh -c");
+    let output = shell.arg("ottla up -d --free-ports --ready-timeout 120s -o json 3>&1").output().unwrap();
+    let ready: Value = serde_json::from_slice(&output.stdout).unwrap();
+
+    let mut connection = TcpStream::connect(ready["bootstrap"].as_str().unwrap()).unwrap();
+    connection.set_read_timeout(Some(Duration::from_secs(120))).unwrap();
+    fs::rename(home.path(".ottla"), home.path("trash")).unwrap();
+
+    let end = connection.read(&mut [0]).map_err(|error| error.kind());
+    assert!(matches!(end, Ok(0) | Err(ErrorKind::ConnectionReset)), "{end:?}");
+}
+
+#[test]
+fn down_reports_a_failed_last_recovery_point() {
+    let home = Home::new();
+    let _detached = Detached(&home);
+    home.run("ottla up -d -f - --free-ports --ready-timeout 120s", &home.run("ottla example backup", ""));
+
+    let cluster = fs::read_dir(home.path(".ottla")).unwrap().next().unwrap().unwrap().path();
+    fs::rename(cluster.join("buckets"), home.path("lost")).unwrap();
+
+    assert!(home.errors("ottla down", 3).contains("failed to write a last recovery point"));
 }

@@ -142,7 +142,7 @@ impl<'a> Statuses<'a> {
             "logging": resource.spec.logging,
         });
 
-        let text = json!({"kafkaconnects": [object(&resource.name, spec, json!(status))], "kafkaconnectors": connectors.collect::<Vec<_>>()}).to_string();
+        let text = json!({(crate::running::CONNECTS_KEY): [object(&resource.name, spec, json!(status))], (crate::running::CONNECTORS_KEY): connectors.collect::<Vec<_>>()}).to_string();
         if text != self.written {
             match write_private(&self.connect.status_file(), &text) {
                 Ok(()) => self.written = text,

@@ -114,3 +114,11 @@ fn a_sample_file_does_not_take_a_node_away_from_its_volume() {
     let new_volume = configured("", &[file, ("proc/self/mounts", "a /bitnami b")]);
     assert!(new_volume.get("log.dirs").unwrap().ends_with("/bitnami/kafka/data"));
 }
+
+#[test]
+fn a_file_does_not_shorten_a_variables_retention_by_another_key() {
+    let file = [("opt/kafka/config/server.properties", "log.retention.ms=1000")];
+
+    assert_refused("KAFKA_LOG_RETENTION_HOURS=-1", &file, "log.retention.ms in ");
+    assert_eq!(with_files("KAFKA_LOG_RETENTION_MS=-1", &file).unwrap().get("log.retention.ms"), Some("-1"));
+}

@@ -34,7 +34,11 @@ fn debeziums_role_selects_the_listeners() {
         assert_eq!(configuration.get("listeners"), Some(listeners));
     }
 
-    assert_refused("NODE_ROLE=worker", &[], "NODE_ROLE must be");
+    assert_refused(
+        "NODE_ROLE=worker|KAFKA_CONTROLLER_QUORUM_VOTERS=2@localhost:9093",
+        &[],
+        "NODE_ROLE must be",
+    );
     assert_eq!(valid(&format!("{NODE}|NODE_ROLE=worker|NODE_ID=7")).get("node.id"), Some("2"));
 }
 
@@ -70,4 +74,19 @@ fn only_the_listed_telemetry_keys_are_ignored() {
     {
         assert_refused(&format!("{name}=hidden"), &[], name);
     }
+}
+
+#[test]
+fn variables_of_other_programs_change_nothing() {
+    for variables in ["NODE_ROLE=worker", "NODE_ID=runner-7", "BROKER_ID=1|PORT=3000"] {
+        assert_eq!(
+            valid(variables).get("advertised.listeners"),
+            Some("PLAINTEXT://localhost:9092"),
+            "{variables}"
+        );
+    }
+
+    let released_volume = [("var/lib/kafka/data/meta.properties", "version=1\nnode.id=1\n")];
+    assert_eq!(with_files("BROKER_ID=2", &released_volume).unwrap().get("node.id"), Some("1"));
+    assert_eq!(valid("BROKER_ID=2").get("node.id"), Some("2"));
 }

@@ -19,8 +19,8 @@ pub fn declared(cluster_id: &str) -> Declared {
             links: Ok(Vec::new()),
             groups: Ok(Vec::new()),
             schemas: Ok(Vec::new()),
-            connects: list(&summary, "kafkaconnects"),
-            connectors: list(&summary, "kafkaconnectors"),
+            connects: list(&summary, local::running::CONNECTS_KEY),
+            connectors: list(&summary, local::running::CONNECTORS_KEY),
             lacks_other_namespaces: false,
         };
         return Declared::from_objects(&json!({"metadata": {"name": cluster["cluster"]}}), &objects);
