@@ -231,7 +231,16 @@ impl<E: Env> Consumer<E> {
         // This precedes the join, so that it has no start which another member of the same generation commits.
         let mut known_topics = BTreeSet::new();
         if self.commits_starts {
-            let committed = self.client.fetch_offsets(&self.group_id, None).await?;
+            let committed = match self.client.fetch_offsets(&self.group_id, None).await {
+                Err(ClientError::Deadline { limit, last, .. }) => {
+                    return Err(ClientError::Deadline {
+                        what: format!("joining group {}", self.group_id),
+                        limit,
+                        last,
+                    });
+                }
+                outcome => outcome?,
+            };
             known_topics.extend(committed.into_keys().map(|partition| partition.topic));
         }
 
