@@ -1,5 +1,5 @@
 //! A command that can destroy something first says which cluster it acts on: a variable or the default profile may have
-//! chosen another one than the user believes.
+//! chosen another one than the user expects.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
