@@ -94,6 +94,8 @@ pub(crate) fn validate_change_for_node(
         || !configs.broker_value(broker_settings::MAX_CONNECTIONS_PER_IP_OVERRIDES).is_empty();
 
     match name {
+        // The number in use then follows each broker's worker threads, so the default is not the current value.
+        "num.replica.fetchers" if !configs.is_set(broker_settings::NUM_REPLICA_FETCHERS) => {}
         _ if THREAD_POOLS.contains(&name) => {
             let current = current(name);
             if number != current && (number < 1 || number < current / 2 || number > current * 2) {

@@ -122,6 +122,11 @@ impl<'a> NodeConfigs<'a> {
         T::from_value(self.dynamic_broker(setting.name()))
     }
 
+    /// Whether a broker setting has been given a value, dynamically or in `server.properties`.
+    pub fn is_set<T: SettingValue>(&self, setting: BrokerSetting<T>) -> bool {
+        self.dynamic_broker(setting.name()).is_some() || self.file.contains_key(setting.name())
+    }
+
     /// The value that is set for one listener, dynamically or in `server.properties`.
     pub fn listener_value<T: SettingValue>(&self, listener: &str, setting: BrokerSetting<T>) -> Option<T> {
         let name = format!("listener.name.{}.{setting}", listener.to_lowercase());

@@ -19,9 +19,7 @@ const GOLDEN_STEP: u32 = 0x9E37_79B9;
 
 pub(super) fn count_per_leader<E: Env>(node: &NodeContext<E>, image: &MetadataImage) -> u32 {
     let configs = node.configs(image);
-    let is_set = configs.dynamic_value(NUM_REPLICA_FETCHERS).is_some()
-        || node.config.static_config.contains_key(NUM_REPLICA_FETCHERS.name());
-    if is_set {
+    if configs.is_set(NUM_REPLICA_FETCHERS) {
         return configs.broker_value(NUM_REPLICA_FETCHERS).clamp(1, FETCHER_COUNT_MAX).unsigned_abs();
     }
 

@@ -54,6 +54,8 @@ fn a_node_validates_its_configs_against_its_own_settings() {
             (brokers, 2, "num.replica.fetchers", "2", ErrorCode::InvalidRequest),
             (brokers, 2, "num.replica.fetchers", "16", ErrorCode::None),
             (brokers, 2, "num.replica.fetchers", "32", ErrorCode::None),
+            (controller, 1, "num.replica.fetchers", "7", ErrorCode::None),
+            (controller, 1, "num.replica.fetchers", "15", ErrorCode::InvalidRequest),
             (brokers, 3, "cordoned.log.dirs", DIR, ErrorCode::InvalidRequest),
             (brokers, 3, "cordoned.log.dirs", "/disk-2", ErrorCode::InvalidRequest),
             (controller, 3, "cordoned.log.dirs", "/disk-3", ErrorCode::InvalidConfig),
