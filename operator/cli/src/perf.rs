@@ -126,7 +126,7 @@ async fn measure(
         prepared = prepare => prepared?,
     };
 
-    let ending = follow(&run, args, signals).await;
+    let ending = follow(client.env(), &run, args, signals).await;
     let report = Report { args, load, replica_count, ending, tally: run.take_tally() };
     drop(run);
 
@@ -144,7 +144,7 @@ async fn connect(client: &Client<Machine>, topic: &str) -> Result<Client<Machine
 }
 
 /// Prints the progress until the run has finished, or a signal has stopped it.
-async fn follow(run: &Run, args: &Perf, signals: &mut Signals) -> Ending {
+async fn follow(env: &Machine, run: &Run, args: &Perf, signals: &mut Signals) -> Ending {
     let mut ticks = interval(PROGRESS_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     ticks.tick().await;
@@ -165,7 +165,12 @@ async fn follow(run: &Run, args: &Perf, signals: &mut Signals) -> Ending {
 
     note("stopping; press Ctrl-C again if the cluster does not respond");
     run.stop_sending();
+
     // The report counts what is still in flight after this.
-    let _ = tokio::time::timeout(DRAIN_TIME, run.finished()).await;
+    tokio::select! {
+        biased;
+        () = signals.next_distinct(env) => {}
+        _ = tokio::time::timeout(DRAIN_TIME, run.finished()) => {}
+    }
     Ending::Interrupted
 }

@@ -4,6 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use env::{Env, machine::Machine};
+use model::Instant;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 /// Handlers for SIGINT, SIGTERM and SIGHUP.
@@ -11,6 +12,9 @@ pub struct Signals {
     interrupt: Signal,
     terminate: Signal,
     hang_up: Signal,
+    /// When [`Signals::next_distinct`] was first called.
+    stopping_since: Option<Instant>,
+    has_distinct: bool,
 }
 
 impl Signals {
@@ -23,6 +27,8 @@ impl Signals {
             interrupt: signal(SignalKind::interrupt())?,
             terminate: signal(SignalKind::terminate())?,
             hang_up: signal(SignalKind::hangup())?,
+            stopping_since: None,
+            has_distinct: false,
         })
     }
 
@@ -36,16 +42,17 @@ impl Signals {
         }
     }
 
-    /// Waits for a signal that arrives at least a second from now. A terminal, a shell and a supervisor may each forward
-    /// the same request, which must count only once.
+    /// Waits for a signal that arrives at least a second after the first call. A terminal, a shell and a supervisor may
+    /// each forward the same request, which must count only once.
+    ///
+    /// After such a signal, later calls return at once, so that it ends every remaining step of a shutdown.
     pub async fn next_distinct(&mut self, env: &Machine) {
         const DEBOUNCE: Duration = Duration::from_secs(1);
-        let last = env.now();
-        loop {
+        let since = *self.stopping_since.get_or_insert(env.now());
+
+        while !self.has_distinct {
             self.next().await;
-            if env.now().saturating_since(last) >= DEBOUNCE {
-                return;
-            }
+            self.has_distinct = env.now().saturating_since(since) >= DEBOUNCE;
         }
     }
 }

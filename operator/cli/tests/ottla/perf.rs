@@ -2,6 +2,7 @@
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
+use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -33,6 +34,33 @@ fn a_signal_deletes_the_topic() {
         assert!(notes.contains("deleted topic load"), "{notes}");
         assert!(!home.run("ottla topics list", "").contains("load"));
     }
+}
+
+#[test]
+fn a_second_signal_ends_the_wait_for_a_broker_that_hangs() {
+    let home = Home::new();
+    let up = home.quickstart();
+    let broker = Pid::from_raw(up.ready["nodes"][0]["pid"].as_i64().unwrap() as i32).unwrap();
+
+    let mut command = home.command("ottla perf --topic load --rate 100 --duration 1h");
+    let mut perf = command.stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(perf.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert!(lines.any(|line| line.contains("records/s")));
+
+    // Records are in flight once there has been another line of progress.
+    kill_process(broker, Signal::STOP).unwrap();
+    lines.next().unwrap();
+    kill_process(Pid::from_child(&perf), Signal::INT).unwrap();
+    let is_stopping = lines.any(|line| line.contains("press Ctrl-C again"));
+
+    // Signals within one second count as one.
+    std::thread::sleep(Duration::from_secs(2));
+    kill_process(Pid::from_child(&perf), Signal::INT).unwrap();
+    let rest: String = lines.collect();
+    kill_process(broker, Signal::CONT).unwrap();
+
+    assert_eq!(perf.wait().unwrap().code(), Some(1), "{rest}");
+    assert!(is_stopping && rest.contains("failed to delete topic load: interrupted"), "{rest}");
 }
 
 #[test]
