@@ -18,8 +18,8 @@ use crate::harness::process::{self, Process};
 use crate::harness::yaml;
 use crate::harness::{http, require, usage};
 
-/// The deadline of every wait.
-const LIMIT: Duration = Duration::from_secs(900);
+/// The deadline of every wait. Creating 20,000 topics takes a quarter of an hour on two slow cores.
+const LIMIT: Duration = Duration::from_secs(1800);
 /// How long the operator gets to reconcile after it has listed everything.
 const SETTLE: Duration = Duration::from_secs(10);
 const CLUSTERS: &str = "/apis/ottla.dev/v1alpha1/namespaces/check/kafkaclusters";
