@@ -65,6 +65,7 @@ mod kubernetes;
 mod layering;
 mod listeners;
 mod macos;
+mod manual;
 mod memory_limits;
 mod migration;
 mod mirror;

@@ -15,7 +15,7 @@ use crate::harness::{process, require};
 
 /// The namespace of Docker's official images: no third party can publish under this name, and `docker load` shows it as
 /// `ottla`.
-const REPOSITORY: &str = "docker.io/library/ottla";
+pub const REPOSITORY: &str = "docker.io/library/ottla";
 /// The limit on what a node must pull: 10 MiB for each of the six programs.
 const COMPRESSED_BYTES_MAX: usize = 60 << 20;
 /// The programs of a release that keep their function names, for profiles and backtraces. Every panic names its file and

@@ -91,6 +91,7 @@ pub const STAGES: &[Stage] = &[
     Stage::extra("operator-kills", 300, "rolling restarts and scaling while the operator is killed repeatedly", &[Kubernetes], super::operator_kills::run),
     Stage::extra("upgrades", 300, "an upgrade from the previous release, and back, under load", &[Kubernetes, Git, Micromamba], super::upgrades::run),
     Stage::extra("operations", 600, "the commands of docs/operations, under load", &[Kubernetes], super::operations::run),
+    Stage::extra("manual", 900, "the pages of the main tasks as written, and the output that they show", &[Kubernetes, Java, Go, Curl, Micromamba], super::manual::run),
     Stage::extra("secure", 420, "secured listeners, users, CAs and authorization on Kubernetes", &[Kubernetes, Java], super::secure::run),
     Stage::extra("kerberos-kubernetes", 300, "Kerberos on Kubernetes: keytabs and their status, users, tokens, a link", &[Kubernetes, Kerberos], super::kerberos_kubernetes::run),
     Stage::extra("service-accounts-kubernetes", 900, "projected tokens with four client libraries, across renewals and a key rotation; a commit in the audit log", &[Kubernetes, Java, Go, Python], super::service_accounts_kubernetes::run),

@@ -2,7 +2,7 @@
 //!
 //! All scenarios observe the clusters in the namespace [`SHOP`]. The isolated ones leave them as healthy as they were.
 
-mod chart;
+pub(super) mod chart;
 mod dashboards;
 mod failed_volume;
 mod scrape;

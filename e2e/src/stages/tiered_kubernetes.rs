@@ -46,7 +46,7 @@ pub fn run(context: &Context) -> Result<Tally> {
 pub(super) fn start_minio(lab: &Lab) -> Result<Minio> {
     // Pods reach this host at its address on the route to their node. No packet is sent.
     let route = UdpSocket::bind("0.0.0.0:0")?;
-    route.connect((text(&lab.operator()?, "/status/hostIP"), 9000))?;
+    route.connect((lab.kubernetes.node_address("node-1")?, 9000))?;
     let SocketAddr::V4(own) = route.local_addr()? else { anyhow::bail!("the nodes have no IPv4 address") };
     Minio::start_at(lab.context, *own.ip())
 }

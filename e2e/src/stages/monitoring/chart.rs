@@ -32,12 +32,7 @@ pub fn installs(lab: &Lab) -> Result<()> {
     let refused = without("ScrapeProblems").err().context("an unknown alert can be disabled")?;
     ensure!(format!("{refused:#}").contains(r#"there is no alert "ScrapeProblems""#), "{refused:#}");
 
-    let crds = go::module(PROMETHEUS_OPERATOR)?.join("example/prometheus-operator-crd");
-    for plural in ["podmonitors", "prometheusrules"] {
-        let file = crds.join(format!("monitoring.coreos.com_{plural}.yaml"));
-        lab.kubectl(&["apply", "--server-side", "-f", &file.display().to_string()])?;
-        lab.wait(&format!("crd/{plural}.monitoring.coreos.com"), "condition=Established")?;
-    }
+    install_prometheus_crds(lab)?;
     let values = format!(
         "metrics.podMonitor.enabled=true,metrics.podMonitor.interval=2s,metrics.dashboards.enabled=true,\
          metrics.prometheusRule.enabled=true,metrics.prometheusRule.alertLabels.team=streaming,\
@@ -56,5 +51,15 @@ pub fn installs(lab: &Lab) -> Result<()> {
         !installed.is_empty() && installed == expressions(&file),
         "the PrometheusRule differs from {RULES}"
     );
+    Ok(())
+}
+
+pub fn install_prometheus_crds(lab: &Lab) -> Result<()> {
+    let crds = go::module(PROMETHEUS_OPERATOR)?.join("example/prometheus-operator-crd");
+    for plural in ["podmonitors", "prometheusrules"] {
+        let file = crds.join(format!("monitoring.coreos.com_{plural}.yaml"));
+        lab.kubectl(&["apply", "--server-side", "-f", &file.display().to_string()])?;
+        lab.wait(&format!("crd/{plural}.monitoring.coreos.com"), "condition=Established")?;
+    }
     Ok(())
 }

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::lab::Lab;
 use super::replicated::ROLL_LIMIT;
-use crate::harness::process;
+use crate::harness::process::{self, Output};
 
 /// A page that has shell blocks.
 pub struct Page {
@@ -90,9 +90,14 @@ impl Shell {
 
     /// Fails at the first command that fails.
     pub fn run(&self, script: &str) -> Result<()> {
+        self.output(&format!("set -x\n{script}"))?.success(script).map(drop)
+    }
+
+    /// Stops at the first command that fails, and returns its exit status.
+    pub fn output(&self, script: &str) -> Result<Output> {
         let mut bash = Command::new("bash");
-        bash.args(["-eux", "-o", "pipefail", "-c", script]).current_dir(&self.dir);
+        bash.args(["-eu", "-o", "pipefail", "-c", script]).current_dir(&self.dir);
         bash.env("PATH", &self.path).env("KUBECONFIG", &self.kubeconfig);
-        process::run("bash", &mut bash, ROLL_LIMIT * 2)?.success(script).map(drop)
+        process::run("bash", &mut bash, ROLL_LIMIT * 2)
     }
 }

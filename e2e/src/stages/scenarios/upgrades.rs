@@ -22,7 +22,7 @@ const SHARE_GROUP: &str = "workers";
 
 /// An upgraded operator writes nothing to the existing clusters.
 pub fn operator_upgraded(lab: &Lab) -> Result<()> {
-    load(lab, &image::programs(lab.context)?, NEXT)?;
+    load_next_image(lab)?;
     let before = lab.versions()?;
     lab.install(&["--set", "image.tag=next"])?;
     wait_for_new_operator(lab, NEXT)?;
@@ -65,7 +65,7 @@ fn replace_operator(lab: &Lab, chart: &Path, tag: &str) -> Result<()> {
 
 /// Gives the operator another image, and waits until it leads.
 pub fn upgrade_operator(lab: &Lab) -> Result<()> {
-    load(lab, &image::programs(lab.context)?, NEXT)?;
+    load_next_image(lab)?;
     lab.install(&["--set", "image.tag=next"])?;
     wait_for_leader(lab, NEXT)
 }
@@ -153,6 +153,11 @@ fn wait_release(lab: &Lab, image: &str, expected: i64) -> Result<()> {
 }
 
 /// Loads an image into all Kubernetes nodes.
+/// Gives every node the image [`NEXT`].
+pub fn load_next_image(lab: &Lab) -> Result<()> {
+    load(lab, &image::programs(lab.context)?, NEXT)
+}
+
 fn load(lab: &Lab, programs: &[PathBuf], reference: &str) -> Result<()> {
     let tar = lab.context.scratch("image")?.join("ottla.tar");
     image::write_with(lab.context, programs, reference, &tar)?;
