@@ -46,7 +46,7 @@ pub fn text(link: &Link, args: OutputArgs) -> String {
         };
 
         lines.push(format!(
-            "Recopy:      {action} loses up to {} that the source lacks ({})",
+            "Recopy:      {action} loses up to {} that the source may lack ({})",
             records(recopy.records_lost),
             topics.join(", ")
         ));

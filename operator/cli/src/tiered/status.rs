@@ -105,13 +105,13 @@ pub(super) fn broker_problem(response: &Result<RemoteStorage, ClientError>) -> O
         Ok(RemoteStorage::Bucket(report)) => report,
     };
     let Some(bucket) = &report.bucket else {
-        return problem("Unknown", "the state of its bucket needs the right Describe on the cluster");
+        return problem("Unknown", "the state of its bucket needs the permission Describe on the cluster");
     };
     match bucket.problem.as_ref().or(bucket.first_partition_problem.as_ref()) {
         Some(found) => Some(found.clone()),
         None if !bucket.is_checked => problem("Unknown", "its first check of the bucket has not ended"),
         None if bucket.partition_problem_count > 0 => {
-            problem("Unknown", "a topic on which you lack the right Describe has a problem")
+            problem("Unknown", "a topic on which you lack the permission Describe has a problem")
         }
         None if !report.is_enabled => problem(
             "NotEnabled",
