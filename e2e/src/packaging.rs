@@ -3,6 +3,7 @@
 pub mod dist;
 pub mod image;
 pub mod index;
+pub mod notices;
 pub mod previous;
 pub mod schemas;
 pub mod tag;

@@ -22,7 +22,7 @@ pub const CHART_METADATA: &str = "ottla/Chart.yaml";
 /// The files of a release, besides [`CHECKSUMS`].
 #[derive(Debug)]
 pub struct Release {
-    /// The static programs and the licence, in a directory named by [`tarball_directory`].
+    /// The static programs and their notices, in a directory named by [`tarball_directory`].
     pub tarball: PathBuf,
     pub image: PathBuf,
     pub chart: PathBuf,
@@ -75,7 +75,9 @@ pub fn tarball_directory() -> String {
 fn write_tarball(context: &Context, to: &Path) -> Result<()> {
     let mut archive = Archive::default();
     let dir = tarball_directory();
-    archive.add(&format!("{dir}/LICENSE"), 0o644, &read(&context.root().join("LICENSE"))?)?;
+    for (name, content) in super::notices::files(context)? {
+        archive.add(&format!("{dir}/{name}"), 0o644, &content)?;
+    }
     for program in image::stripped(context, &context.programs()?)? {
         archive.add(&format!("{dir}/{}", file_name(&program)?), 0o755, &read(&program)?)?;
     }

@@ -16,6 +16,8 @@ use crate::harness::{process, require};
 /// The namespace of Docker's official images: no third party can publish under this name, and `docker load` shows it as
 /// `ottla`.
 pub const REPOSITORY: &str = "docker.io/library/ottla";
+/// Where the image has its licence, notices and SBOM.
+pub const NOTICES_DIR: &str = "usr/share/doc/ottla";
 /// The limit on what a node must pull: 10 MiB for each of the six programs.
 const COMPRESSED_BYTES_MAX: usize = 60 << 20;
 /// The programs of a release that keep their function names, for profiles and backtraces. Every panic names its file and
@@ -65,7 +67,10 @@ pub fn write_with(context: &Context, built: &[PathBuf], reference: &str, to: &Pa
         libraries: &libraries(&programs)?,
     };
 
-    let written = image.write(to)?;
+    let notices = super::notices::files(context)?.into_iter();
+    let notices = Vec::from_iter(notices.map(|(name, content)| (format!("{NOTICES_DIR}/{name}"), content)));
+
+    let written = image.write_with(&notices, to)?;
     ensure!(
         context.build() != Build::Release || written.compressed_bytes <= COMPRESSED_BYTES_MAX,
         "the image {} was written, but has {} compressed bytes, and a release may have {COMPRESSED_BYTES_MAX}: see \

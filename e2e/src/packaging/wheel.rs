@@ -8,8 +8,8 @@ use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use flate2::Compression;
 
 use super::dist::{ARCH, VERSION, file_name, read, write_file};
-use super::image;
 use super::zip::Zip;
+use super::{image, notices};
 use crate::harness::context::Context;
 use crate::harness::programs::Build;
 
@@ -47,7 +47,9 @@ pub fn write(context: &Context, dir: &Path) -> Result<PathBuf> {
 
     let info = format!("ottla-{VERSION}.dist-info");
     let platforms = platforms(context.build());
-    add(format!("{info}/LICENSE"), 0o644, &read(&context.root().join("LICENSE"))?)?;
+    for (name, content) in notices::files(context)? {
+        add(format!("{info}/{name}"), 0o644, &content)?;
+    }
     add(format!("{info}/METADATA"), 0o644, package_metadata().as_bytes())?;
     add(format!("{info}/WHEEL"), 0o644, wheel_metadata(&platforms).as_bytes())?;
     add(format!("{info}/entry_points.txt"), 0o644, ENTRY_POINTS.as_bytes())?;

@@ -13,7 +13,7 @@ use crate::harness::programs::BUILD_LIMIT;
 use crate::harness::tally::{Checks, Tally};
 use crate::harness::up::Up;
 use crate::harness::yaml;
-use crate::packaging::dist;
+use crate::packaging::{dist, image, notices};
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -37,6 +37,7 @@ pub fn from_tarball(context: &Context) -> Result<()> {
     ensure!(verified.lines().count() == file_count - 1, "not every file has a checksum:\n{verified}");
 
     chart_names_its_own_image(context, &release)?;
+    packages_have_notices(context, &release)?;
     process::unpack(&release.tarball, &installed)?;
     for name in crate::harness::scripts::link_names() {
         let link = installed.join(dist::tarball_directory()).join(&name);
@@ -44,6 +45,44 @@ pub fn from_tarball(context: &Context) -> Result<()> {
     }
 
     use_programs(context, &installed.join(dist::tarball_directory()))
+}
+
+/// Reads each package with the program that a user would take, and compares what is in it.
+fn packages_have_notices(context: &Context, release: &dist::Release) -> Result<()> {
+    const UNPACK: &str = r#"
+        mkdir tarball wheel image
+        tar -xzf "$1" -C tarball --strip-components=1 --exclude='*/ottla*'
+        python3 -c 'import sys, zipfile; z = zipfile.ZipFile(sys.argv[1]); z.extractall("wheel", [n for n in z.namelist() if ".dist-info/" in n])' "$2"
+        layer=$(tar -xOf "$3" manifest.json | python3 -c 'import json, sys; print(json.load(sys.stdin)[0]["Layers"][0])')
+        tar -xOf "$3" "$layer" | tar -xz -C image "$4"
+    "#;
+    if !notices::are_included(context) {
+        return Ok(());
+    }
+
+    let dir = context.scratch("notices")?;
+    let mut unpack = Command::new("bash");
+    unpack.current_dir(&dir).args(["-euo", "pipefail", "-c", UNPACK, "bash"]);
+    unpack.args([&release.tarball, &release.wheel, &release.image]).arg(image::NOTICES_DIR);
+    process::run("tar and Python", &mut unpack, LIMIT)?.success("unpacking the packages")?;
+
+    let in_wheel = format!("wheel/ottla-{}.dist-info", env!("CARGO_PKG_VERSION"));
+    for package in ["tarball".to_owned(), in_wheel, format!("image/{}", image::NOTICES_DIR)] {
+        for (name, part) in [
+            ("LICENSE", "Apache License"),
+            (notices::CRATES, "Mozilla Public License Version 2.0"),
+            (notices::CRATES, "of aws-lc-sys "),
+            (notices::CRATES, "NOTICE.txt of object_store "),
+            (notices::SBOM, "pkg:cargo/imbl@"),
+            (notices::SBOM, "LGPL-2.1-or-later"),
+            ("GLIBC.txt", "GNU LESSER GENERAL PUBLIC LICENSE"),
+        ] {
+            let path = dir.join(&package).join(name);
+            let text = std::fs::read_to_string(&path).with_context(|| path.display().to_string())?;
+            ensure!(text.contains(part), "{package}/{name} lacks '{part}'");
+        }
+    }
+    Ok(())
 }
 
 /// The chart's default tag is that of the image beside it, and is more than the version, which other builds share.

@@ -23,6 +23,7 @@ RUN set -eu; \
     ln -sf bash /bin/sh
 
 COPY --from=ottla /usr/bin/ /usr/bin/
+COPY --from=ottla /usr/share/doc/ottla/ /usr/share/doc/ottla/
 COPY run /etc/kafka/docker/run
 # Testcontainers edits these scripts as the container's user.
 COPY --chown=1000:0 confluent/ /etc/confluent/docker/
