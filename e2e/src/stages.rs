@@ -63,6 +63,7 @@ mod kerberos_kubernetes;
 mod kerberos_migration;
 mod kubernetes;
 mod layering;
+mod licences;
 mod listeners;
 mod macos;
 mod manual;
@@ -118,12 +119,14 @@ mod upgrades;
 mod users;
 mod wan;
 mod wheel;
+#[cfg(test)]
+mod workflows;
 
 use std::time::Instant;
 
 use anyhow::{Result, anyhow, bail};
 
-use self::catalog::STAGES;
+use self::catalog::{Group, STAGES};
 use crate::harness::context::Context;
 use crate::harness::need::Need;
 use crate::harness::tally::{self, Checks, Tally};
@@ -133,6 +136,7 @@ type Run = fn(&Context) -> Result<Tally>;
 /// A named part of `cargo verify`.
 pub struct Stage {
     name: &'static str,
+    group: Group,
     /// Whether `cargo verify` runs it when no stage is named.
     is_in_gate: bool,
     /// How long it took on two cores. This is information, not a limit.
@@ -145,22 +149,24 @@ pub struct Stage {
 impl Stage {
     const fn gate(
         name: &'static str,
+        group: Group,
         seconds: u64,
         about: &'static str,
         needs: &'static [Need],
         run: Run,
     ) -> Stage {
-        Stage { name, is_in_gate: true, seconds, about, needs, run }
+        Stage { name, group, is_in_gate: true, seconds, about, needs, run }
     }
 
     const fn extra(
         name: &'static str,
+        group: Group,
         seconds: u64,
         about: &'static str,
         needs: &'static [Need],
         run: Run,
     ) -> Stage {
-        Stage { name, is_in_gate: false, seconds, about, needs, run }
+        Stage { name, group, is_in_gate: false, seconds, about, needs, run }
     }
 }
 
@@ -229,13 +235,21 @@ pub fn verify(context: &Context, stages: &[&Stage]) -> bool {
     sum.failed == 0 && sum.passed > 0
 }
 
-/// Prints the stages.
+/// Prints the stages by group. The headings go to standard error, so that standard output has one line for each stage.
 pub fn list() {
-    for stage in STAGES {
+    let mut stages = Vec::from_iter(STAGES);
+    stages.sort_by_key(|stage| stage.group);
+
+    let mut group = None;
+    for stage in stages {
+        if group.replace(stage.group) != Some(stage.group) {
+            eprintln!("\n{}:", stage.group.title());
+        }
+
         let gate = if stage.is_in_gate { "gate" } else { "" };
         let needs: Vec<&str> = stage.needs.iter().map(|need| need.name()).collect();
         let needs = if needs.is_empty() { String::new() } else { format!(" [needs {}]", needs.join(", ")) };
-        println!("{:<20} {:>3} s  {gate:<4}  {}{needs}", stage.name, stage.seconds, stage.about);
+        println!("{:<27} {:>4} s  {gate:<4}  {}{needs}", stage.name, stage.seconds, stage.about);
     }
 }
 
