@@ -72,6 +72,7 @@ fn packages_have_notices(context: &Context, release: &dist::Release) -> Result<(
             ("LICENSE", "Apache License"),
             (notices::CRATES, "Mozilla Public License Version 2.0"),
             (notices::CRATES, "of aws-lc-sys "),
+            (notices::CRATES, "LICENSE of aws-lc-rs "),
             (notices::CRATES, "NOTICE.txt of object_store "),
             (notices::SBOM, "pkg:cargo/imbl@"),
             (notices::SBOM, "LGPL-2.1-or-later"),

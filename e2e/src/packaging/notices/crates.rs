@@ -1,7 +1,8 @@
 //! The licence texts of the linked crates, from `cargo-about`.
 //!
 //! That tool finds one text for each licence of a crate. It misses the `NOTICE` files that Apache-2.0 requires, and the
-//! licences of the C libraries inside `-sys` crates, so those are added here.
+//! licences of the C libraries inside `-sys` crates. Where it does not recognize a crate's own file, it takes the
+//! licence's standard text, which names no copyright holder. All those files are added here.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -23,6 +24,7 @@ Public License, is at https://crates.io/crates/NAME/VERSION.
 pub fn notices(context: &Context, linked: &BTreeSet<CrateId>) -> Result<String> {
     let about = about(context)?;
     let mut text = INTRODUCTION.to_owned() + &licence_texts(&about, linked)?;
+    let unrecognized = with_standard_text(&about);
 
     for entry in about["crates"].as_array().context("cargo-about lists no crates")? {
         let package = &entry["package"];
@@ -33,7 +35,8 @@ pub fn notices(context: &Context, linked: &BTreeSet<CrateId>) -> Result<String> 
 
         let manifest = Path::new(package["manifest_path"].as_str().context("a crate has no manifest")?);
         let dir = manifest.parent().context("a manifest is in no directory")?;
-        for file in further_files(dir, name.ends_with("-sys"))? {
+        let with_licences = name.ends_with("-sys") || unrecognized.contains(&id_of(package));
+        for file in further_files(dir, with_licences)? {
             let title = format!("{} of {name} {version}", file.strip_prefix(dir)?.display());
             text += &section(&title, &String::from_utf8_lossy(&fs::read(&file)?));
         }
@@ -94,18 +97,26 @@ fn licence_texts(about: &Value, linked: &BTreeSet<CrateId>) -> Result<String> {
     Ok(text)
 }
 
-/// A crate's notices, and with `has_c_library` also the licences in its subdirectories.
-fn further_files(dir: &Path, has_c_library: bool) -> Result<BTreeSet<PathBuf>> {
+/// The crates for which a text is not from a file of their own.
+fn with_standard_text(about: &Value) -> BTreeSet<CrateId> {
+    let licences = about["licenses"].as_array().into_iter().flatten();
+    let standard = licences.filter(|licence| licence["source_path"].is_null());
+    let users = standard.flat_map(|licence| licence["used_by"].as_array().into_iter().flatten());
+    users.map(|user| id_of(&user["crate"])).collect()
+}
+
+/// A crate's notices, and if `with_licences` also its licence files, in all subdirectories.
+fn further_files(dir: &Path, with_licences: bool) -> Result<BTreeSet<PathBuf>> {
     let mut found = BTreeSet::new();
     for entry in fs::read_dir(dir).with_context(|| format!("cannot list {}", dir.display()))? {
         let entry = entry?;
         let name = entry.file_name().to_string_lossy().to_uppercase();
 
         if entry.file_type()?.is_dir() {
-            if has_c_library {
-                found.extend(further_files(&entry.path(), has_c_library)?);
+            if with_licences {
+                found.extend(further_files(&entry.path(), with_licences)?);
             }
-        } else if name.starts_with("NOTICE") || has_c_library && name.starts_with("LICENSE") {
+        } else if name.starts_with("NOTICE") || with_licences && name.starts_with("LICENSE") {
             found.insert(entry.path());
         }
     }
