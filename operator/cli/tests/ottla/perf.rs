@@ -2,7 +2,6 @@
 
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
-use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -53,8 +52,9 @@ fn a_second_signal_ends_the_wait_for_a_broker_that_hangs() {
     kill_process(Pid::from_child(&perf), Signal::INT).unwrap();
     let is_stopping = lines.any(|line| line.contains("press Ctrl-C again"));
 
-    // Signals within one second count as one.
-    std::thread::sleep(Duration::from_secs(2));
+    // The result is printed when the drain has timed out, which is too late for a signal to be taken for a duplicate.
+    let mut result = BufReader::new(perf.stdout.take().unwrap()).lines();
+    result.next().unwrap().unwrap();
     kill_process(Pid::from_child(&perf), Signal::INT).unwrap();
     let rest: String = lines.collect();
     kill_process(broker, Signal::CONT).unwrap();
